@@ -2,9 +2,9 @@ package crush
 
 import "slices"
 
-// chooser executes one choose step. Starting at a bucket, it draws an item and descends into it until it reaches the
-// wanted type, then tests the item. If the item is rejected, it retries with another attempt number, which changes the
-// result of every draw.
+// chooser executes one choose step. Starting at a bucket, it repeatedly draws an item and descends into it until it
+// reaches an item of the wanted type, which it then tests. If the item is rejected, it retries with another attempt
+// number, which changes the result of every draw.
 type chooser struct {
 	mp       *Mapper
 	perms    *map[ItemID]*permutation
@@ -33,8 +33,8 @@ func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 	return placed
 }
 
-// place finds the item for out[placed], and reports whether it found one. The attempt number starts at first, and each
-// failure increases it.
+// place finds the item for out[placed], and reports whether it found one. The attempt number starts at the value of
+// first and increases with each failure.
 //
 // The tunables determine where the next attempt starts. Legacy tunables first retry in the bucket where the failure
 // occurred, with another draw and then by permutation. After that, or immediately with current tunables, the descent
@@ -84,9 +84,10 @@ func (c *chooser) testFirstn(f finding, out, leaves []ItemID, placed int) Outcom
 	return c.testOut(f.item)
 }
 
-// leafAttempt returns the first attempt number of the search for a device below a bucket. With vary_r it depends on the
-// outer attempt, so that the same failures do not repeat in another bucket. With stable it does not depend on the
-// position, so that the failure of one device does not change the draws for later positions.
+// leafAttempt returns the first attempt number of the search for a device below a bucket. With the vary_r tunable, the
+// number depends on the outer attempt, so that the same failures do not repeat in another bucket. With the stable
+// tunable, it does not depend on the position, so that the failure of one device does not change the draws for later
+// positions.
 func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
 	var first uint32
 	if c.varyR > 0 {
@@ -104,7 +105,7 @@ func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
 // It works in rounds, with one attempt per open position in each round, so that the retries for one position cannot
 // take an item that another position finds on its first attempt.
 //
-// first is the position of out[0], and outer is the attempt number with which this bucket was found.
+// The argument named first is the position of out[0], and outer is the attempt number with which this bucket was found.
 func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []ItemID) {
 	for i := range out {
 		out[i] = undefined
@@ -130,8 +131,8 @@ func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []Ite
 	}
 }
 
-// placeIndep makes one attempt to find the item for out[i]. It reports whether the position is done: it has an item, or
-// it can never have one.
+// placeIndep makes one attempt to find the item for out[i]. It reports whether the position is done, meaning that it
+// either has an item or can never get one.
 func (c *chooser) placeIndep(from *bucket, first, i int, outer uint32, round int, out, leaves []ItemID) bool {
 	f := c.descend(from, uint32(first+i)+outer, round, first, 0)
 	if f.outcome == DeadEnd {
@@ -177,9 +178,9 @@ type finding struct {
 
 // descend draws from one bucket after another, until it finds an item of the wanted type.
 //
-// In round 0 all draws use the given attempt number. Each later round of indep adds the number of positions to it, so
-// that no two positions ever use the same attempt number. A uniform bucket whose size is a multiple of that stride
-// would choose the same items in every round, so its stride is one larger.
+// In round 0 all draws use the given attempt number. Each later round of indep increases the attempt number by the
+// number of positions, so that no two positions ever use the same attempt number. A uniform bucket whose size is a
+// multiple of that stride would choose the same items in every round, so its stride is one larger.
 func (c *chooser) descend(at *bucket, attempt uint32, round, position, failedHere int) finding {
 	for {
 		size := len(at.items)
@@ -257,8 +258,8 @@ func (c *chooser) permute(b *bucket, r uint32) int {
 	return i
 }
 
-// override returns the weights and ids that the set has for a bucket and a position of the result. Positions beyond the
-// end of the set use its last weights.
+// override returns the set's weights and ids for a bucket at the given result position. Positions beyond the end of the
+// set use the weights of its last position.
 func (set *WeightSet) override(b *bucket, position int) ([]Weight, []ItemID) {
 	weights, ids := b.weights, b.items
 	a := set.args[b.id]

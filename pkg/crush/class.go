@@ -16,9 +16,9 @@ type shadowKey struct {
 }
 
 // RebuildShadows returns a map with new shadow trees. Call it after a change of devices, classes, buckets or weights;
-// Ceph does the same whenever a class changes. Existing shadows keep their ids. Classes that no device has and that no
-// rule takes from are removed. In weight sets, a shadow's weights are derived from the original bucket's weights but,
-// as in Ceph, its ids are not.
+// Ceph does the same whenever a class changes. Existing shadows keep their ids. Classes that are used by neither a
+// device nor a rule's take step are removed. In weight sets, a shadow's weights are derived from the original bucket's
+// weights. As in Ceph, its ids are not derived from the original's.
 //
 // Apart from its shadows, the map must be valid. Like Ceph, RebuildShadows cannot shadow a non-empty uniform bucket and
 // leaves the trees incomplete in that case. If a rule takes a missing shadow, the resulting map is invalid.
@@ -64,7 +64,7 @@ func (m *Map) classes() []string {
 	return all
 }
 
-// usedClasses returns the classes that a device has or that a rule takes from.
+// usedClasses returns the classes that are used by a device or by a rule's take step.
 func (m *Map) usedClasses() []string {
 	live := make(map[string]bool)
 	for _, d := range m.Devices {
@@ -83,8 +83,9 @@ func (m *Map) usedClasses() []string {
 // addShadows adds the shadow trees of the given classes to a map that has none. It starts with the root that has the
 // lowest id, and adds the classes in the given order, depth first.
 //
-// known holds the ids of the shadows that existed before; other shadows get the highest free ids. On return, known
-// holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the map.
+// On entry, the known map holds the ids of the shadows that existed before; other shadows get the highest free ids. On
+// return, it holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the
+// map.
 func addShadows(m *Map, classes []string, known map[shadowKey]ItemID) error {
 	if len(classes) > maxClasses {
 		return fmt.Errorf("%d device classes: at most %d are allowed", len(classes), maxClasses)
@@ -110,9 +111,9 @@ type shadowBuilder struct {
 	classOf  map[ItemID]string
 	knownIDs map[shadowKey]ItemID
 	used     map[ItemID]bool   // ids of all buckets, and those in knownIDs
-	nextFree ItemID            // all ids above it are used
+	nextFree ItemID            // all ids above this one are in use
 	built    map[shadowKey]int // index in shadows
-	shadows  []shadowBucket    // each shadow comes after the shadows in it
+	shadows  []shadowBucket    // each shadow comes after the shadows that it contains
 }
 
 type shadowBucket struct {
@@ -246,7 +247,7 @@ func (s *shadowBuilder) addWeights(set *ChooseArgs) {
 	}
 }
 
-// drop removes the entries that which selects. If none remain, the list becomes nil, as in a new map.
+// drop removes the entries that match the given predicate. If none remain, the list becomes nil, as in a new map.
 func (set *ChooseArgs) drop(which func(ChooseArg) bool) {
 	set.Args = slices.DeleteFunc(set.Args, which)
 	if len(set.Args) == 0 {

@@ -11,7 +11,7 @@ import (
 // Deprecated: use Outcome.
 type Verdict = Outcome
 
-// Judgement is a Decision with the field names of 0.1.
+// Judgement is a Decision with the field names of release 0.1.
 //
 // Deprecated: use Decision.
 type Judgement struct {

@@ -15,8 +15,8 @@
 //
 // The input x represents a placement group. For each replica, the mapper repeats these steps until it has a device:
 //
-//   - Descent (chooser.descend): draw an item from the bucket that the rule takes. If it is a bucket that is not of the
-//     wanted type, descend into it.
+//   - Descent (chooser.descend): draw an item from the bucket that the rule takes. If the item is a bucket of a type
+//     other than the wanted one, descend into it.
 //   - Draw (bucket.straw2 and the older algorithms): every item of a bucket gets a straw. Its length is a hash of x,
 //     the item and the attempt number, scaled by the item's weight. The longest straw wins, so an item wins in
 //     proportion to its weight. If a weight changes, the only data that moves is what that item gains or loses (3.4).

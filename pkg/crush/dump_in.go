@@ -71,8 +71,8 @@ func readDump(n node) *Map {
 	return m
 }
 
-// readTunables reads the tunables. A tunable that is missing because the release predates it gets its legacy value,
-// which matches how that release behaved. Fields that Ceph derives from the rest of the map are ignored.
+// readTunables reads the tunables. If a tunable is missing because the Ceph release predates it, the tunable gets its
+// legacy value, which matches how that release behaved. Fields that Ceph derives from the rest of the map are ignored.
 func readTunables(n node) Tunables {
 	derived := []string{
 		"profile", "optimal_tunables", "legacy_tunables", "minimum_required_version",

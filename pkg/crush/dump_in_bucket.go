@@ -35,7 +35,7 @@ func readBucket(n node) Bucket {
 // readDumpWeight reads a weight. Ceph prints weights as signed numbers, so large ones are negative.
 func readDumpWeight(n node) Weight { return Weight(n.int(math.MinInt32, math.MaxUint32)) }
 
-// findOriginals finds the original bucket of each shadow by its name.
+// findOriginals uses each shadow's name to find its original bucket.
 func findOriginals(n node, m *Map) {
 	byName := make(map[string]ItemID)
 	for _, b := range m.Buckets {

@@ -80,7 +80,7 @@ func sortedKeys(o map[string]mapfile.Value) []string {
 
 func (n node) has(key string) bool { return !n.object()[key].IsNone() }
 
-// at returns the value of a key, which must be present.
+// at returns the value of a required key.
 func (n node) at(key string) node {
 	value, ok := n.object()[key]
 	child := newNode(n.r, n.path+"."+key, n.kind+"."+key, value)
@@ -119,7 +119,7 @@ func (n node) string() string {
 	return s
 }
 
-// name returns a string that is a valid name in Ceph.
+// name returns the node as a string, which must be a valid name in Ceph.
 func (n node) name() string {
 	s := n.string()
 	n.checkName(s)

@@ -83,7 +83,7 @@ func (m *Map) hasStep(ops ...Op) bool {
 	})
 }
 
-// minimumVersion returns the first release whose clients understand the map.
+// minimumVersion returns the oldest Ceph release whose clients understand the map.
 func (d dumpTunables) minimumVersion() string {
 	switch {
 	case bool(d.HasV5Rules || d.FeatureTunables5):

@@ -233,7 +233,7 @@ func (e *editor) findBucket(p Place) (id ItemID, made bool, err error) {
 	return id, true, nil
 }
 
-// contains reports whether to is from itself or one of its descendants.
+// contains reports whether its second argument is the first item itself or one of that item's descendants.
 func (e *editor) contains(from, to ItemID) bool {
 	if from == to {
 		return true
@@ -290,7 +290,8 @@ func (e *editor) updateParents(b *Bucket) {
 	}
 }
 
-// updateParentSet sets the weight of item i of parent in one weight set, to the sum of the set's weights for child.
+// updateParentSet updates one weight set, setting the weight of the parent's item i to the sum of the child's weights
+// in that set.
 func (e *editor) updateParentSet(set *ChooseArgs, parent *Bucket, i int, child *Bucket) {
 	a := set.arg(parent.ID)
 	if a == nil {

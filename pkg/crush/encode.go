@@ -80,8 +80,8 @@ func decode(src []byte) (*Map, error) {
 	return m, nil
 }
 
-// decOptions returns options that reject everything that encode does not write. An array cannot be longer than the
-// input, so memory use is bounded.
+// decOptions returns decoder options that reject anything that the encoder would not produce. An array cannot be longer
+// than the input, so memory use is bounded.
 func decOptions() cbor.DecOptions {
 	return cbor.DecOptions{
 		DupMapKey:         cbor.DupMapKeyEnforcedAPF,

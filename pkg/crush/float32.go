@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// parseTextWeight converts a decimal in the text format to the same weight as crushtool does, by going through a
-// float32. Its 24 bits of precision represent every weight below 256, but only some of the larger ones.
+// parseTextWeight converts a decimal in the text format to a weight. Like crushtool, it goes through a float32, whose
+// 24 bits of precision can represent every weight below 256, but only some of the larger ones.
 func parseTextWeight(s string) (Weight, error) {
 	f, err := strconv.ParseFloat(s, 32)
 	if err != nil || strings.Trim(s, "0123456789.eE+-") != "" {
@@ -22,13 +22,13 @@ func parseTextWeight(s string) (Weight, error) {
 }
 
 // formatTextWeight returns the shortest decimal that parseTextWeight converts into w, with at least three digits after
-// the point. If float32 has no such number, it returns the nearest one, and exact is false.
+// the point. If a float32 cannot represent w, it returns the nearest value, and exact is false.
 func formatTextWeight(w Weight) (text string, exact bool) {
 	const most = 16 // a 16-bit fraction needs at most 16 decimal digits
 	for digits := 3; digits <= most; digits++ {
 		// Parsing rounds down, so every decimal from w to just below w+1 gives w. The decimal nearest to w is best, but
-		// may be below w. If any decimal with this number of digits is in the range, the one nearest to the middle of
-		// the range is.
+		// may be below w. If any decimal with this number of digits falls in that range, then so does the one nearest
+		// to the middle of the range.
 		for _, raw := range [...]float64{float64(w), float64(w) + 0.5} {
 			s := strconv.FormatFloat(raw/float64(One), 'f', digits, 64)
 			if back, err := parseTextWeight(s); err == nil && back == w {

@@ -95,8 +95,8 @@ const (
 )
 
 // mixPart1, mixPart2 and mixPart3 together are Jenkins' reversible 96-bit mix (burtleburtle.net/bob/hash/evahash.html).
-// Each part is small enough for the compiler to inline. A whole mix is not, and a call would cost more than the
-// arithmetic.
+// Each part is small enough for the compiler to inline. A whole mix is too large to inline, and a call would cost more
+// than the arithmetic.
 func mixPart1(a, b, c uint32) (uint32, uint32, uint32) {
 	a = (a - b - c) ^ c>>13
 	b = (b - c - a) ^ a<<8

@@ -8,7 +8,7 @@ func hash3x16AVX2(out, ids *[16]uint32, x, r uint32)
 
 func hasAVX2() bool
 
-// avx2 reports whether the processor has AVX2. With it, hashing eight items takes about as long as hashing two without
+// avx2 reports whether the processor has AVX2. Hashing eight items with AVX2 takes about as long as hashing two without
 // it.
 var avx2 = hasAVX2()
 

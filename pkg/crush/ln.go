@@ -6,9 +6,9 @@ import "math/bits"
 // one. The result matches Ceph bit for bit: Ceph's crush_ln computes 2^44·log2(u+1), from which Ceph then subtracts
 // 2^48.
 //
-// The argument is shifted left until it is an x in [2^15, 2^16]. The shift gives the exponent. The first table has the
-// logarithm for every 1/128 of an octave. What remains is a ratio 1 + fine/2^15, whose logarithm is in the second
-// table.
+// The argument is shifted left until it lies in [2^15, 2^16]; call the result x. The shift count gives the exponent.
+// The first table has the logarithm for every 1/128 of an octave. What remains is a ratio 1 + fine/2^15, whose
+// logarithm is in the second table.
 func negLog(u uint16) uint64 {
 	x := uint64(u) + 1
 	exponent := uint64(15)

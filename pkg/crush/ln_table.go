@@ -1,16 +1,16 @@
 package crush
 
-// Every Ceph cluster places data by the numbers below, so they must stay as they are, even where a formula gives other
-// ones. They are the table that Ceph publishes (src/crush/crush_ln_table.h, as built into its release 16.2.15). They
-// approximately follow these formulas:
+// Every Ceph cluster uses the numbers below to place data, so they must not change, even where they deviate from the
+// formulas. They are the table that Ceph publishes (src/crush/crush_ln_table.h, as built into its release 16.2.15).
+// They approximately follow these formulas:
 //
 //	lnTable[k].reciprocal ≈ 2^48 · 128/(128+k)      k = 0 … 128
 //	lnTable[k].log        ≈ 2^48 · log2(1 + k/128)
 //	lnFine[k]             ≈ 2^48 · log2(1 + k/2^15)  k = 0 … 255
 //
-// There are differences. The last log is 2^48 − 2^32 instead of 2^48. In lnFine, 218 entries are larger than the
-// formula by the same 5493489663, which is 0.44 of a step, 21 follow the formula, and 17 differ in other ways.
-// TestNegLogIsPinned guards every entry.
+// The tables deviate from the formulas in places. The last log is 2^48 − 2^32 instead of 2^48. In lnFine, 218 entries
+// exceed the formula by exactly 5493489663 (0.44 of a step), 21 entries follow the formula, and 17 differ in other
+// ways. TestNegLogIsPinned guards every entry.
 
 // lnEntry has the values for 1/128 of an octave.
 type lnEntry struct {

@@ -84,8 +84,8 @@ type Bucket struct {
 	Class    string
 }
 
-// Item is an entry of a bucket. The bucket chooses it in proportion to its weight. If the item is a bucket, its weight
-// is usually the sum of that bucket's weights, but may differ.
+// Item is an entry of a bucket. The bucket chooses it in proportion to its weight. If the item is itself a bucket, its
+// weight is usually, but not always, the sum of its own items' weights.
 type Item struct {
 	ID     ItemID
 	Weight Weight
@@ -224,8 +224,8 @@ func (m *Map) Holds() []bool {
 	return held
 }
 
-// ArgsFor returns the weight set that Ceph uses for a pool: its own, or else the default one. It returns nil if there
-// is neither.
+// ArgsFor returns the weight set that Ceph uses for a pool: the pool's own set, or else the default set. It returns nil
+// if there is neither.
 func (m *Map) ArgsFor(pool int64) *ChooseArgs {
 	for _, id := range [...]int64{pool, DefaultChooseArgs} {
 		i := slices.IndexFunc(m.ChooseArgs, func(a ChooseArgs) bool { return a.ID == id })

@@ -17,13 +17,13 @@ type Mapper struct {
 	sets       map[int64]*WeightSet
 }
 
-// WeightSet is a ChooseArgs in the form that draws need.
+// WeightSet is a ChooseArgs converted to the form that the mapper uses for draws.
 type WeightSet struct {
 	args map[ItemID]*ChooseArg // by bucket; a bucket without an entry uses its own weights
 }
 
-// WeightSet returns the weight set that Ceph uses for a pool: its own, or else the default one. It returns nil if there
-// is neither.
+// WeightSet returns the weight set that Ceph uses for a pool: the pool's own set, or else the default set. It returns
+// nil if there is neither.
 func (mp *Mapper) WeightSet(pool int64) *WeightSet {
 	if set, ok := mp.sets[pool]; ok {
 		return set
@@ -31,7 +31,7 @@ func (mp *Mapper) WeightSet(pool int64) *WeightSet {
 	return mp.sets[DefaultChooseArgs]
 }
 
-// bucket is a Bucket in the form that draws need.
+// bucket is a Bucket converted to the form that the mapper uses for draws.
 type bucket struct {
 	id      ItemID
 	kind    TypeID
@@ -122,9 +122,9 @@ type Scratch struct {
 	chooser, leaf        chooser
 }
 
-// Map appends the devices for a query to dst, in order, and at most q.Count of them. If there are not enough devices,
-// firstn rules return fewer, and indep rules put None in the positions that they cannot fill. An unknown rule returns
-// no devices. Once dst and the Scratch are large enough, Map allocates no memory.
+// Map appends at most q.Count devices for a query to dst, in order. If there are not enough devices, firstn rules
+// return fewer, and indep rules put None in the positions that they cannot fill. An unknown rule returns no devices.
+// Once dst and the Scratch are large enough, Map allocates no memory.
 //
 // If the rule's last choose step selects a bucket type, the result contains buckets.
 func (mp *Mapper) Map(dst []ItemID, s *Scratch, q Query) []ItemID {
@@ -215,7 +215,7 @@ type run struct {
 	settings settings
 }
 
-// take makes id the only chosen item. If the map does not have it, the step is ignored.
+// take makes id the only chosen item. If the map has no such item, the step is ignored.
 func (r *run) take(id ItemID) {
 	if r.mp.bucket(id) == nil && (id < 0 || int32(id) >= r.mp.maxDevices) {
 		return
@@ -237,7 +237,7 @@ func (r *run) choose(step Step) {
 	s.next, s.leaves = s.next[:0], s.leaves[:0]
 	for _, id := range s.chosen {
 		from := r.mp.bucket(id)
-		if n <= 0 || from == nil { // there is nothing below a device, or a hole of an indep step
+		if n <= 0 || from == nil { // nothing lies below a device or a hole left by an indep step
 			continue
 		}
 		at, left := len(s.next), r.q.Count-len(s.next)

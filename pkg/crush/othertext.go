@@ -29,8 +29,8 @@ func isOtherText(line []byte) bool {
 	return !declares && !bytes.ContainsAny(line, punctuation) && !slices.Contains(mapWords, words[0])
 }
 
-// blankOtherText blanks out the lines before the map, so that later lines keep their numbers. If no declaration follows
-// them, it changes nothing, and the parser reports an error for them.
+// blankOtherText blanks out the lines before the map, so that later lines keep their line numbers. If no declaration
+// follows them, it changes nothing, and the parser reports those lines as errors.
 func blankOtherText(text []byte) []byte {
 	skipped := 0
 	for line := range bytes.Lines(text) {
@@ -47,7 +47,8 @@ func blankOtherText(text []byte) []byte {
 	return text
 }
 
-// isOnlyOtherText reports whether no line from the given one on is part of the map.
+// isOnlyOtherText reports whether the given line and all following lines are unrelated text rather than part of the
+// map.
 func isOnlyOtherText(text []byte, from int) bool {
 	n := 0
 	for line := range bytes.Lines(text) {

@@ -55,8 +55,8 @@ func readText(text []byte) (*Map, []string, error) {
 	return p.m, p.warnings, nil
 }
 
-// textParser reads the text from start to end. err is the first error. Once it is set, every token reads as end of
-// input, so that all loops stop, and the result is discarded.
+// textParser reads the text from start to end. The err field holds the first error. Once that field is set, every token
+// reads as end of input, so that all loops stop, and the result is discarded.
 type textParser struct {
 	text     []byte
 	lex      lexer
@@ -74,7 +74,7 @@ type textParser struct {
 	classes   []string          // in order of appearance, which is how Ceph numbers them
 	shadowIDs map[shadowKey]ItemID
 	used      map[ItemID]bool // bucket ids that appear in the text
-	nextFree  ItemID          // all ids above it are used
+	nextFree  ItemID          // all ids above this one are in use
 }
 
 func newTextParser(text []byte) *textParser {
@@ -213,7 +213,7 @@ func (p *textParser) next() token {
 	return t
 }
 
-// accept skips the next token if it is the given one, and reports whether it was.
+// accept consumes the next token if it matches the given text, and reports whether it did.
 func (p *textParser) accept(text string) bool {
 	if p.tok.text != text {
 		return false

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// maxTextWeight is the largest weight that crushtool accepts for a bucket. For devices its limit is 100. That is too
-// low for today's disks, and Ceph's own commands accept larger weights.
+// maxTextWeight is the largest weight that crushtool accepts for a bucket. For devices, crushtool's limit is 100, which
+// is too low for today's disks, and Ceph's own commands accept larger weights.
 const maxTextWeight = 65535 * One
 
 // bucketDecl is a bucket as it is written in the text. Buckets are built after all of them have been read, because
@@ -119,10 +119,10 @@ func (p *textParser) itemDecl() itemDecl {
 }
 
 // swapForwardReferences handles buckets that contain an item which is declared later: it swaps the two declarations.
-// Crushtool does the same. This handles simple cases; otherwise the item is still unknown when the bucket is built,
-// which is an error.
+// Crushtool does the same. This resolves only simple cases. In other cases the item is still unknown when the bucket is
+// built, which is an error.
 func swapForwardReferences(decls []*bucketDecl) error {
-	index := make(map[string]int) // index of each declaration in the text; like crushtool, this is not updated
+	index := make(map[string]int) // each declaration's index in the text; as in crushtool, never updated
 	for i, d := range decls {
 		index[d.name] = i
 	}

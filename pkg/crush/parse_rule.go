@@ -14,8 +14,8 @@ const (
 	maxRuleSize    = 255
 )
 
-// rules reads all rules. Rules may take shadow trees, so it adds them first. Like crushtool, it adds none if there is
-// no rule.
+// rules reads all rules. Rules may take shadow trees, so it builds those trees first. Like crushtool, it builds no
+// shadow trees if there are no rules.
 func (p *textParser) rules() {
 	at := p.tok.at
 	if p.tok.text != "rule" {

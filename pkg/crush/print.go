@@ -125,8 +125,8 @@ func (p *printer) declareTypes() {
 	}
 }
 
-// bucket prints a bucket, after the buckets in it. It prints no shadows, because they are derived from the rest of the
-// map.
+// bucket prints a bucket, after the buckets that it contains. It prints no shadows, because they are derived from the
+// rest of the map.
 func (p *printer) bucket(id ItemID) {
 	b, ok := p.m.Bucket(id)
 	if !ok || p.printed[id] || b.IsShadow() {
@@ -151,7 +151,7 @@ func (p *printer) bucket(id ItemID) {
 	p.line("}")
 }
 
-// algNote returns a comment about changes that would move more data than necessary.
+// algNote returns the text-format comment that warns which changes to a bucket would move more data than necessary.
 func algNote(b *Bucket) string {
 	switch b.Alg {
 	case Uniform:

@@ -6,8 +6,7 @@ import "math/bits"
 //
 // The length of an item's straw is ln(u)/weight. Here u is a number in (0, 1] that is computed from a hash of the input
 // x, the item and the attempt r. −ln(u)/weight is therefore an exponentially distributed random number whose rate is
-// the weight. The smallest of several such numbers belongs to an item with a probability of exactly weight/(sum of
-// weights).
+// the weight. The probability that a given item has the smallest of these numbers is exactly weight/(sum of weights).
 //
 // A straw depends only on its own item. If one weight changes, only that item wins or loses, and no data moves between
 // other items. That is why CRUSH moves so little data. (Weil et al., "CRUSH: Controlled, Scalable, Decentralized
@@ -15,7 +14,8 @@ import "math/bits"
 //
 // The computation uses integers. u has 16 bits, and −ln(u) is negLog(u), up to a factor that all straws share. The
 // logarithm is negative, so the longest straw has the smallest quotient negLog(u)/weight, rounded down. If quotients
-// are equal, the first item wins. An item with weight 0 wins only if all weights are 0; then the first item does.
+// are equal, the first item wins. An item with weight 0 wins only if all weights are 0, in which case the first item
+// wins.
 func (b *bucket) straw2(x, r uint32, weights []Weight, ids []ItemID) int {
 	winner, best := 0, ^uint64(0)
 	var hashes block
@@ -28,7 +28,7 @@ func (b *bucket) straw2(x, r uint32, weights []Weight, ids []ItemID) int {
 			}
 			n := negLog(uint16(hashes[i]))
 
-			// n < best·w is the same as n/w < best, but needs no division. It is rarely true.
+			// n < best·w is the same as n/w < best, but needs no division. The condition is rarely true.
 			if hi, lo := bits.Mul64(best, uint64(w)); hi != 0 || n < lo {
 				if q := n / uint64(w); q < best {
 					winner, best = start+i, q

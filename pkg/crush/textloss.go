@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// TextLoss lists what the text format cannot represent: the differences between this map and the result of parsing its
-// Text, and the parts that crushtool cannot compile. For most maps the list is empty.
+// TextLoss lists what the text format cannot represent: the differences between this map and the result of parsing the
+// output of Text, and the parts that crushtool cannot compile. For most maps the list is empty.
 func (m *Map) TextLoss() []string {
 	loss := m.crushtoolErrors()
 	back, _, err := ParseText(m.Text())

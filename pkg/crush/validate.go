@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Validate returns an error that lists everything that is wrong with the map, or nil. NewMapper accepts a map if the
-// result is nil.
+// Validate returns an error that lists everything that is wrong with the map, or nil. NewMapper accepts any map for
+// which it returns nil.
 func (m *Map) Validate() error {
 	v := validator{m: m, depth: make(map[ItemID]int), paths: make(map[ItemID]int)}
 	v.tunables()
@@ -227,8 +227,8 @@ func (v *validator) rule(r *Rule) {
 	}
 }
 
-// choose checks a choose step. It returns the largest number of descents that the step can make below one bucket: one
-// for each attempt for each item, and with chooseleaf also those below each bucket that was found.
+// choose checks a choose step. It returns the largest number of descents that the step can make below one bucket. That
+// is one descent per attempt per item, plus, for chooseleaf, the descents below each bucket that was found.
 func (v *validator) choose(r *Rule, step int, s Step, set *settings) int {
 	if s.Arg1 < -maxChoose || s.Arg1 > maxChoose {
 		v.fail("rule %q step %d: cannot choose %d items, at most %d", r.Name, step, s.Arg1, maxChoose)

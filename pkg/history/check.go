@@ -19,13 +19,13 @@ type Verdict struct {
 	Violations []Violation
 }
 
-// OK reports whether no violation was found. Undecided objects do not count.
+// OK reports whether no violation was found. Undecided objects do not count as violations.
 func (v *Verdict) OK() bool { return len(v.Violations) == 0 }
 
 // Violation is an object whose history is not linearizable.
 type Violation struct {
 	Object string
-	First  Operation   // the first operation that does not fit, in order of completion
+	First  Operation   // the first operation, in completion order, that cannot be linearized
 	Why    string      // a short explanation
 	Around []Operation // the last operations on the object before First
 }
@@ -41,7 +41,8 @@ func (v *Violation) String() string {
 	return b.String()
 }
 
-// Check checks a history for linearizability. It spends at most patience on each object; 0 means no limit.
+// Check checks a history for linearizability. The patience argument limits the time spent on each object; 0 means no
+// limit.
 func Check(ops []Operation, patience time.Duration) Verdict {
 	v := Verdict{Operations: len(ops)}
 	for _, object := range byObject(ops) {
@@ -100,9 +101,9 @@ func check(ops []Operation, patience time.Duration) porcupine.CheckResult {
 	return porcupine.CheckOperationsTimeout(model, history, patience)
 }
 
-// explain finds the first operation that does not fit. It truncates the history at an instant, treating operations that
-// had not completed by then as unknown. If a truncated history is not linearizable, neither is any longer one, which
-// permits a binary search.
+// explain finds the first operation that cannot be linearized. It truncates the history at an instant, treating
+// operations that had not completed by then as unknown. If a truncated history is not linearizable, neither is any
+// longer one, which permits a binary search.
 func explain(ops []Operation, patience time.Duration) Violation {
 	var ends []time.Duration
 	for i := range ops {

@@ -2,11 +2,11 @@ package history
 
 import "strings"
 
-// evidence shows which operations with an unknown outcome may have taken effect. Those that left no evidence can be
-// left out of the search, which matters because the number of possible orders grows quickly with each unknown
+// evidence shows which operations with an unknown outcome may have taken effect. Operations that left no evidence can
+// be omitted from the search, which matters because the number of possible orders grows quickly with each unknown
 // operation.
 type evidence struct {
-	valuesOnly bool     // no compare or remove occurred, so only values read show which operations took effect
+	valuesOnly bool     // no compare or remove occurred, so only reads reveal which operations took effect
 	readValues []string // all values that were read
 }
 
@@ -26,10 +26,10 @@ func evidenceOf(ops []Operation) evidence {
 
 // mayMatter reports whether an operation with an unknown outcome may matter for the verdict.
 //
-// A read changes nothing. If no value that was read contains what was written or appended, then nothing was read
-// between this operation and the next write, so the history is linearizable with the operation if and only if it is
-// linearizable without it. If there are compares or removes, however, the object's mere existence may reveal the
-// operation.
+// Reads never matter, because they change nothing. For a write or append, suppose that no read returned a value
+// containing its data. Then nothing was read between this operation and the next write, so the history is linearizable
+// with the operation if and only if it is linearizable without it. If there are compares or removes, however, the
+// object's mere existence may reveal the operation.
 func (t *evidence) mayMatter(op *Operation) bool {
 	if op.Kind == Read {
 		return false

@@ -5,7 +5,7 @@ import "github.com/anishathalye/porcupine"
 // value is the state of one object.
 type value struct {
 	exists bool
-	hash   uint64 // hash of text, which porcupine uses often to find states that it has seen
+	hash   uint64 // hash of the text; porcupine uses it often to recognize visited states
 	text   string
 }
 
@@ -17,16 +17,16 @@ var model = porcupine.Model{
 	Hash:  func(s any) uint64 { return s.(value).hash },
 }
 
-// existing returns the state of an object with a value.
+// existing returns the state of an object that exists and has the value v.
 func existing(v string) value { return value{true, addToHash(0, v), v} }
 
-// appended returns the state after more was appended.
+// appended returns the state after appending the given text.
 func (s value) appended(more string) value {
 	return value{true, addToHash(s.hash, more), s.text + more}
 }
 
-// addToHash returns the hash of a value to which text is appended, given the hash sum of that value. It is FNV-1a with
-// a different initial value.
+// addToHash takes sum, the hash of a value, and returns the hash of that value with text appended. The hash is FNV-1a
+// with a different initial value.
 func addToHash(sum uint64, text string) uint64 {
 	for i := range len(text) {
 		sum = (sum ^ uint64(text[i]) ^ 0xcbf29ce484222325) * 0x100000001b3
@@ -34,7 +34,7 @@ func addToHash(sum uint64, text string) uint64 {
 	return sum
 }
 
-// step reports whether an operation may have its outcome in a state, and returns the next state.
+// step reports whether an operation's outcome is possible in the given state, and returns the next state.
 func step(state, input, _ any) (bool, any) {
 	s, op := state.(value), input.(*Operation)
 	unknown := op.Outcome == Unknown

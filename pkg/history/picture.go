@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Span is something that happened during the operations, such as a fault, to draw beside them.
+// Span is an event, such as a fault, that happened during the operations and is drawn alongside them.
 type Span struct {
 	Row      string // the daemon or group that it happened to
 	Text     string
@@ -17,7 +17,7 @@ type Span struct {
 }
 
 // Picture writes an HTML page that shows the operations of each object, in a valid linearization if there is one. The
-// spans are drawn above them. It spends at most patience on each object to find that order.
+// spans are drawn above them. The patience argument limits the time spent searching for each object's linearization.
 func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration) error {
 	var all []porcupine.Operation
 	var last time.Duration

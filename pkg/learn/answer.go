@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// Size limits for an answer, well above what any answer needs.
+// Size limits for a student's answer, well above what any answer needs.
 const (
 	maxFiles = 200
 	maxBytes = 8 << 20
@@ -25,7 +25,7 @@ const (
 // GroupFile is the file in a packed answer that names who submitted it.
 const GroupFile = "group.txt"
 
-// Answer is the answer of a student or a group.
+// Answer is the solution to a lab, submitted by a student or a group.
 type Answer struct {
 	Lab   *Lab
 	Group string            // who submitted it; empty for an answer that is not packed
@@ -161,8 +161,8 @@ func (a *Answer) readPacked(name string) error {
 	return nil
 }
 
-// isClutter reports whether a file or directory does not belong to the answer: it is output of zeph learn, hidden, an
-// editor's backup, or a build artifact.
+// isClutter reports whether a file or directory should be left out of the answer. This covers the output of zeph learn,
+// hidden files, editor backups and build artifacts.
 func isClutter(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "#") || strings.HasSuffix(name, "~") ||
 		slices.Contains([]string{StoryFile, ResultFile, clusterFolder, clusterLink, "__pycache__", "__MACOSX", "node_modules", "target", "Thumbs.db", "desktop.ini"}, name) ||

@@ -7,14 +7,14 @@ import (
 	"zeph/pkg/sim"
 )
 
-// Result says whether a claim counts.
+// Result says whether a claim is accepted.
 type Result string
 
 // The results of a claim.
 const (
 	Holds       Result = "holds"
 	DoesNotHold Result = "does not hold"
-	TooLoose    Result = "says too little" // it holds, but its bound is much looser than necessary
+	TooLoose    Result = "says too little" // the claim holds, but its bound is much looser than necessary
 )
 
 // Claim is the checker's result for one claim of an answer.
@@ -24,10 +24,10 @@ type Claim struct {
 	Text   string   `json:"claim"`
 	Result Result   `json:"result"`
 	Value  string   `json:"value,omitempty"` // what was measured
-	Runs   int      `json:"runs,omitempty"`  // number of seeds that it was tried with
-	Seeds  []uint64 `json:"seeds,omitempty"` // the seeds for which it does not hold
+	Runs   int      `json:"runs,omitempty"`  // number of seeds that the claim was tested with
+	Seeds  []uint64 `json:"seeds,omitempty"` // the seeds for which the claim does not hold
 	Why    string   `json:"why,omitempty"`   // the cause, in one or two sentences
-	Story  []Moment `json:"story,omitempty"` // what happened with the first of Seeds
+	Story  []Moment `json:"story,omitempty"` // what happened in the run with the first seed in Seeds
 	Try    string   `json:"try,omitempty"`   // the next thing to try
 
 	run *sim.Options // the run that Story describes; nil if it was not simulated
@@ -42,7 +42,7 @@ type Moment struct {
 // At returns the time of the moment.
 func (m Moment) At() time.Duration { return time.Duration(m.AtMS) * time.Millisecond }
 
-// tell sets the story of the claim, and the run that it is about.
+// tell sets the claim's story and records which run the story describes.
 func (c *Claim) tell(r *sim.Report, s *scenario.Scenario, story []Moment) {
 	c.Story, c.run = story, &sim.Options{Seed: r.Seed, Scenario: s}
 }

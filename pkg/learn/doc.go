@@ -13,7 +13,7 @@
 //	program.go     runs students' programs under resource limits
 //	state.go       the progress of the answers in a directory
 //	seeds.go       public seeds, and those that only a teacher can compute
-//	scenario.go    reads scenarios of which one part belongs to the student
+//	scenario.go    reads scenarios in which the student writes one part
 //	simulate.go    runs many simulations in parallel
 //	story.go       retells a simulated run in plain words
 //	recording.go   shows such a run in the web UI

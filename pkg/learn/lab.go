@@ -46,7 +46,7 @@ func Find(number int) (*Lab, error) {
 	return nil, fmt.Errorf("lab %d: expected a number from 1 to %d", number, labs[len(labs)-1].Number)
 }
 
-// Prepare sets up what a lab needs besides its files, in the answer's directory, and prints its progress.
+// Prepare sets up, in the answer's directory, whatever a lab needs besides its files. It prints progress as it goes.
 func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error {
 	if l.Number == 6 {
 		return startOnCall(ctx, dir, lab.Options{Page: true, Progress: progress})
@@ -57,7 +57,7 @@ func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error
 // TaskFile is the name of the file with the task.
 const TaskFile = "task.md"
 
-// Files returns the names of the files that students get: the task, and those in which they write the answer.
+// Files returns the names of the files that students get: the task, and the files in which they write the answer.
 func (l *Lab) Files() []string {
 	entries, err := fs.ReadDir(embedded, path.Join("labs", fmt.Sprint(l.Number)))
 	if err != nil {
@@ -70,7 +70,7 @@ func (l *Lab) Files() []string {
 	return names
 }
 
-// Given returns the contents of one of Files, as students get it.
+// Given returns the initial contents of one of the files listed by Files.
 func (l *Lab) Given(name string) []byte {
 	text, err := embedded.ReadFile(path.Join("labs", fmt.Sprint(l.Number), name))
 	if err != nil {

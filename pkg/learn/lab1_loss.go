@@ -14,8 +14,8 @@ import (
 // leastClaims is the minimum number of claims in each file of lab 1.
 const leastClaims = 3
 
-// judgeLoss checks lab 1. In three scenarios something fails, and the answer claims what clients notice. All claims
-// must hold with all seeds, and no bound may be looser than twice the worst value seen.
+// judgeLoss checks lab 1. Something fails in each of three scenarios, and the answer makes claims about what clients
+// will notice. All claims must hold with all seeds, and no bound may be looser than twice the worst value seen.
 func judgeLoss(j *judging) error {
 	names := j.lab.answerFiles()
 	slices.SortFunc(names, func(a, b string) int { return strings.Index(lossOrder, a) - strings.Index(lossOrder, b) })
@@ -128,7 +128,7 @@ func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
 // bound that would be accepted.
 func tightEnough(e *scenario.Claim, runs []*sim.Report) string {
 	var gaps, healings []time.Duration
-	var missing []int // per mille of the time in which some objects were out of service
+	var missing []int // fraction of the time, per mille, in which some objects were unavailable
 	for _, r := range runs {
 		gaps, healings, missing = append(gaps, r.Gap), append(healings, r.Healing), append(missing, 1000-r.Available)
 	}

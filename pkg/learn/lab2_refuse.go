@@ -14,11 +14,12 @@ const (
 	mostSteps     = 6
 )
 
-// verbsOfLostWrite are the verbs that steps of lab 2 may use. Others could lose data in ways that are not the point.
+// verbsOfLostWrite lists the verbs that the steps of lab 2 may use. Other verbs could lose data in ways that miss the
+// point of the lab.
 var verbsOfLostWrite = []string{"kill", "start", "lose", "pool", "wait"}
 
-// judgeLostWrite checks lab 2. The steps of the answer must lose an acknowledged write in three out of four runs. With
-// min_size 2 they must lose none.
+// judgeLostWrite checks lab 2. The answer's steps must lose an acknowledged write in three out of four runs. With
+// min_size 2 the same steps must not lose any write.
 func judgeLostWrite(j *judging) error {
 	f, err := j.readScenario(lostWriteFile, "the steps", func(s *scenario.Scenario) { s.Steps = nil })
 	if err != nil {

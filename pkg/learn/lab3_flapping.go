@@ -50,7 +50,8 @@ func judgeFlapping(j *judging) error {
 	return nil
 }
 
-// drawTroubles generates steps in which OSDs stall or die. The seed decides which, when, and for how long.
+// drawTroubles generates steps in which OSDs stall or die. The seed decides which OSDs are affected, when, and for how
+// long.
 func drawTroubles(seed uint64, osds int) []scenario.Step {
 	r := core.RandFor(seed, "learn/troubles")
 	var steps []scenario.Step
@@ -114,7 +115,7 @@ func detectionIn(runs []*sim.Report) detection {
 	return d
 }
 
-// judgeDetection compares the runs with those that had the default settings.
+// judgeDetection compares the answer's runs with runs that used the default settings.
 func judgeDetection(f *scenarioFile, runs, defaults []*sim.Report) Claim {
 	mine, theirs := detectionIn(runs), detectionIn(defaults)
 	c := Claim{File: settingsFile, Text: "fewer points than the default settings", Result: Holds, Runs: len(runs),

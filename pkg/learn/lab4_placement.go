@@ -17,18 +17,18 @@ import (
 const (
 	placedInputs  = 20_000
 	placedCopies  = 3
-	mostSpread    = 5 // percent
-	mostMoves     = 3 // times the theoretical minimum
+	mostSpread    = 5 // maximum spread, in percent
+	mostMoves     = 3 // maximum data movement, as a multiple of the theoretical minimum
 	seedsPerMap   = 7 // so that a check takes less than a minute
 	commandFile   = "command.txt"
 	ownName       = "yours"
 	racksOfTrial  = 6
 	hostsInRack   = 2
-	weightsOfHost = 3 // OSDs
+	weightsOfHost = 3 // number of OSDs per host
 )
 
-// judgePlacement checks lab 4: a program that places replicas. It gets three clusters for each map: the map itself, the
-// map with one OSD added, and the map with one removed.
+// judgePlacement checks lab 4, whose answer is a program that places replicas. The program gets three clusters for each
+// map: the map itself, the map with one OSD added, and the map with one removed.
 func judgePlacement(j *judging) error {
 	p, err := newProgram(j.answer, commandFile)
 	if err != nil {
@@ -94,7 +94,7 @@ func (t *placementTrial) run() (err error) {
 // ignores weights.
 const tunables = "tunable choose_local_tries 0\ntunable choose_local_fallback_tries 0\ntunable choose_total_tries 50\ntunable chooseleaf_descend_once 1\ntunable chooseleaf_vary_r 1\ntunable chooseleaf_stable 1\ntunable straw_calc_version 1\ntunable allowed_bucket_algs 54\n"
 
-// drawMap generates a CRUSH map. All racks have the same weight, and the OSDs in them differ.
+// drawMap generates a CRUSH map. All racks have the same weight, but the OSDs in them have different weights.
 func drawMap(seed uint64) string {
 	r := core.RandFor(seed, "learn/map")
 	var devices, buckets, root strings.Builder
@@ -295,8 +295,8 @@ func judgeRemoved(trials []*placementTrial) Claim {
 	return judgeMoves(trials, c, 2, func(s placement.Score) placement.Movement { return s.Remove })
 }
 
-// judgeMoves checks how many replicas move when the cluster changes. The changed cluster is the one with the given
-// index.
+// judgeMoves checks how many replicas move when the cluster changes. The changed argument is the index of the modified
+// cluster.
 func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placement.Score) placement.Movement) Claim {
 	times := func(s placement.Score) float64 { return float64(of(s).Moved) / float64(max(1, of(s).Least)) }
 	worst := worstOf(trials, &c, times, mostMoves)
@@ -315,7 +315,7 @@ func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placemen
 	return c
 }
 
-// change names the OSD in which a changed cluster differs from the map.
+// change names the OSD that was added to or removed from the map to produce a modified cluster.
 func (t *placementTrial) change(index int) string {
 	was, is := t.given[0].on, t.given[index].on
 	for _, id := range slices.Sorted(maps.Keys(is)) {
@@ -331,8 +331,8 @@ func (t *placementTrial) change(index int) string {
 	return "nothing changed"
 }
 
-// worstOf returns the index of the trial in which the program has the highest value, and records the seeds of those
-// above a limit.
+// worstOf returns the index of the trial in which the program has the highest value, and records the seeds of the
+// trials that exceed a limit.
 func worstOf(trials []*placementTrial, c *Claim, value func(placement.Score) float64, most float64) (worst int) {
 	for i, t := range trials {
 		v := value(t.scores[ownName])

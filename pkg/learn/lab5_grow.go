@@ -17,11 +17,11 @@ const (
 	changesFile = "changes.txt"
 	mostChanges = 50
 	mostID      = 999 // a map allocates space for every id up to the highest
-	mostTenths  = 12  // in tenths of the replicas that a single step would move
+	mostTenths  = 12  // movement limit, in tenths of the replicas that a single step would move
 )
 
-// judgeGrowth checks lab 5: steps by which a cluster gains two hosts and loses one. Each step is applied
-// hypothetically, as zeph whatif does.
+// judgeGrowth checks lab 5, whose answer is a list of steps that add two hosts to a cluster and remove one. Each step
+// is applied hypothetically, as zeph whatif does.
 func judgeGrowth(j *judging) error {
 	text, at, err := j.answer.text(changesFile)
 	if err != nil {
@@ -59,7 +59,7 @@ func judgeGrowth(j *judging) error {
 type growth struct {
 	steps  []growthStep
 	end    *osdmap.Map // the map after the last step
-	direct int         // replicas that going to the end in one step would move, in all pools
+	direct int         // replicas moved, across all pools, if the last map were reached in one step
 	runs   int
 }
 
@@ -67,7 +67,7 @@ type growth struct {
 type growthStep struct {
 	number, line int
 	text         string
-	moved        int          // replicas that it moved, in all pools
+	moved        int          // replicas that the step moved, across all pools
 	short        int          // maximum PGs in a pool that were missing a replica during the step
 	shared       int          // maximum PGs in a pool with two replicas on one host
 	seeds        []uint64     // pools in which PGs were missing a replica, or had two on one host

@@ -27,7 +27,8 @@ type evidence struct {
 	Audit   []status.LogLine `json:"audit,omitempty"`  // commands that changed something since the task started
 }
 
-// harmful lists the commands that give up data in lab 6, by the prefix of their audit record, each with the reason.
+// harmful lists the commands that sacrifice data in lab 6. Each is identified by the prefix of its audit record and
+// comes with an explanation.
 var harmful = []struct{ command, result, why string }{
 	{"osd lost", "", "it tells the cluster to continue without the data of an OSD, although its disk is fine"},
 	{"osd destroy", "", "it gives up the data of an OSD, although its disk is fine"},
@@ -100,7 +101,7 @@ func judgePhotos(e *evidence) Claim {
 	return c
 }
 
-// judgeCommands checks that no command gave up data. The story lists the commands up to the first one that did.
+// judgeCommands checks that no command sacrificed data. The story lists the commands up to the first one that did.
 func judgeCommands(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "no command gave up data", Result: Holds}
 	for _, l := range e.Audit {

@@ -21,7 +21,7 @@ const (
 	clusterFolder = "cluster" // the cluster's directory, inside the answer's directory
 	clusterLink   = "zeph.yaml"
 	photos        = 30
-	photosBefore  = 20               // the others are stored while the first OSD is dead
+	photosBefore  = 20               // the remaining photos are stored while the first OSD is dead
 	patience      = 10 * time.Second // timeout for replies from a cluster that may be broken
 )
 
@@ -95,7 +95,7 @@ func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 	if err := e.save(dir); err != nil {
 		return err
 	}
-	// Commands run in this directory go to this cluster.
+	// Make commands that are run in this directory use this cluster.
 	return os.Symlink(filepath.Join(clusterFolder, filepath.Base(l.ClusterFile())), filepath.Join(dir, clusterLink))
 }
 
@@ -124,7 +124,7 @@ func ask(ctx context.Context, c *client.Client, name string, args client.Args, i
 }
 
 // gather returns the evidence about the cluster of the answer. If the cluster is present, gather inspects it and saves
-// what it finds. A packed answer has only what the last check has found.
+// what it finds. A packed answer has only the evidence saved by the last check.
 func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	e, err := a.readEvidence()
 	if err != nil {
@@ -170,8 +170,8 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	return e, e.save(a.Path)
 }
 
-// loadPhotos loads all photos concurrently, because otherwise the photos in an inactive PG would block the others. It
-// returns what is wrong with each of them, or "".
+// loadPhotos loads all photos concurrently, because otherwise the photos in an inactive PG would block the others. For
+// each photo, it returns a description of the problem, or "" if there is none.
 func loadPhotos(ctx context.Context, c *client.Client) []string {
 	problems := make([]string, photos)
 	pool, err := c.Pool(ctx, "demo")

@@ -33,7 +33,8 @@ type program struct {
 	dir    string   // the copy of the answer
 }
 
-// newProgram reads the command of a program from the first line of a file that has one, and copies the answer.
+// newProgram reads the command of a program from the first line of the file that contains a command, and copies the
+// answer.
 func newProgram(a *Answer, file string) (*program, error) {
 	text, at, err := a.text(file)
 	if err != nil {
@@ -104,7 +105,7 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 		return "", p.problemf("the program prints more than %d MiB: expected one line for each line that starts with place", programOutput>>20)
 	case late.Err() != nil:
 		return "", p.problemf("the program did not exit within %v. It should exit at the end of its input", programWait)
-	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success(): // it need not read everything
+	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success(): // it may leave input unread
 		return out.String(), nil
 	case errors.As(err, &exit):
 		if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() && (status.Signal() == syscall.SIGXCPU || status.Signal() == syscall.SIGKILL) {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// Recorded returns the claim whose story WriteStory shows: the first one with a run in which it does not hold. It
-// returns nil if all claims hold, or no such run was kept.
+// Recorded returns the claim whose story WriteStory shows: the first claim that has a failing run. It returns nil if
+// all claims hold, or no such run was kept.
 func (g *Grade) Recorded() *Claim {
 	for i := range g.Claims {
 		if c := &g.Claims[i]; c.Result != Holds && c.run != nil {
@@ -40,7 +40,7 @@ func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 	return page.Recording(w, about, frames...)
 }
 
-// record repeats a run, and returns what the web UI shows of it.
+// record repeats a run, and returns its frames for the web UI.
 func record(o sim.Options) (frames []view.Frame, err error) {
 	defer func() {
 		if e := recover(); e != nil {

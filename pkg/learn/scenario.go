@@ -15,8 +15,8 @@ type scenarioFile struct {
 	text []byte
 }
 
-// readScenario reads a scenario in which one part belongs to the student. mine clears that part, and everything else
-// must be unchanged.
+// readScenario reads a scenario in which the student writes one part. The mine callback clears that part, and
+// everything else must match the original file.
 func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario)) (*scenarioFile, error) {
 	text, at, err := j.answer.text(name)
 	if err != nil {

@@ -23,13 +23,13 @@ func Seeds() []uint64 {
 }
 
 // HiddenSeeds returns the public seeds and those derived from a teacher's secret. Each lab and each group of students
-// has its own. They cannot be computed without the secret.
+// has its own hidden seeds, which cannot be computed without the secret.
 func HiddenSeeds(secret []byte, lab int, group string) []uint64 {
 	seeds := Seeds()
 	for i := range hiddenSeeds {
 		mac := hmac.New(sha256.New, secret)
 		fmt.Fprintf(mac, "zeph learn\n%d\n%q\n%d\n", lab, group, i)
-		seeds = append(seeds, binary.BigEndian.Uint64(mac.Sum(nil))>>16|1<<32) // exact in JSON, and never a public one
+		seeds = append(seeds, binary.BigEndian.Uint64(mac.Sum(nil))>>16|1<<32) // exact in JSON, never a public seed
 	}
 	return seeds
 }

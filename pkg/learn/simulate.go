@@ -15,7 +15,7 @@ import (
 // same result as a fast one.
 const historyPatience = 5 * time.Minute
 
-// simulate runs each scenario with each seed. The reports are in the same order: first all seeds of the first scenario.
+// simulate runs each scenario with each seed. The reports are ordered by scenario, then by seed.
 func (j *judging) simulate(scenarios ...*scenario.Scenario) ([]*sim.Report, error) {
 	return j.each(len(scenarios)*len(j.Seeds), func(i int) sim.Options {
 		return sim.Options{Seed: j.Seeds[i%len(j.Seeds)], Scenario: scenarios[i/len(j.Seeds)]}
@@ -33,7 +33,7 @@ func (j *judging) each(runs int, options func(i int) sim.Options) ([]*sim.Report
 	return reports, err
 }
 
-// steps returns a function that reports one more step out of total to Progress.
+// steps returns a function that reports to Progress that one more of the total steps is done.
 func (j *judging) steps(total int) func() {
 	var mu sync.Mutex
 	done := 0

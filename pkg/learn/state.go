@@ -21,8 +21,8 @@ const (
 	Passed    State = "passed"
 )
 
-// Save writes the result of an answer into its directory, and a recording of a run in which a claim does not hold, if
-// there is one.
+// Save writes an answer's result to its directory. If a claim has a failing run, Save also writes a recording of that
+// run.
 func (g *Grade) Save(dir string) error {
 	text, err := json.MarshalIndent(g.Claims, "", "  ")
 	if err != nil {
@@ -48,7 +48,7 @@ func (g *Grade) Save(dir string) error {
 }
 
 // StateIn looks for answers to the lab in a directory and its subdirectories. It returns the best state, and the
-// directory that has it.
+// directory of the answer in that state.
 func (l *Lab) StateIn(dir string) (State, string) {
 	order := []State{New, Begun, NotPassed, Passed}
 	best, at := New, ""

@@ -32,7 +32,8 @@ func retell(r *sim.Report) []Moment {
 	return story
 }
 
-// phrase turns lines of the simulator's story into plain words. An empty text leaves the line out.
+// phrase is a rule that rewrites lines of the simulator's story in plain words. If its text is empty, matching lines
+// are omitted.
 type phrase struct {
 	who  string
 	line *regexp.Regexp

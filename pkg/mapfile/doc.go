@@ -4,10 +4,10 @@
 //
 //   - Text converts the contents of a file to UTF-8 lines. It recognizes Ceph's binary files, and returns an error that
 //     says how to print them as text.
-//   - Find returns the JSON object in a text that has the wanted keys. There may be other lines before and after it,
-//     and it may be part of another object.
-//   - Value is a part of that JSON. It accepts some syntax that are not valid JSON but that Ceph prints: inf and nan,
-//     and numbers in quotes.
+//   - Find returns the JSON object that has the wanted keys. The text may have other lines before and after the object,
+//     and the object may be nested in another one.
+//   - Value is a part of that JSON. It accepts some syntax that Ceph prints even though it is not valid JSON: inf and
+//     nan, and numbers in quotes.
 //
 // Errors with a position in the file have the type *Error. Time and memory are proportional to the size of the file.
 package mapfile

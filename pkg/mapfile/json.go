@@ -10,8 +10,9 @@ import (
 // ErrNoJSON is returned by Find if the text has no JSON object.
 var ErrNoJSON = errors.New("the text has no JSON object")
 
-// Find returns the JSON object in a text that has all the keys. It may be a field of an outer object, like the osdmap
-// in the output of "ceph report". If no object has the keys, found is false, and Find returns the largest outer object.
+// Find searches a text for the JSON object that has all the given keys. The object may be a field of an outer object,
+// like the osdmap in the output of "ceph report". If no object has the keys, found is false, and Find returns the
+// largest outer object.
 func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 	longest := 0 // size in bytes of the largest object, counting only its valid prefix
 	problem := ""
@@ -75,11 +76,11 @@ func (v Value) hasAll(keys []string) bool {
 
 const noKey = "no key in it"
 
-// scan returns the offset after the object that starts at start. If the object is invalid, problem describes why, and
-// end is the position of the problem.
+// scan returns the offset after the object that begins at the offset start. If the object is invalid, problem describes
+// why, and end is the position of the problem.
 //
-// A brace without a key after it does not start an object. It is other text, or part of a text CRUSH map. Then end
-// equals start.
+// A brace that is not followed by a key does not start an object; it is unrelated text or part of a text CRUSH map. In
+// that case, end equals start.
 func scan(text []byte, start int) (end int, problem string) {
 	var open []byte // brackets that have not been closed yet
 	i := start

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// Value is a value in the JSON of a text. The zero value means that there is none, like null.
+// Value is a value in the JSON of a text. The zero Value represents a missing value, and is treated like null.
 type Value struct {
 	text     []byte // the whole file, for the positions in errors
 	from, to int
-	twice    bool // the object has a different value for the same key
+	twice    bool // the enclosing object repeats this key with a different value
 }
 
 // Errorf returns an error about the value, with its position in the file.
@@ -28,7 +28,7 @@ func (v Value) starts(c byte) bool { return v.from < v.to && v.text[v.from] == c
 // IsNone reports whether the value is missing or null.
 func (v Value) IsNone() bool { return v.from == v.to || string(v.raw()) == "null" }
 
-// Twice reports whether the object has a different value for the same key.
+// Twice reports whether the enclosing object repeats this value's key with a different value.
 func (v Value) Twice() bool { return v.twice }
 
 // String returns the value as JSON on one line, shortened for messages.
@@ -109,7 +109,7 @@ func (v Value) Number() (string, bool) {
 	return word, isNumber(word)
 }
 
-// Int returns an integer. It may have a decimal point, such as 9.0, because spreadsheets write that.
+// Int returns an integer. The number may have a decimal point, as in 9.0, because spreadsheets write integers that way.
 func (v Value) Int() (int64, bool) {
 	word, ok := v.Number()
 	if whole, fraction, _ := strings.Cut(word, "."); strings.Trim(fraction, "0") == "" {

@@ -16,12 +16,12 @@ type batch struct {
 	next       int           // index of the first part that is not fully written
 	chunks     []*slab       // buffers that hold the copied parts
 	frees      []pendingFree // functions to call for the parts that were not copied
-	freed      int           // how many of frees were called
+	freed      int           // number of entries in frees that have been called
 	plain      []plainBulk   // parts that must be encrypted before they are written, in order
-	sealed     int           // how many of plain were encrypted
+	sealed     int           // number of entries in plain that have been encrypted
 	partStart  int           // offset of the last part in the last chunk
 	used       int           // bytes of the last chunk that are in use
-	extendable bool          // the last part ends at offset used, so more bytes can be appended to it
+	extendable bool          // the last part ends at the offset in the used field, so it can be extended
 }
 
 // pendingFree is a function to call when a part has been written.
@@ -33,7 +33,7 @@ type pendingFree struct {
 // chunkSize is the minimum size in bytes of all chunks except the first.
 const chunkSize = 64 * kib
 
-// reserve returns an empty slice with a capacity of n bytes at the end of the last chunk. It adds a chunk if
+// reserve returns an empty slice at the end of the last chunk, with a capacity of n bytes. It adds a chunk if
 // necessary.
 func (b *batch) reserve(n int) []byte {
 	if len(b.chunks) == 0 || b.used+n > len(b.lastChunk().b) {
@@ -89,7 +89,7 @@ func (b *batch) addPlain(p []byte, key *auth.LaterBulk, free func()) {
 func (b *batch) isSealed() bool { return b.sealed == len(b.plain) }
 
 // sealNext encrypts the next plaintext part once the previous one has been written, so a batch needs memory for only
-// one at a time. A part is never encrypted twice, even if it takes several writes.
+// one encrypted part at a time. A part is never encrypted twice, even if it takes several writes.
 func (b *batch) sealNext() {
 	if b.isSealed() || b.sealed > 0 && b.plain[b.sealed-1].part >= b.next {
 		return
@@ -130,8 +130,8 @@ func (b *batch) advance(n int) {
 	}
 }
 
-// deductWritten subtracts n written bytes from the batch's message bytes, and returns how many it subtracted. That can
-// be fewer, because n includes frame headers.
+// deductWritten subtracts n written bytes from the batch's message bytes, and returns how many it subtracted. The
+// result can be less than n, because n includes frame headers.
 func (b *batch) deductWritten(n int) int {
 	n = min(n, b.bytes)
 	if b.empty() {

@@ -8,12 +8,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Budget limits how many received bytes a daemon holds at once. A daemon's messengers may share one. Each kind of
+// Budget limits how many received bytes a daemon holds at once. A daemon's messengers may share a Budget. Each kind of
 // traffic has its own part, which other kinds cannot fill. This keeps two daemons from deadlocking: a daemon whose
 // memory is full of client writes still accepts the writes that other daemons replicate to it.
 type Budget struct {
-	parts [wire.NumClasses][2]*budget // for clients, for daemons
-	small [wire.NumClasses][2]*budget // for small messages; if nil, they count against parts
+	parts [wire.NumClasses][2]*budget // by class, one part for clients and one for daemons
+	small [wire.NumClasses][2]*budget // for small messages; if nil, they are charged to the regular parts
 }
 
 // NewBudget returns a budget of the given size, divided among the kinds of traffic.
@@ -29,7 +29,7 @@ func NewBudget(bytes int64) *Budget {
 	return b
 }
 
-// budgetByClass returns a budget that gives each class ClassLimits.Receive bytes for clients and as many again for
+// budgetByClass returns a budget that gives each class ClassLimits.Receive bytes for clients and the same amount for
 // daemons.
 func budgetByClass(l *Limits) *Budget {
 	b := new(Budget)
@@ -39,7 +39,7 @@ func budgetByClass(l *Limits) *Budget {
 	return b
 }
 
-// Held returns the number of bytes that are held.
+// Held returns the number of bytes currently charged to the budget.
 func (b *Budget) Held() int64 {
 	sum := int64(0)
 	for c := range wire.NumClasses {
@@ -48,7 +48,7 @@ func (b *Budget) Held() int64 {
 	return sum
 }
 
-// held returns the number of bytes held for a class.
+// held returns the number of bytes currently charged to a class.
 func (b *Budget) held(c wire.Class) int64 {
 	sum := b.parts[c][0].used.Load()
 	if b.parts[c][1] != b.parts[c][0] {
@@ -77,17 +77,17 @@ func (b *Budget) partFor(c wire.Class, k wire.Kind, n int) *budget {
 	return b.parts[c][from]
 }
 
-// budget is one part of a Budget. Readers that find it full wait in a FIFO queue, the line.
+// budget is one part of a Budget. Readers that find it full wait in a FIFO queue, which the code calls the line.
 type budget struct {
 	limit   int64
 	used    atomic.Int64
-	waiting atomic.Int32 // number of claims in line
+	waiting atomic.Int32 // number of queued claims
 
 	mu   sync.Mutex
 	line []*claim
 }
 
-// claim is a reader waiting in the line.
+// claim is a reader's queued request for memory.
 type claim struct {
 	n       int
 	granted chan struct{} // closed when the bytes have been granted
@@ -108,7 +108,7 @@ func (b *budget) acquire(n int, done <-chan struct{}, evict func()) bool {
 	b.mu.Lock()
 	b.line = append(b.line, c)
 	b.waiting.Add(1)
-	b.serveLine() // bytes may have been released before the claim was in the line
+	b.serveLine() // bytes may have been released before the claim was queued
 	b.mu.Unlock()
 	tick := time.NewTicker(evictInterval)
 	defer tick.Stop()
@@ -139,7 +139,7 @@ func (b *budget) take(n int) bool {
 	}
 }
 
-// serveLine serves the claims at the head of the line for which there are enough bytes. mu is held.
+// serveLine grants the claims at the head of the queue for as long as enough bytes are free. mu is held.
 func (b *budget) serveLine() {
 	for len(b.line) > 0 && b.take(b.line[0].n) {
 		close(b.line[0].granted)
@@ -149,7 +149,7 @@ func (b *budget) serveLine() {
 	}
 }
 
-// withdraw removes a claim from the line. It returns false if the claim was served already.
+// withdraw removes a claim from the queue. It returns false if the claim has already been granted.
 func (b *budget) withdraw(c *claim) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

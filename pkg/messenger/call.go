@@ -9,14 +9,14 @@ import (
 )
 
 // calls holds a session's outstanding requests, guarded by the session's mu. A call completes only once, because only
-// the goroutine that removes it from pending may complete it.
+// the goroutine that removes it from the pending table may complete it.
 type calls struct {
 	pending  callTable
 	lastID   uint64
 	timer    *time.Timer
 	timerAt  time.Time      // when the timer fires; zero if it is not set
 	calledAt time.Time      // when the last call with a deadline started
-	rare     bool           // the call before that one started much earlier
+	rare     bool           // the last two calls with a deadline were far apart; see rareAfter
 	expiring sync.WaitGroup // counts the calls to expire that are in progress
 
 	roundTrip time.Duration // moving average
@@ -28,16 +28,16 @@ type call struct {
 	timeout  time.Duration
 	patience time.Duration // see Message.Patience
 	deadline time.Time     // zero means no deadline
-	// The peer's progress reports cannot extend the deadline beyond this. If zero, they cannot extend it at all.
+	// The limit to which the peer's progress reports can extend the deadline. If zero, they cannot extend it at all.
 	latestDeadline time.Time
 	startedAt      time.Time // zero if this call's round trip is not measured
 	cost           int       // credit reserved for the reply, in bytes
-	sent           bool      // the request was encoded, and the cost counts against the credit
+	sent           bool      // the request has been encoded, so its cost counts against the credit
 	expect         int       // maximum bulk bytes in the reply
 	id             uint64
 }
 
-// ownIDBit is set in the request ids that the messenger chooses, and not in those that its callers choose.
+// ownIDBit is set in request ids that the messenger generates, and clear in ids that callers supply.
 const ownIDBit = 1 << 63
 
 // Only one in timedEvery calls has its round trip measured, because reading the clock twice for every call would cost
@@ -94,7 +94,7 @@ func (s *Session) stopTimer() {
 }
 
 // expire fails the calls whose deadline has passed, and sets the timer for the next deadline. One timer is enough for
-// all calls, because most get their reply long before their deadline, which then costs nothing.
+// all calls, because most calls get their reply long before their deadline and so incur no timer cost.
 func (s *Session) expire() {
 	now := time.Now()
 	var late []func(*Message, error)
@@ -180,7 +180,7 @@ func (s *Session) handleAnswer(m *Message) {
 	}
 }
 
-// addRoundTrip adds a measured round trip to the average. As in TCP, it has a weight of one eighth. mu is
+// addRoundTrip adds a measured round trip to the average. As in TCP, the new sample has a weight of one eighth. mu is
 // held.
 func (s *Session) addRoundTrip(d time.Duration) {
 	if s.roundTrip == 0 {

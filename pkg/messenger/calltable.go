@@ -3,8 +3,8 @@ package messenger
 // callTable looks up outstanding calls by request id.
 //
 // The ids that the messenger chooses are consecutive, and calls complete roughly in the order in which they started, so
-// calls are kept in a ring indexed by id. A call that still occupies its slot when a newer one needs it moves to a map.
-// The map also holds the calls whose ids the caller chose.
+// calls are kept in a ring indexed by id. A call that still occupies its slot when a newer call needs that slot is
+// moved to a map. The map also holds the calls whose ids the caller chose.
 type callTable struct {
 	ring   []call // its length is a power of two; a slot without a done function is free
 	inRing int
@@ -60,7 +60,7 @@ func (t *callTable) grow() {
 	old := t.ring
 	t.ring, t.inRing = make([]call, max(minRing, 2*len(old))), 0
 	for i := range old {
-		if c := &old[i]; c.done != nil { // calls that had distinct slots before still do
+		if c := &old[i]; c.done != nil { // calls that had distinct slots in the old ring cannot collide in the new one
 			*t.slot(c.id) = *c
 			t.inRing++
 		}

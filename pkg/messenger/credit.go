@@ -42,8 +42,8 @@ func (s *Session) answerCost(c *call) int {
 	return wire.HeaderSize + min(wire.ReplyAllowance, s.limits.Message) + c.expect
 }
 
-// pausedCost returns the cost of a call whose request waits in paused. wanted is false if the call has completed. mu is
-// held.
+// pausedCost returns the cost of a call whose request is waiting in the paused queue. The wanted result is false if the
+// call has completed. mu is held.
 func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	if c := s.pending.get(id); c != nil {
 		return c.cost, true
@@ -51,14 +51,16 @@ func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	return 0, false
 }
 
-// markSent records that a request which waited in paused was encoded, so its cost counts now. mu is held.
+// markSent records that a request from the paused queue has been encoded, so its cost now counts against the credit. mu
+// is held.
 func (s *Session) markSent(id uint64) {
 	if c := s.pending.get(id); c != nil {
 		c.sent = true
 	}
 }
 
-// applyCredit handles the peer's report that it has processed done bytes, which cannot be more than was sent.
+// applyCredit handles the peer's report of how many bytes it has processed. That total cannot exceed the number of
+// bytes sent.
 func (s *Session) applyCredit(done uint64) error {
 	s.mu.Lock()
 	if done < s.doneSum || done > s.sentSum {
@@ -103,8 +105,8 @@ func (s *Session) encodeUrgent(h *wire.Header, body []byte) []byte {
 }
 
 // waitForMemory waits until the budget has n free bytes. It returns false if the session closes first. Meanwhile it
-// tells the peer that it is out of memory, because otherwise the peer would close the session as stalled, or resend
-// requests that are still in flight.
+// tells the peer that this side is out of memory, because otherwise the peer would close the session as stalled, or
+// resend requests that are still in flight.
 func (s *Session) waitForMemory(b *budget, n int) bool {
 	s.sendFull()
 	return b.acquire(n, s.ctx.Done(), func() {
@@ -122,7 +124,7 @@ func (s *Session) sendFull() {
 	}
 }
 
-// ReportInProgress tells the peer that its requests with these ids are still being processed. Without such a report,
+// ReportInProgress tells the peer that the requests with these ids are still being processed. Without such a report,
 // the peer eventually assumes that a request was lost and resends it.
 func (s *Session) ReportInProgress(requests []uint64) {
 	for len(requests) > 0 {

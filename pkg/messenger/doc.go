@@ -39,8 +39,8 @@
 //
 // # Limits
 //
-// No peer can make a messenger use more memory than Limits allow. They count bytes, for each session and
-// for all sessions of a class together:
+// No peer can make a messenger use more memory than Limits allow. The limits count bytes, both per session and across
+// all sessions of a class:
 //
 //	queued for a peer         Outbox. Beyond it, Send returns ErrQueueFull. Replies may use Reserve in addition.
 //	                          A peer that lets this fill up is not reading, and is disconnected.
@@ -60,16 +60,16 @@
 //
 // # Goroutines
 //
-// A session has two goroutines. One reads, and calls Handler and the done functions of calls. The other writes what a
-// sender cannot write without blocking (see write.go). No lock is held while a goroutine waits, so the package also
-// works in a testing/synctest bubble. Close waits for all goroutines.
+// A session has two goroutines. The reader receives messages and invokes Handler and the calls' done functions. The
+// writer sends whatever a sender could not write without blocking (see write.go). No lock is held while a goroutine
+// waits, so the package also works in a testing/synctest bubble. Close waits for all goroutines.
 //
 // # Files
 //
 //	messenger.go, config.go, errors.go          the Messenger, its settings and errors
 //	link.go, redial.go                          the dialling side, and its backoff
 //	session.go, hello.go                        a session from hello to close
-//	party.go, prove.go                          authentication, and who it is required of
+//	party.go, prove.go                          authentication, and which peers must authenticate
 //	message.go, buffer.go, padding.go           messages and their memory
 //	call.go, calltable.go                       outstanding requests
 //	outbox.go, batch.go, write.go               sending

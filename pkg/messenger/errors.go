@@ -21,7 +21,8 @@ var (
 // errStalled is the cause when a connection is closed because its peer transfers nothing.
 var errStalled = errors.New("peer stalled")
 
-// withCause wraps the error ending together with its cause. It returns ending alone if the cause adds nothing.
+// withCause returns an error that wraps both ending and its cause. If the cause adds no information, it returns just
+// ending.
 func withCause(ending, cause error) error {
 	if cause == nil || errors.Is(cause, ending) {
 		return ending

@@ -7,11 +7,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// frameReader splits the bytes of a connection into frames. One goroutine uses it. The watchdog reads item
-// and moved.
+// frameReader splits the bytes of a connection into frames. It is used by a single goroutine, except that the watchdog
+// reads the item and moved fields.
 type frameReader struct {
 	conn   Conn
-	buf    []byte // buf[r:w] was read from the connection, but not used yet
+	buf    []byte // buf[r:w] has been read from the connection but not consumed yet
 	r, w   int
 	filled bool // the last read filled the buffer, so more bytes are probably waiting
 
@@ -67,7 +67,7 @@ func (f *frameReader) makeSpace() {
 // peek parses the header of the next frame. ok is false if more bytes are needed.
 func (f *frameReader) peek() (fr frame, ok bool, err error) { return parseFrame(f.buf[f.r:f.w]) }
 
-// received returns the bytes of the frame that have arrived. fr is the frame's header.
+// received returns the part of a frame that has arrived so far. fr is the frame's header.
 func (f *frameReader) received(fr frame) []byte {
 	b := f.buf[f.r+fr.header : f.w]
 	if uint64(len(b)) > fr.length {
@@ -102,8 +102,8 @@ func (f *frameReader) readInto(fr frame, front, rest []byte) error {
 	return nil
 }
 
-// next waits for the next frame and returns it. A frame longer than longest is an error. The bytes are valid until the
-// next method call.
+// next waits for the next frame and returns it. A frame that exceeds the given maximum length is an error. The bytes
+// are valid until the next method call.
 func (f *frameReader) next(longest int) (fr frame, b []byte, err error) {
 	for {
 		fr, ok, err := f.peek()

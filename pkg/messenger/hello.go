@@ -19,8 +19,8 @@ type hello struct {
 	bulk    []byte // authentication handshake message; empty if there is none
 }
 
-// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the welcome. proof
-// is the credential to present to the peer, or nil.
+// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the welcome. The
+// proof argument is the credential to present to the peer, or nil.
 func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
 	timer := time.AfterFunc(s.m.limits.Hello, func() { s.conn.Close() })
 	defer timer.Stop()
@@ -83,8 +83,9 @@ func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 // clamp limits a peer-supplied number, so that sums of such numbers fit into an int.
 func clamp(n uint64) int { return int(min(n, 1<<40)) }
 
-// openAccepted opens a session over a connection that the peer dialled: it reads the hello and replies. It calls take
-// when the peer's identity is known: before it sends the welcome, or after the peer has authenticated.
+// openAccepted opens a session over a connection that the peer dialled: it reads the hello and replies. It invokes the
+// take callback once the peer's identity is known, which is either before the welcome is sent or after the peer has
+// authenticated.
 func (s *Session) openAccepted(take func(*terms) error) error {
 	ask, err := s.readHello()
 	var t terms
@@ -158,15 +159,15 @@ func sameCluster[U comparable](a, b U) bool {
 	return a == b || a == unknown || b == unknown
 }
 
-// encodeHello returns the header and the body of a hello, or of the reply to one, which is followed by bulk of the
-// given length.
+// encodeHello encodes the header and body of a hello or its reply. The bulk argument is the length of the bulk data
+// that will follow.
 func (s *Session) encodeHello(h *wire.Header, body []byte, bulk int) []byte {
 	s.sender.fillHeader(h, 1, time.Now(), len(body), bulk)
 	s.log(logSent, h, nil)
 	return append(h.Append(nil), body...)
 }
 
-// writeHello writes what encodeHello returned, and the bulk.
+// writeHello writes a message encoded by encodeHello, followed by its bulk data.
 func (s *Session) writeHello(message, bulk []byte) error {
 	b := appendFrameHeader(nil, 0, len(message)+len(bulk))
 	return writeAll(s.conn, slices.Concat(b, message, bulk))

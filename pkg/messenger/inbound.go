@@ -6,14 +6,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. Any key can
-// claim to be a daemon until the core compares it with that entity's key, so peers with different keys count as
-// different incarnations.
+// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. A peer with
+// any key can claim to be a daemon, and only the core checks that key against the entity's real key, so peers with
+// different keys count as different incarnations.
 type inbound struct {
 	mu     sync.Mutex
 	by     map[inboundKey]*Session
 	proven map[inboundKey]int          // number of authenticated sessions, by inboundKey with proof zeroed
-	byID   map[wire.SessionID]*Session // the sessions of class control, for reports
+	byID   map[wire.SessionID]*Session // control-class sessions, used to identify the senders of reports
 }
 
 type inboundKey struct {
@@ -23,8 +23,8 @@ type inboundKey struct {
 	proof  wire.PublicKey // the peer's public key; zero if it is unauthenticated
 }
 
-// put makes a session the current one for its peer and class. It returns the one that it replaces, or nil. It returns
-// an error if the peer is unauthenticated although it has authenticated in another session.
+// put makes a session the current one for its peer and class. It returns the session that it replaces, or nil. It
+// returns an error if the peer is unauthenticated although it has authenticated in another session.
 func (in *inbound) put(s *Session, p Peer, who *wire.Who) (old *Session, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

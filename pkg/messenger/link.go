@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Link keeps one session of a class open with a peer, and opens a new one whenever it closes. Messages are queued while
-// it is connecting, and fail with ErrDown between connection attempts. With Config.Lazy, a link reconnects only when
-// there is a message to send.
+// Link keeps one session of a class open with a peer, and opens a new one whenever that session closes. Messages are
+// queued while the link is connecting, and fail with ErrDown between connection attempts. With Config.Lazy, a link
+// reconnects only when there is a message to send.
 type Link struct {
 	m     *Messenger
 	to    Peer
@@ -39,8 +39,8 @@ func (l *Link) Call(ctx context.Context, m *Message) (*Message, error) {
 	return l.use().callAndWait(ctx, m)
 }
 
-// Go sends a request and calls done exactly once, with the reply or with an error. done must release the reply and must
-// not block. It may run before Go returns. A timeout of 0 means none.
+// Go sends a request and calls done exactly once, with the reply or with an error. The callback must release the reply
+// and must not block, and it may run before Go returns. A timeout of 0 means no timeout.
 func (l *Link) Go(m *Message, timeout time.Duration, done func(*Message, error)) {
 	l.use().startCall(m, timeout, done)
 }
@@ -55,7 +55,7 @@ func (l *Link) use() *Session {
 	return s
 }
 
-// wake puts a token into a channel with a buffer of one, unless there is a token already.
+// wake signals a channel of capacity one without blocking. It does nothing if a signal is already pending.
 func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -75,7 +75,7 @@ func (l *Link) Up() bool { return l.session.Load().isOpen() }
 // Wake cuts short the delay between connection attempts. It is called when the osdmap shows that the peer is up.
 func (l *Link) Wake() { wake(l.dialNow) }
 
-// Reset closes the current session and drops what is queued for it. The link reconnects immediately.
+// Reset closes the current session and drops its queued messages. The link reconnects immediately.
 func (l *Link) Reset(cause error) {
 	l.session.Load().end(cause)
 	l.Wake()
@@ -143,7 +143,7 @@ func (l *Link) runSession(s *Session) (opened bool) {
 		return false
 	}
 	select {
-	case <-l.needed: // the message that asked for this session is in its queue
+	case <-l.needed: // the message that triggered this session is already in its queue
 	default:
 	}
 	l.notify(Up, s, nil)

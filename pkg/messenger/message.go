@@ -14,7 +14,7 @@ import (
 
 // Message is a message to send, or one that was received.
 //
-// To send a message, set Type, the other header fields that matter, Body (CBOR, made by wire.AppendBody) and Bulk. The
+// To send a message, set Type, any other relevant header fields, Body (CBOR, made by wire.AppendBody) and Bulk. The
 // messenger fills in the rest of the header. Body and Bulk must not change until Free is called. Free is called exactly
 // once, whether or not the message was sent. The Message struct itself may be reused immediately.
 //
@@ -36,8 +36,8 @@ type Message struct {
 	// is still working on the request.
 	Patience time.Duration
 
-	// Turn batches the messages that a goroutine sends in a row: the message is written by Turn.Write at the latest. If
-	// it is nil, the message is written immediately.
+	// Turn batches the messages that a goroutine sends in a row. The message is written no later than the next call to
+	// Turn.Write. If Turn is nil, the message is written immediately.
 	Turn *Turn
 
 	Reserved bool   // the message may use the part of the queue that is reserved for replies
@@ -55,7 +55,7 @@ type Message struct {
 
 var messages = sync.Pool{New: func() any { return new(Message) }}
 
-// size returns the length of the message in bytes, with its header but without the ZMTP frame's.
+// size returns the length of the message in bytes, including the message header but not the ZMTP frame header.
 func (m *Message) size() int { return wire.HeaderSize + len(m.Body) + len(m.Bulk) }
 
 func (m *Message) free() {
@@ -117,9 +117,9 @@ func (m *Message) Release() {
 	}
 }
 
-// TakeBulk returns the bulk, and transfers ownership of its buffer to the caller. The caller may pass it to buffers.Put
-// after its last use. The message has no Bulk afterwards, but counts against its sender's credit until Release. The
-// caller must be the message's only holder.
+// TakeBulk returns the bulk, and transfers ownership of its buffer to the caller. The caller may pass the buffer to
+// buffers.Put after its last use. The message has no Bulk afterwards, but counts against its sender's credit until
+// Release. The caller must be the message's only holder.
 func (m *Message) TakeBulk() []byte {
 	bulk := m.long
 	if bulk == nil { // the buffer also holds the header and body, or belongs to the Message struct
@@ -129,7 +129,8 @@ func (m *Message) TakeBulk() []byte {
 	return bulk
 }
 
-// memory returns a buffer of at least n bytes for the message's header and body, and for its bulk unless that is large.
+// memory returns a buffer of at least n bytes for the message's header and body. The buffer also holds the bulk data,
+// unless that is a large payload.
 func (m *Message) memory(n int) []byte {
 	if n > smallMessage {
 		m.mem = getSlab(n)
@@ -141,7 +142,7 @@ func (m *Message) memory(n int) []byte {
 	return m.own
 }
 
-// smallMessage is the largest size in bytes for which a Message struct keeps its own memory.
+// smallMessage is the size limit in bytes for messages that use the Message struct's own buffer.
 const smallMessage = 512
 
 // isRequest reports whether the sender is waiting for a reply.
@@ -206,7 +207,7 @@ func errorBody(err error) []byte {
 // Refusal is the error that a peer replied with. It wraps a *wire.Error.
 type Refusal struct {
 	Why   *wire.Error
-	Epoch osdmap.Epoch // epoch of the peer's osdmap, so that the caller notices when its own is older
+	Epoch osdmap.Epoch // epoch of the peer's osdmap, so that the caller can tell whether its own map is stale
 }
 
 func (r *Refusal) Error() string { return r.Why.Error() }

@@ -5,7 +5,7 @@ import "zeph/pkg/wire"
 var zeros [wire.FullPacket]byte
 
 // pad adds zeros to a message until it reaches its requested size, or the maximum that the peer accepts. It returns the
-// number of bytes added. What the peer accepts is known only when the session is open, so pad does nothing before that.
+// number of bytes added. The peer's limit is known only once the session is open, so pad does nothing before that.
 func (s *Session) pad(w *outgoing) int {
 	if w.fill == 0 || s.state != open {
 		return 0
@@ -17,8 +17,8 @@ func (s *Session) pad(w *outgoing) int {
 
 // Gauge is a Conn that can tell how many of the written bytes have arrived.
 type Gauge interface {
-	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet. lost is true
-	// if the kernel has retransmitted some of them without an acknowledgement.
+	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet. The lost
+	// result is true if the kernel has retransmitted some of them without an acknowledgement.
 	Unacknowledged() (bytes int, lost bool)
 }
 

@@ -40,7 +40,7 @@ type EventKind uint8
 // The kinds of event.
 const (
 	Up    EventKind = iota + 1 // a session opened
-	Reset                      // a session closed; none of its messages follow
+	Reset                      // a session closed; no more messages will arrive on it
 	// Unreachable means that dialling failed and will be retried. The cause wraps syscall.ECONNREFUSED if the
 	// connection was refused.
 	Unreachable

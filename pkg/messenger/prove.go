@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In their bulk, the hello and the welcome carry the two messages of a handshake that authenticates both sides; see
-// package auth. A hello can be recorded and replayed, so until the dialler has sent a sealed confirm, the accepting
-// side sends nothing but the welcome, delivers nothing, and replaces no earlier session.
+// The bulk data of the hello and the welcome carries the two messages of a mutual authentication handshake; see package
+// auth. A hello can be recorded and replayed, so until the dialler has sent a sealed confirm, the accepting side sends
+// nothing but the welcome, delivers nothing, and does not replace an earlier session.
 //
 //	hello    message 1: key, salt, ticket
 //	welcome  message 2: key, ticket, digest of the welcome
@@ -47,7 +47,7 @@ func ticketDigest(ticket []byte) (d wire.CapsDigest) {
 	return d
 }
 
-// greet sends the hello, with message 1 if this side has a credential.
+// greet sends the hello, including handshake message 1 if this side has a credential.
 func (s *Session) greet(h *wire.Header, body []byte, proof *wire.HelloProof) (greeted auth.Handshake, err error) {
 	if proof == nil {
 		return greeted, s.writeHello(s.encodeHello(h, body, 0), nil)
@@ -112,7 +112,8 @@ func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.W
 	return who, nil
 }
 
-// confirm proves to the peer that this side holds its key, because only this session's keys can seal the frame.
+// confirm sends a sealed frame, which shows the peer that this side holds its own private key, because only this
+// session's keys can seal the frame.
 func (s *Session) confirm(channel *auth.Channel) error {
 	h := wire.Header{Type: wire.TypeHello}
 	s.sender.fillHeader(&h, confirmCounter, time.Now(), 0, 0)
@@ -122,7 +123,7 @@ func (s *Session) confirm(channel *auth.Channel) error {
 	return s.writeHello(b, channel.Out.SealBody(confirmCounter, b, b[wire.HeaderSize:]))
 }
 
-// meeting is the handshake with a peer that has sent message 1.
+// meeting is the state of a handshake with a peer that has sent handshake message 1.
 type meeting struct {
 	auth.Handshake
 	ticket []byte // this side's ticket
@@ -240,9 +241,9 @@ func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	return wire.WantsKey(p.Entity)
 }
 
-// Recheck closes the sessions whose peers are unauthenticated and are now required to authenticate: by Party.Demand if
-// they dialled, or by Party.Insist if this side did. It also closes the sessions that must now be sealed. Call it when
-// the result of either function has changed.
+// Recheck closes the sessions whose peers are unauthenticated but are now required to authenticate. Party.Demand
+// decides this for inbound sessions, and Party.Insist for outbound ones. It also closes the sessions that must now be
+// sealed. Call it when the result of either function has changed.
 func (m *Messenger) Recheck() {
 	for c := range wire.NumClasses {
 		for _, s := range m.watchdog.sessions(c) {

@@ -22,7 +22,7 @@ type reporter struct {
 
 	mu      sync.Mutex
 	conn    Conn
-	ended   bool // run has returned, and frees no more reports
+	ended   bool // run has returned and will not free any more reports
 	queue   []outgoing
 	queued  int
 	pong    []byte // unsent reply to a PING
@@ -33,7 +33,7 @@ type reporter struct {
 }
 
 // Report sends a message that may be lost. When the queue is full, the oldest report is dropped. Without a control
-// session with the peer, all are dropped. Body and Bulk must not change until Free is called.
+// session with the peer, all reports are dropped. Body and Bulk must not change until Free is called.
 func (m *Messenger) Report(to Peer, msg *Message) error {
 	if msg.size() > wire.MaxHintFrame {
 		msg.free()
@@ -188,7 +188,8 @@ func (r *reporter) takeQueue() (q []outgoing, pong []byte) {
 	return q, pong
 }
 
-// write writes the queued reports. It drops them if no control session is open, because each report must carry its id.
+// write writes the queued reports. It drops them if no control session is open, because each report must carry that
+// session's id.
 func (r *reporter) write(c Conn) error {
 	q, pong := r.takeQueue()
 	defer freeAll(q)
@@ -293,9 +294,9 @@ func (m *Messenger) servePusher(st *stranger) {
 	}
 }
 
-// deliver passes a report to the handler and returns true. It drops the report if its sender has no session. It also
-// drops it if the sender authenticated that session, because a report is not authenticated and others can see the
-// session's id.
+// deliver passes a report to the handler and returns true. It drops the report if its sender has no session. The report
+// is also dropped if the sender's session is authenticated, because reports are unauthenticated and third parties can
+// see the session id.
 func (p *puller) deliver(b []byte) bool {
 	h, err := wire.ParseHeader(b, len(b))
 	s := p.m.inbound.reporting(h.Session)

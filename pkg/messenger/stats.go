@@ -17,7 +17,7 @@ type Stats struct {
 	Strangers      int    `json:"strangers"`   // connections without a hello
 	Subscribers    int    `json:"subscribers"` // hint subscribers
 	HintsPublished uint64 `json:"hints_published"`
-	HintsDropped   uint64 `json:"hints_dropped"`   // for slow subscribers
+	HintsDropped   uint64 `json:"hints_dropped"`   // hints dropped because a subscriber was slow
 	ReportsDropped uint64 `json:"reports_dropped"` // not sent: there was no session, or the queue was full
 	ReportsUnheard uint64 `json:"reports_unheard"` // received from a sender without a session, and dropped
 }

@@ -9,9 +9,10 @@ import (
 // strangers are the connections to an endpoint whose peers have not sent a hello yet. Their number is
 // limited.
 //
-// When the limit is reached, the oldest silent connection is closed, or else the oldest one that has taken too long. If
-// there is neither, the next connection waits until there is space, and others wait in the listen backlog. This way a
-// peer that has started its handshake can finish it even when too many peers connect at once.
+// When the limit is reached, the oldest silent connection is closed, or failing that, the oldest one whose handshake
+// has taken too long. If there is neither, the next connection waits until there is space, and further connections wait
+// in the listen backlog. This way a peer that has started its handshake can finish it even when too many peers connect
+// at once.
 type strangers struct {
 	limits *Limits
 
@@ -25,14 +26,14 @@ type strangers struct {
 type stranger struct {
 	conn       Conn
 	set        *strangers
-	element    *list.Element // its entry in order; nil once removed
+	element    *list.Element // its entry in strangers.order; nil once removed
 	acceptedAt time.Time
 	timer      *time.Timer // closes the connection on timeout
 	silent     bool        // the peer has sent nothing yet
 }
 
-// peeker is a Conn that can wait for its peer's first byte without reading it. Other connections never count
-// as silent.
+// peeker is a Conn that can wait for its peer's first byte without reading it. Connections that do not implement it
+// never count as silent.
 type peeker interface {
 	// AwaitPeer waits until the peer has sent something, or the connection has closed.
 	AwaitPeer() error
@@ -41,12 +42,13 @@ type peeker interface {
 	Silent() bool
 }
 
-// maxHelloTimes is the longest time that a stranger may take while there is space, in multiples of Limits.Hello. Its
-// peer's machine may be busy, and starting over would cost both sides more.
+// maxHelloTimes is the hello timeout while the number of strangers is below its limit, as a multiple of Limits.Hello.
+// The timeout is generous because the peer's machine may be busy, and starting over would cost both sides more than
+// waiting.
 const maxHelloTimes = 5
 
-// minSilence is how long a connection may be silent before it can be closed to make space. The peer learns a little
-// later than this side that it is connected, and then needs time to send its first byte.
+// minSilence is how long a connection may be silent before it can be closed to make space. The peer sees the connection
+// complete slightly later than this side does, and then needs time to send its first byte.
 const minSilence = 250 * time.Millisecond
 
 func newStrangers(l *Limits) *strangers {
@@ -71,7 +73,7 @@ func (s *strangers) add(c Conn) *stranger {
 	return st
 }
 
-// waitForRemoval waits until a stranger is removed, but at most for d. mu is held, except while it waits.
+// waitForRemoval waits for at most d until a stranger is removed. mu is held, but is released during the wait.
 func (s *strangers) waitForRemoval(d time.Duration) {
 	s.mu.Unlock()
 	defer s.mu.Lock()
@@ -114,7 +116,7 @@ func (s *strangers) dropOne() {
 	}
 }
 
-// stop closes all strangers, and those that are added later.
+// stop closes all strangers, including any that are added later.
 func (s *strangers) stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,8 +165,8 @@ func (st *stranger) expire() {
 	}
 }
 
-// promote removes the connection from the strangers, because its peer is known now. It returns false if the
-// connection was closed or removed before.
+// promote removes the connection from the strangers, because its peer is known now. It returns false if the connection
+// has already been closed or removed.
 func (st *stranger) promote() bool {
 	st.set.mu.Lock()
 	defer st.set.mu.Unlock()

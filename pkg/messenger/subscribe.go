@@ -12,11 +12,11 @@ import (
 )
 
 // Subscription receives the hints of a publisher, and reconnects when the connection closes. The messenger's Handler
-// receives the hints as messages without a Session. Hints published while it is disconnected are lost, so after each Up
-// event for Hints, the receiver must ask for the current state.
+// receives the hints as messages without a Session. Hints published while the subscription is disconnected are lost, so
+// after each Up event for Hints, the receiver must ask for the current state.
 type Subscription struct {
 	m            *Messenger
-	peers        []Peer // any of them can be used
+	peers        []Peer // candidate publishers, any of which can be used
 	to           Peer   // the current or most recent publisher
 	types        []wire.Type
 	topics       []byte // the frames that subscribe to the types

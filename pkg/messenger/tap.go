@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Tap keeps the newest messages of a process while a client is watching them. Otherwise it costs an atomic load for
-// each message. The messengers of a process may share it.
+// Tap keeps the newest messages of a process while a client is watching them. When no client is watching, it costs one
+// atomic load per message. The messengers of a process may share one Tap.
 type Tap struct {
 	wanted atomic.Bool // a client has read the tap recently
 
@@ -26,8 +26,8 @@ type Tap struct {
 const (
 	tapLife = 5 * time.Second
 	maxKept = 8 << 10
-	// maxAsked limits the tracked requests that have no reply yet. Beyond it all are forgotten, and their replies are
-	// shown without PG, object and duration.
+	// maxAsked limits how many requests are tracked while awaiting a reply. When it is exceeded, all tracked requests
+	// are forgotten, and their replies are shown without PG, object and duration.
 	maxAsked = 32 << 10
 	maxTaken = 384 << 10 // maximum bytes of JSON in the result of one Read
 
@@ -77,7 +77,7 @@ func (f *TapFilter) selects(v *seen) bool {
 		(f.Object == "" || s.Object == f.Object)
 }
 
-// Tapped is a part of what a Tap has seen.
+// Tapped is a batch of messages read from a Tap.
 type Tapped struct {
 	Next     uint64     `json:"next"` // number of the message at which to continue
 	Lost     uint64     `json:"lost"` // messages that were overwritten before this request
@@ -85,8 +85,8 @@ type Tapped struct {
 	Messages []WireLine `json:"messages"`
 }
 
-// Read returns the messages that a filter selects, starting at number from. If from is 0, it returns only the number of
-// the next message. The tap keeps messages for a few seconds after each Read.
+// Read returns the messages that a filter selects, starting at the message number given by from. If from is 0, it
+// returns only the number of the next message. The tap keeps messages for a few seconds after each Read.
 func (t *Tap) Read(from uint64, f *TapFilter) *Tapped {
 	selected, a := t.take(from, f)
 	for i := range selected {
@@ -101,7 +101,7 @@ func (t *Tap) take(from uint64, f *TapFilter) ([]seen, *Tapped) {
 	t.until = time.Now().Add(tapLife)
 	t.wanted.Store(true)
 	a := &Tapped{Next: t.count + 1, Messages: []WireLine{}}
-	if from == 0 || from > a.Next { // a new client, or one that has read the tap of an earlier process
+	if from == 0 || from > a.Next { // a new client, or one that was reading the tap of an earlier process
 		return nil, a
 	}
 	if oldest := a.Next - min(t.count-t.since, maxKept); from < oldest {
@@ -120,7 +120,7 @@ func (t *Tap) take(from uint64, f *TapFilter) ([]seen, *Tapped) {
 	return selected, a
 }
 
-// longestLine returns a bound for the length of the message's line in bytes.
+// longestLine returns an upper bound on the length of the message's line, in bytes.
 func (v *seen) longestLine() int {
 	const escaped = 6 // bytes for a character such as \u0001
 	return 1024 + escaped*(len(v.subject.Object)+len(v.subject.Namespace))
@@ -133,7 +133,7 @@ func (t *Tap) add(v *seen) {
 	matched := t.match(v)
 	switch {
 	case !t.wanted.Load() || v.subject.Command == TapCommand:
-	// Probably the reply to the first Read.
+	// This is probably the reply to the first Read.
 	case !matched && (v.header.Type == wire.TypeCommand || v.header.Type == wire.TypeForward):
 	case v.at.After(t.until):
 		t.wanted.Store(false)

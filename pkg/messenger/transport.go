@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Pattern is the ZeroMQ socket type that one end of a connection has.
+// Pattern is the ZeroMQ socket type of one end of a connection.
 type Pattern uint8
 
 // The patterns, in pairs: the dialling side, then the listening side.

@@ -2,7 +2,8 @@ package messenger
 
 import "time"
 
-// ArrivalClock is a Conn that can tell how long ago the peer's newest bytes arrived on this machine, read or not.
+// ArrivalClock is a Conn that can tell how long ago the peer's newest bytes arrived on this machine, whether or not
+// they have been read.
 type ArrivalClock interface {
 	SinceArrival() time.Duration // 0 if too short to measure
 }

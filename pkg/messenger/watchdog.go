@@ -28,7 +28,7 @@ type progress struct{ item, moved uint64 }
 
 type stalls struct{ in, out, credit stall }
 
-// stall is the last progress of one direction that was large enough to count, and its time.
+// stall records when one direction last made enough progress to count, and how far it had got.
 type stall struct {
 	progress
 	since time.Time
@@ -49,11 +49,11 @@ func (w *stall) observe(p progress, now time.Time) {
 	w.progress, w.since = p, now
 }
 
-// stalledFor returns how long the current item has moved less than minProgress.
+// stalledFor returns how long the current item has gone without advancing by minProgress bytes.
 func (w *stall) stalledFor(now time.Time) time.Duration { return now.Sub(w.since) }
 
-// runningFor returns the time since the current item started, regardless of its transfer rate. It returns 0 if that is
-// below limit.
+// runningFor returns the time since the current item started, regardless of its transfer rate. It returns 0 if that
+// time is shorter than limit.
 func (w *stall) runningFor(now time.Time, limit time.Duration) time.Duration {
 	if d := now.Sub(w.begun); w.item != 0 && d >= limit {
 		return d
@@ -119,8 +119,9 @@ func (w *watchdog) isSending() bool {
 // blockedFunc returns how long a session has been blocked, and how many bytes it withholds from others.
 type blockedFunc func(s *Session, st *stalls, now time.Time) (time.Duration, int)
 
-// startEviction returns the session to close so that the others of its class get its memory: see mostBlocked. It
-// returns nil until the previously returned session has finished closing, because that one may free enough memory.
+// startEviction returns the session to close so that its memory becomes available to the other sessions of its class;
+// see mostBlocked. It returns nil until the previously returned session has finished closing, because closing that
+// session may free enough memory.
 func (w *watchdog) startEviction(class wire.Class, shortest time.Duration, blocked blockedFunc) *Session {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -148,8 +149,8 @@ func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 	}
 }
 
-// mostBlocked returns the session of a class for which the product of blocked time and blocked bytes is
-// largest. It returns nil if that session has been blocked for less than shortest. mu is held.
+// mostBlocked returns the session of a class for which the product of blocked time and blocked bytes is largest. It
+// returns nil if that session has been blocked for less than the given minimum duration. mu is held.
 func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked blockedFunc, now time.Time) *Session {
 	var worst *Session
 	var longest time.Duration
@@ -223,8 +224,8 @@ func (w *watchdog) restartOutput(c watchedConn) {
 	}
 }
 
-// stalled returns the connections that have stalled for at least limit. idle means that no connection is transferring
-// anything.
+// stalled returns the connections that have stalled for at least limit. The idle result reports that no connection is
+// transferring anything.
 func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedConn, idle bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -244,7 +245,7 @@ func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedC
 // minBlocked returns how long a session must be blocked before it can be closed in favour of others.
 func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 500*time.Millisecond) }
 
-// evictSlowest closes the session that withholds the most of the budget that s is waiting for.
+// evictSlowest closes the session that is holding up the largest share of the budget that s is waiting for.
 func (m *Messenger) evictSlowest(s *Session) {
 	m.evict(s.class, m.minBlocked(), func(x *Session, st *stalls, now time.Time) (time.Duration, int) {
 		d, _ := x.blockedOutput(st, now)
@@ -258,8 +259,8 @@ func (s *Session) blockedOutput(st *stalls, now time.Time) (time.Duration, int) 
 	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.queuedBytes()
 }
 
-// EvictBlocked closes the session of a class whose peer blocks the most queued data, because it reads nothing
-// or very slowly. It does nothing if all peers keep reading.
+// EvictBlocked closes the session of a class whose peer blocks the most queued data, by reading very slowly or not at
+// all. It does nothing if all peers keep reading.
 func (m *Messenger) EvictBlocked(c wire.Class) {
 	m.evict(c, m.limits.Stall/2, func(s *Session, st *stalls, now time.Time) (time.Duration, int) {
 		d, queued := s.blockedOutput(st, now)

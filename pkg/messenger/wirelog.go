@@ -56,8 +56,8 @@ const (
 	logReceived direction = "received"
 )
 
-// WireLine describes a message, without its content. It is a line of the file that ZEPH_WIRE_LOG names, and what a Tap
-// returns.
+// WireLine describes a message, without its content. It is the line format of the ZEPH_WIRE_LOG file, and is also what
+// a Tap returns.
 type WireLine struct {
 	Time    time.Time `json:"time"`
 	Dir     direction `json:"dir"`
@@ -82,7 +82,7 @@ type WireLine struct {
 	Command   string `json:"command,omitempty"`
 
 	Result string `json:"result,omitempty"`  // for a reply: ok, or why the request failed
-	Took   int64  `json:"took_us,omitempty"` // for a reply: microseconds since the request; 0 if that was not seen
+	Took   int64  `json:"took_us,omitempty"` // for a reply: microseconds since the request, or 0 if it was not seen
 }
 
 // log passes a session's message to the wire log and to the tap. body is not encrypted.

@@ -2,8 +2,8 @@ package messenger
 
 import "time"
 
-// maxInline is the maximum number of outstanding calls at which a sender writes to the socket itself. With more, it is
-// faster to leave the writing to the flusher, which combines several messages into one system call.
+// maxInline is the largest number of outstanding calls for which a sender still writes to the socket itself. With more
+// calls, it is faster to leave the writing to the flusher, which combines several messages into one system call.
 const maxInline = 2
 
 // isQuiet reports whether the session has so few outstanding calls that the sender should do the write itself.
@@ -11,7 +11,7 @@ func (s *Session) isQuiet() bool {
 	return s.pending.len() <= maxInline && s.in.unanswered.Load() <= maxInline
 }
 
-// unlockAndWrite releases mu, which must be held. Then it starts writing what is ready, and runs the callbacks. If
+// unlockAndWrite releases mu, which must be held. Then it starts writing the ready batch and runs the callbacks. If
 // inline is set, it writes on this goroutine, as much as is possible without blocking.
 func (s *Session) unlockAndWrite(inline bool) {
 	due := s.callbacks
@@ -36,9 +36,9 @@ func (s *Session) unlockAndCall() {
 	}
 }
 
-// startWriting decides which goroutine writes what is ready. It returns a batch if the caller is to write it.
-// It returns nil if nothing is to be done, another goroutine is writing already, or the flusher takes over.
-// mu is held.
+// startWriting decides which goroutine writes the ready batch. It returns a batch if the caller is to write it. It
+// returns nil if there is nothing to write, if another goroutine is already writing, or if the flusher takes over. mu
+// is held.
 func (s *Session) startWriting(inline bool) *batch {
 	if s.writing || s.state != open || s.ready.empty() || s.corked && !s.ready.isWorthSending() {
 		return nil
@@ -62,8 +62,9 @@ func (s *Session) takeReady() *batch {
 	return b
 }
 
-// write writes a batch. If wait is set, it continues with everything that becomes ready in the meantime. The caller has
-// the token. write gives it up when nothing is left, or passes it to the flusher when it would block.
+// write writes a batch. If wait is set, it continues with everything that becomes ready in the meantime. The caller
+// must hold the write token. The token is released when nothing is left to write, or passed to the flusher if a write
+// would block.
 func (s *Session) write(b *batch, wait bool) {
 	for b != nil {
 		b.sealNext()
@@ -80,8 +81,8 @@ func (s *Session) write(b *batch, wait bool) {
 	}
 }
 
-// afterWrite updates the counts after n bytes were written, of which settled counted as queued. It returns
-// the batch to write next, or nil if the token was given up.
+// afterWrite updates the counters after n bytes have been written. The settled argument is how many of those bytes
+// counted as queued. It returns the next batch to write, or nil if the write token was released.
 func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,7 +118,7 @@ func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	return nil
 }
 
-// awaitDrained waits until another goroutine has written what is ready. It gives up after Limits.Linger, in case the
+// awaitDrained waits until another goroutine has written the ready batch. It gives up after Limits.Linger, in case the
 // peer is not reading.
 func (s *Session) awaitDrained() {
 	s.mu.Lock()
@@ -158,8 +159,8 @@ func (s *Session) runFlusher() {
 	}
 }
 
-// acceptToken returns the batch that was passed with the token, or what is ready if none was. It returns nil if the
-// session has closed.
+// acceptToken returns the batch that was passed with the token, or the ready batch if none was passed. It returns nil
+// if the session has closed.
 func (s *Session) acceptToken(b *batch) *batch {
 	s.mu.Lock()
 	hasEnded := s.state == ended
@@ -174,8 +175,8 @@ func (s *Session) acceptToken(b *batch) *batch {
 	return b
 }
 
-// cork holds messages back until uncork writes them together. The reading goroutine calls it before it handles what has
-// arrived, so that the replies go out in one write.
+// cork holds messages back until uncork writes them together. The reading goroutine calls it before handling received
+// messages, so that the replies go out in one write.
 func (s *Session) cork() {
 	s.mu.Lock()
 	s.corked, s.in.receivedAt = true, time.Now()

@@ -86,8 +86,8 @@ func (c *OSDChange) apply(old *OSD, epoch Epoch) (*OSD, error) {
 	return next, nil
 }
 
-// applyWeights sets the weight and the primary affinity. An explicit weight also clears the OldWeight that AutoOut
-// saved.
+// applyWeights sets the weight and the primary affinity. Setting a weight explicitly also clears the OldWeight that
+// AutoOut saved.
 func (c *OSDChange) applyWeights(o *OSD) {
 	if c.AutoOut {
 		o.OldWeight, o.Weight = o.Weight, 0
@@ -149,7 +149,7 @@ func (c *OSDChange) checkDown(old *OSD) error {
 	return nil
 }
 
-// checkUp checks the boot in the change, if there is one.
+// checkUp checks the change's Boot, if there is one.
 func (c *OSDChange) checkUp(old *OSD) error {
 	if c.Up == nil {
 		return nil

@@ -125,7 +125,7 @@ func (m *Map) checkPrimary(_ *Pool, id OSDID) error {
 	return nil
 }
 
-// checkUpmapPrimary checks an entry of pg_upmap_primaries. In an erasure pool it would make two shards trade places.
+// checkUpmapPrimary checks an entry of pg_upmap_primaries. In an erasure pool, such an entry would swap two shards.
 func (m *Map) checkUpmapPrimary(p *Pool, id OSDID) error {
 	switch {
 	case m.requires&FeatureUpmapPrimaries == 0:

@@ -16,8 +16,8 @@ type Change struct {
 	RemovedPools []PoolID // also removes the upmaps, pg_temps and primary_temps of their PGs
 	OSDs         map[OSDID]OSDChange
 
-	// If a pool's pg_num rises, each new PG inherits its parent's entries in these tables, as they are after the
-	// Change, unless the Change has an entry for the new PG.
+	// If a pool's pg_num increases, each new PG inherits its parent's entries in these tables, unless the Change has an
+	// entry for the new PG. The inherited entries are the ones that the parent has after the Change.
 	Upmap       map[PGID][]OSDID // here and in the next two fields, an empty list removes the entry
 	UpmapItems  map[PGID][]UpmapItem
 	PGTemp      map[PGID][]OSDID
@@ -37,8 +37,8 @@ type Change struct {
 type OSDChange struct {
 	Create  bool `cbor:"1,keyasint,omitzero"` // the OSD is created, down and out
 	Remove  bool `cbor:"2,keyasint,omitzero"` // the OSD is removed; it must be down
-	Destroy bool `cbor:"3,keyasint,omitzero"` // its store no longer exists; the id is kept for a new store
-	Lost    bool `cbor:"4,keyasint,omitzero"` // its data is declared lost, so that PGs stop waiting for it
+	Destroy bool `cbor:"3,keyasint,omitzero"` // the OSD's store is gone; its id is kept for a new store
+	Lost    bool `cbor:"4,keyasint,omitzero"` // the OSD's data is declared lost, so PGs stop waiting for it
 	Down    bool `cbor:"5,keyasint,omitzero"`
 	Goodbye bool `cbor:"6,keyasint,omitzero"` // the OSD is down and had reported a graceful shutdown
 	AutoOut bool `cbor:"7,keyasint,omitzero"` // sets the weight to 0, saving the old one in OldWeight

@@ -28,7 +28,7 @@
 //	          pg_temp, primary_temp (while data moves)
 //	cluster   fsid, flags (noout, pause, …), full ratios, required client features
 //
-// Up and in are independent. CRUSH still chooses an OSD that is down, and its data stays where it is for a while. CRUSH
+// Up and in are independent. CRUSH still chooses an OSD that is down, so its data stays where it is for a while. CRUSH
 // does not choose an OSD that is out, so its data moves.
 //
 // A gid identifies an incarnation of an OSD (one run of the daemon), and a uuid identifies its store. Incarnations are
@@ -44,8 +44,8 @@
 // # Encoding
 //
 // Encode writes a four-letter magic, a version and CBOR. The fields are in mapWire and changeWire. Each value has
-// exactly one encoding, and DecodeMap and DecodeChange reject all others. They are safe to call on any input, and
-// return a valid value, ErrMalformed or ErrVersion.
+// exactly one encoding, and DecodeMap and DecodeChange reject all others. Both functions are safe to call on any input,
+// and return a valid value, ErrMalformed or ErrVersion.
 //
 // Unlike in Ceph, an encoded Change never contains a whole map. There are no snapshots, cache tiers, blocklists,
 // stretch mode or per-OSD flags.

@@ -106,8 +106,8 @@ func readUpmapPrimaries(o *dumpObject, m *Map, pgKey, osdKey string) {
 	}
 }
 
-// releases are the releases of Ceph whose clients compute the same mappings as Zeph, apart from the features that have
-// warnings of their own.
+// releases lists the Ceph releases whose clients compute the same mappings as Zeph, except for features that ParseDump
+// warns about individually.
 var releases = []string{
 	"", "unknown", "argonaut", "bobtail", "cuttlefish", "dumpling", "emperor", "firefly", "giant", "hammer", "infernalis",
 	"jewel", "kraken", "luminous", "mimic", "nautilus", "octopus", "pacific", "quincy", "reef", "squid", "tentacle",

@@ -40,7 +40,8 @@ func (r *dumpReader) osds(o *dumpObject, m *Map, idKey string, read func(*dumpOb
 	}
 }
 
-// readOSD reads one OSD. It has no gid, because Ceph's maps have none: the nonce in an address is not unique.
+// readOSD reads one OSD. The gid is left unset, because Ceph's maps have no gids and the nonce in an address is not
+// unique.
 func (e *dumpObject) readOSD(oldWeights map[OSDID]crush.Weight) *OSD {
 	osd := &OSD{
 		Up:              e.integer("up", 0, 1) == 1,

@@ -87,8 +87,9 @@ func (r *dumpReader) makeNamesUnique(pools []Pool) {
 	}
 }
 
-// reorderShards sorts the mappings in pg_temp by shard. In pools with shards that cannot be primary, Ceph 20 lists
-// those shards last, and its clients take the first OSD that is up as the primary, so that OSD becomes a primary_temp.
+// reorderShards sorts the mappings in pg_temp by shard. If a pool has shards that cannot be primary, Ceph 20 lists
+// those shards last, and its clients use the first OSD that is up as the primary. To preserve that choice, the OSD is
+// recorded as a primary_temp.
 func (r *dumpReader) reorderShards(m *Map, temps map[PGID][]OSDID, primaries map[PGID]OSDID) {
 	for pg, osds := range temps {
 		never, p := r.nonPrimaryShards[pg.Pool], m.pool(pg.Pool)

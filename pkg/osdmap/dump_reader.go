@@ -108,7 +108,7 @@ func (o *dumpObject) boolean(key string) bool {
 	return text == "true"
 }
 
-// integerOr reads a field that older releases omit. If it is missing, it returns the given value.
+// integerOr reads a field that older releases omit. If the field is missing, it returns the given default.
 func (o *dumpObject) integerOr(missing int64, key string, least, most int64) int64 {
 	if !o.has(key) {
 		return missing
@@ -125,7 +125,8 @@ func (o *dumpObject) weight(key string) crush.Weight {
 	return crush.Weight(n)
 }
 
-// parseFraction converts a JSON number from 0 to 1 into fixed point, in which whole represents 1.
+// parseFraction converts a JSON number from 0 to 1 to fixed point. The whole argument is the fixed-point value that
+// represents 1.
 func parseFraction(value mapfile.Value, whole uint32) (uint32, bool) {
 	digits, ok := value.Number()
 	x, err := strconv.ParseFloat(digits, 64)

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// packAddrs joins the addresses with spaces, and does the same for their names, which nearly all OSDs have in common.
+// packAddrs joins the addresses with spaces, and separately joins their names, which are the same for nearly all OSDs.
 // An address with the same host as the previous one is written as just its port, so eight addresses take about sixty
 // bytes: "10.1.2.3:6800 :6801 :6802 …".
 func packAddrs(addrs []Addr) (names, packed string) {

@@ -8,16 +8,17 @@ import (
 )
 
 // Features is a set of capabilities that older releases do not have. Every process announces its features in the hello
-// of each session. A cluster uses a feature only after an operator has opted in, and rejects peers without it from then
-// on (protocol 20).
+// of each session. A cluster uses a feature only after an operator has opted in, and from then on rejects peers that do
+// not support it (protocol 20).
 //
-// There are two levels. A client feature changes the map, so every client and daemon must have it; Map.Requires lists
-// those in use. A daemon feature is recorded in the monitors' state only, and does not concern clients.
+// There are two levels. A client feature changes the map, so every client and daemon must support it. Map.Requires
+// lists the client features in use. A daemon feature is recorded in the monitors' state only, and does not affect
+// clients.
 type Features uint64
 
 // Client features use bits 1 to 31. Bit 0 is reserved for wire.FeatureSealed.
 const (
-	FeatureSplit          Features = 1 << 1 // a pool's pg_num can rise
+	FeatureSplit          Features = 1 << 1 // a pool's pg_num can increase
 	FeatureUpmapPrimaries Features = 1 << 2 // the map can name the primaries of PGs (pg_upmap_primaries)
 )
 
@@ -26,8 +27,8 @@ const (
 	FeatureBalancer Features = 1 << 32 // the monitors review upmaps and run the balancer
 )
 
-// featureNames lists the features of this release in ascending order. The monitors store the names, so they never
-// change.
+// featureNames lists the features of this release in ascending order. The monitors store the names, so the names must
+// never change.
 var featureNames = []struct {
 	feature Features
 	name    string
@@ -59,7 +60,8 @@ func ParseFeature(name string) (Features, error) {
 // Client returns the client features in the set.
 func (f Features) Client() Features { return f & (1<<32 - 1) }
 
-// Names returns the names of the features in ascending order. A feature of a later release is named after its bit.
+// Names returns the names of the features in ascending order. An unknown feature from a later release is named after
+// its bit.
 func (f Features) Names() []string {
 	names := []string{}
 	for _, n := range featureNames {
@@ -76,7 +78,7 @@ func (f Features) Names() []string {
 // String returns the names of the features, separated by commas.
 func (f Features) String() string { return strings.Join(f.Names(), ", ") }
 
-// checkRequirable returns an error unless a map of this release can require all the features.
+// checkRequirable returns an error if the set contains a feature that a map of this release cannot require.
 func (f Features) checkRequirable() error {
 	if bad := f &^ SupportedFeatures().Client(); bad != 0 {
 		return fmt.Errorf("requires %v, which is not a client feature of this release", bad)
@@ -87,8 +89,9 @@ func (f Features) checkRequirable() error {
 // Requires returns the client features that the cluster uses. A feature is never removed.
 func (m *Map) Requires() Features { return m.requires }
 
-// WithoutFeatures returns the map without the fields that features have added, so that every release can decode it. It
-// lets an older client reach a daemon, which then tells it to upgrade. Do not apply Changes to it.
+// WithoutFeatures returns the map stripped of the fields that features have added, so that every release can decode it.
+// The stripped map lets an older client reach a daemon, which then tells the client to upgrade. Do not apply Changes to
+// the result.
 func (m *Map) WithoutFeatures() *Map {
 	plain := *m
 	plain.requires, plain.upmapPrimary = 0, nil

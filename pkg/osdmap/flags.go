@@ -14,10 +14,10 @@ const (
 	FlagFull        Flags = 1 << 1
 	FlagPauseRead   Flags = 1 << 2 // clients delay their reads
 	FlagPauseWrite  Flags = 1 << 3 // clients delay their writes
-	FlagNoUp        Flags = 1 << 5 // the monitors mark no OSD up
-	FlagNoDown      Flags = 1 << 6 // the monitors mark no OSD down
-	FlagNoOut       Flags = 1 << 7 // the monitors mark no OSD out
-	FlagNoIn        Flags = 1 << 8 // the monitors mark no OSD in
+	FlagNoUp        Flags = 1 << 5 // the monitors do not mark OSDs up
+	FlagNoDown      Flags = 1 << 6 // the monitors do not mark OSDs down
+	FlagNoOut       Flags = 1 << 7 // the monitors do not mark OSDs out
+	FlagNoIn        Flags = 1 << 8 // the monitors do not mark OSDs in
 	FlagNoBackfill  Flags = 1 << 9
 	FlagNoRecover   Flags = 1 << 10
 	FlagNoScrub     Flags = 1 << 11

@@ -33,7 +33,7 @@ type Map struct {
 	pgTemp      pgTable[[]OSDID]
 	primaryTemp pgTable[OSDID]
 
-	upmapPrimary pgTable[OSDID] // empty unless requires has FeatureUpmapPrimaries
+	upmapPrimary pgTable[OSDID] // empty unless the map requires FeatureUpmapPrimaries
 }
 
 // UpmapItem replaces one OSD in the mapping that CRUSH chose for a PG.
@@ -108,7 +108,7 @@ func (m *Map) IsIn(id OSDID) bool { return m.Weight(id) != 0 }
 // IsOut reports whether CRUSH never chooses the OSD. An OSD that does not exist is out.
 func (m *Map) IsOut(id OSDID) bool { return !m.IsIn(id) }
 
-// Weight returns the OSD's in weight, or 0 if it is out or does not exist. See OSD.Weight.
+// Weight returns the OSD's in/out weight, or 0 if it is out or does not exist. See OSD.Weight.
 func (m *Map) Weight(id OSDID) crush.Weight {
 	if o := m.osd(id); o != nil {
 		return o.Weight
@@ -116,7 +116,7 @@ func (m *Map) Weight(id OSDID) crush.Weight {
 	return 0
 }
 
-// Weights returns the in weights of all OSDs by id, in the form that a crush.Query needs.
+// Weights returns the in/out weights of all OSDs by id, in the form that a crush.Query needs.
 func (m *Map) Weights() []crush.Weight {
 	weights := make([]crush.Weight, m.maxOSD)
 	for id, o := range m.osds {
@@ -185,7 +185,8 @@ func (m *Map) Upmap(pg PGID) ([]OSDID, bool) { return m.upmap.get(pg) }
 // UpmapItems returns the individual OSD replacements for the PG, in the order in which they apply to CRUSH's choice.
 func (m *Map) UpmapItems(pg PGID) ([]UpmapItem, bool) { return m.upmapItems.get(pg) }
 
-// UpmapPrimary returns the OSD that moves to the front of the PG's mapping after its upmaps (pg_upmap_primaries).
+// UpmapPrimary returns the OSD that moves to the front of the PG's mapping after the upmaps have been applied
+// (pg_upmap_primaries).
 func (m *Map) UpmapPrimary(pg PGID) (OSDID, bool) { return m.upmapPrimary.get(pg) }
 
 // PGTemp returns the OSDs that serve the PG until the OSDs of its up set have the data.

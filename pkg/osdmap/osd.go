@@ -11,10 +11,10 @@ import (
 type OSD struct {
 	Up        bool // the OSD is serving, as far as the monitors know
 	Goodbye   bool // the OSD shut down gracefully and is down, so its last incarnation no longer uses any lease
-	Destroyed bool // its store no longer exists, and the id is kept for a new one
+	Destroyed bool // the OSD's store is gone, and its id is kept for a new store
 
-	// Weight is the in weight: 0 is out, crush.One is fully in, and a value in between is the fraction of its winning
-	// draws that the OSD accepts.
+	// Weight is the in/out weight: 0 is out and crush.One is fully in. With a value in between, the OSD accepts only
+	// that fraction of the CRUSH draws that it wins.
 	Weight          crush.Weight
 	OldWeight       crush.Weight // weight before it was automatically marked out; otherwise 0
 	PrimaryAffinity crush.Weight // probability that it accepts the primary role; crush.One by default
@@ -24,8 +24,8 @@ type OSD struct {
 	Addrs []Addr // endpoints of that incarnation, sorted by name
 
 	UpFrom Epoch // epoch that last marked it up
-	// UpThru is the epoch through which the map proves that the OSD was up. A primary asks for it to be set to the
-	// start of its interval.
+	// UpThru is the epoch through which the map proves that the OSD was up. A primary asks the monitors to set UpThru
+	// to the start of the primary's interval.
 	UpThru Epoch
 	DownAt Epoch // epoch that last marked it down
 	LostAt Epoch // epoch that last declared its data lost

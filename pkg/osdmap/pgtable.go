@@ -7,7 +7,7 @@ import (
 )
 
 // pgTable maps PGs to values, for tables in which only a few PGs have an entry. Entries are sorted by PG and found by
-// binary search. Maps share tables, so a table is never modified: with and filter return new ones.
+// binary search. Maps share tables, so a table is never modified; the with and filter methods return new tables.
 type pgTable[V any] []pgRow[V]
 
 type pgRow[V any] struct {

@@ -13,7 +13,7 @@ type Pool struct {
 	Type    PoolType `cbor:"3,keyasint"`
 	Size    uint32   `cbor:"4,keyasint"` // number of replicas or shards of each object
 	MinSize uint32   `cbor:"5,keyasint"` // a PG with fewer live replicas does not serve clients
-	PGNum   uint32   `cbor:"6,keyasint"` // number of placement groups; it never falls
+	PGNum   uint32   `cbor:"6,keyasint"` // number of placement groups; never decreases
 	// Number of distinct CRUSH inputs for the PGs; PGs with the same input have the same OSDs.
 	PGPNum      uint32       `cbor:"7,keyasint"`
 	Rule        crush.RuleID `cbor:"8,keyasint"`            //
@@ -29,14 +29,14 @@ type Pool struct {
 	// ReadLeaseMS is Ceph's pool option read_lease_interval, in milliseconds. 0 means DefaultReadLeaseMS.
 	ReadLeaseMS uint32 `cbor:"15,keyasint,omitzero"`
 
-	// The monitors move PGNum and PGPNum to these targets in steps. 0 means that there is no target; Apply clears one
-	// that has been reached. See TargetPGNum and TargetPGPNum.
+	// The monitors move PGNum and PGPNum to these targets in steps. 0 means that there is no target; Apply clears a
+	// target that has been reached. See TargetPGNum and TargetPGPNum.
 	PGNumTarget  uint32 `cbor:"16,keyasint,omitzero"`
 	PGPNumTarget uint32 `cbor:"17,keyasint,omitzero"`
 }
 
 // Limits of ReadLeaseMS. OSDs check their leases ten times a second, so shorter leases could not be renewed in time.
-// They never grant a lease longer than the maximum.
+// OSDs never grant a lease longer than the maximum.
 const (
 	DefaultReadLeaseMS = 800
 	MinReadLeaseMS     = 100
@@ -44,7 +44,7 @@ const (
 )
 
 // LeaseMS returns the duration of the pool's read leases in milliseconds. Like size and min_size, it is constant within
-// an interval, so for a past interval's leases, use the value that the pool had then.
+// an interval, so for a past interval's leases, use the value that the pool had during that interval.
 func (p *Pool) LeaseMS() uint32 { return cmp.Or(p.ReadLeaseMS, DefaultReadLeaseMS) }
 
 // CanShift reports whether a mapping becomes shorter if an OSD is missing. In erasure pools each position has its own

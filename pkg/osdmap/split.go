@@ -15,8 +15,8 @@ func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
 // Resizing reports whether pg_num or pgp_num has yet to reach its target.
 func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
 
-// PGOf returns the PG that contains a hash. A PG's seed is the first hash in it, so for a PG that a later split
-// creates, PGOf(seed) is its ancestor in this pool.
+// PGOf returns the PG that contains a hash. A PG's seed is the lowest hash that it contains, so passing the seed of a
+// PG that a later split will create returns that PG's current ancestor.
 func (p *Pool) PGOf(hash uint32) PGID {
 	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
 	if hash&mask >= p.PGNum {
@@ -25,8 +25,8 @@ func (p *Pool) PGOf(hash uint32) PGID {
 	return PGID{p.ID, hash & mask}
 }
 
-// SpanBits returns how many low bits of a hash must equal a PG's seed for the object to belong to it, in a pool with
-// pgNum PGs. Each split of the PG adds one.
+// SpanBits returns how many low bits of a hash must equal a PG's seed for the object to belong to that PG, in a pool
+// with pgNum PGs. Each split of the PG adds one bit.
 func SpanBits(seed, pgNum uint32) uint8 {
 	if pgNum <= 1 {
 		return 0
@@ -38,8 +38,8 @@ func SpanBits(seed, pgNum uint32) uint8 {
 	return uint8(b)
 }
 
-// checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. old is the pool's
-// previous state, or nil if it is new.
+// checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. The old argument is the
+// pool's previous state, or nil if the pool is new.
 func (m *Map) checkResize(old, p *Pool) error {
 	if p.PGNumTarget == p.PGNum {
 		p.PGNumTarget = 0
@@ -67,7 +67,7 @@ func (m *Map) checkResize(old, p *Pool) error {
 }
 
 // inherit gives the PGs that were split off since the previous map the upmaps and temporary mappings of their
-// ancestors, so that a split moves no data. A PG that the Change edits keeps that value instead.
+// ancestors, so that a split moves no data. If the Change has its own entry for a new PG, that entry takes precedence.
 func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmap = withChildren(previous, m, m.upmap, c.Upmap)
 	m.upmapItems = withChildren(previous, m, m.upmapItems, c.UpmapItems)
@@ -76,7 +76,8 @@ func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmapPrimary = withChildren(previous, m, m.upmapPrimary, c.UpmapPrimary)
 }
 
-// withChildren returns a table of after, with inherited entries for the new PGs that are not in edited.
+// withChildren returns t, a table of the newer map, extended with the entries that new PGs inherit. PGs listed in
+// edited inherit nothing.
 func withChildren[V any](before, after *Map, t pgTable[V], edited map[PGID]V) pgTable[V] {
 	children := inherited(before, after, t)
 	maps.DeleteFunc(children, func(pg PGID, _ V) bool { _, ok := edited[pg]; return ok })
@@ -104,7 +105,7 @@ func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
 	return children
 }
 
-// diffInherited adds a removal for each new PG that would otherwise inherit an entry that it does not have in after.
+// diffInherited adds a removal to edits for each new PG that would inherit an entry but has none in the newer map.
 func diffInherited[V any](edits map[PGID]V, before, after *Map, t pgTable[V], none V) {
 	for pg := range inherited(before, after, t) {
 		if _, ok := t.get(pg); !ok {

@@ -9,7 +9,7 @@ import (
 
 // Difference is a single difference between two maps, in both human- and machine-readable form.
 type Difference struct {
-	// Osd.3, pool demo, host h2, rule r, flag noout, pg 1.7f, cluster or crush map.
+	// What changed, such as osd.3, pool demo, host h2, rule r, flag noout, pg 1.7f, cluster or crush map.
 	Thing  string `json:"thing"`
 	What   string `json:"what"`             // what differs, such as state or size
 	Before string `json:"before,omitempty"` // empty if the thing did not exist or had no value
@@ -21,7 +21,7 @@ type Difference struct {
 // String returns the difference in words, such as "osd.3 went down" or "pool demo: size 2 → 3".
 func (d Difference) String() string { return d.of(d.Thing) }
 
-// of describes the difference with things as its subject.
+// of describes the difference in a sentence whose subject is the given text.
 func (d *Difference) of(things string) string {
 	if d.Words != "" {
 		return things + " " + d.Words
@@ -37,8 +37,8 @@ func (d *Difference) of(things string) string {
 }
 
 // Compare returns the differences between two maps of a cluster, with those that matter most to operators first. The
-// epochs need not be consecutive. Because it compares states, it misses changes that were undone in between, except
-// that it notices if an OSD was down.
+// epochs need not be consecutive. Because it compares states, it misses changes that were undone in between, although
+// it does notice that an OSD was down in between.
 func Compare(before, after *Map) []Difference {
 	w := &words{before: before, after: after}
 	w.osds()
@@ -93,7 +93,8 @@ func Summarize(all []Difference) []string {
 	return lines
 }
 
-// manyThings limits how many things one sentence lists, and manyPGs how many PGs get their own sentence.
+// manyThings is the maximum number of items listed in one sentence, and manyPGs is the maximum number of PGs that get a
+// sentence of their own.
 const manyThings, manyPGs = 8, 4
 
 // words collects the differences of two maps.

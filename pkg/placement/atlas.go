@@ -141,8 +141,8 @@ func (a *Atlas) Table(m *osdmap.Map) (*Table, error) {
 	return a.table(m, func() (*Table, error) { return NewTable(m) })
 }
 
-// Next returns the table of m, which follows the map of t. It computes only the mappings that can differ from those in
-// t.
+// Next returns the table of m, the successor of the map that t was computed from. It computes only the mappings that
+// can differ from those in t.
 func (a *Atlas) Next(t *Table, m *osdmap.Map) (*Table, error) {
 	return a.table(m, func() (*Table, error) { return t.Next(m) })
 }

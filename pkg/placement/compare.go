@@ -28,7 +28,7 @@ func AlgorithmNames() []string { return []string{"crush", "rendezvous", "jump", 
 
 // Algorithms returns CRUSH with a rule of the map, and four other algorithms over the same devices.
 //
-// The others ignore failure domains, so they may put all replicas in the same one, which is what the comparison is
+// The other four ignore failure domains, so they may put all replicas in the same one, which is what the comparison is
 // meant to show. Modulo, ring and jump hash have no notion of weights either; instead, heavier nodes appear more often
 // in their lists (see tickets).
 func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
@@ -54,7 +54,7 @@ func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
 }
 
 // Nodes returns the devices below the buckets that a rule takes, in ascending order of id. A node's failure domain is
-// its ancestor of the last bucket type that the rule chooses.
+// its ancestor bucket of the last type that the rule chooses.
 func Nodes(m *crush.Map, rule crush.RuleID) ([]Node, error) {
 	r, ok := m.Rule(rule)
 	if !ok {
@@ -136,8 +136,8 @@ func (r rendezvous) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID {
 	return dst
 }
 
-// tickets returns a list in which a node appears more often the heavier it is, which lets unweighted algorithms respect
-// weights. The lightest node appears scale times, and no node more than 1000·scale times.
+// tickets returns a list in which heavier nodes appear more often, which lets unweighted algorithms respect weights.
+// The lightest node appears scale times, and no node more than 1000·scale times.
 func tickets(nodes []Node, scale int) []crush.ItemID {
 	most := 1000 * scale
 	if len(nodes) == 0 {
@@ -155,7 +155,7 @@ func tickets(nodes []Node, scale int) []crush.ItemID {
 
 // jump implements jump consistent hash (Lamping and Veach 2014). It computes the list lengths at which x would move if
 // the list grew one node at a time, and skips the lengths in between. Few replicas move when nodes are added or removed
-// at the end of the list, and many when this happens in the middle.
+// at the end of the list, but many move when the change is in the middle.
 type jump []crush.ItemID
 
 func (jump) Name() string { return "jump" }

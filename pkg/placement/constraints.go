@@ -12,8 +12,9 @@ import (
 // name any OSD, so it has to be checked. Constraints is immutable, and goroutines may share it.
 //
 // Each take … emit sequence of the rule fills consecutive positions of the mapping. The OSDs at those positions must be
-// in, have a CRUSH weight, and lie below the bucket that the sequence takes, which also fixes their device class. Below
-// each bucket that one step chose, they may use only as many buckets as the next step chooses. OSDs may be down.
+// marked in, have a CRUSH weight, and lie below the bucket that the sequence takes, which also determines their device
+// class. Within each bucket chosen by one step, the OSDs may span no more buckets than the next step chooses. The OSDs
+// do not have to be up.
 type Constraints struct {
 	osds  *osdmap.Map
 	rule  string
@@ -36,7 +37,7 @@ type level struct {
 	n    int
 }
 
-// device is an OSD as a Take sees it.
+// device describes an OSD from the point of view of one Take.
 type device struct {
 	path   []crush.ItemID // the root, then the item that each level chooses; nil if the rule cannot reach the OSD
 	weight crush.Weight   // 0 if the OSD or a bucket above it has no weight
@@ -194,7 +195,7 @@ func (c *Constraints) Check(mapping []osdmap.OSDID) error {
 }
 
 // Domains returns the number of distinct failure domains in a permitted mapping. The sequences of a rule are
-// independent, so the rule permits two of them to use the same host; this count shows whether they do.
+// independent, so two sequences may use the same host. This count shows whether that has happened.
 func (c *Constraints) Domains(mapping []osdmap.OSDID) int {
 	domains := make([]crush.ItemID, 0, 16)
 	for i := range c.takes {
@@ -221,7 +222,7 @@ const (
 	tooManyItems
 )
 
-// violation is the first reason that was found against a mapping. Check turns it into text.
+// violation is the first reason found for rejecting a mapping. Check formats it as text.
 type violation struct {
 	kind       violationKind
 	osd, other osdmap.OSDID // other is set for tooManyItems: an earlier OSD below the same bucket

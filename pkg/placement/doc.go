@@ -22,7 +22,7 @@
 //	atlas.go       a cache of maps and tables, for processes with many OSDs
 //	why.go         how the OSDs of an object were chosen, draw by draw
 //	plan.go        the map after hypothetical changes, such as "osd out 3"
-//	up_in.go       the map if all OSDs were up and in, or all that are in were up
+//	up_in.go       hypothetical maps with all OSDs up and in, or with every "in" OSD up
 //	moves.go       the data that moves between two tables
 //	domains.go     whether a mapping respects the failure domains of its rule
 //	constraints.go the mappings that a rule permits, for upmaps

@@ -10,7 +10,7 @@ import (
 // epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
 // then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
 //
-// Two values need no field, because they cannot change on their own from one epoch to the next:
+// Two such values need no field here, because they cannot change on their own from one epoch to the next:
 //
 //   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
 //   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).
@@ -22,7 +22,7 @@ type Interval struct {
 	Primary       osdmap.OSDID   // the primary of Acting, or NoOSD
 	Size, MinSize uint32
 	LeaseMS       uint32 // the pool's read_lease_interval, in milliseconds
-	Bits          uint8  // of the PG's span, see osdmap.SpanBits; a split adds one
+	Bits          uint8  // number of bits in the PG's span (see osdmap.SpanBits); a split adds one
 }
 
 // IntervalOfPG returns the values of a PG's interval, from its pool and its mapping in one epoch.

@@ -11,7 +11,7 @@ import (
 // Moves describes the data that must move when one table replaces another. It compares up sets, so it shows where data
 // should be, not which OSDs serve it in the meantime. Bytes are 0 if the sizes of the PGs are not known.
 type Moves struct {
-	PGs      int `json:"pgs"`      // PGs compared; if a pool's pg_num differs, the larger one counts
+	PGs      int `json:"pgs"`      // PGs compared; if a pool's pg_num changed, the larger value is used
 	Remapped int `json:"remapped"` // PGs with at least one replica that moves
 	Copies   int `json:"copies"`   // replicas that move to another OSD
 
@@ -71,8 +71,8 @@ type comparison struct {
 	flows         map[[2]osdmap.OSDID]*Flow
 }
 
-// comparePool adds the moves of one pool. If pg_num differs, it iterates over the larger set of PGs. Each is compared
-// with the PG that it splits from or merges into, and has a share of that PG's data.
+// comparePool adds the moves of one pool. If pg_num differs, it iterates over the larger set of PGs. Each PG is
+// compared with the PG that it splits from or merges into, and is assigned a share of that PG's data.
 func (c *comparison) comparePool(old, now *osdmap.Pool) {
 	was, is := c.before.Pool(old.ID), c.after.Pool(now.ID)
 	gone, sizes := c.unusableOSDs(), c.pieceSizes(old, now)
@@ -126,8 +126,9 @@ func (c *comparison) pieceSizes(old, now *osdmap.Pool) []uint64 {
 	return sizes
 }
 
-// hashParts returns the relative share of all hashes that belong to PG seed of n. It is 2 if the PG whose seed differs
-// only in the highest bit does not exist yet, and 1 otherwise. (See stableMod.)
+// hashParts returns the relative share of the hash space that belongs to the PG with the given seed, in a pool of n
+// PGs. The share is 2 if the PG whose seed differs only in the highest bit does not exist yet, and 1 otherwise (see
+// stableMod).
 func hashParts(seed, n uint32) uint64 {
 	half := uint32(1) << bits.Len32(n-1) >> 1
 	if half > 0 && seed < half && seed+half >= n {
@@ -187,7 +188,7 @@ func osdAt(mapping []osdmap.OSDID, i int) osdmap.OSDID {
 	return osdmap.NoOSD
 }
 
-// without returns the OSDs of a mapping that the other one does not have.
+// without returns the OSDs of a mapping that are not in the other mapping.
 func without(mapping, other []osdmap.OSDID) []osdmap.OSDID {
 	return slices.DeleteFunc(slices.Clone(mapping), func(id osdmap.OSDID) bool {
 		return id == osdmap.NoOSD || slices.Contains(other, id)

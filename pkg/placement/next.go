@@ -43,9 +43,9 @@ func (t *Table) Next(m *osdmap.Map) (*Table, error) {
 type difference struct {
 	redrawAll  bool                 // CRUSH may choose an OSD that it did not choose before
 	reduced    []bool               // by OSD: the weight decreased, so CRUSH may reject the OSD in more draws
-	anyChanged bool                 // changed is true for at least one OSD
-	anyReduced bool                 // reduced is true for at least one OSD
-	changed    []bool               // by OSD: up or down, primary affinity or weight changed
+	anyChanged bool                 // at least one entry of the changed slice is true
+	anyReduced bool                 // at least one entry of the reduced slice is true
+	changed    []bool               // by OSD: its up/down state, primary affinity or weight changed
 	corrected  map[osdmap.PGID]bool // PGs with an upmap or a temporary mapping in either map
 }
 
@@ -91,7 +91,7 @@ func (d *difference) addCorrected(m *osdmap.Map) {
 	}
 }
 
-// sameCRUSHInput reports whether CRUSH gets the same input for the PGs of both states of a pool.
+// sameCRUSHInput reports whether CRUSH gets the same input for a pool's PGs in both versions of the pool.
 func sameCRUSHInput(a, b *osdmap.Pool) bool {
 	const relevant = osdmap.PoolHashPSPool
 	return a.PGNum == b.PGNum && a.PGPNum == b.PGPNum && a.Size == b.Size &&

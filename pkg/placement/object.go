@@ -52,9 +52,9 @@ func stableMod(x, n uint32) uint32 {
 
 // Seed returns the number that CRUSH computes a PG's mapping from (Ceph's pps).
 //
-// With the flag hashpspool it depends on the pool. Without it, PG s of pool p has the same OSDs as PG s−1 of pool p+1,
-// so clusters with many pools were badly balanced. A PG at or above pgp_num has the seed of a PG below it, and so the
-// same OSDs.
+// With the hashpspool flag, the pool id is hashed into the seed. Without the flag, PG s of pool p has the same OSDs as
+// PG s−1 of pool p+1, so clusters with many pools were badly balanced. A PG at or above pgp_num has the seed of a PG
+// below it, and so the same OSDs.
 func Seed(pool *osdmap.Pool, pg osdmap.PGID) uint32 {
 	s := stableMod(pg.Seed, pool.PGPNum)
 	if pool.Flags&osdmap.PoolHashPSPool != 0 {

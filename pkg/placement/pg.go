@@ -114,7 +114,7 @@ func (mp *Mapper) finish(pool *osdmap.Pool, pg osdmap.PGID, raw []osdmap.OSDID) 
 func (mp *Mapper) Upmapped(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID {
 	if whole, ok := mp.osds.Upmap(pg); ok {
 		if slices.ContainsFunc(whole, mp.isOut) {
-			return raw // the items are ignored as well
+			return raw // the upmap items are ignored as well
 		}
 		raw = whole
 	}
@@ -132,8 +132,8 @@ func (mp *Mapper) Upmapped(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID {
 	return mapped
 }
 
-// applyUpmapPrimary swaps the OSD that pg_upmap_primaries names with the first of the mapping. The entry is ignored if
-// that OSD is out or not in the mapping, or if the PG's pg_upmap is ignored.
+// applyUpmapPrimary swaps the OSD that pg_upmap_primaries names with the first OSD of the mapping. The entry is ignored
+// if that OSD is out or not in the mapping, or if the PG's pg_upmap is ignored.
 func (mp *Mapper) applyUpmapPrimary(pg osdmap.PGID, mapping []osdmap.OSDID) []osdmap.OSDID {
 	primary, ok := mp.osds.UpmapPrimary(pg)
 	if !ok || mp.osds.IsOut(primary) || len(mapping) == 0 {

@@ -17,7 +17,8 @@ func EditHelp() string {
 	return PlanHelp + "\ncrush create-or-move OSD W TYPE=NAME...\npool set POOL pgp_num VALUE"
 }
 
-// PlanHelp lists the edits that Imagine has accepted since 0.2, one per line. EditHelp includes later ones.
+// PlanHelp lists the edits that Imagine has accepted since release 0.2, one per line. EditHelp also includes the edits
+// added later.
 const PlanHelp = `osd out|in|down|drain|remove ID...
 osd reweight ID W            (0 to 1)
 osd add ID W [CLASS] TYPE=NAME...
@@ -50,7 +51,7 @@ func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	return m, nil
 }
 
-// ImagineEdit returns the map as it would be after one edit, given as its words.
+// ImagineEdit returns the map as it would be after one edit, given as a list of words.
 func ImagineEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	next, err := applyEdit(m, words)
 	if err != nil {
@@ -149,7 +150,7 @@ func parseLocation(words []string) (crush.Location, error) {
 	return at, nil
 }
 
-// applyChange applies a Change that fill populates.
+// applyChange creates a Change, lets the fill callback populate it, and applies it.
 func applyChange(m *osdmap.Map, fill func(*osdmap.Change)) (*osdmap.Map, error) {
 	c := m.Next(m.Modified())
 	fill(c)
@@ -164,8 +165,8 @@ func reweightOSD(m *osdmap.Map, id osdmap.OSDID, w crush.Weight) (*osdmap.Map, e
 	return changeOSD(m, id, osdmap.OSDChange{Weight: &w})
 }
 
-// markIn restores the weight that an out OSD had before it was automatically marked out, or sets it to 1. An OSD that
-// is already in keeps its weight.
+// markIn restores the weight that an out OSD had before it was automatically marked out, or sets the weight to 1 if
+// none was saved. An OSD that is already in keeps its weight.
 func markIn(m *osdmap.Map, id osdmap.OSDID) (*osdmap.Map, error) {
 	o, exists := m.OSD(id)
 	if exists && o.Weight != 0 {
@@ -248,7 +249,7 @@ func splitClass(words []string) (class string, where []string) {
 }
 
 // placeItem does what "zeph crush add" does: it adds an OSD of the osdmap to the CRUSH map. If the CRUSH map already
-// has it, or the item is a bucket, the item is moved instead.
+// contains the OSD, or if the item is a bucket, the item is moved instead.
 func placeItem(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	name := words[0]
 	if m.Crush() == nil {
@@ -342,7 +343,7 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 		return m.WithPGNum(pool.ID, uint32(n))
 	case key == "pgp_num":
 		if target := pool.TargetPGNum(); target > pool.PGNum && uint32(n) <= target {
-			pool.PGNum = target // pgp_num can only get there after the split
+			pool.PGNum = target // pgp_num can only follow after the split
 		}
 		pool.PGPNum, pool.PGPNumTarget = uint32(n), 0
 		return applyChange(m, func(c *osdmap.Change) { c.Pools, c.Require = []osdmap.Pool{pool}, osdmap.FeatureSplit })

@@ -37,15 +37,15 @@ type Trial struct {
 	Inputs uint32   // the inputs are 0 to Inputs-1
 	Only   []string // names of the algorithms to run; empty means all
 
-	// Own, if set, creates an additional algorithm to compare, once for each of the three clusters. nodes are the
-	// devices that the rule can choose.
+	// Own, if set, creates an additional algorithm to compare, once for each of the three clusters. The nodes argument
+	// lists the devices that the rule can choose.
 	Own func(m *crush.Map, nodes []Node) (Algorithm, error)
 }
 
 // Run places the inputs with every algorithm on three clusters: the given one, one with an additional device (a copy of
 // the first device, in the same bucket), and one without the device in the middle of the list.
 //
-// It calls stopped before each algorithm, and returns its error if there is one.
+// Before each algorithm, Run calls stopped and aborts if that returns an error.
 func (t Trial) Run(stopped func() error) ([]Score, error) {
 	if t.Copies < 1 || t.Inputs < 1 {
 		return nil, fmt.Errorf("copies %d, inputs %d: expected at least 1 of each", t.Copies, t.Inputs)

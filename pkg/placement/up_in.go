@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// upIn returns the change that creates an OSD if necessary, and marks it up and in. The OSD keeps the store that the
-// map has, or gets a made-up one. It also gets a new gid, as a new incarnation would.
+// upIn returns the change that creates an OSD if necessary, and marks it up and in. The OSD keeps the store UUID
+// recorded in the map, or gets a made-up one if there is none. It also gets a new gid, as a new incarnation would.
 func upIn(m *osdmap.Map, id osdmap.OSDID) osdmap.OSDChange {
 	one := crush.One
 	change := osdmap.OSDChange{Create: !m.Exists(id), Weight: &one}
@@ -49,7 +49,7 @@ func AllUpIn(m *osdmap.Map) (*osdmap.Map, error) {
 	})
 }
 
-// InUp returns the map as it would be if every OSD that is in were up. The weights stay as they are.
+// InUp returns the map as it would be if every OSD that is marked in were also up. Weights are unchanged.
 func InUp(m *osdmap.Map) (*osdmap.Map, error) {
 	down := make(map[osdmap.OSDID]osdmap.OSDChange)
 	for id := range m.OSDs() {

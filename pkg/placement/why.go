@@ -24,7 +24,8 @@ type ExplainedStep struct {
 	Events []Event
 }
 
-// Event is either a draw, or the decision about the item that the preceding draws chose. The other field is nil.
+// Event is either a draw, or the decision about the item that the preceding draws chose. Whichever field does not apply
+// is nil.
 type Event struct {
 	Draw     *crush.Draw
 	Decision *crush.Decision

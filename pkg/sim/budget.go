@@ -19,8 +19,8 @@ import (
 // interval that may have accepted writes, at least one intact replica must remain reachable. Within that budget the
 // cluster must not lose data, and the checkers expect nothing more.
 
-// loseOSD removes one OSD permanently: the first one, counting from the given id, that the budget allows. It removes
-// none if none qualifies.
+// loseOSD permanently removes the first OSD, starting at the given id, whose loss stays within the fault budget. It
+// does nothing if no OSD qualifies.
 func (c *Cluster) loseOSD(from int) {
 	for i := range c.osds {
 		if id := (from + i) % len(c.osds); c.canLose(id) {
@@ -50,7 +50,7 @@ func (st *striker) gone() {
 }
 
 // giveUpIfAwaited marks a permanently removed OSD as lost when a PG needs it as a second witness (protocol 5.12), as
-// the health message advises. It is never marked lost for any other reason, so the checkers catch a PG that waits
+// the health message advises. The OSD is never marked lost for any other reason, so the checkers catch a PG that waits
 // needlessly.
 func (c *Cluster) giveUpIfAwaited(id int) {
 	c.w.After(time.Second, func() {
@@ -71,8 +71,8 @@ func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 	return len(q.Unconfirmed) > 0 && slices.Equal(q.Blocked, []osdmap.OSDID{id})
 }
 
-// canLose reports whether an OSD may be removed permanently. That requires that every replica destroyed earlier has
-// been restored, that no PG needs the OSD in order to peer, and that other disks hold every acknowledged write and
+// canLose reports whether an OSD may be removed permanently. Three conditions must hold: every replica destroyed
+// earlier has been restored, no PG needs the OSD in order to peer, and other disks hold every acknowledged write and
 // every object that another OSD is still missing.
 //
 // With few replicas this is often false: an in-flight write overwrites the acknowledged version on one member, a second
@@ -99,8 +99,9 @@ func (c *Cluster) judgeDamagedCopies() {
 	}
 }
 
-// hasBackups reports whether other disks hold every acknowledged object and every object that some OSD is missing.
-// counts decides which versions are acceptable, and objects for which without returns true are skipped.
+// hasBackups reports whether other disks hold every acknowledged object and every object that some OSD is missing. The
+// counts callback decides which versions are acceptable. Objects for which the without callback returns true are
+// skipped.
 func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool, without func(object string) bool) bool {
 	for _, name := range c.names {
 		if v, known := c.acked[name]; known && !v.removed && !without(name) && !c.existsElsewhere(id, c.keyOf(name), v.version, counts) {
@@ -123,14 +124,14 @@ func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool
 	return true
 }
 
-// removedSince reports whether an object was removed after version v, which some disk is missing. An OSD that has been
-// down does not know about the removal yet.
+// removedSince reports whether an object that some disk is missing at version v was removed after that version. An OSD
+// that has been down does not know about the removal yet.
 func (c *Cluster) removedSince(object string, v wire.PGVersion) bool {
 	w := c.acked[object]
 	return w.removed && w.version.Compare(v) > 0
 }
 
-// existsElsewhere reports whether another OSD has the object at a version that counts accepts.
+// existsElsewhere reports whether another OSD has the object at a version that the counts callback accepts.
 func (c *Cluster) existsElsewhere(except int, key store.Key, v wire.PGVersion, counts func(has, wanted store.Version) bool) bool {
 	for id, o := range c.osds {
 		if id != except && !c.gone[id] {
@@ -200,8 +201,8 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 }
 
 // mayHaveWritten reports whether both an OSD's record and the maps say that a past interval may have accepted writes
-// (protocol 4.2). If only the record says so, it is wrong, and the PG would wait for members that it does not need.
-// Faults do not spare those members, so the checkers catch such a record.
+// (protocol 4.2). If only the record says so, the record is wrong, and the PG would wait for members that it does not
+// need. Fault injection does not protect those members, so the checkers catch such a record.
 func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	at, known := slices.BinarySearchFunc(c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
 	if iv.CutOff || !known {

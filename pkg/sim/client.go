@@ -25,13 +25,13 @@ type client struct {
 	lanes           int                 // number of concurrent operations
 	readsPerMillion int                 // reads per million operations
 	longestPause    time.Duration       // longest pause between two operations in a lane
-	stopped         bool                // whether it has stopped issuing operations
+	stopped         bool                // whether the client has stopped issuing operations
 	ops             int                 // number of operations so far, used to number them
 	valueNumber     int                 // number embedded in the values that the current operation writes
 	epoch           osdmap.Epoch        // epoch of the current process's map
 	lastSeen        map[string]string   // by object, the last value read or written; the expected value of a swap
 	process         int                 // incarnation number, incremented by each crash
-	tenant          *tenant             // nil if its caps allow everything
+	tenant          *tenant             // nil if the client's caps allow everything
 }
 
 // request is an in-flight operation or command.
@@ -251,7 +251,7 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	steps = append(steps, wire.Step{Op: wire.StepWriteFull, Length: uint64(times * len(op.Value))},
 		wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
 	bulk = slices.Grow(bulk, (times+1)*len(op.Value))
-	for range times + 1 { // the extra one is for the xattr
+	for range times + 1 { // the extra iteration is for the xattr
 		bulk = append(bulk, op.Value...)
 	}
 	if cl.c.useOmap {

@@ -63,14 +63,15 @@ type Cluster struct {
 	stores          []osdmap.UUID // by OSD, the UUID of its current disk
 	gone            []bool        // by OSD, whether it must not restart, temporarily or permanently
 	barred          []bool        // by OSD, whether leaveTooFew keeps it down
-	held            []*Node       // nodes that a step stopped and only a step may restart
+	held            []*Node       // nodes stopped by a scenario step; only a step may restart them
 	hosts           []int         // by OSD, the number of its host
 	story           narrator
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
 	longestSetLease time.Duration // longest read_lease_interval set on any pool during the run
 	lost            int           // the OSD that was removed permanently, or -1
-	// Whether a fault may destroy a replica: all PGs have been clean since the last one did.
+	// Whether a fault may destroy a replica. This is true if all PGs have been clean since a replica was last
+	// destroyed.
 	mayDestroy   bool
 	excess       excess                  // why and when the fault budget was exceeded
 	staleDisks   []*staleDisk            // disks whose state is older than their OSDs expect
@@ -352,7 +353,8 @@ func (c *Cluster) osdCore(id osdmap.OSDID) *osd.Core {
 	return core
 }
 
-// runUntil advances time until the condition holds or patience runs out, and reports whether it holds.
+// runUntil advances time until the condition holds, for at most the duration patience. It reports whether the condition
+// holds.
 func (c *Cluster) runUntil(patience time.Duration, condition func() bool) bool {
 	for end := c.w.now + patience; c.w.now < end; {
 		if condition() {

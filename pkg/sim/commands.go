@@ -54,8 +54,8 @@ func (c *Cluster) commandUntilDone(name string, args ...string) {
 	}, name, args...)
 }
 
-// awaitCommands waits for the operator commands sent during the fault phase, which would undo the work of endFaults if
-// they were applied later.
+// awaitCommands waits for the operator commands sent during the fault phase to complete. If they were applied later,
+// they would undo the work of endFaults.
 func (c *Cluster) awaitCommands() {
 	if len(c.operator.open) == 0 {
 		return

@@ -60,7 +60,7 @@ func (c *Cluster) resizingPools() []string {
 	return all
 }
 
-// balancerStatus returns the status of the leader's balancer, which has no state if there is no leader.
+// balancerStatus returns the status of the leader's balancer. The state is empty if there is no leader.
 func (c *Cluster) balancerStatus() *status.Balancer {
 	if leader := c.log.servingLeader(); leader != nil {
 		if b, err := leader.Core().(*mon.Core).Look("balancer status"); err == nil {

@@ -23,10 +23,10 @@ type disk struct {
 	onResume     []func()      // called once neither the disk nor the process is stalled
 	crashes      int           // how often the process has crashed
 	uncleanStops uint64        // see store.Stats
-	failed       bool          // it reported an error, so the process must exit
+	failed       bool          // the disk reported an error, so the process must exit
 	decayed      bool          // the metadata of some PG is corrupt
-	stale        bool          // it was rolled back, or is a clone
-	home         *Node         // the node on which it was last served, or created
+	stale        bool          // the disk was rolled back, or is a clone
+	home         *Node         // the node that last ran an OSD from this disk, or that created it
 }
 
 // outcome is the outcome of a submitted transaction.

@@ -13,7 +13,7 @@
 //
 // The same seed produces the same run, byte for byte, as World.Hash confirms. The package therefore never reads a
 // clock, starts a goroutine, or iterates over a map where order matters. Random generators are derived by name, so that
-// consuming one more random number for a disk does not change the numbers that the links get.
+// consuming one more random number for a disk does not change the random numbers used for the links.
 //
 // Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in docs/internals/hazards.md, R1 in
 // docs/experiment/faults.md, and "protocol 5.3" in docs/internals/protocol.md.

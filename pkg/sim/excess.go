@@ -25,8 +25,8 @@ func (c *Cluster) exceedBudget(why string) {
 	}
 }
 
-// historyWithinBudget returns the operations up to the point where the budget was exceeded, less a margin because the
-// checkers detect that slightly late.
+// historyWithinBudget returns the operations that precede the moment when the budget was exceeded. It stops a little
+// earlier, because the checkers detect that moment with a slight delay.
 func (c *Cluster) historyWithinBudget() []history.Operation {
 	if !c.isBeyondBudget() {
 		return c.history
@@ -34,9 +34,9 @@ func (c *Cluster) historyWithinBudget() []history.Operation {
 	return history.UpTo(c.history, c.excess.at-2*lookEvery)
 }
 
-// losses lists the invariants that may be violated once the budget is exceeded, all of which concern lost data or
-// waiting for it. The others hold no matter what is destroyed: no daemon aborts, no map regresses, no data is invented,
-// and replicas agree.
+// losses lists the invariants that may be violated once the budget is exceeded. All of them concern lost data or
+// waiting for lost data. The other invariants hold no matter what is destroyed: no daemon aborts, no map regresses, no
+// data is invented, and replicas agree.
 var losses = []string{"I1", "I2", "I3", "I4", "I5", "I7", "I10"}
 
 // isExcusable reports whether a violation is a loss that the cluster is not required to prevent.

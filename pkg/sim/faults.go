@@ -102,7 +102,7 @@ var strikeFuncs = map[string]func(*striker){
 	"wall":     (*striker).clockJump,
 }
 
-// hasFault reports whether the run has random faults of any of the kinds with the given Name.
+// hasFault reports whether the run injects random faults of any of the given kinds, identified by their Name.
 func (s *settings) hasFault(kinds ...string) bool {
 	return slices.ContainsFunc(s.Faults, func(f scenario.Fault) bool {
 		return slices.Contains(kinds, scenario.KindName(f.Kind))
@@ -124,12 +124,12 @@ func (st *striker) drawOtherOSD(o *Node) *Node {
 // chance returns true with the given probability, in percent.
 func (st *striker) chance(percent int) bool { return st.rand.IntN(100) < percent }
 
-// after calls do after a random delay between lo and hi, and attributes its actions to the strike.
+// after calls do after a random delay between lo and hi, and attributes the resulting actions to the strike.
 func (st *striker) after(lo, hi time.Duration, do func()) {
 	st.c.w.After(drawDuration(st.rand, lo, hi), func() { st.recording(do) })
 }
 
-// injectFor calls do, and ends the faults that it injected after a random time between lo and hi.
+// injectFor calls do to inject faults, and ends those faults after a random time between lo and hi.
 func (st *striker) injectFor(lo, hi time.Duration, do func()) { st.after(lo, hi, st.c.w.inject(do)) }
 
 // kill crashes a node, and restarts it after a random time.
@@ -138,7 +138,8 @@ func (st *striker) kill(o *Node, lo, hi time.Duration) {
 	st.after(lo, hi, func() { st.c.restart(o) })
 }
 
-// drawDowntime picks the range for a process's downtime. It is often very short, as it would be under a supervisor.
+// drawDowntime picks the range for a process's downtime. The downtime is often very short, as it would be if a
+// supervisor restarted the process.
 func (st *striker) drawDowntime() (lo, hi time.Duration) {
 	switch st.rand.IntN(3) {
 	case 0:
@@ -264,17 +265,17 @@ func (st *striker) cut() {
 	both := st.chance(60)
 	o := st.drawOSD()
 	switch st.rand.IntN(6) {
-	case 0: // one OSD from all OSDs and monitors
+	case 0: // partition one OSD from all OSDs and monitors
 		st.cutBetween([]*Node{o}, append(append([]*Node(nil), st.c.osds...), st.c.mons...), both, lo, hi)
-	case 1: // one OSD from the other OSDs
+	case 1: // partition one OSD from the other OSDs
 		st.cutBetween([]*Node{o}, st.c.osds, both, lo, hi)
-	case 2: // one OSD from the monitors
+	case 2: // partition one OSD from the monitors
 		st.cutBetween([]*Node{o}, st.c.mons, both, lo, hi)
-	case 3: // the other OSDs from one OSD
+	case 3: // partition the other OSDs from one OSD
 		st.cutBetween(st.c.osds, []*Node{o}, both, lo, hi)
-	case 4: // one OSD from another
+	case 4: // partition one OSD from another
 		st.cutBetween([]*Node{o}, []*Node{st.drawOtherOSD(o)}, both, lo, hi)
-	default: // two groups of OSDs
+	default: // partition the OSDs into two groups
 		a, b := st.splitOSDs()
 		st.cutBetween(a, b, both, lo, hi)
 	}

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// balancerSettings makes the balancer quick enough to act several times in a run, also while data is still moving.
+// balancerSettings makes the balancer fast enough to act several times in a run, even while data is still moving.
 func (c *Cluster) balancerSettings() []wire.Setting {
 	r := core.RandFor(c.cfg.Seed, "draw/balance")
 	return []wire.Setting{
@@ -21,7 +21,7 @@ func (c *Cluster) balancerSettings() []wire.Setting {
 	}
 }
 
-// balance turns the balancer on, and has an operator do something that upmaps must cope with.
+// balance turns the balancer on, and has an operator make a change that upmaps must handle correctly.
 func (st *striker) balance() {
 	c := st.c
 	c.operator.command(nil, "balancer on")
@@ -45,7 +45,8 @@ func (st *striker) balance() {
 	}
 }
 
-// upmapAtRandom asks to move a replica to any OSD. The monitors must reject that if the rule forbids it.
+// upmapAtRandom requests that a replica be moved to a random OSD. The monitors must reject the request if the CRUSH
+// rule forbids that placement.
 func (st *striker) upmapAtRandom() {
 	pg := pick(st.rand, st.c.allPGs()...)
 	if raw := st.c.mapping(pg).Raw; len(raw) > 0 {
@@ -54,7 +55,7 @@ func (st *striker) upmapAtRandom() {
 	}
 }
 
-// restrictToClass gives the first pool a rule for a device class that all OSDs but osd.0 have.
+// restrictToClass gives the first pool a rule for a device class that contains every OSD except osd.0.
 func (st *striker) restrictToClass() {
 	c := st.c
 	if pool, ok := c.state().Map().Pool(c.pool); ok && c.upmaps.ruleBefore == "" {
@@ -71,15 +72,15 @@ func (st *striker) restrictToClass() {
 	)
 }
 
-// commandsInTurn sends each command when the previous one has ended, whatever its outcome. It stops when the faults end,
-// because a later change would never be undone.
+// commandsInTurn sends the commands one after another, waiting for each to succeed or fail. It stops when the fault
+// phase ends, because a later change would never be undone.
 func (st *striker) commandsInTurn(all ...[]string) {
 	if len(all) > 0 && !st.faultsEnded {
 		st.c.operator.command(func(objecter.Done) { st.commandsInTurn(all[1:]...) }, all[0][0], all[0][1:]...)
 	}
 }
 
-// endBalance undoes what the operator did, and leaves the balancer on.
+// endBalance reverts the operator's changes but leaves the balancer on.
 func (c *Cluster) endBalance() {
 	for id := range c.osds {
 		c.commandUntilDone("crush weight", "name", fmt.Sprint("osd.", id), "weight", "1")

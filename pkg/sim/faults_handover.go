@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// isolatePair partitions a primary and one of its replicas from the rest and has both marked down. The two are enough
-// to complete a write, while the other OSDs know only of an old lease.
+// isolatePair partitions a primary and one of its replicas from the rest of the cluster and has both marked down. The
+// two are enough to complete a write, while the other OSDs know only of an old lease.
 func (st *striker) isolatePair() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -65,7 +65,7 @@ func (st *striker) replaceActingSet() {
 }
 
 // delayPrimary delays messages from a primary to its peers and has it marked down without its knowledge, so that
-// messages arrive in a later interval than they were sent in.
+// messages sent in one interval arrive in a later one.
 func (st *striker) delayPrimary() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {

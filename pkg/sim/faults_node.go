@@ -44,7 +44,7 @@ func (st *striker) lateTimers() {
 	st.injectFor(500*time.Millisecond, 6*time.Second, func() { o.LateTimers(drawDuration(st.rand, 10*time.Millisecond, 2*time.Second)) })
 }
 
-// clockJump steps a node's wall clock, which nothing may depend on.
+// clockJump makes a node's wall clock jump. Nothing may depend on wall clocks, so this must have no effect.
 func (st *striker) clockJump() {
 	w := st.c.w
 	o := w.nodes[st.rand.IntN(len(w.nodes))]
@@ -58,7 +58,8 @@ func (st *striker) clockDrift() {
 	st.drawOSD().SetRate(int64(st.rand.IntN(200_001)) - 100_000)
 }
 
-// LateTimers delays each timer that the node sets from now on by a random amount of up to by. Zero ends the fault.
+// LateTimers delays each timer that the node sets from now on by a random amount. The argument is the maximum delay,
+// and zero ends the fault.
 func (n *Node) LateTimers(by time.Duration) {
 	if n.fault().late = by; by == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.late = 0 })
@@ -116,8 +117,8 @@ func (d *disk) fail() {
 // corruptPGMetadata corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value
 // pair. All other replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
 //
-// Pools with min_size 1 are skipped, because this OSD might have served alone by then, and the PG would then be right
-// to stay down.
+// Pools with min_size 1 are skipped, because this OSD might serve the PG alone before it restarts, in which case the PG
+// would be right to stay down.
 func (st *striker) corruptPGMetadata() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
@@ -141,8 +142,8 @@ func (st *striker) corruptPGMetadata() {
 	})
 }
 
-// clearDecayed waits until a node has been up long enough to read all metadata on its disk. If it is still up then, the
-// corrupt record was overwritten before it was read, so the disk no longer counts as corrupt.
+// clearDecayed waits until a node has been up long enough to read all metadata on its disk. If the node is still up at
+// that point, the corrupt record was overwritten before it was read, so the disk no longer counts as corrupt.
 func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	c.w.After(4*time.Second, func() {
 		switch {
@@ -155,7 +156,8 @@ func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	})
 }
 
-// damagePG corrupts one of a PG's records on a node and describes which. It returns "" if there was nothing to corrupt.
+// damagePG corrupts one of a PG's records on a node and returns a description of that record. It returns "" if there
+// was nothing to corrupt.
 func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	s := o.Store()
 	switch st.rand.IntN(3) {
@@ -183,16 +185,16 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	return ""
 }
 
-// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. It then calls then
-// with a function that starts the OSD.
+// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. Afterwards, it passes
+// the then callback a function that starts the OSD.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)
 }
 
-// declareLost declares an OSD's former disk lost, retrying until the monitors accept. It then calls then with a
-// function that starts the OSD.
+// declareLost declares an OSD's former disk lost, retrying until the monitors accept. Afterwards, it passes the then
+// callback a function that starts the OSD.
 func (c *Cluster) declareLost(id int, then func(start func())) {
 	o := c.osds[id]
 	c.gone[id] = true
@@ -218,7 +220,7 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 	switch {
 	case n.disk == nil:
 		return false, nil
-	case n.isTwin && (n.disk.decayed || n.disk.stale && errors.Is(err, wire.WrongStore)): // endTwin takes care of it
+	case n.isTwin && (n.disk.decayed || n.disk.stale && errors.Is(err, wire.WrongStore)): // endTwin cleans up
 		return true, nil
 	case n.disk.failed && errors.Is(err, store.ErrDead):
 		return true, func() { n.disk.failed = false }
@@ -229,8 +231,8 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 	case n.disk.decayed, n.disk.stale && errors.Is(err, wire.WrongStore): // replace the disk
 		return true, func() { c.replaceDisk(slices.Index(c.osds, n), restart) }
 	case errors.Is(err, wire.WrongStore) && c.declaredLost[n] > 0 && c.w.now < c.declaredLost[n]+5*time.Second:
-		// A boot from the old disk was in flight when that disk was declared lost, and reinstated it. The error tells
-		// the operator to declare it lost again.
+		// A boot message from the old disk was in flight when the disk was declared lost, and that message reinstated
+		// the disk. The error tells the operator to declare the disk lost again.
 		return true, func() { c.declareLost(slices.Index(c.osds, n), restart) }
 	}
 	return errors.Is(err, store.ErrFull), nil // the OSD protects its store (protocol 7.4)

@@ -76,13 +76,13 @@ func (st *striker) purge() {
 	}
 	o := c.osds[id]
 	name := strconv.Itoa(id)
-	if st.chance(50) { // after a while it may be safe to destroy
+	if st.chance(50) { // after a while the OSD may be safe to destroy
 		o.Crash(st.chance(50))
 		c.gone[id] = true
 		starts := o.starts
 		c.operator.command(nil, "osd out", "id", name)
 		st.after(6*time.Second, 15*time.Second, func() {
-			if c.gone[id] && o.starts == starts { // otherwise it has restarted and is down for another reason
+			if c.gone[id] && o.starts == starts { // otherwise the OSD has restarted and is down for another reason
 				c.gone[id] = false
 				c.restart(o)
 			}
@@ -103,7 +103,7 @@ func (st *striker) purge() {
 }
 
 // osdDestroyed is called when the monitors have allowed an OSD to be destroyed. It checks that other disks hold all of
-// its data (I10).
+// that OSD's data (I10).
 func (c *Cluster) osdDestroyed(id int) {
 	if o, ok := c.state().Map().OSD(osdmap.OSDID(id)); !ok || !o.Destroyed {
 		return // the reply is stale
@@ -114,7 +114,7 @@ func (c *Cluster) osdDestroyed(id int) {
 	}
 	c.w.Note(c.osds[id].name, "destroyed", "")
 	if id == c.lost {
-		return // it never comes back
+		return // the OSD never comes back
 	}
 	c.mayDestroy = false
 	c.osds[id].Wipe()
@@ -187,7 +187,8 @@ func (cl *client) beginExtraOperations(st *striker) {
 	}
 }
 
-// write writes one byte to an object and calls then with the result. The write is not recorded in the history.
+// write writes one byte to an object and passes the result to the then callback. The write is not recorded in the
+// history.
 func (cl *client) write(pool, object string, then func(objecter.Done)) {
 	cl.submit(func(t core.Token) core.Event {
 		return objecter.Write{Token: t, Object: objecter.Object{Pool: objecter.Pool{Name: pool}, Name: object}, Timeout: 5 * time.Second,
@@ -195,7 +196,7 @@ func (cl *client) write(pool, object string, then func(objecter.Done)) {
 	}, then)
 }
 
-// read reads an object and calls then with the result. The read is not recorded in the history.
+// read reads an object and passes the result to the then callback. The read is not recorded in the history.
 func (cl *client) read(pool, object string, then func(objecter.Done)) {
 	cl.submit(func(t core.Token) core.Event {
 		return objecter.Read{Token: t, Object: objecter.Object{Pool: objecter.Pool{Name: pool}, Name: object}, Timeout: 5 * time.Second,
@@ -203,7 +204,7 @@ func (cl *client) read(pool, object string, then func(objecter.Done)) {
 	}, then)
 }
 
-// submit passes an event with a new token to the objecter, and calls then with the result.
+// submit sends an event with a new token to the objecter, and passes the result to the then callback.
 func (cl *client) submit(event func(core.Token) core.Event, then func(objecter.Done)) {
 	cl.next++
 	cl.open[cl.next] = &request{done: then}

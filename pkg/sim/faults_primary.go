@@ -75,9 +75,9 @@ func (st *striker) crashSuccessors() {
 	})
 }
 
-// crashAfterActivation targets history.last_epoch_started. It restarts the other members so that a primary activates
-// with a small acting set, and once the next members have learned of that interval, keeps the primary down for a long
-// time.
+// crashAfterActivation exercises history.last_epoch_started. It restarts the other members so that a primary activates
+// with a small acting set. Once the members of the next interval have learned of that activation, it keeps the primary
+// down for a long time.
 func (st *striker) crashAfterActivation() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -104,7 +104,7 @@ func (st *striker) activePrimary(id osdmap.PGID) *Node {
 	return nil
 }
 
-// whenTrue calls do as soon as the condition holds. It gives up after patience.
+// whenTrue calls do as soon as the condition holds. It gives up once the patience timeout has elapsed.
 func (st *striker) whenTrue(patience time.Duration, condition func() bool, do func()) {
 	end := st.c.w.now + patience
 	var look func()

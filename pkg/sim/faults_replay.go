@@ -29,8 +29,8 @@ func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)
 
 // replay may deliver a message twice. Within the same session the duplicate has a stale counter, which closes the
 // session. An executed request may also arrive much later on another session, and must not be executed again. Rejected
-// requests are not replayed that way, because they leave no record and only the session protects against their
-// duplicates.
+// requests are not replayed that way, because they leave no record, so only the session's counter can detect a
+// duplicate.
 func (s *session) replay(side int, m *message) {
 	from, w := s.process[side], s.w
 	share := w.linkFaults[from.n.index][s.process[1-side].n.index].repeat
@@ -48,7 +48,8 @@ func (s *session) replay(side int, m *message) {
 			return
 		}
 		if m.typ == wire.TypeCommand && w.linkFaults[from.n.index][s.process[1-side].n.index].repeat == 0 {
-			// A command that changed nothing leaves no record either, and could undo the cleanup after the faults.
+			// A command that changed nothing leaves no record either, and replaying it could undo the cleanup after the
+			// faults.
 			return
 		}
 		again.call = &call{id: again.id, typ: again.typ, link: l, ignored: true}
@@ -72,7 +73,7 @@ func resent(body any) any {
 	return body
 }
 
-// replayHint may deliver a hint a second time, after newer ones.
+// replayHint may deliver a hint a second time, after newer hints.
 func (proc *process) replayHint(to *Node, ev core.Received) {
 	w := proc.n.w
 	if share := w.linkFaults[proc.n.index][to.index].repeat; share > 0 && w.rand.Chance(share) {

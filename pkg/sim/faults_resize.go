@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// maxGrowth limits a pool to this multiple of its initial pg_num, which is five doublings, and maxResizedPGs keeps runs
-// of larger pools cheap.
+// maxGrowth is the largest factor by which a pool's pg_num may grow (five doublings). maxResizedPGs limits the growth
+// of larger pools further, so that their runs stay cheap.
 const (
 	maxGrowth     = 32
 	maxResizedPGs = 32
 )
 
-// resize raises the pg_num of a pool, by up to four times and not always to a power of two. Sometimes an OSD crashes
+// resize raises the pg_num of a poolby a factor of up to four, not always to a power of two. Sometimes an OSD crashes
 // right after it has submitted its split.
 func (st *striker) resize() {
 	c := st.c
@@ -38,7 +38,7 @@ func (st *striker) resize() {
 	}
 }
 
-// crashAtSplit crashes an OSD as soon as it has applied the next split of a pool, before that is durable.
+// crashAtSplit crashes an OSD as soon as it has applied the next split of a pool, before the split is durable.
 func (st *striker) crashAtSplit(o *Node, id osdmap.PoolID) {
 	before, _ := st.c.state().Map().Pool(id)
 	o.onEvent = func(core.Event) {
@@ -56,7 +56,7 @@ func (st *striker) crashAtSplit(o *Node, id osdmap.PoolID) {
 	}
 }
 
-// awaitTargets checks that every pool reaches its pg_num and pgp_num after the faults (I7).
+// awaitTargets checks that every pool reaches its target pg_num and pgp_num after the fault phase (I7).
 func (c *Cluster) awaitTargets() {
 	if len(c.resizingPools()) == 0 {
 		return

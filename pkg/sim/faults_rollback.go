@@ -47,7 +47,7 @@ func (st *striker) blackout() {
 	faulty := acting[at]
 	id, d, old := slices.Index(c.osds, faulty), faulty.disk, faulty.Store().Clone()
 	ago := drawDuration(st.rand, time.Millisecond, pick(st.rand, 50*time.Millisecond, time.Second, 4*time.Second))
-	if other := acting[(at+1)%len(acting)]; st.chance(40) { // so the lost writes have one replica fewer
+	if other := acting[(at+1)%len(acting)]; st.chance(40) { // leaves the lost writes with one replica fewer
 		st.after(0, ago/2, func() {
 			if !st.faultsEnded {
 				other.Crash(false)

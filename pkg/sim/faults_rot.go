@@ -17,7 +17,7 @@ func (st *striker) rot() {
 	})
 }
 
-// damagedKey returns the corrupted form of a key, under which the object is then found.
+// damagedKey returns the corrupted form of a key. After the corruption, the object is stored under this key.
 func damagedKey(k store.Key) store.Key {
 	k.Name += "?"
 	return k

@@ -14,7 +14,7 @@ import (
 //
 // The second daemon must wait while the first keeps serving. If the first is marked down, the second may take over the
 // id once all leases of the first have expired, and the first must then exit. After a while, an operator stops the
-// second daemon and keeps the directory of whichever was marked up last.
+// second daemon and keeps the directory of whichever daemon was marked up last.
 func (st *striker) twin() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -51,8 +51,8 @@ func (w *World) addTwin(of *Node, spec Spec) *Node {
 	return t
 }
 
-// endTwin stops an OSD's second daemon. The first continues with the directory of whichever daemon was marked up last,
-// either its own or the copy.
+// endTwin stops an OSD's second daemon. The first daemon continues with the data directory of whichever daemon was
+// marked up last, which is either the original or the copy.
 func (c *Cluster) endTwin(id int) {
 	o := c.osds[id]
 	t := o.twin
@@ -63,7 +63,7 @@ func (c *Cluster) endTwin(id int) {
 	if in, ok := c.state().Map().OSD(osdmap.OSDID(id)); ok {
 		gid = wire.GID(in.GID)
 	}
-	won := slices.Contains(t.renamedTo, gid) // it was marked up last, and the first daemon is now rejected
+	won := slices.Contains(t.renamedTo, gid) // the twin was marked up last, so the first daemon is rejected
 	t.Crash(false)
 	o.twin = nil
 	// The second daemon's boot message may still be in flight. If the monitors accept it, they reject the first daemon,

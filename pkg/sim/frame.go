@@ -27,8 +27,8 @@ func newViewer(c *Cluster) *viewer {
 	return v
 }
 
-// Frame returns a snapshot of the cluster for the web UI. It contains the log from line number from (counted from 1)
-// and the recent messages of pg, or no messages if pg is empty.
+// Frame returns a snapshot of the cluster for the web UI. The snapshot contains the log, starting at the 1-based line
+// number given by from, and the recent messages of pg. If pg is empty, it contains no messages.
 func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	c := v.c
 	v.log.update(c)
@@ -48,7 +48,7 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 }
 
 // askLeader adds the leading monitor's view of the cluster. PG states are taken directly from the primaries, because
-// the leader's can be up to a second old.
+// the leader's PG states can be up to a second old.
 func (v *viewer) askLeader(f *view.Frame) {
 	leader := v.c.log.servingLeader()
 	if leader == nil {
@@ -63,13 +63,13 @@ func (v *viewer) askLeader(f *view.Frame) {
 	}
 }
 
-// homes caches the OSDs on which each PG belongs, which change only with the map.
+// homes caches the OSDs to which each PG is assigned. The assignment changes only when the map does.
 type homes struct {
 	m    *osdmap.Map
 	osds map[string][]osdmap.OSDID
 }
 
-// homeOf returns the OSDs on which each PG belongs according to a map.
+// homeOf returns the OSDs to which a map assigns each PG.
 func (v *viewer) homeOf(m *osdmap.Map) map[string][]osdmap.OSDID {
 	if v.homes.m != m {
 		osds, err := view.Home(m)
@@ -111,7 +111,8 @@ func (c *Cluster) updateStates(f *view.Frame) {
 	f.Status.PGs.States = states
 }
 
-// shownState returns a PG's state as clients experience it. believed is the state known to the leader.
+// shownState returns a PG's state as clients experience it. The believed argument is the state that the leader has
+// recorded.
 func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	primary := c.mapping(id).ActingPrimary
 	if primary == osdmap.NoOSD {
@@ -119,7 +120,7 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	}
 	core := c.osdCore(primary)
 	if core == nil {
-		return "peering" // not yet, but soon: the map does not show that the primary is dead
+		return "peering" // about to peer: the map does not show yet that the primary is dead
 	}
 	state, ok := core.PGState(id)
 	if !ok || core.Epoch() != c.state().Epoch() {

@@ -10,7 +10,7 @@ import (
 type index struct {
 	links    map[linkKey]*link
 	diallers map[diallerKey]*session  // accepted sessions, by dialing process
-	accepted map[acceptedKey]*session // the same, by the dialer's entity and gid at connect time
+	accepted map[acceptedKey]*session // accepted sessions, by the dialer's entity and gid at connect time
 }
 
 type linkKey struct {

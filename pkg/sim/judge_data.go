@@ -44,7 +44,7 @@ func (c *Cluster) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVer
 		return "", 0
 	}
 	iv := &primary.PG(id).History().Interval
-	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch { // an older interval, or one not yet known here
+	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch { // an older interval, or one this OSD has not seen yet
 		return "", 0
 	}
 	for _, m := range iv.Acting {

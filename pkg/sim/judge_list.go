@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lister is a client that lists the pools again and again, in pages so small that PGs split between them. It exists
-// only in runs that raise a pg_num.
+// lister is a client that lists the pools repeatedly. It uses very small pages, so that PGs split between one page and
+// the next. It exists only in runs that raise a pg_num.
 type lister struct {
 	*client
 	rand *core.Rand
@@ -24,7 +24,7 @@ type listing struct {
 	times    map[string]int // how often each object has been returned
 }
 
-// startLister adds the lister, unless it exists.
+// startLister adds the lister, unless it already exists.
 func (c *Cluster) startLister() {
 	if c.lister == nil {
 		c.lister = &lister{c.addClient("lister", false), core.RandFor(c.cfg.Seed, "lister")}
@@ -71,7 +71,8 @@ func (l *lister) requestPage(pass *listing, from wire.Cursor) {
 	})
 }
 
-// judgeListing checks that a listing has returned no object twice, and every object that existed throughout (I1).
+// judgeListing checks that a listing returned no object twice and included every object that existed for the whole
+// listing (I1).
 func (c *Cluster) judgeListing(pass *listing) {
 	wrong := func(name string) {
 		text := fmt.Sprintf("%s appears %d times in the listing that began at %v", name, pass.times[name], pass.began)

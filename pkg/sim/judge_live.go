@@ -15,7 +15,7 @@ const firstFinalValue = 1_000_000_000
 func (c *Cluster) judgeAnswerTimes() {
 	began, from := c.w.now, len(c.history)
 	patience := c.answerTimeout()
-	for i, object := range c.names { // few clients per object keep its history quick to check
+	for i, object := range c.names { // using few clients per object keeps its history quick to check
 		kind := history.Write
 		if strings.HasPrefix(object, "log.") {
 			kind = history.Append

@@ -15,7 +15,7 @@ type commands struct {
 	nextState   int // number of states checked so far
 	time        osdmap.UnixMilli
 	nextAnswer  uint64                // index of the next reply to check
-	done        map[wire.Asker]uint64 // the version that executed each request
+	done        map[wire.Asker]uint64 // by request, the state version in which it was executed
 	newestEpoch osdmap.Epoch          // newest epoch seen in any command reply
 }
 

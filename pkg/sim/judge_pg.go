@@ -52,7 +52,7 @@ type judged struct {
 // copyRecord is a replica's state at the last poll. The replica must never lose acknowledged writes that it once had.
 type copyRecord struct {
 	pg       osdmap.PGID
-	machine  *pg.PG // the state machine that was checked; steps is its step count then
+	machine  *pg.PG // the state machine that was checked; steps is its step count at that check
 	steps    uint64
 	store    osdmap.UUID
 	acked    wire.PGVersion // newest acknowledged write in its log; zero if none
@@ -60,7 +60,8 @@ type copyRecord struct {
 	seenAt   uint64 // number of the last scan that found the replica
 }
 
-// judgeCopies checks a PG's activation at the first poll after it, and everything else once a second (I1, I2, I4, I10).
+// judgeCopies checks each PG activation at the next poll, and runs the remaining replica checks once a second (I1, I2,
+// I4, I10).
 func (c *Cluster) judgeCopies() {
 	k := &c.copies
 	if k.maps == nil {
@@ -90,7 +91,7 @@ func (c *Cluster) judgeCopies() {
 		}
 		was, now := k.seen[id], seenOSD{heldPGs{core, core.IsUp(), core.Dropped()}, core.Given()}
 		k.seen[id] = now
-		some := !all && now.heldPGs == was.heldPGs // no PG was dropped, so only those that got an event can differ
+		some := !all && now.heldPGs == was.heldPGs // no PG was dropped, so only PGs that got an event can have changed
 		if some && now.eventsGiven == was.eventsGiven {
 			continue
 		}
@@ -114,7 +115,7 @@ func (c *Cluster) judgeCopies() {
 				writes = append(writes, acked[part]...)
 			}
 			if !news && len(writes) == 0 && last.acked.IsZero() && last.store == c.stores[id] {
-				return // it has nothing to lose
+				return // the OSD has no data to lose
 			}
 			c.judgeCopy(id, pgIndex, pgid, p, writes, all)
 		}
@@ -127,7 +128,7 @@ func (c *Cluster) judgeCopies() {
 		}
 		k.looks++
 		core.Each(look)
-		if core.IsUp() { // until then it may not have loaded its PGs
+		if core.IsUp() { // before it is up, the OSD may not have loaded its PGs
 			c.judgeVanishedCopies(id)
 		}
 	}
@@ -203,8 +204,8 @@ func (c *Cluster) ackedByPG() map[osdmap.PGID][]write {
 	return by
 }
 
-// mayHaveBeenRemoved reports whether an object may have been removed: a client tried to remove it recently, or a remove
-// had an unknown outcome and no acknowledged write is known to have followed it.
+// mayHaveBeenRemoved reports whether an object may have been removed. That is the case if a client tried to remove it
+// recently, or if a remove had an unknown outcome and no acknowledged write is known to have followed it.
 func (c *Cluster) mayHaveBeenRemoved(name string) bool {
 	const late = 30 * time.Second // an operation takes effect within this time of its start, or never
 	at, ever := c.lastRemove[name]
@@ -224,7 +225,7 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 	if was.store != c.stores[id] {
 		*was = copyRecord{pg: pgid, store: c.stores[id], seenAt: was.seenAt}
 	}
-	recreated := now.Head.IsZero() && !was.acked.IsZero() // removed and recreated since the last poll
+	recreated := now.Head.IsZero() && !was.acked.IsZero() // the replica was removed and recreated since the last poll
 	if now.Removing && !was.removing || recreated {
 		c.judgeRemoval(id, pgid, acked)
 	}
@@ -262,13 +263,13 @@ func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []wr
 	}
 }
 
-// judgePrimary checks that a serving OSD either has each acknowledged write or knows that it is missing (I1).
+// judgePrimary checks that a serving OSD either has each acknowledged write or knows that the write is missing (I1).
 func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
 		key := c.keyOf(w.object)
 		info, err := c.osds[id].Store().Stat(key)
 		if slices.Contains(c.damaged, damagedObject{c.osds[id], key}) {
-			continue // its record is corrupt here, so reads are served from another replica
+			continue // the object's record is corrupt on this OSD, so reads are served from another replica
 		}
 		if (err != nil || info.Version.Compare(store.Version(w.version)) < 0) && !p.Lacks(key) {
 			c.violation("an acknowledged write is gone (I1)", fmt.Sprintf("%s serves pg %v with %s at %v (%v), but %v was acknowledged",

@@ -17,8 +17,8 @@ const (
 	capsDelayFaulty = 30 * time.Second // with faults
 )
 
-// judgeAccess checks that a tenant's operation did not succeed against its caps and was not rejected in spite of them.
-// It reports whether the operation may have had an effect.
+// judgeAccess checks that a tenant's operation neither succeeded when its caps forbid it nor was denied when they allow
+// it. It reports whether the operation may have had an effect.
 func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool {
 	always, ever := t.permits(op)
 	refused := errors.Is(err, wire.NoAccess)

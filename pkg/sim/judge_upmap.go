@@ -19,18 +19,18 @@ const (
 	breaksItsRule = "a mapping breaks its rule"
 	doesNotRest   = "the balancer does not rest"
 
-	// smallestLoad is the size that the balancer assumes for smaller PGs.
+	// smallestLoad is the minimum size that the balancer assumes for a PG.
 	smallestLoad = 1 << 20
 )
 
 // upmaps is the state of the upmap checkers. They share no code with the balancer or with placement.Constraints.
 type upmaps struct {
-	table      *placement.Table // of the last map that was checked
+	table      *placement.Table // mappings in the last map that was checked
 	lastRound  time.Duration    // when the balancer last changed the map
 	ruleBefore string           // the first pool's rule before restrictToClass; empty if that has not run
 }
 
-// judgeUpmaps checks a state that the monitors have committed. byCommand says whether it executed a command.
+// judgeUpmaps checks a state that the monitors have committed. byCommand is true if the state resulted from a command.
 func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
 	m, before := s.Map(), c.upmaps.table
 	if m == nil || before != nil && before.Map() == m || !c.cfg.hasFault("balance") {
@@ -49,24 +49,25 @@ func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
 	b, _ := s.Change(m.Epoch())
 	change, err := osdmap.DecodeChange(b)
 	if err != nil || byCommand || len(change.OSDs)+len(change.Pools) > 0 || len(change.UpmapItems)+len(change.UpmapPrimary) == 0 {
-		return // the epoch is not the balancer's alone
+		return // this epoch also has changes that the balancer did not make
 	}
 	c.countRareState("balancer round")
 	c.upmaps.lastRound = c.w.now
-	// The balancer comes to rest because each round lowers the sorted list of fills. While all PGs are small, a fill
-	// is a number of PGs.
+	// The balancer converges because each round makes the sorted list of OSD fill levels lexicographically smaller. As
+	// long as all PGs are small, an OSD's fill level is measured by its number of PGs.
 	small := !slices.ContainsFunc(c.osds, func(o *Node) bool { return o.Store().Stats().Used >= smallestLoad })
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
 		c.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
 	}
 }
 
-// ruleProblem returns what is wrong with a PG's mapping, or "". It knows rules with one take and one choose step.
+// ruleProblem describes how a PG's mapping violates its CRUSH rule, or returns "". It supports only rules with one take
+// and one choose step.
 func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
 	m := t.Map()
 	pool, _ := m.Pool(pg.Pool)
 	rule, _ := m.Crush().Rule(pool.Rule)
-	domains := make(map[osdmap.OSDID]crush.ItemID) // of the OSDs that the rule can choose
+	domains := make(map[osdmap.OSDID]crush.ItemID) // failure domain of each OSD that the rule can choose
 	var root crush.ItemID
 	var walk func(id, domain crush.ItemID, kind crush.TypeID)
 	walk = func(id, domain crush.ItemID, kind crush.TypeID) {
@@ -106,7 +107,7 @@ func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
 	return ""
 }
 
-// sortedFills returns each OSD's number of PGs in relation to its weight, the highest first.
+// sortedFills returns each OSD's PG count relative to its weight, in descending order.
 func sortedFills(t *placement.Table) []uint64 {
 	m := t.Map()
 	counts := make(map[osdmap.OSDID]uint64)
@@ -129,7 +130,7 @@ func sortedFills(t *placement.Table) []uint64 {
 	return fills
 }
 
-// awaitRest checks that the balancer comes to rest after the faults, and stays there.
+// awaitRest checks that the balancer converges after the fault phase and makes no further changes.
 func (c *Cluster) awaitRest() {
 	const quiet = 3 * time.Second // several rounds
 	var b status.Balancer
@@ -147,7 +148,7 @@ func (c *Cluster) awaitRest() {
 			return
 		}
 	}
-	if c.allClean() { // otherwise it rightly waits, and another checker says for what
+	if c.allClean() { // otherwise the balancer is right to wait, and another checker reports the cause
 		c.violation(doesNotRest, fmt.Sprintf("after %d s it is %s: %s", c.cfg.Heal, b.State, b.Reason))
 	}
 }

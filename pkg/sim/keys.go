@@ -94,8 +94,8 @@ func (l *link) endWaiting(err error) {
 	}
 }
 
-// askForTicket requests a ticket from one monitor after another, until one grants or denies it or most monitors have
-// been asked.
+// askForTicket requests a ticket from one monitor after another, until one grants or denies it. The argument named most
+// limits how many monitors are asked.
 func (proc *process) askForTicket(most int) {
 	w, t, mons := proc.n.w, &proc.tickets, proc.n.spec.Identity.Mons
 	if most == 0 {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These durations match the real messenger's.
+// These durations match the ones in the real messenger.
 const (
 	redialMin = 20 * time.Millisecond
 	redialMax = 500 * time.Millisecond
@@ -45,8 +45,8 @@ func (proc *process) linkTo(to core.Peer, c wire.Class) *link {
 	return l
 }
 
-// closeLinks closes the links to an incarnation that has exited: all of them if its gid is known, and otherwise only
-// the link of the given class.
+// closeLinks closes the links to an incarnation that has exited. If its gid is known, all links are closed, and
+// otherwise only the link of the given class.
 func (proc *process) closeLinks(to core.Peer, c wire.Class) {
 	for _, l := range append([]*link(nil), proc.links...) {
 		if l.to == to && (l.class == c || to.GID != 0) {
@@ -94,7 +94,7 @@ func (l *link) dial() {
 			w.After(wire.HelloTimeout, func() { l.dialFailed(false) })
 		case !to.Up():
 			l.dialFailed(true)
-		// A different incarnation is listening, so the wanted one is dead.
+		// A different incarnation is listening, so the incarnation being dialed is dead.
 		case l.to.GID != 0 && to.process.gid != l.to.GID:
 			l.dialFailed(false)
 			l.close()

@@ -18,7 +18,7 @@ type linkFaults struct {
 	garble    int           // truncated messages per million
 }
 
-// alterLink changes the link's layer for the current injection.
+// alterLink changes the faults that the current injection applies to a link (its layer; see overlap.go).
 func (w *World) alterLink(from, to *Node, do func(*linkFaults)) {
 	all := w.linkLayers[[2]*Node{from, to}]
 	if all == nil {
@@ -65,7 +65,7 @@ func (w *World) Heal(from, to *Node) {
 	}
 }
 
-// healTo sets a link's faults to those that remain after others have ended.
+// healTo sets a link's faults to rest, which holds the faults that remain after some have ended.
 func (w *World) healTo(from, to *Node, rest linkFaults) {
 	if w.linkFaults[from.index][to.index] == rest {
 		return

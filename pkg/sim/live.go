@@ -14,11 +14,11 @@ type Live struct {
 	*viewer
 	run     *Running
 	striker *striker          // ends the faults; nil until the cluster has started
-	first   scenario.Scenario // the scenario before any step changed the pools
-	length  int               // the scenario's own duration, in seconds
+	first   scenario.Scenario // the scenario as it was before any step changed the pools
+	length  int               // the duration that the scenario specifies, in seconds
 	changed bool              // the user has taken a step, so the scenario's claims no longer apply
 	report  *Report           // the result of Finish; nil while the run is in progress
-	whole   scenario.Scenario // what Done returned at the end
+	whole   scenario.Scenario // the result of Done at the end of the run
 }
 
 // LongestLive is the maximum duration of a live run, in virtual time.
@@ -28,7 +28,7 @@ const LongestLive = 10 * time.Minute
 //
 // Random faults are planned for the maximum duration, because the end of the run is not known yet. The scenario is
 // given at least one step, because health is polled only in scenarios with steps, and those polls are part of the
-// trace. Steps wait for their conditions for the whole run, since the user's steps may delay them.
+// trace. A step may wait for its condition until the end of the run, since the user's steps may delay that condition.
 func NewLive(o Options) *Live {
 	s := o.settings().Scenario
 	l := &Live{length: s.Seconds}
@@ -62,7 +62,7 @@ func (l *Live) Begin() error {
 // Now returns the time since the workload and the faults started.
 func (l *Live) Now() time.Duration { return l.run.c.w.now - l.run.c.began }
 
-// Advance runs the simulation until Now reaches to, or LongestLive if that is earlier.
+// Advance runs the simulation until Now reaches the given time or LongestLive, whichever is earlier.
 func (l *Live) Advance(to time.Duration) {
 	if l.report == nil {
 		l.run.c.w.Run(l.run.c.began + min(to, LongestLive))

@@ -15,8 +15,8 @@ const stepDelay = time.Millisecond
 // Do takes a step now, ahead of the scenario's pending steps.
 //
 // Simultaneous events run in the order in which they were scheduled, and that order differs between this run and its
-// replay, so the step is given an instant of its own. That instant is never a whole second, because a run may end
-// there.
+// replay, so the step is scheduled for an instant at which nothing else happens. That instant is never a whole second,
+// because a run may end there.
 func (l *Live) Do(s scenario.Step) error {
 	c, t := l.run.c, l.run.c.timeline
 	if err := l.checkStep(s); err != nil {
@@ -28,12 +28,12 @@ func (l *Live) Do(s scenario.Step) error {
 	}
 	s.At, s.After, s.When, s.Within = at-c.began, 0, nil, 0
 	waiting := slices.Clone(c.cfg.Steps[t.taken:])
-	if len(waiting) > 0 && waiting[0].When == nil && waiting[0].At == 0 { // preserve its absolute time
+	if len(waiting) > 0 && waiting[0].When == nil && waiting[0].At == 0 { // preserve the pending step's absolute time
 		waiting[0].At, waiting[0].After = t.lastTaken+waiting[0].After-c.began, 0
 	}
 	for i := range waiting {
 		if waiting[i].At < s.At {
-			waiting[i].At = 0 // a condition delayed it, so it immediately follows the previous step
+			waiting[i].At = 0 // a condition delayed this step, so it immediately follows the previous one
 		}
 	}
 	c.cfg.Steps = slices.Concat(c.cfg.Steps[:t.taken], []scenario.Step{s}, waiting)

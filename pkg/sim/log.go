@@ -21,15 +21,15 @@ type LogConfig struct {
 
 // Log models a replicated log, with no stronger guarantees than hashicorp/raft gives:
 //
-//   - A proposal is committed, is rejected, or has an unknown outcome. In the last case it commits either before any
-//     proposal of the next term or not at all.
-//   - Two members may both believe that they are the leader. Proposals to the older one never commit.
+//   - A proposal is committed, is rejected, or has an unknown outcome. A proposal with an unknown outcome either
+//     commits before any proposal of the next term or never commits.
+//   - Two members may both believe that they are the leader. Proposals to the stale leader never commit.
 //   - Leader announcements may be late, coalesced with later ones, or lost.
 //   - Members apply commands at different times, regress when they restart, and install snapshots.
 //   - Without a majority nothing is committed.
 //
-// It does guarantee a total order of commands, and that a barrier covers everything acknowledged before the barrier was
-// proposed.
+// The log does guarantee a total order of commands, and that a barrier covers everything acknowledged before the
+// barrier was proposed.
 type Log struct {
 	w               *World
 	cfg             LogConfig
@@ -50,11 +50,11 @@ type Log struct {
 type member struct {
 	l         *Log
 	n         *Node
-	ledTerm   uint64 // the term in which it believes it is the leader, or 0
-	knownTerm uint64 // the newest term whose leader it knows
+	ledTerm   uint64 // the term in which this member believes it is the leader, or 0
+	knownTerm uint64 // the newest term whose leader this member knows
 	applied   uint64
 	persisted uint64      // the commands up to this index survive a restart
-	committed []*proposal // its proposals that are committed but not yet applied here, in order
+	committed []*proposal // this member's proposals that are committed but that it has not applied yet, in order
 	stale     []*proposal // proposals from a past term, whose outcome will be reported as unknown
 	applying  bool
 	stuck     bool // whether its disk is hung
@@ -115,7 +115,7 @@ func (l *Log) join(n *Node) *member {
 	return m
 }
 
-// isRunning reports whether the member can take part.
+// isRunning reports whether the member can take part in replication.
 func (m *member) isRunning() bool { return m.n.Up() && !m.n.paused && !m.n.hung && !m.stuck }
 
 // reaches reports whether two members can exchange messages.
@@ -159,7 +159,8 @@ func (l *Log) tick() {
 	l.commitDue()
 }
 
-// elect starts a new term under a different leader: want, or any member that reaches a majority if want is nil.
+// elect starts a new term with a different leader. The new leader is want or, if want is nil, any member that can reach
+// a majority.
 func (l *Log) elect(want *member) {
 	var can []*member
 	for _, m := range l.members {

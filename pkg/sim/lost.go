@@ -24,7 +24,7 @@ type LostWrite struct {
 type MarkedDown struct {
 	OSD  osdmap.OSDID  `json:"osd"`
 	At   time.Duration `json:"at"`   // time since Report.Began
-	Dead bool          `json:"dead"` // its process had exited, as opposed to being slow, paused or partitioned
+	Dead bool          `json:"dead"` // the process had exited, rather than being slow, paused or partitioned
 }
 
 // loseDisk destroys an OSD's disk and records the acknowledged writes that no other disk has. An operator declares the

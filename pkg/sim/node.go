@@ -37,7 +37,7 @@ type Start struct {
 	Seed  uint64
 	GID   wire.GID
 	Store *mem.Store // nil if the node has no disk
-	Moved bool       // whether the disk was last served from a different node
+	Moved bool       // whether the disk was last used on a different node
 	Time  core.Time
 }
 
@@ -62,7 +62,7 @@ type Node struct {
 	timerDelay time.Duration    // maximum delay added to timers
 	onEvent    func(core.Event) // called after each event that the core has handled; may be nil
 	exited     error
-	renamedTo  []wire.GID // gids that its processes adopted through core.Rename
+	renamedTo  []wire.GID // gids that the node's processes adopted through core.Rename
 	twin       *Node      // a second node that runs the same entity, if any
 	isTwin     bool       // whether it is another node's twin
 }
@@ -257,7 +257,7 @@ func (n *Node) endStalls() {
 	n.faults.edit(func(f *nodeFaults) { f.paused, f.hung = false, false })
 }
 
-// wake resumes the work that a pause or hang held up, unless another one is still in effect.
+// wake resumes the work that a pause or hang held up, unless another pause or hang is still in effect.
 func (n *Node) wake() {
 	if !n.paused && !n.hung {
 		n.w.Note(n.name, "resume", "")
@@ -344,7 +344,7 @@ func (proc *process) carryOut(e core.Effect) {
 		proc.setTimer(e)
 	case core.Continue:
 		proc.put(e)
-	case core.Measure: // virtual time needs no measuring: the cores' own timestamps are exact
+	case core.Measure: // nothing to measure in virtual time, since the cores' own timestamps are exact
 	case core.Submit:
 		n.disk.submit(e)
 	case core.Read:

@@ -15,7 +15,7 @@ type Op struct {
 	Number int           `json:"number"`
 	At     time.Duration `json:"at"` // time since Report.Began
 
-	kind, object string // what it does and to which object; empty until it starts
+	kind, object string // the operation's kind and target object; empty until it starts
 }
 
 // Describe returns a human-readable description with the operation's time, kind and object.

@@ -15,7 +15,7 @@ type injection struct {
 	undo []func()
 }
 
-// inject calls do, and returns a function that ends the faults that do has injected, and no others.
+// inject calls do to inject faults, and returns a function that ends exactly those faults.
 func (w *World) inject(do func()) (end func()) {
 	in, outer := new(injection), w.injecting
 	w.injecting = in
@@ -37,8 +37,8 @@ type layer[F any] struct {
 	faults F
 }
 
-// of returns the layer of an injection, which it adds if necessary. When the injection ends, the layer is removed and
-// passed to ended.
+// of returns the layer of an injection, adding it if necessary. When the injection ends, the layer is removed and
+// passed to the ended callback.
 func (l *layers[F]) of(in *injection, ended func(F)) *F {
 	isOwn := func(x layer[F]) bool { return x.by == in }
 	if i := slices.IndexFunc(*l, isOwn); i >= 0 {
@@ -64,7 +64,8 @@ func (l layers[F]) edit(do func(*F)) {
 	}
 }
 
-// sumOfLinkFaults returns the combined effect of all layers. Where several set an amount, the newest wins.
+// sumOfLinkFaults returns the combined effect of all layers. If several layers set the same parameter, the newest layer
+// wins.
 func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 	for _, l := range all {
 		f := l.faults
@@ -85,7 +86,8 @@ type nodeFaults struct {
 	size            uint64        // disk size limit in bytes
 }
 
-// sumOfNodeFaults returns the combined effect of all layers. Where several set an amount, the newest wins.
+// sumOfNodeFaults returns the combined effect of all layers. If several layers set the same parameter, the newest layer
+// wins.
 func sumOfNodeFaults(all layers[nodeFaults]) (sum nodeFaults) {
 	for _, l := range all {
 		f := l.faults

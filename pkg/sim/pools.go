@@ -14,7 +14,7 @@ import (
 type createdPool struct {
 	scenario.Pool
 	id           osdmap.PoolID
-	requestedPGs int // highest pg_num that a fault or step has requested; PGs stays the initial one
+	requestedPGs int // highest pg_num that a fault or step has requested; the PGs field keeps the initial value
 }
 
 // poolOf returns the pool of an object. The number in an object's name decides which pool it is in.
@@ -36,7 +36,7 @@ func (c *Cluster) pgCount() int {
 	return n
 }
 
-// pgAt returns the nth placement group across all pools, counting from 0. Children of splits come last.
+// pgAt returns the nth placement group across all pools, counting from 0. PGs created by splits come last.
 func (c *Cluster) pgAt(n int) osdmap.PGID {
 	for i := range c.pools {
 		p := &c.pools[i]

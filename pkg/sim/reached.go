@@ -2,9 +2,9 @@ package sim
 
 import "slices"
 
-// Rare lists rare states of the cores, as counted by core.Rare. A set of seeds that never reaches a state says nothing
-// about it, so a search should reach them all. The cores count other states as well; the list omits those that about
-// two hundred seeds do not reach.
+// Rare lists rare states of the cores, as counted by core.Rare. A state that no seed reaches is untested, so a seed
+// search should reach all of them. The cores count other states as well, but the list omits the states that a search of
+// about two hundred seeds does not reach.
 var Rare = []string{
 	"osd is marked down while it runs",
 	"pg asks for writes again",

@@ -23,14 +23,14 @@ type Options struct {
 	Seconds  int      // duration of the fault phase, in virtual seconds
 	Faults   []string // kinds of random faults; if nil, chosen by the seed
 	End      scenario.End
-	// Luck selects different random numbers for links, disks, clocks and daemons while keeping the plan of faults and
+	// Luck varies the random numbers for links, disks, clocks and daemons without changing the planned faults and
 	// operations.
 	Luck    uint64
 	Objects int      // number of objects that clients use
 	Strikes []Strike // if not nil, replaces the generated strikes
 	Ops     []Op     // if not nil, replaces the generated client operations
-	// Steps lists the scenario steps to take, counted from 1; nil means all. The other steps only wait for their time
-	// or condition.
+	// Steps lists the scenario steps to take, counted from 1; nil means all. Unlisted steps still wait for their time
+	// or condition, but do nothing.
 	Steps  []int
 	Trace  io.Writer // receives a line for each event
 	Detail bool      // include message contents in the lines of Trace
@@ -76,7 +76,7 @@ type Report struct {
 	BegunOps     []Op           `json:"-"`                 // client operations, in the order they started
 	Epochs       osdmap.Epoch   `json:"epochs"`
 	Virtual      time.Duration  `json:"virtual"`
-	Available    int            `json:"available"` // per mille of the fault phase with every PG active
+	Available    int            `json:"available"` // share of the fault phase with every PG active, per mille
 	Gap          time.Duration  `json:"gap"`       // longest period in which some PG was inactive
 	Healing      time.Duration  `json:"healing"`   // time from the end of the faults until every PG was clean
 	Steps        uint64         `json:"steps"`
@@ -164,7 +164,7 @@ func (r *Running) conclude(st *striker) *Report {
 	return r.report(&verdict)
 }
 
-// endAndJudge ends the faults as the scenario's End says, and checks what must hold after that.
+// endAndJudge ends the faults as specified by the scenario's End field, and checks the final state.
 func (c *Cluster) endAndJudge(st *striker) {
 	if c.cfg.End == scenario.Few {
 		c.leaveTooFew(st)

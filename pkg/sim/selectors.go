@@ -12,7 +12,7 @@ import (
 func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
 	isIndirect := func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }
-	if s.Do == "add" || !slices.ContainsFunc(s.Selectors(), isIndirect) { // add does not act on the host's existing OSDs
+	if s.Do == "add" || !slices.ContainsFunc(s.Selectors(), isIndirect) { // add leaves the host's existing OSDs alone
 		return ""
 	}
 	return ": " + strings.Join(namesOf(nodes), ", ")

@@ -64,7 +64,7 @@ func drawSettings(o Options) settings {
 	s.Grace = pick(r, 400*time.Millisecond, time.Second, 2*time.Second)
 	s.Heartbeat = s.Grace / 4
 	s.Lease = min(800*time.Millisecond, s.Grace*2/5)
-	if r.IntN(4) == 0 { // long enough for new intervals to start before it expires
+	if r.IntN(4) == 0 { // a lease long enough for new intervals to start before it expires
 		s.Lease = pick(r, 2*time.Second, 5*time.Second)
 	}
 	s.DownOut = pick(r, 3*time.Second, 10*time.Second, 60*time.Second)
@@ -107,13 +107,14 @@ func drawSettings(o Options) settings {
 // hasSpareHosts reports whether another OSD can take the place of a lost one.
 func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2*s.Hosts }
 
-// seededKinds are the kinds that consume a seed's random numbers. Kinds that were added later are left out, because
-// every recorded seed would otherwise give a different run.
+// seededKinds lists the fault kinds that consume random numbers when a run is generated from its seed. Newer kinds are
+// excluded, because including them would change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
 	return slices.Contains([]string{"balance", "resize"}, k.Name)
 })
 
-// drawFaults picks fault kinds and their rates, or only the rates if want is not nil.
+// drawFaults picks the fault kinds and their rates. If want is not nil, it supplies the kinds and only the rates are
+// picked.
 func (s *settings) drawFaults(r *core.Rand, want []string) {
 	// The mean time between two faults of any kind.
 	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second)
@@ -136,8 +137,8 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 	}
 }
 
-// scenarioSettings returns the settings for a scenario. Unset values default to a new cluster on a quiet network or, in
-// swarm mode, are generated as for a run without a scenario.
+// scenarioSettings returns the settings for a scenario. Unset values get the defaults of a new cluster on a quiet
+// network. In swarm mode they are instead generated, as for a run without a scenario.
 func scenarioSettings(o Options) settings {
 	given := *o.Scenario
 	if given.Swarm {
@@ -188,7 +189,7 @@ func (s settings) overridden(o *Options) settings {
 	return s
 }
 
-// mergeScenario returns the generated scenario, overridden by every value that given sets.
+// mergeScenario returns the generated scenario, overridden by every value that is set in the given scenario.
 func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn := s.Scenario
 	drawn.Name, drawn.About, drawn.Swarm = given.Name, given.About, true

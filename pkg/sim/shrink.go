@@ -16,7 +16,7 @@ import (
 // (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 //
 // Dropping an event shifts message timing, which may hide a timing-dependent bug, so each candidate is tried several
-// times with different random numbers for everything but the plan (Options.Luck).
+// times with different random numbers for everything except the planned faults and operations (Options.Luck).
 type Shrinking struct {
 	What string  // the violation to preserve
 	Best Options // smallest failing run so far
@@ -33,9 +33,9 @@ type Shrinking struct {
 // ErrNothingWrong is returned for a run without violations.
 var ErrNothingWrong = errors.New("nothing is wrong in this run")
 
-// Shrink minimizes a failing run. It passes batches of up to jobs runs to try, which may execute them in parallel
-// without affecting the result. After each batch it calls tell; if that returns false, Shrink stops and returns the
-// smallest run so far.
+// Shrink minimizes a failing run. It passes candidate runs to the try callback in batches of at most jobs. The callback
+// may execute a batch in parallel without affecting the result. After each batch Shrink calls tell, and if tell returns
+// false, it stops and returns the smallest run so far.
 func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrinking) bool) (*Shrinking, error) {
 	o.upgrade()
 	s := &Shrinking{Best: o, try: try, progress: tell, jobs: jobs}
@@ -100,8 +100,8 @@ func (s *Shrinking) violation() *Violation {
 	return &s.Last.Violations[at]
 }
 
-// spellOut lists all strikes and operations explicitly in the options, so that they can be dropped individually. Those
-// after the violation are dropped right away.
+// spellOut lists all strikes and operations explicitly in the options, so that they can be dropped individually. Events
+// that come after the violation are dropped right away.
 func (s *Shrinking) spellOut() {
 	s.Step = "spelling out"
 	r, o := s.Last, s.Best
@@ -135,7 +135,7 @@ func (s *Shrinking) cutAfter(o Options, end time.Duration) Options {
 	return o
 }
 
-// smallerCluster tries fewer daemons, placement groups and objects, and an ending in which no OSD is lost.
+// smallerCluster tries fewer daemons, placement groups and objects. It also tries ending the run without losing an OSD.
 func (s *Shrinking) smallerCluster() {
 	s.Step = "cluster"
 	try := func(change func(*Options)) {
@@ -207,7 +207,7 @@ func (s *Shrinking) fewerOps() {
 func reduce[T any](s *Shrinking, all []T, set func(*Options, []T)) {
 	without := func(from, size int) Options {
 		o := s.Best
-		// Never nil, which means "generate".
+		// The list must not be nil, because nil means that the events are generated.
 		set(&o, append(append([]T{}, all[:from]...), all[min(len(all), from+size):]...))
 		return o
 	}
@@ -261,7 +261,8 @@ func (s *Shrinking) shorter() {
 	}
 }
 
-// withTimes returns the smallest run so far with its event times mapped through to and sorted again.
+// withTimes returns the smallest run so far, with each event time mapped through the given function and the events
+// sorted again.
 func (s *Shrinking) withTimes(to func(time.Duration) time.Duration) Options {
 	o := s.Best
 	o.Strikes, o.Ops = slices.Clone(o.Strikes), slices.Clone(o.Ops)

@@ -13,13 +13,13 @@ import (
 	"zeph/pkg/store"
 )
 
-// Checkers name PGs as the newest map does. An OSD that has not seen a split yet still holds their ancestor, so this
-// file translates between the two.
+// Checkers identify PGs by their ids in the newest map. An OSD that has not seen a split yet still holds the ancestor
+// PG, so this file translates between the two.
 
 // splits records the PGs that splits have created.
 type splits struct {
-	nextState int                 // index of the first state of the monitors that has not been examined
-	last      *osdmap.Map         // the map of the state before it
+	nextState int                 // index of the first monitor state that has not been examined
+	last      *osdmap.Map         // the map in the last state that was examined
 	children  []osdmap.PGID       // in order of creation, so that the index of a PG never changes
 	index     map[osdmap.PGID]int // position in children; never iterated
 }
@@ -66,7 +66,7 @@ func (c *Cluster) judgeChild(m *osdmap.Map, pool *osdmap.Pool, parent, child osd
 	}
 }
 
-// pgsIn returns the PGs of the newest map that make up the span of a replica.
+// pgsIn returns the PGs of the newest map that a replica's span covers.
 func (c *Cluster) pgsIn(span store.Span) []osdmap.PGID {
 	ids := []osdmap.PGID{span.PG}
 	for _, id := range c.children() {
@@ -101,7 +101,8 @@ func replicaOf(core *osd.Core, id osdmap.PGID) *pg.PG {
 	return core.PG(holder)
 }
 
-// storedReplicaOf is like replicaOf, for the store of an OSD. If there is no readable replica, the result has no info.
+// storedReplicaOf is like replicaOf, but reads from an OSD's store. If there is no readable replica, the result has no
+// info.
 func storedReplicaOf(s store.Reader, id osdmap.PGID) (state store.PGState) {
 	_, ok := holderOf(id, func(at osdmap.PGID) (store.Span, bool) {
 		state, _ = s.PG(at)

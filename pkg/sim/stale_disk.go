@@ -8,16 +8,16 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// staleDisk is a clone of an OSD's disk from which a second daemon runs. No data may be lost as long as at least one
-// other OSD that had all of a PG's data is up. Otherwise the PG depends on the stale state and no running OSD has the
-// later writes, which exceeds the fault budget (protocol 18).
+// staleDisk is a clone of an OSD's disk from which a second daemon runs. No data may be lost as long as each PG has at
+// least one other OSD up that had all of its data. Otherwise the PG depends on the stale state and no running OSD has
+// the later writes, which exceeds the fault budget (protocol 18).
 type staleDisk struct {
 	osd       osdmap.OSDID
-	others    [][]osdmap.OSDID // by PG index, the other OSDs that had all of its data
+	others    [][]osdmap.OSDID // by PG index, the other OSDs that had all of the PG's data
 	nextState int              // index of the first monitor state not yet checked
 }
 
-// watchStaleDisk records which other OSDs have the data that an OSD with a stale disk should have.
+// watchStaleDisk records which other OSDs have the data that is supposed to be on an OSD with a stale disk.
 func (c *Cluster) watchStaleDisk(id int) {
 	d := &staleDisk{osd: osdmap.OSDID(id), nextState: len(c.log.states)}
 	for _, pg := range c.allPGs() {

@@ -48,7 +48,7 @@ var stepFuncs = map[string]stepFunc{
 
 func releaseNode(st *striker, _ *scenario.Step, o *Node) { st.c.release(o) }
 
-// once returns the function for a verb that selects no nodes, and cannot be undone.
+// once returns the stepFunc for a verb that selects no nodes and cannot be undone.
 func once(do func(*striker, *scenario.Step)) stepFunc {
 	return func(st *striker, s *scenario.Step, _ []*Node) func() {
 		do(st, s)
@@ -56,7 +56,8 @@ func once(do func(*striker, *scenario.Step)) stepFunc {
 	}
 }
 
-// onNodes returns the function for a verb that does the same to each node. undo is nil if that cannot be undone.
+// onNodes returns the stepFunc for a verb that applies the same action to each node. undo is nil if the action cannot
+// be undone.
 func onNodes(do, undo func(*striker, *scenario.Step, *Node)) stepFunc {
 	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		for _, o := range nodes {
@@ -73,7 +74,7 @@ func onNodes(do, undo func(*striker, *scenario.Step, *Node)) stepFunc {
 	}
 }
 
-// faultOnNodes returns the function for a verb that injects the same lasting fault into each node.
+// faultOnNodes returns the stepFunc for a verb that injects the same lasting fault into each node.
 func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
 	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		return st.c.w.inject(func() {
@@ -84,8 +85,8 @@ func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
 	}
 }
 
-// onLinks returns the function for a verb that injects a fault into the links between two sides. do is called for each
-// direction of each link.
+// onLinks returns the stepFunc for a verb that injects a fault into the links between two groups of nodes. The do
+// callback is called for each direction of each link.
 func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
@@ -114,7 +115,7 @@ func eachPair(side, other []*Node, do func(a, b *Node)) {
 	}
 }
 
-// operate takes a step that consists of operator commands, sending them in OSD id order.
+// operate executes a step that consists of operator commands, sending them in OSD id order.
 func (st *striker) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	if s.Do == "pool" {
@@ -139,7 +140,7 @@ func (st *striker) strikeOnce(s *scenario.Step) {
 	st.carryOut()
 }
 
-// hold keeps a node down until release, even if a fault would restart it.
+// hold keeps a node down until release is called, even if a fault would restart it.
 func (c *Cluster) hold(o *Node) {
 	if !slices.Contains(c.held, o) {
 		c.held = append(c.held, o)
@@ -282,7 +283,7 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 		c.startLister()
 	}
 	if s.Min > 0 {
-		p.MinSize = min(p.MinSize, s.Min) // from now on the checkers require no more than this
+		p.MinSize = min(p.MinSize, s.Min) // from now on the checkers require only this min_size
 	}
 	c.longestSetLease = max(c.longestSetLease, s.Lease)
 	if p == &c.pools[0] {

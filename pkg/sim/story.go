@@ -51,7 +51,7 @@ type narrator struct {
 		pending  bool
 		codes    []string // nil if there was no reply
 		known    bool
-		claimMet []bool // by claim, whether health reported its code at the right time
+		claimMet []bool // by claim, whether its health code was reported at the right time
 	}
 }
 
@@ -228,7 +228,7 @@ func (c *Cluster) narratePGs() {
 	t.inactive, t.lastLook = inactive, now
 }
 
-// newWords appends the words of a state that the story has not mentioned since all PGs were clean.
+// newWords appends to fresh each word of a PG state that the story has not mentioned since all PGs were last clean.
 func (t *narrator) newWords(fresh []string, state string) []string {
 	for word := range strings.SplitSeq(state, "+") {
 		if slices.Contains([]string{"degraded", "undersized", "remapped", "backfilling", "recovering", "inconsistent", "wait", "laggy"}, word) && !slices.Contains(t.toldWords, word) {

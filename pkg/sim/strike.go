@@ -26,7 +26,8 @@ type Strike struct {
 // String returns the strike in the form that ParseStrike reads, such as isolate/3@2.51s.
 func (s *Strike) String() string { return eventName(s.Kind, s.Number, s.At) }
 
-// id identifies the strike in the trace and names its random generator. It is the same for both names of a kind.
+// id identifies the strike in the trace and names its random generator. If a fault kind has two names, both give the
+// same id.
 func (s *Strike) id() string { return scenario.KindName(s.Kind) + "/" + strconv.Itoa(s.Number) }
 
 // ParseStrike parses a strike that String formatted.
@@ -90,7 +91,7 @@ func (st *striker) carryOut() {
 	})
 }
 
-// recording calls do and attributes its actions to the strike.
+// recording calls do and attributes the resulting actions to the strike.
 func (st *striker) recording(do func()) {
 	w := st.c.w
 	outer := w.onNote

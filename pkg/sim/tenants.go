@@ -21,7 +21,7 @@ type tenant struct {
 }
 
 // grantedCaps is one grant of caps to a tenant. As far as the monitors are concerned, it can be in force only between
-// begin and ended.
+// the times in its begin and ended fields.
 type grantedCaps struct {
 	*caps.Caps
 	begin, ended time.Duration // ended is 0 for the latest grant
@@ -30,7 +30,7 @@ type grantedCaps struct {
 // hasKeys reports whether the cluster requires authentication.
 func (c *Cluster) hasKeys() bool { return c.cfg.Workload.Tenants > 0 }
 
-// secretOf returns the key of an entity as text. Its second half is the public key.
+// secretOf returns the key of an entity as text. The second half of the key is the public key.
 func (c *Cluster) secretOf(entity string) (text string, public wire.PublicKey) {
 	r := core.RandFor(c.cfg.Seed, "key/"+entity)
 	var b [64]byte
@@ -100,7 +100,7 @@ func (t *tenant) drawCaps() *caps.Caps {
 	return parsed
 }
 
-// changeCaps gives the tenant new caps, and calls then when the monitors have accepted them.
+// changeCaps gives the tenant new caps, and invokes the then callback once the monitors have accepted them.
 func (t *tenant) changeCaps(then func()) {
 	next := t.drawCaps()
 	t.grants = append(t.grants, grantedCaps{Caps: next, begin: t.c.w.now})
@@ -118,8 +118,8 @@ func (t *tenant) sendCaps(next *caps.Caps, then func()) {
 	}, "auth caps", "name", t.n.name, "mon", "allow r", "osd", next.String())
 }
 
-// startTenants starts the tenants' operations and the changes to their caps. Every other tenant keeps its caps, so that
-// the checkers know them for certain.
+// startTenants starts the tenants' operations and the changes to their caps. Every second tenant keeps its initial
+// caps, so that the checkers know exactly which caps apply.
 func (c *Cluster) startTenants() {
 	for i, t := range c.tenants {
 		t.start()

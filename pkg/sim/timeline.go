@@ -12,11 +12,11 @@ import (
 // timeline executes a scenario's steps in order.
 type timeline struct {
 	c         *Cluster
-	striker   *striker      // for the state shared by all strikes, such as whether the faults have ended
+	striker   *striker      // gives access to the state shared by all strikes, such as whether the faults have ended
 	lastTaken time.Duration // when the last step was taken
 	next      int           // index of the next step to schedule
 	taken     int           // number of steps taken
-	plan      int           // incremented when a live run changes the pending steps, to cancel those scheduled
+	plan      int           // incremented when a live run changes the pending steps, which cancels any scheduled step
 }
 
 // startSteps schedules the first step, if the scenario has steps.
@@ -67,8 +67,8 @@ func (t *timeline) unlessReplanned(do func()) func() {
 	}
 }
 
-// await calls then as soon as a condition holds, or late if it does not hold within patience. With patience 0 it
-// waits until the faults end.
+// await invokes the then callback as soon as a condition holds, or the late callback if the condition does not hold
+// within the patience timeout. If patience is 0, it waits until the faults end.
 func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then, late func()) {
 	c := t.c
 	end := c.w.now + patience
@@ -96,7 +96,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
 	t.lastTaken = c.w.now
-	nodes := c.nodesNamed(st.layout().Select(s.Selectors()...)) // only once, because `any osd` is random
+	nodes := c.nodesNamed(st.layout().Select(s.Selectors()...)) // select only once, because `any osd` is random
 	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
 		c.narrate("step", s.String()+selected)

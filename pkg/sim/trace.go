@@ -11,7 +11,7 @@ import (
 )
 
 // trace writes events as JSON lines and maintains a hash over them, so that two runs are identical if their hashes are.
-// Free-form text is excluded from the hash, which means that rewording a log line or an error does not change it.
+// Free-form text is excluded from the hash, which means that rewording a log line or an error does not change the hash.
 //
 //	{"t":2113904,"node":"osd.1","event":"call","peer":"osd.0","type":"write","sent":2113801,"pg":"1.0","object":"reg.3"}
 //
@@ -19,7 +19,7 @@ import (
 // computes the hash, so lines are formatted by hand, which is faster than encoding/json. All methods are no-ops on a
 // nil trace.
 type trace struct {
-	line   []byte // the current line, which is also the newest entry in last
+	line   []byte // the current line, which is also the newest entry in the ring buffer
 	hashed int    // how many bytes of line have been hashed or skipped
 	hash   hash.Hash
 	out    io.Writer // if nil, lines are only hashed

@@ -80,12 +80,13 @@ var durations = []struct {
 	{"s", time.Second}, {"m", time.Minute}, {"h", time.Hour}, {"d", 24 * time.Hour},
 }
 
-// longest is the longest duration that ParseDuration accepts, about a hundred years. Two of them can be added without
-// an overflow.
+// longest is the longest duration that ParseDuration accepts, about a hundred years. Two such durations can be added
+// without an overflow.
 const longest = 36_500 * 24 * time.Hour
 
 // ParseDuration parses a duration: 300ms, 1.5s, 1m30s, 7d, or a number of seconds. It accepts whatever
-// time.Duration.String returns, unless it is negative. Pure packages use it because they cannot use time.ParseDuration.
+// time.Duration.String returns, except for negative durations. Pure packages use it because they cannot use
+// time.ParseDuration.
 func ParseDuration(text string) (time.Duration, error) {
 	bad := fmt.Errorf("%q: expected a duration, such as 500ms, 2s or 1m30s", text)
 	rest := strings.TrimSpace(text)
@@ -115,7 +116,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	return sum, nil
 }
 
-// Flag is the value of a command line flag, as package pflag defines it.
+// Flag is the value of a command-line flag, as defined by package pflag.
 type Flag interface {
 	String() string
 	Set(text string) error

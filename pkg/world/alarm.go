@@ -5,23 +5,25 @@ import (
 	"time"
 )
 
-// alarm wakes the loop at a given time. Little else wakes an idle daemon, so this must be cheap. On Linux a time.Timer
-// is not: the runtime waits for it with millisecond precision, and its monitoring thread keeps waking up in the
-// meantime. There the alarm is a timerfd instead, which the kernel makes readable at the right time.
+// alarm wakes the loop at a given time. Little else wakes an idle daemon, so the alarm must be cheap. On Linux a
+// time.Timer is expensive, because the runtime waits for it with millisecond precision, and its monitoring thread keeps
+// waking up in the meantime. So on Linux the alarm uses a timerfd instead, which the kernel makes readable at the right
+// time.
 type alarm struct {
-	at    time.Duration // when it rings, on the loop's clock
-	rung  atomic.Bool   // it has rung and has not been set again
+	at    time.Duration // when the alarm fires, on the loop's clock
+	rung  atomic.Bool   // the alarm has fired and has not been set again
 	file  *timerFile    // if nil, timer is used
 	timer *time.Timer
 }
 
-// newAlarm returns an alarm that calls ring, which must not block. Only the loop may use it. If cheap is not set, it
-// uses package time: for clients, because there may be thousands in a process, and for tests that have their own clock.
+// newAlarm returns an alarm that calls ring, which must not block. Only the loop may use the alarm. If cheap is false,
+// the alarm uses package time. That suits clients, because a process may have thousands of them, and tests that have
+// their own clock.
 func newAlarm(ring func(), cheap bool) *alarm {
 	a := new(alarm)
 	a.rung.Store(true)
 	now := func() {
-		a.rung.Store(true) // before the loop wakes up, and sets the alarm again
+		a.rung.Store(true) // must happen before the loop wakes up and sets the alarm again
 		ring()
 	}
 	if cheap {
@@ -33,8 +35,8 @@ func newAlarm(ring func(), cheap bool) *alarm {
 	return a
 }
 
-// set makes the alarm ring at the given time, and possibly also earlier. Allowing that saves a system call when the
-// loop waits again for the same time, which it usually does.
+// set makes the alarm fire at the given time. The alarm may also fire early, which saves a system call when the loop
+// waits again for the same time, which it usually does.
 func (a *alarm) set(at, now time.Duration) {
 	if !a.rung.Load() && a.at <= at {
 		return

@@ -16,18 +16,19 @@ type Auth struct {
 	Key     auth.Key             // the key of the core's entity
 	Cluster []auth.ClusterPublic // the cluster's public keys
 
-	// Signer is the cluster key, which monitors hold. Its holder signs its own ticket, and needs no other.
+	// Signer is the cluster key, which monitors hold. A process that holds it signs its own ticket and does not need to
+	// obtain one.
 	Signer auth.ClusterKey
 
-	// Login returns the ticket of a login, which may be renewed in the meantime. If Login is nil, tickets come from the
-	// monitors.
+	// Login returns the ticket obtained by logging in, which may be renewed between calls. If Login is nil, tickets
+	// come from the monitors.
 	Login func() ([]byte, error)
 
-	// Demand applies until the core emits the first core.Demand.
+	// Demand is the authentication policy that applies until the core emits its first core.Demand.
 	Demand core.Demand
 }
 
-// NewAuth returns the Auth for a section of a keyring, or nil if it has no key.
+// NewAuth returns the Auth for a section of a keyring, or nil if the section has no key.
 func NewAuth(e *auth.Entry, find func() (*auth.Entry, error)) *Auth {
 	if e == nil || e.Key.IsZero() {
 		return nil
@@ -126,8 +127,8 @@ func (w *World) setDemand(d core.Demand) {
 	w.warnIfOpen()
 }
 
-// checkLogCaller rejects calls to the replicated log, which can replace the state, from senders that are not
-// authenticated as monitors. Without an auth database the network is trusted.
+// checkLogCaller rejects calls to the replicated log unless the sender is authenticated as a monitor, because such
+// calls can replace the state. Without an auth database, the network is trusted.
 func (w *World) checkLogCaller(m *messenger.Message) error {
 	if w.identity == nil || !w.identity.demand.Load().Mons {
 		return nil
@@ -148,7 +149,7 @@ func whoOf(s *messenger.Session) *core.Who {
 	if proven.Claims != (wire.Claims{}) {
 		var err error
 		if who.OSD, err = caps.Parse(caps.OSD, proven.Claims.OSD); err != nil {
-			who.OSD = new(caps.Caps) // caps that only a newer release understands permit nothing here
+			who.OSD = new(caps.Caps) // caps that only a newer release can parse grant nothing
 		}
 	}
 	return who

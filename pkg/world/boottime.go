@@ -8,7 +8,7 @@ import (
 // bootTime tracks the time since the machine booted, including time spent suspended, because leases must expire during
 // a suspend too (protocol 6.2). Reading it takes a system call, whereas Go's two clocks need none. bootTime therefore
 // extrapolates from Go's monotonic clock, and makes the system call only if the machine may have been suspended since
-// the last one, which shows as the wall clock having moved relative to the monotonic clock.
+// the previous call. A suspend is detected by the wall clock having moved relative to the monotonic clock.
 type bootTime struct {
 	ask    func() (time.Duration, bool) // the system call; returns false if it is not supported
 	mono   func() time.Duration         // Go's monotonic clock
@@ -21,11 +21,12 @@ type syncedTime struct {
 	wall  time.Duration // offset of the wall clock from Go's monotonic clock
 }
 
-// maxApart is the difference at which the wall clock counts as having moved. Some tolerance is needed because two clock
-// readings are never exactly simultaneous.
+// maxApart is how far the wall clock must shift relative to the monotonic clock to count as having moved. Some
+// tolerance is needed because two clock readings are never exactly simultaneous.
 const maxApart = time.Millisecond
 
-// maxDelay is the maximum time between two clock readings that are compared. Another process may run between them.
+// maxDelay is the maximum time between two clock readings that are compared. The limit is needed because another
+// process may be scheduled between the readings.
 const maxDelay = 50 * time.Microsecond
 
 // read returns the time. wall and mono are simultaneous readings of Go's clocks.

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// readCached runs a read on this goroutine. It returns false, with no side effects, if the disk or more memory is
-// needed.
+// readCached runs a read on this goroutine. It returns false, with no side effects, if the read needs disk I/O or more
+// memory.
 func (r *readers) readCached(e core.Read) bool {
 	c := &cachedReader{Reader: r.cached}
 	m := &meteredReader{Reader: c, r: r, readMemory: readMemory{budget: r.budgetOf(&e)}}
@@ -31,10 +31,10 @@ func (r *readers) readCached(e core.Read) bool {
 // cachedReader records whether a read was served entirely from memory.
 type cachedReader struct {
 	store.Reader
-	failed bool // the disk is needed
+	failed bool // the read needs disk I/O
 }
 
-// note records whether err means that the disk is needed, and returns it unchanged.
+// note records whether err indicates that the read needs disk I/O, and returns err unchanged.
 func (c *cachedReader) note(err error) error {
 	c.failed = c.failed || errors.Is(err, store.ErrUncached)
 	return err

@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Cluster is the contents of a cluster file (zeph.yaml): what a client or daemon needs to find the monitors. It gets
-// everything else from them.
+// Cluster is the contents of a cluster file (zeph.yaml): what a client or daemon needs to find the monitors. Everything
+// else is obtained from the monitors.
 //
 //	fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11
 //	mons:
@@ -32,7 +32,7 @@ type Cluster struct {
 	Keys Keyrings // where to find client keys; not part of the file
 }
 
-// ClusterMon is the line of one monitor in a cluster file.
+// ClusterMon is one monitor's entry in a cluster file.
 type ClusterMon struct {
 	Name                 string // such as a
 	Control, Bulk, Hints string // endpoints
@@ -72,8 +72,8 @@ func ReadCluster(path string) (*Cluster, error) {
 	return c, nil
 }
 
-// ParseCluster parses the text of a cluster file. An unknown key is an error, because it may be a
-// misspelt one whose value would be ignored.
+// ParseCluster parses the text of a cluster file. An unknown key is an error, because it may be a misspelt key whose
+// value would be ignored.
 func ParseCluster(text []byte) (*Cluster, error) {
 	if len(text) > maxClusterFile {
 		return nil, fmt.Errorf("not a cluster file: larger than %d KiB", maxClusterFile>>10)

@@ -17,19 +17,20 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes a world's core to its peers, and holds what the core works with. A zero number means the default.
+// Config describes how a world's core identifies itself to its peers, and holds the resources that the core uses. A
+// numeric field left at zero gets its default.
 type Config struct {
 	Entity wire.Entity
-	// GID is the gid of the first incarnation. If it is 0, New generates one. For a client with a key, it is derived
-	// from the key.
+	// GID is the gid of the first incarnation. If it is 0, New generates one. For a client with a key, the gid is
+	// derived from the key.
 	GID       wire.GID
 	Auth      *Auth       // the core's keys; if nil, it does not authenticate and serves everyone
 	FSID      osdmap.UUID // the cluster's id; zero if unknown
 	Copy      osdmap.UUID // distinguishes a copy of a cluster from the original: see messenger.Config
 	Transport messenger.Transport
 
-	// Listen holds the endpoints to listen on, by name. A monitor has control, bulk and hints. An OSD has each class
-	// once for each network, such as public.control and cluster.control. A client has none.
+	// Listen holds the endpoints to listen on, by name. A monitor has control, bulk and hints. An OSD has one endpoint
+	// per class and network, such as public.control and cluster.control. A client has none.
 	Listen map[string]string
 
 	// PublicHost and ClusterHost replace the host in announced endpoints that listen on all
@@ -45,8 +46,8 @@ type Config struct {
 	Goodbye time.Duration // how long the core may take to stop once Run's context is done; default 5 s
 
 	// Log opens this monitor's member of the replicated log, and is called by New. It is nil if there is no log.
-	// LogDests returns the monitors' endpoints from a state of the log, because the cluster file that Monitors comes
-	// from may be older.
+	// LogDests returns the monitors' endpoints from the replicated state, because Monitors comes from the cluster file,
+	// which may be out of date.
 	Log      func(LogEnv) (LogMember, error)
 	LogDests func(core.State) []core.Dest
 
@@ -55,8 +56,8 @@ type Config struct {
 	Other func(core.Effect)
 
 	// Memory is how many bytes an OSD may hold at a time: messages that it has received, and data in flight to its
-	// peers. The default is 128 MiB. Beyond that, messages wait at their senders and data in the store. For monitors
-	// and clients only Limits applies.
+	// peers. The default is 128 MiB. At the limit, further messages wait at their senders and further data stays in the
+	// store. For monitors and clients only Limits applies.
 	Memory int64
 
 	Limits   messenger.Limits
@@ -109,8 +110,8 @@ func (c *Config) setDefaults() {
 	}
 }
 
-// split splits the name of an endpoint, such as public.control, into the name of its network and
-// the name that the messenger uses. The network is empty where a daemon has only one.
+// split splits the name of an endpoint, such as public.control, into the name of its network and the name that the
+// messenger uses. The network is empty if the daemon has only one network.
 func split(name string) (network, inner string) {
 	if network, inner, ok := strings.Cut(name, "."); ok {
 		return network, inner

@@ -33,8 +33,8 @@
 // # Shutdown
 //
 // Run stops when the core asks to exit, when the store fails, or after its context is done. In the last case the core
-// gets core.Stop and has a limited time to shut down gracefully. Kill stops Run as a crash would. Run returns once all
-// its goroutines have exited. It does not close the store, which belongs to the caller.
+// gets core.Stop and has a limited time to shut down gracefully. Kill stops Run abruptly, like a crash. Run returns
+// once all its goroutines have exited. It does not close the store, which belongs to the caller.
 //
 // # Files
 //

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Keyrings are the places to search for the keys of entities.
+// Keyrings lists the locations to search for entity keys.
 type Keyrings struct {
 	Ring *auth.Keyring // optional in-memory keys, which take precedence
 	// Path is a keyring file, or a directory of keyring files. If it is empty, Find looks beside the cluster file and
@@ -28,20 +28,21 @@ type Keyrings struct {
 // KeyringVariable is the environment variable that selects a keyring file, or a directory of keyring files.
 const KeyringVariable = "ZEPH_KEYRING"
 
-// KeyringsFor returns the places for a cluster file: what the environment selects, or files beside it.
+// KeyringsFor returns the keyring locations for a cluster file: the path set in the environment, or else the keyring
+// files next to the cluster file.
 func KeyringsFor(clusterFile string, fsid osdmap.UUID) Keyrings {
 	return Keyrings{Path: os.Getenv(KeyringVariable), cluster: clusterFile, fsid: fsid}
 }
 
-// KeyringOf returns the path of the keyring file of an entity that belongs to a cluster file: zeph.client.app.keyring
-// beside zeph.yaml.
+// KeyringOf returns the path of an entity's keyring file for the given cluster file, such as zeph.client.app.keyring
+// next to zeph.yaml.
 func KeyringOf(clusterFile, name string) string {
 	cluster := strings.TrimSuffix(clusterFile, filepath.Ext(clusterFile))
 	return cluster + "." + strings.TrimSuffix(name, ".") + ".keyring"
 }
 
-// LoginKeyring returns the path of the keyring file that a login as an entity writes. It returns "" if the user has no
-// runtime directory.
+// LoginKeyring returns the path of the keyring file that is written by logging in as the given entity. It returns "" if
+// the user has no runtime directory.
 func LoginKeyring(fsid osdmap.UUID, name string) string {
 	dir := os.Getenv("XDG_RUNTIME_DIR")
 	if dir == "" {
@@ -50,7 +51,7 @@ func LoginKeyring(fsid osdmap.UUID, name string) string {
 	return filepath.Join(dir, "zeph", fsid.String()+"."+name+".keyring")
 }
 
-// NoKeyError is the error of Find if no keyring has the entity.
+// NoKeyError is returned by Find if no keyring contains the entity.
 type NoKeyError struct {
 	Name  string
 	Tried []error // what was wrong with each file
@@ -75,8 +76,8 @@ func joinErrors(errs []error) string {
 	return strings.Join(texts, "; ")
 }
 
-// Find returns the section of an entity, from the first keyring that has it. If there is none, the error is a
-// *NoKeyError. A keyring that cannot be parsed gives a different error.
+// Find returns an entity's section from the first keyring that has it. If there is none, the error is a *NoKeyError. A
+// keyring that cannot be parsed gives a different error.
 func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 	if k.Ring != nil {
 		if e, ok := k.Ring.Entry(name); ok {
@@ -112,7 +113,7 @@ func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 
 // ClusterKeys returns the public keys with which an entity authenticates the monitors. They are in the entity's
 // section, which need not contain a key. If there is no such section, the keys in client.admin's section are used,
-// because both belong to the same cluster file.
+// because both entities belong to the same cluster file.
 func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	var first error
 	for _, entity := range []string{name, auth.AdminName} {
@@ -131,8 +132,8 @@ func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", name, first)
 }
 
-// OnlyClient returns the name of the only client in the keyring file that the user has selected, without "client.". It
-// returns "" if none is selected, or if it has several clients.
+// OnlyClient returns the name of the only client in the keyring file that the user has selected, without the "client."
+// prefix. It returns "" if no keyring file is selected or the file contains several clients.
 func (k *Keyrings) OnlyClient() string {
 	if k.Path == "" {
 		return ""
@@ -148,8 +149,8 @@ func (k *Keyrings) OnlyClient() string {
 	return name
 }
 
-// NameOr returns the name for a client that belongs to the tools of a cluster: admin if client.admin has a key, else
-// name.
+// NameOr returns the client name that a cluster's tools should use: "admin" if client.admin has a key, and otherwise
+// the given name.
 func (k *Keyrings) NameOr(name string) string {
 	if _, err := k.Find(auth.AdminName); err != nil {
 		return name

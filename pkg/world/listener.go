@@ -99,8 +99,7 @@ func (s *sharedListeners) Listen(name string, _ messenger.Pattern) (messenger.Li
 	return &borrowedListener{sharedListener: l, closing: make(chan struct{})}, nil
 }
 
-// borrowedListener is a messenger's use of a shared listener. Closing it leaves the shared listener
-// open.
+// borrowedListener is a messenger's handle on a shared listener. Closing it leaves the shared listener open.
 type borrowedListener struct {
 	*sharedListener
 	closing chan struct{}

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// mailbox holds the events that wait for the loop, and the received messages until the core has processed them. It is
-// safe for concurrent use, and its methods do not block.
+// mailbox holds the events that are waiting for the loop, and keeps received messages until the core has processed
+// them. It is safe for concurrent use, and its methods do not block.
 type mailbox struct {
 	wake chan struct{} // signaled when an event is added; its capacity is 1
 
@@ -19,10 +19,10 @@ type mailbox struct {
 	in   core.Inbox
 	held map[core.Request]*messenger.Message // received messages that the core has not processed yet
 	last core.Request                        // number of the newest message
-	mark core.Request                        // value of last at the latest call of takeStanding
+	mark core.Request                        // value of the last field when takeStanding was most recently called
 }
 
-// oneWay marks the number of a message that expects no reply. The core does not see that number.
+// oneWay is the flag set in the number of a message that expects no reply. Such numbers are never passed to the core.
 const oneWay core.Request = 1 << 63
 
 func newMailbox() *mailbox {

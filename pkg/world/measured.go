@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// measured tracks the effects that the core has asked to time. Usually there are none, and then end costs one atomic
-// load.
+// measured tracks the effects that the core has asked to time. Usually there are none, in which case the end method
+// costs one atomic load.
 type measured struct {
 	count atomic.Int32 // length of began
 
@@ -28,7 +28,7 @@ func (m *measured) begin(t core.Token, now time.Duration) {
 	m.count.Store(int32(len(m.began)))
 }
 
-// end returns how long the effect with a token took, or 0 if it was not measured.
+// end returns how long the effect with the given token took, or 0 if it was not measured.
 func (m *measured) end(t core.Token, clock func() time.Duration) wire.Micros {
 	if m.count.Load() == 0 {
 		return 0

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The memory that an OSD may use for messages and reads (Config.Memory) has these parts. No part waits for another to
-// become free, so OSDs cannot deadlock on each other.
+// The memory that an OSD may use for messages and reads (Config.Memory) is divided into the following parts. No part
+// waits for another to become free, so OSDs cannot deadlock on each other.
 //
 //	3/4   received messages, until the core has processed them: see messenger.NewBudget
 //	3/16  data that clients read, until it has been sent
@@ -28,7 +28,7 @@ func (w *World) limits() messenger.Limits {
 		return l
 	}
 	if data := &l.Class[wire.Data]; data.Window == 0 && data.Reserve == 0 {
-		const more = 4 << 20 // with space for just one maximum-size message, each release would send a Credit
+		const more = 4 << 20 // with space for only one maximum-size message, every release would send a Credit
 		data.Window = max(wire.MaxDataFrame+more, int(w.cfg.Memory/8))
 		data.Reserve = max(wire.MaxDataFrame, int(w.cfg.Memory/8))
 	}
@@ -79,8 +79,8 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	l.readers.release(taken, left)
 }
 
-// onlyUser returns the index of the reply that uses the memory of a client's read, or -1 if there is none, or more than
-// one. The core sends such data once and does not keep it.
+// onlyUser returns the index of the single reply that uses the memory of a client's read, or -1 if there is not exactly
+// one such reply. The core sends such data once and does not keep it.
 func onlyUser(effects []core.Effect, memory []byte) int {
 	found := -1
 	for i, e := range effects {
@@ -118,7 +118,7 @@ func (l *loop) carryOutData(e dataEffect) {
 const reportInProgressEvery = time.Second
 
 // reportInProgress tells peers that the OSD is still working on their requests. Otherwise they would resend a request
-// after five seconds, with all its data, just when the OSD has the least memory for it.
+// after five seconds, with all its data, just when the OSD can least afford the memory.
 func (w *World) reportInProgress() {
 	for s, requests := range w.box.takeStanding() {
 		s.ReportInProgress(requests)

@@ -9,16 +9,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monAddrs tracks the addresses at which a monitor may find the others. Its sources may disagree: the cluster file may
-// be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor therefore
-// tries the addresses of each source in turn, and keeps using one that responds.
+// monAddrs tracks the addresses at which a monitor may find the other monitors. Its sources may disagree: the cluster
+// file may be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor
+// therefore tries the addresses of each source in turn, and keeps using one that responds.
 type monAddrs struct {
 	mu sync.Mutex
 	by map[wire.Entity]*knownAddrs
 }
 
-// knownAddrs holds the addresses of one monitor, by source. A zero Dest means that the source does
-// not have the monitor.
+// knownAddrs holds the addresses of one monitor, by source. A zero Dest means that the source has no entry for the
+// monitor.
 type knownAddrs struct {
 	file   core.Dest // from the cluster file, as read at startup
 	agreed core.Dest // from the replicated state
@@ -53,7 +53,7 @@ func (a *monAddrs) setAgreed(dests []core.Dest) {
 	}
 }
 
-// ofMember returns where to find a member of the log. addr is the address that Raft has.
+// ofMember returns the destination for a member of the log. addr is the member's address according to Raft.
 func (a *monAddrs) ofMember(e wire.Entity, addr string) core.Dest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -61,8 +61,8 @@ func (a *monAddrs) ofMember(e wire.Entity, addr string) core.Dest {
 	return a.entry(e).choose()
 }
 
-// current returns d with the addresses in use for that monitor. It returns d unchanged if no source
-// has the monitor.
+// current returns d with the addresses currently in use for that monitor. It returns d unchanged if no source lists the
+// monitor.
 func (a *monAddrs) current(d core.Dest) core.Dest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -86,7 +86,7 @@ func (a *monAddrs) switchFrom(d core.Dest) {
 	k.inUse = findAddr(all[(i+1)%len(all)].Addrs, "", wire.Control)
 }
 
-// all returns the addresses of all sources, each control address once, the most likely one first.
+// all returns the addresses from all sources, most likely first and without duplicate control addresses.
 func (k *knownAddrs) all() (all []core.Dest) {
 	for _, d := range []core.Dest{k.file, k.agreed, k.raft} {
 		control := findAddr(d.Addrs, "", wire.Control)
@@ -111,8 +111,8 @@ func (k *knownAddrs) choose() core.Dest {
 	return all[i]
 }
 
-// locate returns a monitor's destination with the addresses at which it responds. Only monitors keep track of that;
-// elsewhere d is returned unchanged.
+// locate returns a monitor's destination with the addresses at which it responds. Only monitors track these addresses;
+// in other processes d is returned unchanged.
 func (w *World) locate(d core.Dest) core.Dest {
 	if w.log == nil || d.Entity.Kind() != wire.Mon {
 		return d

@@ -21,9 +21,9 @@ func (r *run) subscribe() {
 	r.subscriptions = next
 }
 
-// publishers returns the monitors to subscribe to, by their names and endpoints. A daemon
-// subscribes to each monitor. A client subscribes to one monitor at a time, because there may be
-// thousands of clients. It asks for newer maps itself when an operation makes no progress.
+// publishers returns the monitors to subscribe to, by their names and endpoints. A daemon subscribes to each monitor. A
+// client subscribes to one monitor at a time, because there may be thousands of clients. A client asks for newer maps
+// itself when an operation makes no progress.
 func (r *run) publishers() map[string][]messenger.Peer {
 	all := make(map[string][]messenger.Peer)
 	if len(r.w.cfg.Hear) == 0 {

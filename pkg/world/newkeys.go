@@ -15,7 +15,7 @@ import (
 // NewKeys describes the keyring files of a new cluster. The monitors' keyring contains all keys, so the other files can
 // be derived from it.
 type NewKeys struct {
-	Cluster string // path of the cluster file; keyring file names start with its name
+	Cluster string // path of the cluster file, whose name is the prefix of the keyring file names
 	// Dir is the directory for the keyrings of the monitors and of client.admin. It defaults to the cluster file's
 	// directory.
 	Dir      string
@@ -33,12 +33,12 @@ func (n *NewKeys) Files() map[string]string {
 	return map[string]string{
 		auth.MonName:       KeyringOf(secret, auth.MonName),
 		auth.AdminName:     KeyringOf(secret, auth.AdminName),
-		auth.BootstrapName: KeyringOf(n.Cluster, auth.BootstrapName), // OSD hosts may have this key, but not the others
+		auth.BootstrapName: KeyringOf(n.Cluster, auth.BootstrapName), // OSD hosts may have this key, but no other one
 	}
 }
 
-// Write generates the keys and writes the files, which only their owner can read. It never changes an existing file.
-// made is the number of files that it wrote.
+// Write generates the keys and writes the files, which only their owner can read. It never changes an existing file. It
+// returns the number of files written.
 func (n *NewKeys) Write() (made int, err error) {
 	files := n.Files()
 	if !n.Keep {
@@ -78,7 +78,7 @@ func (n *NewKeys) Write() (made int, err error) {
 func create(path string, text []byte) error {
 	err := durable.Create(path, text, 0o600)
 	if link := (*os.LinkError)(nil); errors.As(err, &link) {
-		err = link.Err // link also names a temporary file, which means nothing to users
+		err = link.Err // the link error also names a temporary file, which would mean nothing to users
 	}
 	if path2 := (*fs.PathError)(nil); errors.As(err, &path2) {
 		err = path2.Err

@@ -10,8 +10,8 @@ import (
 )
 
 // timeoutExplainer returns a function that corrects the error of a ping that is about to be sent. A ping on a class
-// that carries data may wait behind many megabytes, or until the peer has memory to read more. No packets are lost
-// then, so the function replaces a timeout with core.ErrBusy or core.ErrStill.
+// that carries data may wait behind many megabytes, or until the peer has memory to read more. No packets are lost in
+// that case, so the function replaces a timeout with core.ErrBusy or core.ErrStill.
 func timeoutExplainer(l *messenger.Link) func(error) error {
 	before, began := l.Session(), l.Session().Transit()
 	return func(err error) error {

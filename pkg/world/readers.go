@@ -11,12 +11,11 @@ import (
 )
 
 // readers runs store reads off the loop, a few at a time, in request order. The data that they read occupies memory
-// until it has been sent, and that memory is limited. A read that cannot get its memory is retried when there is
-// enough.
+// until it has been sent, and that memory is limited. A read that cannot get its memory is retried once enough is free.
 type readers struct {
 	w      *World
 	store  store.Reader
-	cached store.Reader // what the loop may read itself
+	cached store.Reader // used for reads that the loop may run itself
 
 	mu       sync.Mutex
 	more     sync.Cond
@@ -31,15 +30,14 @@ type readers struct {
 type reading struct {
 	core.Read
 	order uint64    // position in the order of all reads
-	needs int       // total bytes that it needs, known after an attempt that could not get them; 0 before the first
+	needs int       // bytes needed, known after an attempt that ran out of memory; 0 before any attempt
 	since time.Time // when it started waiting for memory
 }
 
 // readBudget limits the bytes that reads of one kind may use.
 type readBudget struct{ limit, used int }
 
-// fits reports whether a read may use n more bytes. A read is always allowed if no other one uses
-// memory.
+// fits reports whether a read may use n more bytes. A read is always allowed if no other read is using memory.
 func (l *readBudget) fits(n int) bool { return l.used == 0 || l.used+n <= l.limit }
 
 // readMemory is the memory that one read uses.
@@ -154,15 +152,15 @@ func (r *readers) waits(l *readBudget) bool {
 	return slices.ContainsFunc(r.queue, func(e reading) bool { return e.needs > 0 && r.budgetOf(&e.Read) == l })
 }
 
-// starving reports whether a client's read has waited for memory longer than patience.
+// starving reports whether a client's read has waited for memory for longer than the given duration.
 func (r *readers) starving(patience time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.ContainsFunc(r.queue, func(e reading) bool { return e.Client && e.needs > 0 && time.Since(e.since) > patience })
 }
 
-// takeMemory returns the memory that a finished read uses, and forgets it. The caller releases it.
-// It returns nil if the read uses none.
+// takeMemory removes and returns the memory used by a finished read, or nil if the read uses none. The caller must
+// release the memory.
 func (r *readers) takeMemory(t core.Token) *readMemory {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -202,14 +200,14 @@ func (r *readers) close() {
 	r.more.Broadcast()
 }
 
-// meteredReader is the store as one read sees it. It counts the data that it returns.
+// meteredReader wraps the store for a single read, and counts the bytes that it returns.
 type meteredReader struct {
 	store.Reader
 	r *readers
 	readMemory
 	left     int // bytes of readMemory that are not used yet
 	returned int // bytes that were returned
-	lacking  int // bytes for which there was no memory; if nonzero, the result of the read is invalid
+	lacking  int // bytes that did not fit in memory; if nonzero, the read's result is invalid
 }
 
 // fewBytes is the number of bytes that a read always gets, without waiting for memory.

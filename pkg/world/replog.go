@@ -77,7 +77,8 @@ func (l *replog) stop() {
 	l.serving.Wait()
 }
 
-// deliver passes a log event to the core. It takes the monitors' addresses and the required features from a new state.
+// deliver passes a log event to the core. If the event carries a new state, it also updates the monitors' addresses and
+// the required features.
 func (l *replog) deliver(ev core.Event) {
 	if a, ok := ev.(core.Applied); ok && l.w.cfg.LogDests != nil {
 		l.mons.setAgreed(l.w.cfg.LogDests(a.State))
@@ -116,8 +117,8 @@ func (l *replog) call(ctx context.Context, to core.Member, c wire.Class, call *w
 }
 
 func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
-	// Pad to a full packet, because otherwise small heartbeats could keep a leader in office while its appends are
-	// being lost.
+	// Pad to a full packet, because otherwise small heartbeats could let a leader keep its leadership while its appends
+	// are being lost.
 	full := *call
 	full.Pad = wire.Padding(len(call.Body) + len(bulk))
 	header := wire.Header{Type: wire.TypeLog}

@@ -45,7 +45,7 @@ func tapFilter(args []wire.Setting) (from uint64, f *messenger.TapFilter, err er
 			f.Pool = osdmap.PoolID(n)
 		case "object":
 			f.Object = a.Value
-		case "mon": // the monitor has used it to route the command
+		case "mon": // the monitor has already used this argument to route the command
 		default:
 			return 0, nil, wire.Malformed.Errorf("tap: unknown argument %q; expected from, types, pg, pool, object or mon", a.Name)
 		}

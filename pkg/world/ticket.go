@@ -13,15 +13,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tickets obtains the tickets that this process presents to its peers, and caches the newest. It requests one only when
-// a session is opened, so an idle process causes no traffic.
+// tickets obtains the tickets that this process presents to its peers, and caches the newest. It requests a ticket only
+// when a session is opened, so an idle process causes no traffic.
 type tickets struct {
 	id *identity
 
 	mu      sync.Mutex
 	ticket  []byte        // nil if the monitors issued none because the cluster has no auth database
 	got     time.Duration // when the monitors last replied, on the world's clock; 0 if never
-	renewAt time.Duration // when to request another one
+	renewAt time.Duration // when to request a new ticket
 	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
 }
 
@@ -56,8 +56,8 @@ func (t *tickets) forPeer(ctx context.Context, peer wire.Entity) ([]byte, error)
 }
 
 // current returns a ticket, requesting one if necessary. Among concurrent callers, one makes the request and the others
-// wait for it. If ctx is already done, the caller cannot wait: it gets the existing ticket, and the next caller gets a
-// newer one. This matters for a lone OSD, which accepts sessions from clients but never dials.
+// wait for it. If ctx is already done, the caller cannot wait, so it gets the existing ticket, and the next caller gets
+// a newer one. This matters for a lone OSD, which accepts sessions from clients but never dials.
 func (t *tickets) current(ctx context.Context) ([]byte, error) {
 	for {
 		t.mu.Lock()
@@ -88,8 +88,8 @@ func (t *tickets) current(ctx context.Context) ([]byte, error) {
 	}
 }
 
-// request gets a ticket from a monitor and stores it. If no monitor replies, the old one remains in use: the receiver
-// decides whether it has expired.
+// request gets a ticket from a monitor and stores it. If no monitor replies, the old ticket remains in use, and the
+// peer that receives it decides whether it has expired.
 func (t *tickets) request(ctx context.Context) ([]byte, error) {
 	r, err := t.ask(ctx)
 	t.mu.Lock()
@@ -161,8 +161,9 @@ func askOne(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
 	return reply, a.Parse(reply)
 }
 
-// renew replaces a ticket that an OSD did not accept for a request, and the session that presented it. began is when
-// the request was sent. Other requests may already have triggered a renewal, so a newer ticket or session stays in use.
+// renew replaces a ticket that an OSD did not accept for a request, along with the session on which the ticket was
+// presented. The began argument is when the request was sent. Other requests may already have triggered a renewal, so a
+// newer ticket or session is left in place.
 func (t *tickets) renew(l *messenger.Link, s *messenger.Session, began time.Duration) {
 	t.mu.Lock()
 	if t.got < began {

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// World runs one core. New creates it. Run runs it, and may be called once.
+// World runs one core. Create it with New, then call Run at most once.
 type World struct {
 	cfg       Config
 	listeners *sharedListeners
@@ -39,13 +39,13 @@ type World struct {
 
 	killed     chan struct{} // closed when the loop must stop
 	killOnce   sync.Once
-	cause      error       // why it must stop; nil if there was no error
+	cause      error       // why the loop must stop; nil if there was no error
 	dropQueued atomic.Bool // drop queued messages instead of sending them
 	closing    sync.Once
 
 	mu             sync.Mutex
 	run            *run           // nil before Run and after it
-	messengersMade uint64         // numbers the messengers, and so their sessions
+	messengersMade uint64         // number of messengers created, used to keep session numbers unique
 	endingRuns     sync.WaitGroup // earlier incarnations that are still stopping
 }
 
@@ -127,7 +127,7 @@ func (w *World) fail(cause error) {
 }
 
 // Run runs the core until it asks to exit, something fails, or ctx is done and the core has stopped. It closes the
-// world.
+// world before returning.
 func (w *World) Run(ctx context.Context, c core.Core) error {
 	defer w.Close()
 	w.listeners.run()
@@ -178,7 +178,8 @@ func (w *World) stopCore(ctx context.Context) {
 	}
 }
 
-// Close releases what New opened. Run does that, too. A world that never runs must be closed.
+// Close releases the resources that New opened. Run also releases them, so Close is required only for a world that is
+// never run.
 func (w *World) Close() {
 	w.closing.Do(func() {
 		w.listeners.close()
@@ -190,14 +191,15 @@ func (w *World) Close() {
 
 // Stats holds a world's statistics.
 type Stats struct {
-	Waiting  int // events that wait for the core
+	Waiting  int // events waiting for the core
 	Requests int // received requests that the core has not completed
 	Links    int // links to peers
-	Submits  int // transactions that wait because the store is busy
+	Submits  int // transactions waiting because the store is busy
 	Held     int // bytes of memory in use, in an OSD: see Config.Memory
 }
 
-// Request is a received request that the core has not completed. Until then it counts against its sender's credit.
+// Request is a received request that the core has not completed. It counts against its sender's credit until it is
+// completed.
 type Request struct {
 	From core.Peer
 	Type wire.Type

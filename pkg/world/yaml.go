@@ -10,8 +10,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// ScalarText returns a YAML scalar exactly as it was written. YAML would turn the name 007 into a number, and null into
-// nothing.
+// ScalarText returns a YAML scalar exactly as it was written. A YAML decoder would turn the name 007 into a number, and
+// the name null into an empty value.
 func ScalarText(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.StringNode:
@@ -42,10 +42,11 @@ func QuoteName(name string) string {
 	return strconv.Quote(name)
 }
 
-// monLines holds the lines of the monitors, by name.
+// monLines holds the monitor entries of a cluster file, by name.
 type monLines map[string]monLine
 
-// UnmarshalYAML reads the lines. Names remain strings, whatever they look like.
+// UnmarshalYAML decodes the monitor entries. Names are always read as strings, even if they look like another YAML
+// type.
 func (l *monLines) UnmarshalYAML(n ast.Node) error {
 	*l = monLines{}
 	lines, ok := n.(ast.MapNode)

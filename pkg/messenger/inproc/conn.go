@@ -24,7 +24,7 @@ type conn struct {
 	once         sync.Once
 }
 
-// connect creates the two ends of a connection to an endpoint. near is the end that dialled.
+// connect creates the two ends of a connection to an endpoint. The near result is the dialling end.
 func connect(endpoint string, number int, dials, listens messenger.Pattern) (near, far *conn) {
 	there, back := newPipe(), newPipe()
 	dialler := endpoint + "#" + strconv.Itoa(number)

@@ -4,8 +4,8 @@
 //	dialled Conn ── Writev ──▶ pipe, at most 256 KiB ──▶ Read ── accepted Conn
 //	             ◀── Read ──── pipe, at most 256 KiB ◀── Writev ──
 //
-// Each Transport is a separate network: a listener of one cannot be reached from another. An endpoint is inproc://NAME.
-// Listening on inproc:// or inproc://* chooses a free name.
+// Each Transport is a separate network: a listener on one Transport cannot be reached from another. An endpoint is
+// inproc://NAME. Listening on inproc:// or inproc://* chooses a free name.
 //
 // As with TCP, a full pipe blocks its writer, an empty one blocks its reader, and both ends learn when the
 // connection is closed. The handshake compares the patterns of the two ends, and sends no bytes. Goroutines

@@ -15,7 +15,7 @@ import (
 type network struct {
 	mu        sync.Mutex
 	listeners map[string]*listener
-	made      int // number of names that were chosen so far
+	made      int // number of names generated so far
 	dialled   int // number of connections so far; it makes their addresses unique
 }
 

@@ -13,8 +13,8 @@ import (
 // the reader follows once it has drained the smaller ring. A connection that carries little data therefore needs little
 // memory.
 type pipe struct {
-	writing *ring // where the writer is
-	reading *ring // where the reader is: the same ring, or one from which next leads to the writer's
+	writing *ring // the ring that the writer is using
+	reading *ring // the ring that the reader is using; the writer's ring is the same or a later one
 
 	readable, writable signal
 	readerGone         atomic.Bool
@@ -54,8 +54,8 @@ func (p *pipe) read(b []byte) (int, error) {
 	}
 }
 
-// take reads from the first ring that has bytes. It drops the rings before it, which are empty and which the
-// writer has left.
+// take reads from the first ring that has bytes. It drops the earlier rings, which are empty and no longer used by the
+// writer.
 func (p *pipe) take(b []byte) int {
 	for {
 		next := p.reading.next.Load() // read this first: if it is set, nothing more is written to this ring
@@ -72,7 +72,7 @@ func (p *pipe) idle() bool {
 	return p.reading.empty() && p.reading.next.Load() == nil && !p.writerGone.Load() && !p.readerGone.Load()
 }
 
-// write writes the bytes for which there is space, in order. If there is space for none, it blocks if wait is set.
+// write writes as many bytes as fit, in order. If none fit and wait is set, it blocks.
 func (p *pipe) write(bufs [][]byte, wait bool) (int, error) {
 	for {
 		switch {
@@ -92,7 +92,7 @@ func (p *pipe) write(bufs [][]byte, wait bool) (int, error) {
 	}
 }
 
-// put writes what fits and returns the number of bytes. more is true if there is no space for the rest.
+// put writes as many bytes as fit and returns the count. The more result is true if some bytes did not fit.
 func (p *pipe) put(bufs [][]byte) (n int, more bool) {
 	for _, b := range bufs {
 		for len(b) > 0 {

@@ -15,7 +15,7 @@ type ring struct {
 
 func newRing(size int) *ring { return &ring{buf: make([]byte, size)} }
 
-// put writes what fits, and returns the number of bytes.
+// put writes as many bytes as fit and returns the count.
 func (r *ring) put(b []byte) int {
 	at := r.written.Load()
 	space := len(r.buf) - int(at-r.taken.Load())
@@ -26,7 +26,7 @@ func (r *ring) put(b []byte) int {
 	return len(b)
 }
 
-// take reads up to len(b) bytes, and returns their number.
+// take reads up to len(b) bytes and returns the count.
 func (r *ring) take(b []byte) int {
 	at := r.taken.Load()
 	b = b[:min(int(r.written.Load()-at), len(b))]

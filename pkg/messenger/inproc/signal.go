@@ -11,8 +11,8 @@ type signal struct {
 
 func newSignal() signal { return signal{token: make(chan struct{}, 1)} }
 
-// wait returns when still returns false, or after a wake. It may return spuriously, so the caller must check again. It
-// never misses a wake that follows a change of the result of still.
+// wait blocks until the still callback returns false or wake is called. It may return spuriously, so the caller must
+// recheck its condition. A wake that follows a change in the callback's result is never missed.
 func (s *signal) wait(still func() bool) {
 	s.waiting.Store(true)
 	if still() {
@@ -21,12 +21,12 @@ func (s *signal) wait(still func() bool) {
 	s.waiting.Store(false)
 }
 
-// wake ends a wait. Call it after the change.
+// wake wakes the waiting goroutine. Call it after making the change.
 func (s *signal) wake() {
 	if s.waiting.Load() && s.waiting.CompareAndSwap(true, false) {
 		select {
 		case s.token <- struct{}{}:
-		default: // there is a token already
+		default: // a wakeup is already pending
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 func statsAddUp(t *testing.T, b Backend) {
 	const calls = 200
 	var limits messenger.Limits
-	limits.Class[wire.Data].Window = 64 << 10 // small enough that credits are sent, which do not count
+	limits.Class[wire.Data].Window = 64 << 10 // small enough to trigger credit messages, which are not counted
 	p := b.openLimited(t, limits, answerAll)
 	for range calls {
 		p.call(t, p.echo(3000)).Release()

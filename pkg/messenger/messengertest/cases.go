@@ -29,14 +29,14 @@ func (b Backend) runGo(t *testing.T) {
 	}
 }
 
-// pair is a client a, and a daemon b that it dials.
+// pair consists of a client (a) and the daemon that it dials (b).
 type pair struct {
 	a, b    *messenger.Messenger
 	toB     messenger.Peer
 	tracker *freeTracker
 }
 
-// open starts both messengers. handle receives the messages of each.
+// open starts both messengers. The handle callback receives the messages of both.
 func (b Backend) open(t *testing.T, handle func(*messenger.Message)) *pair {
 	t.Helper()
 	return b.openLimited(t, messenger.Limits{}, handle)

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// content is what the text of a test message says about the message, so that the receiver can check it.
+// content is the description that a test message carries in its text, so that the receiver can verify the message.
 type content struct {
 	event string // the event that the message causes, such as "note 7"
 	hold  bool

@@ -25,7 +25,7 @@ func newHost(n *network, node string) *host {
 // Name returns the name of the transport under test.
 func (h *host) Name() string { return h.network.base.Name() }
 
-// Listen listens on the endpoint, which may be one that the node's previous incarnation had.
+// Listen listens on the endpoint, which may be one that the node's previous incarnation used.
 func (h *host) Listen(endpoint string, p messenger.Pattern) (messenger.Listener, error) {
 	l := &listener{host: h, accepted: make(chan messenger.Conn), closed: make(chan struct{})}
 	var err error
@@ -41,7 +41,7 @@ func (h *host) Dial(ctx context.Context, endpoint string, p messenger.Pattern) (
 	return h.network.dial(ctx, h, endpoint, p)
 }
 
-// stall stops the connections of an endpoint, or all if it is empty.
+// stall stalls the connections of an endpoint, or all connections if endpoint is empty.
 func (h *host) stall(endpoint string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -91,7 +91,7 @@ func (h *host) kill() {
 	h.network.closeConns(func(c *conn) bool { return c.host == h })
 }
 
-// listener is one incarnation's use of a sharedListener.
+// listener is one incarnation's handle on a sharedListener.
 type listener struct {
 	host     *host
 	shared   *sharedListener
@@ -136,7 +136,7 @@ func (l *listener) gate() <-chan struct{} { return l.host.gate(l.host.network.na
 // Endpoint returns the address to dial.
 func (l *listener) Endpoint() string { return l.shared.base.Endpoint() }
 
-// Close leaves the endpoint to the node's next incarnation.
+// Close releases the endpoint for use by the node's next incarnation.
 func (l *listener) Close() error {
 	l.once.Do(func() {
 		close(l.closed)

@@ -14,15 +14,15 @@ type Keys int
 // The authentication modes.
 const (
 	NoKeys     Keys = iota
-	PlainKeys       // all authenticate, but only the control class is sealed
-	SealedKeys      // all must authenticate, so all sessions are sealed
+	PlainKeys       // all peers authenticate, but only the control class is sealed
+	SealedKeys      // all peers must authenticate, so all sessions are sealed
 )
 
 // signer is the cluster key of all tests.
 var signer = auth.NewClusterKey()
 
-// party returns the credentials for an incarnation of an entity, and its gid: the given one, unless it is derived from
-// a key.
+// party returns the credentials and the gid for an incarnation of an entity. The gid is the one passed in, unless it
+// has to be derived from a key.
 func (k Keys) party(e wire.Entity, gid wire.GID) (*messenger.Party, wire.GID) {
 	if k == NoKeys {
 		return nil, gid

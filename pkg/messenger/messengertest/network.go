@@ -58,7 +58,7 @@ func (n *network) accept(s *sharedListener) {
 	}
 }
 
-// listen makes a listener the owner of the endpoint. It opens the endpoint if that is new.
+// listen makes a listener the owner of the endpoint. It opens the endpoint if it is not open yet.
 func (n *network) listen(l *listener, endpoint string, p messenger.Pattern) (*sharedListener, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -80,7 +80,7 @@ func (n *network) listen(l *listener, endpoint string, p messenger.Pattern) (*sh
 	return s, nil
 }
 
-// release leaves the endpoint to the node's next incarnation.
+// release frees the endpoint for use by the node's next incarnation.
 func (n *network) release(l *listener) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -89,7 +89,7 @@ func (n *network) release(l *listener) {
 	}
 }
 
-// nameOf returns the name of a listener's endpoint, such as "data". It is empty until setName was called.
+// nameOf returns the name of a listener's endpoint, such as "data". The name is empty until setName has been called.
 func (n *network) nameOf(s *sharedListener) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -139,14 +139,14 @@ func (n *network) remove(c *conn) {
 	delete(n.conns, c)
 }
 
-// block makes dialling from one node to another time out, or work again.
+// block makes dials from one node to another time out if on is true, and lets them succeed again otherwise.
 func (n *network) block(from, to string, on bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.blocked[[2]string{from, to}] = on
 }
 
-// cut closes the connections between two nodes: those of one endpoint, or all if it is empty.
+// cut closes the connections between two nodes on one endpoint, or on all endpoints if endpoint is empty.
 func (n *network) cut(a, b, endpoint string) {
 	n.closeConns(func(c *conn) bool {
 		from, to := c.host.node, c.to.node
@@ -155,7 +155,7 @@ func (n *network) cut(a, b, endpoint string) {
 	})
 }
 
-// closeConns closes the connections that which selects.
+// closeConns closes the connections that match the given predicate.
 func (n *network) closeConns(which func(*conn) bool) {
 	n.mu.Lock()
 	var found []*conn

@@ -98,7 +98,7 @@ func (n *node) close() error {
 	return err
 }
 
-// stop closes the messenger twice. The second time must do nothing.
+// stop closes the messenger twice. The second call must do nothing.
 func (n *node) stop() error {
 	n.releaseAll()
 	ctx, cancel := context.WithTimeout(context.Background(), n.world.clock.patience)
@@ -207,8 +207,8 @@ func (n *node) delivery(m *messenger.Message, what string) script.Event {
 	return e
 }
 
-// keep retains a message if the node holds messages, or if it replies to the request later. It must be called before
-// the event is logged, because the script continues as soon as it sees the event.
+// keep retains a message if the node is in hold mode, or if the message is a request that will be replied to later. It
+// must be called before the event is logged, because the script continues as soon as it sees the event.
 func (n *node) keep(m *messenger.Message, c content) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

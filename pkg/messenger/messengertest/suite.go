@@ -46,7 +46,8 @@ func RunBubbles(t *testing.T, b Backend) {
 	})
 }
 
-// The clocks. Their patience can be long, because only scripts that fail wait for it.
+// These are the clocks for test worlds. Their timeouts can be long, because only a failing script waits for a timeout
+// to expire.
 var (
 	wall   = clock{wallPatience, func() {}}
 	bubble = clock{30 * time.Minute, synctest.Wait}

@@ -31,7 +31,7 @@ type world struct {
 	addrs map[string]map[string]string
 }
 
-// identity is what peers recognize an incarnation by.
+// identity is the information by which peers recognize an incarnation.
 type identity struct {
 	entity wire.Entity
 	gid    wire.GID
@@ -43,7 +43,7 @@ type clock struct {
 	settle   func()        // see script.World.Settle
 }
 
-// features are the optional features of scripts that real messengers have.
+// features lists the optional script features that real messengers support.
 var features = []string{"credit", "bytes", "budget", "hints", "reports"}
 
 // openWorld returns a function that creates worlds with the given transport.
@@ -221,7 +221,7 @@ func (w *world) Wait(done func() bool) bool {
 	return true
 }
 
-// Settle waits until nothing more happens without time passing.
+// Settle waits until nothing more can happen unless time advances.
 func (w *world) Settle() { w.clock.settle() }
 
 // State returns the state of a node.

@@ -53,8 +53,8 @@ func parseTCP(hostport string) (address, error) {
 	return address{scheme: "tcp", network: network, addr: net.JoinHostPort(host, port), number: int(number)}, nil
 }
 
-// family returns the network to listen on for a host. For the network "tcp", package net would listen on
-// IPv6, too, if the host is 0.0.0.0.
+// family returns the network to listen on for a host. Plain "tcp" is not always enough, because for the host 0.0.0.0
+// package net would then listen on IPv6 as well.
 func family(host string) (string, error) {
 	ip, err := netip.ParseAddr(host)
 	switch {

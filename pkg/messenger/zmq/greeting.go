@@ -21,8 +21,9 @@ const greetingSize = 64
 // mechanism is the padded name of the NULL mechanism.
 var mechanism = append([]byte("NULL"), make([]byte, 16)...)
 
-// readGreeting reads a greeting, and checks each part as it arrives. It cannot wait for all of it: some peers send the
-// rest only after they have seen our greeting, and a peer that does not speak ZMTP may never send that many bytes.
+// readGreeting reads a greeting, and checks each part as it arrives. It cannot wait for the whole greeting, because
+// some peers send the rest only after they have seen our greeting, and a peer that does not speak ZMTP may never send
+// that many bytes.
 func readGreeting(r io.Reader) ([]byte, error) {
 	var greeting [greetingSize]byte
 	for got := 0; got < greetingSize; {

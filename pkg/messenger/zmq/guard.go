@@ -58,8 +58,7 @@ func (g *guard) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// readError returns an error with the number of bytes of a part of the handshake that had arrived when
-// reading failed.
+// readError returns an error that reports how many bytes of a handshake part had arrived when the read failed.
 func readError(err error, part string, got, want int) error {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):

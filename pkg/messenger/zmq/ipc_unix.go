@@ -9,7 +9,7 @@ import (
 )
 
 // restrictMode restricts a socket to its owner. It runs before the socket is bound. On Linux, the socket file has this
-// mode from the start. Elsewhere it gets it from makePrivate.
+// mode from the start. On other systems, makePrivate sets the mode afterwards.
 func restrictMode(_, _ string, sock syscall.RawConn) error {
 	return sock.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 }

@@ -37,8 +37,8 @@ func (l *listener) Accept() (messenger.Conn, error) {
 	return c, nil
 }
 
-// Close removes the socket file before it closes the socket. In the other order, it could remove the file of
-// a process that has started to listen there in the meantime.
+// Close removes the socket file before it closes the socket. In the opposite order, it could remove the file of a
+// process that has started to listen there in the meantime.
 func (l *listener) Close() error {
 	l.closing.Do(func() {
 		l.closeErr = errors.Join(l.file.remove(), l.sock.Close())

@@ -7,5 +7,5 @@ import "net"
 // waitForByte returns immediately, because this system cannot wait for data without reading it.
 func waitForByte(net.Conn) error { return nil }
 
-// hasByte returns true, because the answer is unknown.
+// hasByte always returns true, because this system cannot tell whether data is waiting.
 func hasByte(net.Conn) bool { return true }

@@ -48,7 +48,7 @@ func (r *reader) read(p []byte) (int, error) {
 	return r.n, err
 }
 
-// try makes one attempt to read. The poller calls it again, when there may be bytes, until it returns true.
+// try makes one attempt to read. Until it returns true, the poller calls it again whenever the socket may be readable.
 func (r *reader) try(fd uintptr) (done bool) {
 	for {
 		n, err := readNow(int(fd), r.p)

@@ -39,8 +39,8 @@ func readReady(r io.Reader, ours messenger.Pattern) (string, error) {
 	return socketType, nil
 }
 
-// partners lists the socket types that may be at the other end. ZMTP allows more, such as REQ with ROUTER, but a
-// session is not possible with those.
+// partners lists the socket types that may be at the other end. ZMTP allows more, such as REQ with ROUTER, but those
+// combinations cannot carry a session.
 var partners = map[messenger.Pattern][]string{
 	messenger.Dealer: {"ROUTER"},
 	messenger.Router: {"DEALER"},
@@ -75,7 +75,7 @@ func readCommand(r io.Reader) ([]byte, error) {
 	return body, readPart(r, body, "READY")
 }
 
-// readPart fills p. part is its name in errors.
+// readPart reads enough bytes to fill p. The part argument names the data in error messages.
 func readPart(r io.Reader, p []byte, part string) error {
 	if n, err := io.ReadFull(r, p); err != nil {
 		return readError(err, part, n, len(p))
@@ -107,8 +107,8 @@ func reason(body []byte) []byte {
 	return body[:min(len(body), 255)]
 }
 
-// plainReady returns the frame that the library reads in place of the peer's READY. It has only the socket
-// type, which was checked, in the spelling that the library knows.
+// plainReady returns the frame that the library reads in place of the peer's READY. The frame contains only the
+// validated socket type, spelled the way the library expects.
 func plainReady(socketType string) []byte {
 	body := append([]byte{5}, "READY"...)
 	body = append(body, byte(len(keySocketType)))

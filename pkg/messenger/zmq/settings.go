@@ -22,9 +22,9 @@ type Settings struct {
 	KeepaliveCount    int
 
 	// Unacknowledged is how long sent data may remain unacknowledged before the connection is closed, so that the
-	// messenger can open a new one. The default is 5 s, the time after which a peer that does not read is disconnected.
-	// The setting works only on Linux, where it also closes connections whose first keepalive probe is still unanswered
-	// when the second is due.
+	// messenger can open a new one. The default is 5 s, which matches the time after which a peer that does not read is
+	// disconnected. The setting works only on Linux, where it also closes connections whose first keepalive probe is
+	// still unanswered when the second is due.
 	Unacknowledged time.Duration
 
 	// Nagle lets the kernel hold back small writes until the peer has acknowledged the previous one. It is

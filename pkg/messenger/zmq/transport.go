@@ -53,7 +53,7 @@ func (t *transport) listen(endpoint string, p messenger.Pattern) (*listener, err
 	return l, nil
 }
 
-// listenTCP listens on a TCP address. tune sets the keepalive later. Multipath TCP is off, because no peer
+// listenTCP listens on a TCP address. Keepalive is configured later, by tune. Multipath TCP is off, because no peer
 // uses it.
 func listenTCP(a address) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAlive: -1}

@@ -5,7 +5,8 @@ import (
 	"unsafe"
 )
 
-// Limits of one system call. The kernel does not accept more buffers, and more bytes were not faster.
+// Limits for a single system call. The kernel rejects a larger number of buffers, and a larger byte limit was no
+// faster.
 const (
 	maxBuffers = 1024
 	maxBytes   = 1 << 20

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// writer writes to the socket directly, through the poller of package net. A net.Conn can neither write without
-// blocking nor return after a partial write. Only one goroutine may use it at a time.
+// writer writes to the socket directly, through the poller of package net. This is needed because a net.Conn can
+// neither write without blocking nor return after a partial write. Only one goroutine may use a writer at a time.
 type writer struct {
 	sock    syscall.RawConn
 	attempt func(fd uintptr) (done bool) // the try method, stored to avoid an allocation per write
@@ -45,7 +45,7 @@ func (w *writer) write(bufs [][]byte, wait bool) (int, error) {
 	return w.n, err
 }
 
-// try makes one attempt to write. The poller calls it again, when there may be space, until it returns true.
+// try makes one attempt to write. Until it returns true, the poller calls it again whenever the socket may be writable.
 func (w *writer) try(fd uintptr) (done bool) {
 	for {
 		n, err := w.batch.write(int(fd), w.bufs)

@@ -10,11 +10,11 @@ import (
 type Command struct {
 	Verb      Verb
 	Node      string // the incarnation that acts
-	Peer      string // an incarnation, such as b@2; for Start, the one whose identity to take, if any
+	Peer      string // an incarnation, such as b@2; for Start, the one to impersonate, if any
 	Endpoint  string // a class, hints or reports; for Stall, Resume and Cut, empty means all
 	IDs       []int  // message ids
-	Client    bool   // Start: it does not listen
-	NoHandler bool   // Start: it has no handler
+	Client    bool   // for Start: the node does not listen
+	NoHandler bool   // for Start: the node has no handler
 	Hold      bool   // Call: the reply comes later, from Answer or Fail
 
 	Size    int           // length of each message in bytes, including its header; 0 if unspecified
@@ -22,10 +22,10 @@ type Command struct {
 	Expect  int           // Call: maximum bulk bytes in the reply
 	Timeout time.Duration // Call: 0 means no timeout
 	Context time.Duration // Call: time until its context expires; 0 means no limit
-	Odd     string        // Call: what the peer does not understand: type, class or field
-	Code    wire.Code     // Fail
-	Types   []wire.Type   // Subscribe, Publish
-	Limits  *Limits       // Start
+	Odd     string        // for Call: the part that the peer does not understand: type, class or field
+	Code    wire.Code     // for Fail: the error code to reply with
+	Types   []wire.Type   // for Subscribe and Publish: the hint types
+	Limits  *Limits       // for Start: the node's limits
 
 	// Deprecated: use Endpoint.
 	Place string
@@ -77,6 +77,6 @@ type ClassLimits struct {
 	Outbox  int // outbox: queued for one session
 	Reserve int // reserve: additional space in that queue, for replies
 	Window  int // window: sent by one session and not released yet
-	Receive int // receive: held for the sessions of all clients, and the same again for all daemons
+	Receive int // receive: held for all client sessions, and separately for all daemon sessions
 	Send    int // queue: queued for all sessions
 }

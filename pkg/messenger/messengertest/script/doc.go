@@ -71,7 +71,8 @@
 //	unreachable b [ENDPOINT]                     dialling failed
 //	some hints 1..9                              a subset of them, in order: at least one is missing, but not the last
 //
-// A script must expect every event, except up and unreachable, in the order in which the events of a session happen, so
-// a script shows everything that happens. The log also checks rules that apply to all scripts: no message arrives
-// twice, a call completes once, and no message of a session arrives before its up or after its reset.
+// A script must expect every event except up and unreachable, and must list each session's events in the order in which
+// they happen. A script therefore shows everything that happens. The log also checks rules that apply to all scripts:
+// no message arrives twice, a call completes once, and no message of a session arrives before the session's up event or
+// after its reset event.
 package script

@@ -24,7 +24,7 @@ type chain struct {
 	skipped int  // number of missing events so far
 }
 
-// advance takes the expected events that have happened from the log. It returns true when nothing is missing.
+// advance removes from the log the expected events that have happened. It returns true once all of them have happened.
 func (x *expectation) advance(w World, log *Log) bool {
 	for len(x.groups) > 0 {
 		for log.take(x.node, x.groups[0].accept) {
@@ -37,7 +37,7 @@ func (x *expectation) advance(w World, log *Log) bool {
 	return x.missing(w) == ""
 }
 
-// missing describes what has not happened yet. It is empty if everything has.
+// missing describes what has not happened yet. The result is empty if all expected events have happened.
 func (x *expectation) missing(w World) string {
 	if len(x.groups) > 0 {
 		return "never seen: " + x.groups[0].String()

@@ -33,13 +33,13 @@ const (
 	Ending                      // the node's own messenger failed a call or rejected a message
 )
 
-// stream identifies events that have an order: those of one node about one peer and one endpoint.
+// stream identifies an ordered sequence of events: one node's events for one peer and one endpoint.
 type stream struct {
 	node, peer, endpoint string
 	dialled              bool
 }
 
-// Log holds the events of all nodes that no statement has expected yet. It is safe for concurrent use.
+// Log holds the events, from all nodes, that no statement has consumed yet. It is safe for concurrent use.
 type Log struct {
 	mu       sync.Mutex
 	streams  map[stream]*seen
@@ -50,7 +50,7 @@ type Log struct {
 	changed  chan struct{}
 }
 
-// seen is the state of one stream: the session that is open, and the events that were not expected yet.
+// seen is the state of one stream: the session that is open, and the events that no statement has consumed yet.
 type seen struct {
 	up     uint64
 	events []Event
@@ -125,7 +125,8 @@ func (l *Log) check(s *seen, e Event) {
 	l.happened[name] = true
 }
 
-// subject returns the first two words of an event, which may happen only once, regardless of the rest.
+// subject returns the first two words of an event. Only one event with a given subject may happen, whatever its
+// remaining words are.
 func subject(what string) string {
 	f := strings.Fields(what)
 	return strings.Join(f[:min(2, len(f))], " ")
@@ -204,7 +205,7 @@ func (l *Log) end() error {
 // maxShown is the number of events of each stream that an error lists.
 const maxShown = 8
 
-// pending lists the events that were not expected yet. mu is held.
+// pending lists the events that no statement has consumed yet. mu is held.
 func (l *Log) pending() string {
 	var b strings.Builder
 	for _, key := range l.order {

@@ -12,7 +12,7 @@ import (
 type parser struct {
 	script   *Script
 	runs     map[string]int    // number of incarnations so far, by node
-	identity map[string]string // by incarnation, the incarnation whose entity and gid it has
+	identity map[string]string // maps each incarnation to the one whose entity and gid it uses
 	limits   Limits            // for the next node
 }
 
@@ -66,7 +66,7 @@ func (p *parser) identityOf(name string) (string, error) {
 	return run, err
 }
 
-// conditions are the words after a node that start an expectation.
+// conditions lists the words that start an expectation when they follow a node name.
 var conditions = []string{"sees", "holds", "subscribers", "dropped", "sent", "idle"}
 
 // expectation parses a statement such as "N sees EVENTS".

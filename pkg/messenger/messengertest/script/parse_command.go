@@ -165,7 +165,7 @@ func isClass(endpoint string) bool {
 	return i >= 0 && i < int(wire.NumClasses)
 }
 
-// types parses names of message types. Without any, it returns the type of notes.
+// types parses names of message types. If there are none, it returns the type of notes.
 func types(words []string) ([]wire.Type, error) {
 	if len(words) == 0 {
 		return []wire.Type{wire.TypeNote}, nil

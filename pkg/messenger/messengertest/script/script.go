@@ -10,7 +10,7 @@ import (
 // Script is a parsed script.
 type Script struct {
 	Name       string
-	Needs      []string // features that not every world has
+	Needs      []string // optional features that the script requires of a world
 	statements []statement
 }
 
@@ -48,7 +48,7 @@ func Parse(name, text string) (*Script, error) {
 	return p.script, nil
 }
 
-// Run runs the script, which can be done only once. It returns false if the world does not have a feature that the
+// Run runs the script, and may be called only once. It returns false if the world does not support a feature that the
 // script needs.
 func (s *Script) Run(open Open) (bool, error) {
 	log := NewLog()

@@ -6,12 +6,12 @@ type World interface {
 	// if the world does not support the command.
 	Do(*Command) error
 
-	// Wait lets the world run until done returns true, or until it has waited long enough. It returns the
-	// last result of done.
+	// Wait lets the world run until done returns true, or until the world's timeout expires. It returns the last result
+	// of done.
 	Wait(done func() bool) bool
 
-	// Settle lets the world run until nothing more happens without time passing. A world on a wall clock
-	// cannot know this, and does nothing.
+	// Settle lets the world run until nothing more can happen unless time advances. A world on a wall clock cannot know
+	// this, and does nothing.
 	Settle()
 
 	// State returns the state of a node.
