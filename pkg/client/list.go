@@ -116,7 +116,8 @@ type listedInfo struct {
 	err error
 }
 
-// infosOf returns an Info for each object on a page that the options select. It skips void records.
+// infosOf returns an Info for each object in page that matches opt. It skips void records, which are placeholders that
+// only track puts in progress for an object that does not exist.
 func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions) ([]listedInfo, error) {
 	infos := make([]listedInfo, len(page))
 	team := newTeam(ctx, 4*p.c.cfg.Parallel)

@@ -28,7 +28,7 @@ func newViewer(c *Cluster) *viewer {
 }
 
 // Frame returns a snapshot of the cluster for the web UI. The snapshot contains the log, starting at the 1-based line
-// number given by from, and the recent messages of pg. If pg is empty, it contains no messages.
+// number given by from, and the recent messages of pg. If pg is empty, the snapshot omits messages.
 func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	c := v.c
 	v.log.update(c)

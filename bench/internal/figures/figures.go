@@ -81,7 +81,7 @@ func Number(n float64) string {
 	return strconv.FormatFloat(n, 'f', 2, 64)
 }
 
-// Percent formats a share: 0.5 is 50 %.
+// Percent formats a fraction as a percentage: 0.5 becomes "50 %".
 func Percent(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) + " %" }
 
 // Size returns a number of bytes in the largest unit that divides it.
