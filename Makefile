@@ -33,14 +33,15 @@ $(SUITES): export CGO_ENABLED := 0
 $(SUITES): export GOGC := 400
 $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
 
-# Many tests mostly wait, so more of them run at a time than there are CPUs.
+# Many quick tests mostly wait, so more of them run at a time than there are CPUs.
 JOBS   = $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
-GOTEST = -count=1 -vet=off -timeout=20m -p=$(JOBS) -parallel=$(JOBS)
+GOTEST = -count=1 -vet=off -timeout=60m
+QUICK  = $(GOTEST) -short -p=$(JOBS) -parallel=$(JOBS)
 BUILD_TOOLS = echo "building the binaries"; go build -ldflags='-s -w' -o bin/test/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
 
 test: ## run the quick tests; needs only Go
 	@$(BUILD_TOOLS)
-	@bin/test/testsum -- $(GOTEST) -short ./... -- -C gateway/s3 $(GOTEST) -short ./api ./bucket ./cmd/... ./index ./s3test
+	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./cmd/... ./index ./s3test
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
@@ -48,18 +49,23 @@ lint: ## run the static checks, and cross-compile
 	@go build -ldflags='-s -w' -o bin/lint/ ./scripts/testsum
 	@bin/lint/testsum $(CHECKS:%=-- make %)
 
-# PURE lists the packages without I/O or goroutines; internal/layout checks it. NO_RACE adds those whose tests mostly
-# compute or drive other processes, where the race detector would cost much and see little. Of these, RACE_SHORT have
-# concurrent code, so their quick tests run under the race detector as well.
-PURE       = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/compat ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
-RACE_SHORT = ./pkg/store/disk ./pkg/cli
-NO_RACE    = ./test/v1 ./deploy ./scripts/... ./internal/layout ./internal/manual ./cmd/... $(RACE_SHORT) ./pkg/learn ./pkg/play \
-	./pkg/boltmeta $(PURE)
-RACE       = $(filter-out $(shell go list $(NO_RACE)),$(shell go list ./...))
+# make test-all sorts the packages by what their tests do:
+#   COMPUTE    They only compute, so they run at low priority beside the others. PURE lists the packages without I/O or
+#              goroutines; internal/layout checks that list.
+#   PROCESSES  They drive other processes, where the race detector would see little.
+#   HEAVY      They are too slow for the race detector, which therefore gets only their quick tests.
+#   RACE       All others run with the race detector.
+# All but COMPUTE run real daemons on the wall clock, so only one group runs at a time.
+PURE      = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/compat ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
+PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
+HEAVY     = ./pkg/store/disk ./pkg/cli
+RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY)),$(shell go list ./...))
 
 test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(BUILD_TOOLS)
-	@bin/test/testsum -- $(GOTEST) $(NO_RACE) -- -race $(GOTEST) $(RACE) -- -race $(GOTEST) -short $(RACE_SHORT) \
+	@bin/test/testsum -j 1 -- nice $(GOTEST) $(COMPUTE) \
+		-- -race $(GOTEST) $(RACE) -- -race $(GOTEST) -short $(HEAVY) -- $(GOTEST) $(PROCESSES) $(HEAVY) \
 		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test -- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
 		-- -C bench $(GOTEST) ./... -- make python-test -- -C test/metrics $(GOTEST) . -- -C test/page $(GOTEST) .
 

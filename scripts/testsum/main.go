@@ -1,5 +1,6 @@
 // Testsum runs tests and checks, and counts them. Its arguments are a list of jobs, each introduced by "--". A job is
-// the arguments of "go test", or a command that starts with "make" and counts as one test. Two jobs run at a time.
+// the arguments of "go test", or a command that starts with "make" and counts as one test. The flag -j sets how many
+// jobs run at a time. A job of tests that starts with "nice" runs beside them, at low priority.
 //
 //	go run ./scripts/testsum -- -race ./pkg/osd -- -C gateway/s3 ./... -- make python-test
 //
@@ -14,6 +15,7 @@ package main
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,25 +25,28 @@ import (
 	"time"
 )
 
-// workers is the number of jobs that run at a time. With two, one job can compile while the other waits for its last
-// tests.
-const workers = 2
-
 func main() {
-	all := jobs(os.Args[1:])
-	if len(all) == 0 {
-		fmt.Fprintln(os.Stderr, "usage: testsum -- JOB [-- JOB ...]")
+	// With two jobs, one can compile while the other waits for its last tests.
+	workers := flag.Int("j", 2, "number of jobs that run at a time")
+	flag.Parse()
+	all := jobs(append([]string{"--"}, flag.Args()...)) // flag.Parse consumes the first "--"
+	if len(all) == 0 || *workers < 1 {
+		fmt.Fprintln(os.Stderr, "usage: testsum [-j N] -- JOB [-- JOB ...]")
 		os.Exit(2)
 	}
 	var (
 		sum     tally
 		running sync.WaitGroup
-		slots   = make(chan struct{}, workers)
+		slots   = make(chan struct{}, *workers)
 		results = make([]*summary, len(all))
 	)
 	for i, job := range all {
-		slots <- struct{}{}
 		results[i] = newSummary(os.Stdout)
+		if job[0] == "nice" {
+			running.Go(func() { results[i].run(job) })
+			continue
+		}
+		slots <- struct{}{}
 		running.Go(func() {
 			results[i].run(job)
 			<-slots
@@ -95,6 +100,9 @@ func (s *summary) run(job []string) {
 // goTest runs go test. It returns an error only if go test fails without reporting a failed test.
 func (s *summary) goTest(args []string) error {
 	cmd := exec.Command("go", command(args)...)
+	if args[0] == "nice" {
+		cmd = exec.Command("nice", append([]string{"-n", "10", "go"}, command(args[1:])...)...)
+	}
 	cmd.Stderr = os.Stderr
 	if slices.Contains(args, "-race") { // the race detector needs cgo, which the other jobs do without
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
