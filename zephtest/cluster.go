@@ -32,7 +32,7 @@ type Cluster struct {
 	planned int // number of monitors that planMon has named, including removed ones
 }
 
-// Option changes how Start creates a cluster.
+// Option configures the cluster that Start creates.
 type Option func(*options)
 
 type options struct {
@@ -55,10 +55,10 @@ func Hosts(n int) Option { return func(o *options) { o.hosts = n } }
 // 128 MiB.
 func Memory(bytes int64) Option { return func(o *options) { o.memory = bytes } }
 
-// LogLevel sets the lowest level of log lines in the output of a failing test. The default is slog.LevelWarn.
+// LogLevel sets the minimum level of the log lines printed when a test fails. The default is slog.LevelWarn.
 func LogLevel(l slog.Level) Option { return func(o *options) { o.level = l } }
 
-// timeout is the longest that any method waits for the cluster.
+// timeout is the maximum time that any method waits for the cluster.
 const timeout = 60 * time.Second
 
 // Start starts a cluster with the given numbers of monitors and OSDs, and waits until it is healthy.
@@ -134,7 +134,7 @@ func (c *Cluster) Client() *client.Client {
 // File returns the cluster file, which a client needs to connect. It lists the monitors that the cluster started with.
 func (c *Cluster) File() *world.Cluster { return c.file }
 
-// Transport returns the network of the cluster, for clients that the test connects itself.
+// Transport returns the cluster's in-memory transport, for tests that connect their own clients.
 func (c *Cluster) Transport() messenger.Transport { return c.network.of("client") }
 
 // Command sends a command to the monitors, such as "osd out" with {"id": "3"}. It decodes the JSON reply into out,

@@ -25,7 +25,7 @@ type daemon struct {
 	name string
 	// make creates a world and a core for a new incarnation, and returns them with a function that closes their store.
 	make func() (*world.World, core.Core, func() error, error)
-	// discard releases what the daemon's incarnations share, such as an in-memory store.
+	// discard releases resources shared across the daemon's incarnations, such as an in-memory store.
 	discard func()
 
 	world  *world.World // nil while the daemon is not running
@@ -141,7 +141,7 @@ func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.
 	return d
 }
 
-// endpoints are the names of an OSD's endpoints.
+// endpoints lists the names of an OSD's listeners.
 var endpoints = []string{"public.control", "public.data", "cluster.control", "cluster.data", "cluster.bulk", "cluster.heartbeat"}
 
 // AddOSD starts another OSD, and returns its name. It does not wait until the OSD is up.
@@ -187,7 +187,7 @@ func (c *Cluster) AddOSD() string {
 	return d.name
 }
 
-// storeSize is the capacity of an OSD's store in memory.
+// storeSize is the capacity of an OSD's in-memory store, in bytes.
 const storeSize = 1 << 30
 
 // newStore creates an OSD's store, which all incarnations of the OSD share. open opens it for one incarnation, and

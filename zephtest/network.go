@@ -14,7 +14,7 @@ import (
 // Fault is a network fault between two daemons, in one direction.
 type Fault int
 
-// The faults.
+// The network faults.
 const (
 	None    Fault = iota
 	Silence       // nothing passes, but connections stay open, as when a cable is pulled
@@ -27,7 +27,7 @@ type network struct {
 	inner messenger.Transport
 
 	mu      sync.Mutex
-	owners  map[string]string // by endpoint: the daemon that listens there
+	owners  map[string]string // maps each endpoint to the daemon listening on it
 	faults  map[way]Fault
 	changed chan struct{} // closed when the faults next change
 	conns   map[*conn]bool
@@ -87,7 +87,7 @@ func (p *port) Listen(endpoint string, pattern messenger.Pattern) (messenger.Lis
 	return l, err
 }
 
-// Dial connects to an endpoint, unless there is a fault in one of the two directions. During a Silence it waits.
+// Dial connects to an endpoint unless either direction has a fault. It blocks during a Silence.
 func (p *port) Dial(ctx context.Context, endpoint string, pattern messenger.Pattern) (messenger.Conn, error) {
 	p.mu.Lock()
 	to := p.owners[endpoint]

@@ -24,7 +24,7 @@ func registryDir() (string, error) {
 	return filepath.Join(filepath.Dir(dir), "chaos", "running"), err
 }
 
-// DefaultDir returns the parent directory for runs if the user does not name one.
+// DefaultDir returns the default parent directory for runs.
 func DefaultDir() (string, error) {
 	dir, err := lab.DefaultDir()
 	return filepath.Join(filepath.Dir(dir), "chaos", "runs"), err
@@ -52,7 +52,7 @@ func register(p Plan) (*registration, error) {
 		return nil, err
 	}
 	if _, err := Clean(context.Background()); err != nil {
-		p.Progress("clean up after an earlier run: %v", err) // not fatal: this run has a cluster of its own
+		p.Progress("clean up after an earlier run: %v", err) // not fatal: this run uses a separate cluster
 	}
 	dir, err := registryDir()
 	if err != nil {
@@ -61,7 +61,7 @@ func register(p Plan) (*registration, error) {
 	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	f, err := os.CreateTemp(dir, ".new-*") // Clean in another process must not see it before it is locked
+	f, err := os.CreateTemp(dir, ".new-*") // hidden from other processes' Clean until it is locked
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func cleanOne(ctx context.Context, path string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, downTimeout)
 	defer cancel()
 	if logs := filepath.Join(folder, record.LogsFolder); os.MkdirAll(logs, 0o755) == nil {
-		_ = t.Logs(ctx, logs) // if the daemons wrote any
+		_ = t.Logs(ctx, logs) // best effort: the daemons may have written no logs
 	}
 	if err := t.Down(ctx); err != nil {
 		return "", err

@@ -145,7 +145,7 @@ func Lacks(target string, s *scenario.Scenario) (steps, faults []string) {
 // Deprecated: use MissingReport.
 func Unreported(folder string) *Report { return MissingReport(folder) }
 
-// ReadRecord reads a run's directory and the verdict that it contains.
+// ReadRecord reads the record and the stored verdict from a run's directory.
 //
 // Deprecated: use record.Read and ReadReport.
 func ReadRecord(folder string) (*Record, *Verdict, error) {

@@ -4,8 +4,8 @@
 // and injects random faults. Then it undoes everything, waits until the cluster has healed, reads every object once
 // more, and checks the record. The record stays in the run's directory, and can be checked again.
 //
-// This package sequences the phases of a run. Each of its parts is a package, which imports only those below it in this
-// list:
+// This package sequences the phases of a run. The work is done by these packages, each of which imports only packages
+// listed below it:
 //
 //	verdict    checks a record
 //	faults     executes the steps, injects random faults, and undoes them
@@ -19,5 +19,5 @@
 //	run.go       Run: the phases of a run, from creating the cluster to the report
 //	scrub.go     the last phase, which compares all replicas
 //	clean.go     Clean: removes the clusters of runs whose process was killed
-//	names.go     re-exports what callers need from the packages below
+//	re-exports from the subpackages
 package chaos

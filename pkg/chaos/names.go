@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// This file re-exports what callers need from the packages below, so that they import only this one.
+// This file re-exports names from the subpackages, so that callers need to import only package chaos.
 
-// Targets returns the names of all kinds of targets, sorted.
+// Targets returns the sorted names of all target types.
 func Targets() []string { return targets.Names() }
 
 // Unsupported returns the steps and random faults of a scenario that a kind of target does not support.
@@ -44,7 +44,7 @@ const (
 	Void = verdict.Void
 )
 
-// PictureFile is the file in a run's directory that shows its history.
+// PictureFile is the name of the HTML history visualization in a run's directory.
 const PictureFile = record.PictureFile
 
 // Verify checks the run in a directory again, ignoring the stored verdict.
@@ -56,5 +56,5 @@ func ReadReport(folder string) (*Report, error) { return verdict.ReadReport(fold
 // MissingReport returns a substitute report for a run that did not write one. Such a run counts as failed.
 func MissingReport(folder string) *Report { return verdict.MissingReport(folder) }
 
-// Table summarizes many reports in one row for each scenario, sorted by name.
+// Table summarizes reports as one row per scenario, sorted by name.
 func Table(reports []*Report) []Row { return verdict.Table(reports) }

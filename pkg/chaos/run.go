@@ -49,7 +49,7 @@ var ErrClusterLeft = errors.New("part of the cluster could not be removed")
 // openTarget opens the target of a run. Tests replace it.
 var openTarget = targets.Open
 
-// extraTime is how much longer a run may take than its scenario's own durations.
+// extraTime is the time that a run is allowed beyond the durations in its scenario.
 const extraTime = 5 * time.Minute
 
 // Run runs a scenario and checks the result. It always removes the cluster at the end; if this process is killed, Clean
@@ -110,7 +110,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	return r.report()
 }
 
-// Parse reads a scenario. If it has no name, it is named after its file.
+// Parse parses a scenario. An unnamed scenario takes the name of its file.
 func Parse(file string, text []byte) (*scenario.Scenario, error) {
 	s, err := scenario.Parse(file, text)
 	if err == nil && s.Name == "" {
@@ -132,7 +132,7 @@ type run struct {
 	journal  *faults.Journal
 	operator *client.Client
 	created  bool   // the cluster exists, so later errors fail the run instead of being returned by Run
-	phase    string // what the run is doing, for the report if it does not finish
+	phase    string // current phase, reported if the run stops early
 }
 
 func (r *run) path(name string) string { return filepath.Join(r.plan.Folder, name) }
@@ -203,7 +203,7 @@ func (r *run) execute(ctx context.Context) error {
 	if err != nil {
 		return r.asInterrupted(ctx, err)
 	}
-	if r.plan.Target != scenario.Lab { // processes of a lab share the machine's network
+	if r.plan.Target != scenario.Lab { // lab processes share the host's network
 		r.facts.Beside = r.clients.ClientsBeside()
 	}
 	wg.Go(func() { r.watch.Run(watching) })
@@ -237,7 +237,7 @@ func (r *run) asInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-// connectOperator connects the client that watches the cluster and sends commands, and creates the parts of the run.
+// connectOperator connects the client that watches the cluster and sends commands, and creates the run's components.
 func (r *run) connectOperator(ctx context.Context) (err error) {
 	if r.operator, err = r.target.Connect(ctx, targets.ClientOptions{Name: "operator"}); err != nil {
 		return err
@@ -332,7 +332,7 @@ func (r *run) saveMap(ctx context.Context) error {
 	return os.WriteFile(r.path(record.MapFile), append(answer.JSON, '\n'), 0o644)
 }
 
-// downTimeout limits the removal of a cluster, regardless of its state.
+// downTimeout bounds cluster teardown, whatever state the cluster is in.
 const downTimeout = time.Minute
 
 // EndTime is how long an interrupted run may take to stop. Any daemon action that is already in progress is completed
@@ -355,7 +355,7 @@ func (r *run) takeDown() error {
 	return os.RemoveAll(r.path("cluster"))
 }
 
-// closeFiles closes the run's files. It returns write errors, since the checkers need every line.
+// closeFiles closes the run's files and returns any write errors, because the checkers need a complete record.
 func (r *run) closeFiles() error {
 	var err error
 	for _, l := range r.files {
@@ -364,7 +364,7 @@ func (r *run) closeFiles() error {
 	return err
 }
 
-// report checks the files in the run's directory, as Verify does later.
+// report runs the checkers on the files in the run's directory, just as Verify would.
 func (r *run) report() (*Report, error) {
 	if r.journal != nil {
 		r.facts.Failures = append(r.facts.Failures, r.journal.Failures()...)

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/osddaemon"
 )
 
-// daemons maps the names under which this binary acts as a daemon to their entry points.
+// daemons maps each daemon name that this binary can be invoked as to its entry point.
 var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main}
 
 func init() { lab.HasDaemons = true }

@@ -1,6 +1,6 @@
 package cli
 
-// daemons is empty, because no daemon runs on Windows.
+// daemons is empty because the daemons do not run on Windows.
 var daemons map[string]func() int
 
 const faultsGrace = 0

@@ -57,7 +57,7 @@ func (d *Daemon) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// bindBeside opens a sidecar's socket at the given address. If at is empty, it listens on loopback, trying the
+// bindBeside opens a sidecar's listening socket. If the address (at) is empty, it listens on loopback, trying the
 // sidecar's previous port first, then the given port if any, and finally any free port.
 func (d *Daemon) bindBeside(at, port string) (*sockets, error) {
 	none := noAddresses(d.Kind)
@@ -92,7 +92,7 @@ func (d *Daemon) url() string {
 // beside returns the sidecars, whether or not they are running.
 func (s *state) beside() []*Daemon { return append(s.page(), s.s3()...) }
 
-// page returns the web UI's process as a list, which is empty if it was never started.
+// page returns a slice holding the web UI process, or an empty slice if the web UI was never started.
 func (s *state) page() []*Daemon {
 	if s.Page == nil {
 		return nil
@@ -100,7 +100,7 @@ func (s *state) page() []*Daemon {
 	return []*Daemon{s.Page}
 }
 
-// s3 returns the S3 gateway's process as a list, which is empty if it was never started.
+// s3 returns a slice holding the S3 gateway process, or an empty slice if the gateway was never started.
 func (s *state) s3() []*Daemon {
 	if s.S3 == nil {
 		return nil

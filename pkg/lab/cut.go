@@ -28,7 +28,7 @@ type Cut struct {
 // Direction selects the packets that a cut affects, from the point of view of the cut's daemon.
 type Direction string
 
-// The directions.
+// The packet directions.
 const (
 	Both Direction = ""
 	Out  Direction = "out" // what the daemon sends
@@ -134,7 +134,7 @@ func (c Cut) RemoveFrom(cuts []Cut) []Cut {
 	return cuts
 }
 
-// Rejoin removes all cuts of a daemon.
+// Rejoin heals all of a daemon's partitions.
 func (l *Lab) Rejoin(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		if _, err := s.find(name); err != nil {
@@ -286,7 +286,7 @@ func (s *state) matchClients(way Direction, of *Daemon) []string {
 	return rules
 }
 
-// portOf returns the number of the port that a cut names.
+// portOf returns the port number for the listener named in c.
 func (s *state) portOf(c Cut) (string, error) {
 	d, err := s.find(c.Daemon)
 	if err != nil {

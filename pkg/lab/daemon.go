@@ -18,7 +18,7 @@ type State string
 // The states of a process.
 const (
 	Running State = "running"
-	Paused  State = "paused"  // by SIGSTOP
+	Paused  State = "paused"  // suspended by SIGSTOP
 	Stopped State = "stopped" // exited on request
 	Dead    State = "dead"    // killed, or exited on its own
 )
@@ -142,7 +142,7 @@ func number(id string) int {
 	return n
 }
 
-// listeners returns the names of this kind of daemon's listeners.
+// listeners returns the listener names for daemons of kind k.
 func (k Kind) listeners() []string {
 	switch k {
 	case Mon:

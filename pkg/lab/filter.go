@@ -111,7 +111,7 @@ func (r *CutRules) Add(c Cut, packets []string) {
 // get a response. Queues come last, because a packet that leaves a queue skips the remaining rules.
 func (r *CutRules) All() []string { return slices.Concat(r.drop, r.refuse, r.queue) }
 
-// removeStaleRules removes the rules of labs without a running daemon.
+// removeStaleRules removes rules left behind by labs that have no running daemon.
 func removeStaleRules() error {
 	out, err := exec.Command("iptables", "-w", "10", "-S", "OUTPUT").Output()
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 const (
 	firstGroup = 20_000 // all ids are below 65536, the limit in containers
 	perLab     = 256    // group ids per lab
-	forMons    = 32     // how many of those are for monitors
+	forMons    = 32     // portion of perLab reserved for monitors
 )
 
 // newGroups picks a random first group id for a lab.

@@ -24,8 +24,8 @@ func CanHang() error {
 	return nil
 }
 
-// Hang makes a daemon's disk hang until Unhang, so that writes and syncs on its data files never return. The process
-// keeps running, and its connections and log keep working.
+// Hang makes a daemon's disk hang until Unhang, blocking all writes and syncs on its data files. The process keeps
+// running, and its connections and log keep working.
 //
 // strace blocks each thread that makes such a system call, as a hung disk would. If strace dies, the kernel releases
 // them.
@@ -225,7 +225,7 @@ func (d *Daemon) diskHold() Hold { return Hold{d.Strace, d.StraceBegan} }
 // isDiskHeld reports whether the daemon's disk is hung or slow.
 func (d *Daemon) isDiskHeld() bool { return d.diskHold().Holds() }
 
-// releaseDisk releases the Hold on the daemon's disk.
+// releaseDisk ends the hang or slowdown of the daemon's disk.
 func (d *Daemon) releaseDisk(ctx context.Context) error {
 	var err error
 	if p, ok := running.FindProcess(d.Pid); ok && p.Exiting {

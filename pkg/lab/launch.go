@@ -102,12 +102,12 @@ func (l *Lab) launch(s *state, d *Daemon) error {
 	}
 	defer socks.close()
 	d.Addresses = socks.addrs
-	if d.Kind == Mon { // its ports may have changed
+	if d.Kind == Mon { // the monitor's ports may have changed
 		if err := l.writeClusterFile(s); err != nil {
 			return err
 		}
 	}
-	if len(s.Cuts) > 0 { // cuts may refer to its ports
+	if len(s.Cuts) > 0 { // cuts may refer to the daemon's ports
 		if err := l.applyCuts(s); err != nil {
 			return err
 		}

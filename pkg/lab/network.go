@@ -31,10 +31,10 @@ const (
 
 	// Clients stands for all clients as the other side of a cut.
 	Clients = "clients"
-	// In a lab with its own network, a single client is named by clientPrefix and a number from 0 to 255.
+	// In a lab with its own network, individual clients are named clientPrefix followed by a number from 0 to 255.
 	clientPrefix  = "client."
 	clientsSubnet = "10.77.1.0/24"
-	FirstClient   = clientPrefix + "0" // the node that Connect connects from
+	FirstClient   = clientPrefix + "0" // the node used by Connect
 )
 
 // CanNetns returns nil if this machine can give a lab its own network, and otherwise an error that explains why not.
@@ -48,7 +48,7 @@ func CanNetns() error {
 	return CanCut("")
 }
 
-// address returns the address of a daemon or client in a lab with its own network.
+// address returns a daemon's or client's IP address, for labs that have their own network.
 func (s *state) address(name string) (string, error) {
 	kind, id, _ := strings.Cut(name, ".")
 	n, err := strconv.ParseUint(id, 10, 16)
@@ -163,7 +163,7 @@ func (l *Lab) removeNetwork() error {
 // used to find networks whose lab no longer exists.
 const ownerPrefix = "zeph lab "
 
-// removeStaleNetworks removes the networks of labs without a running daemon.
+// removeStaleNetworks removes networks left behind by labs that have no running daemon.
 func removeStaleNetworks() error {
 	routers, err := filepath.Glob(filepath.Join(namespaces, namespacePrefix+"*-"+router))
 	if err != nil {
@@ -252,7 +252,7 @@ func (s *state) matchRouted(c Cut) ([]string, error) {
 	return rules, nil
 }
 
-// cutAddress returns the address that identifies a side of a cut.
+// cutAddress returns the address for one side of a cut.
 func (s *state) cutAddress(name string) (string, error) {
 	if name == Clients {
 		return clientsSubnet, nil

@@ -16,7 +16,7 @@ import (
 // monitor on which the recovery ran. "zeph-mon recover" leaves a file in that monitor's directory that lists each
 // former member as name/store. If two removed monitors started, they could form a quorum and thus a second cluster.
 func (s *state) removed() map[string]string {
-	without := make(map[string]string) // from name/store to the recovered monitor
+	without := make(map[string]string) // maps name/store to the recovered monitor
 	for _, m := range s.daemonsOf(Mon) {
 		text, err := os.ReadFile(filepath.Join(m.Folder, "removed"))
 		if err != nil {
@@ -58,7 +58,7 @@ func (u *startup) startableMons() []*Daemon {
 	return slices.DeleteFunc(u.s.daemonsOf(Mon), func(m *Daemon) bool { return u.removed[m.Name] != "" || u.lost[m.Name] })
 }
 
-// startableOSDs returns the OSDs that have a directory to start from.
+// startableOSDs returns the OSDs whose data directories exist.
 func (u *startup) startableOSDs() []*Daemon {
 	return slices.DeleteFunc(u.s.daemonsOf(OSD), func(d *Daemon) bool { return u.lost[d.Name] })
 }
@@ -93,7 +93,7 @@ func (d *Daemon) missingFolderError() error {
 	return fmt.Errorf("its directory %s does not exist: put it back, or replace the OSD: zeph osd out %s; zeph lab osd add", d.Folder, d.ID())
 }
 
-// findRemovedMons finds the monitors that must not start. It is an error if no other monitor is left.
+// findRemovedMons finds the monitors that must not start. It returns an error if that leaves none to start.
 func (u *startup) findRemovedMons() error {
 	u.removed = u.s.removed()
 	if len(u.startableMons()) == 0 {

@@ -70,7 +70,7 @@ func OpenThrottle(namespace string, rate int) (*Queue, error) {
 func (q *Queue) open(namespace string) (*Queue, error) {
 	q.due, q.closing, q.done = make(chan packet, maxQueued), make(chan struct{}), make(chan struct{})
 	open := func() (err error) {
-		for range 20 { // another process may be using the number
+		for range 20 { // retry, since another process may be using the queue number
 			q.Number = 1 + rand.IntN(1<<16-1)
 			if q.sock, err = openQueue(q.Number, q.rate > 0); !errors.Is(err, syscall.EPERM) {
 				break
@@ -120,7 +120,7 @@ func openQueue(number int, sizes bool) (*os.File, error) {
 		syscall.Close(fd)
 		return nil, err
 	}
-	// A smaller buffer loses more messages.
+	// Enlarge the receive buffer so that fewer messages are dropped.
 	_ = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 16<<20)
 	return os.NewFile(uintptr(fd), "queue"), nil
 }
@@ -166,7 +166,7 @@ func attribute(kind int, value []byte) []byte {
 	return append(b, make([]byte, -len(b)&3)...)
 }
 
-// receive receives packet ids until Close.
+// receive reads packet ids from the kernel until Close is called.
 func (q *Queue) receive() {
 	defer close(q.due)
 	buffer := make([]byte, 1<<16)
@@ -197,7 +197,7 @@ func (q *Queue) receive() {
 	}
 }
 
-// packetIn returns the id of the packet that a message announces, and its size if the queue requested sizes.
+// packetIn extracts the packet id from a netlink message, along with the packet size if the queue requested sizes.
 func packetIn(m *syscall.NetlinkMessage) (id, size uint32, ok bool) {
 	if m.Header.Type != queueMessages|msgPacket || len(m.Data) < 4 {
 		return 0, 0, false

@@ -51,7 +51,7 @@ func (l *Lab) Repeat(ctx context.Context, name string, share int) (*Repeater, er
 	return r, nil
 }
 
-// RemoveProxy makes a daemon connect without a proxy again.
+// RemoveProxy undoes Repeat, so that the daemon connects directly again.
 func (l *Lab) RemoveProxy(ctx context.Context, name string) error { return l.detour(ctx, name, 0) }
 
 func (l *Lab) detour(ctx context.Context, name string, port int) error {
@@ -120,7 +120,7 @@ func (r *Repeater) proxy(from net.Conn) {
 	r.recordError(r.repeat(peer, from))
 }
 
-// track registers connections for Close to close. It returns false if Close has already been called.
+// track registers connections to be closed by Close. It returns false if Close has already been called.
 func (r *Repeater) track(all ...net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

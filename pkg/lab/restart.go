@@ -17,8 +17,8 @@ func (l *Lab) Resize(ctx context.Context, name string, capacity uint64) error {
 	})
 }
 
-// SetEnv restarts a daemon with additional environment variables, such as ZEPH_WALL_SKEW=2h. Without any, the daemon
-// gets the same environment as the others.
+// SetEnv restarts a daemon with additional environment variables, such as ZEPH_WALL_SKEW=2h. If env is empty, the
+// daemon gets the same environment as the others.
 func (l *Lab) SetEnv(ctx context.Context, name string, env ...string) error {
 	return l.restart(ctx, name, func(d *Daemon) error { d.Env = env; return nil })
 }

@@ -132,7 +132,8 @@ func (d *s3Server) awaitS3(ctx context.Context) error {
 // wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
 func (u *startup) wantsS3() bool { return u.opts.S3 || u.s.S3 != nil }
 
-// createS3Pool creates the gateway's pool if it is missing. zeph-s3 would do so too, but would assume three hosts.
+// createS3Pool creates the gateway's pool if it is missing. Left to itself, zeph-s3 would create one that assumes three
+// hosts.
 func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 	if !u.wantsS3() {
 		return nil
@@ -150,7 +151,7 @@ func (u *startup) printS3(ctx context.Context) error {
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx)
-	if err != nil && u.opts.S3 && !u.warned { // the health warning may be the cause, and fixing it needs the daemons
+	if err != nil && u.opts.S3 && !u.warned { // a health warning may be the cause; keep the daemons up to fix it
 		return fmt.Errorf("s3: %w", err)
 	}
 	if err != nil {

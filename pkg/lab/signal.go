@@ -30,7 +30,7 @@ func (d *Daemon) signal(sig syscall.Signal) error {
 	return nil
 }
 
-// hasExited reports whether the process has exited.
+// hasExited reports whether the daemon's process has exited.
 func (d *Daemon) hasExited() bool {
 	now := d.currentState()
 	return now != Running && now != Paused

@@ -17,8 +17,8 @@ type sockets struct {
 	addrs []Address
 }
 
-// bind opens a daemon's sockets, in its network namespace if it has one. A monitor gets its old ports, since cluster
-// files list them, unless another process has taken one of them.
+// bind opens a daemon's sockets, in its network namespace if it has one. Cluster files list the monitors' ports, so a
+// monitor reuses its old ones unless another process has taken any of them.
 func (l *Lab) bind(s *state, d *Daemon) (socks *sockets, err error) {
 	host, err := s.host(d)
 	if err != nil {
@@ -41,7 +41,7 @@ func (l *Lab) bind(s *state, d *Daemon) (socks *sockets, err error) {
 	return socks, nil
 }
 
-// inDaemonNamespace calls a function in a daemon's network namespace, or directly if the lab has none.
+// inDaemonNamespace calls do in the daemon's network namespace, or directly if the lab does not use namespaces.
 func (l *Lab) inDaemonNamespace(s *state, d *Daemon, do func() error) error {
 	if !s.Netns {
 		return do()
@@ -103,8 +103,8 @@ func stablePorts() (low, high int) {
 	return low, max(low, high)
 }
 
-// listenAtOld listens on an address that a daemon had before. If the port is in use it retries for a while, because the
-// port may be the local end of a short-lived connection.
+// listenAtOld listens on a daemon's previous address. If the port is in use, it retries for a while, because the port
+// may be the local end of a short-lived connection.
 func listenAtOld(at string) (net.Listener, error) {
 	for end := time.Now().Add(portTimeout); ; time.Sleep(10 * pollInterval) {
 		l, err := net.Listen("tcp", at)
@@ -131,7 +131,7 @@ func (s *sockets) close() {
 	}
 }
 
-// noAddresses returns the listeners of a kind of daemon, with empty addresses.
+// noAddresses returns the listeners for daemons of kind k, with their addresses left empty.
 func noAddresses(k Kind) []Address {
 	var addrs []Address
 	for _, name := range k.listeners() {

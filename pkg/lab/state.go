@@ -151,7 +151,7 @@ func (s *state) daemonsOf(k Kind) []*Daemon {
 	return some
 }
 
-// running returns the daemons that have a process, running or paused.
+// running returns the daemons whose process is running or paused.
 func (s *state) running() []*Daemon {
 	var some []*Daemon
 	for _, d := range s.Daemons {
@@ -162,5 +162,5 @@ func (s *state) running() []*Daemon {
 	return some
 }
 
-// pollInterval is how often the lab polls a condition that it is waiting for.
+// pollInterval is the polling interval for the lab's wait loops.
 const pollInterval = 10 * time.Millisecond

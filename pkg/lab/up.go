@@ -19,8 +19,8 @@ import (
 // it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Foreground, Progress and Timeout. If an earlier
 // Up was interrupted, it creates whatever is missing.
 //
-// A lab that has been healthy before does not have to become healthy again: Up returns as soon as it serves, or when no
-// more PGs are becoming active. Health warnings and daemons that failed to start are reported to Progress.
+// A previously healthy lab need not become healthy again: Up returns as soon as the cluster serves clients or PGs stop
+// becoming active. Health warnings and daemons that failed to start are reported to Progress.
 //
 // If Up fails or ctx is canceled, it leaves no process behind. For a new lab it also removes the data, unless other
 // clients could already have stored objects in the first pool.
@@ -132,7 +132,7 @@ func (s *state) adviseToStart() string {
 // lost+found, and git placeholders.
 var ignored = []string{"lab.lock", "lab.json" + durable.Suffix, "lost+found", ".keep", ".gitkeep"}
 
-// IsEmpty reports whether a directory exists and contains neither a lab nor anything else.
+// IsEmpty reports whether dir exists and is empty, apart from the files listed in ignored.
 func IsEmpty(dir string) bool { return (&Lab{dir: dir}).checkEmpty() == nil }
 
 // checkEmpty returns an error if the directory contains any file that is not in ignored.
@@ -254,7 +254,7 @@ func (u *startup) startAll(ctx context.Context) error {
 }
 
 // startOne creates a daemon's data directory if necessary and starts the daemon. It saves lab.json after each start, so
-// that no process is orphaned if this one is killed.
+// that no process is orphaned if the calling process is killed.
 func (u *startup) startOne(ctx context.Context, d *Daemon, socks *sockets) error {
 	if (!u.s.Complete || d.Unmade) && !d.hasStore() {
 		if err := u.l.mkfs(ctx, u.s, d); err != nil {

@@ -95,7 +95,7 @@ func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemo
 }
 
 // markOriginalDown marks the original lab's OSDs down if this lab is a copy. They are up in the copied osdmap but do
-// not belong to this cluster, so it would otherwise wait for them.
+// not belong to this cluster, which would otherwise wait for them.
 func (u *startup) markOriginalDown(ctx context.Context, conn commander) error {
 	if u.s.CopyID == "" {
 		return nil
@@ -162,7 +162,7 @@ func (u *startup) printOSDs(osds []*Daemon) {
 	u.print("%-11s up %d, in %d   hosts %s   racks %s", "osd "+ids(osds), len(osds), len(osds), strings.Join(hosts, " "), strings.Join(racks, " "))
 }
 
-// locations returns the hosts and racks of OSDs, in the order in which they occur.
+// locations returns the OSDs' hosts and racks, in order of first appearance.
 func locations(osds []*Daemon) (hosts, racks []string) {
 	seen := make(map[string]bool)
 	for _, d := range osds {
@@ -249,7 +249,7 @@ func (u *startup) isHealthy(h status.Health) bool {
 	return h.Status == status.OK || len(h.Checks) > 0
 }
 
-// summaries returns the summaries of all health checks in one line.
+// summaries joins all health check summaries into one line.
 func summaries(h status.Health) string {
 	var why []string
 	for _, c := range h.Checks {
@@ -258,7 +258,7 @@ func summaries(h status.Health) string {
 	return strings.Join(why, "; ")
 }
 
-// waitStatus polls the cluster's status until it meets a condition.
+// waitStatus polls the cluster's status until wanted returns true.
 func waitStatus(ctx context.Context, conn commander, wanted func(*status.Status) bool) (*status.Status, error) {
 	var last *status.Status
 	for {

@@ -25,8 +25,8 @@ const (
 	stuckWait = 10 * time.Second
 )
 
-// resume waits until a previously healthy lab serves again. It fails only if the monitors have no quorum. Any other
-// problem is printed and the daemons are left running, because fixing the problem requires a running cluster.
+// resume waits until a previously healthy lab serves clients again. It fails only if the monitors have no quorum. Any
+// other problem is printed and the daemons are left running, because fixing the problem requires a running cluster.
 func (u *startup) resume(ctx context.Context, conn commander) error {
 	limited, cancel := u.withTimeout(ctx)
 	defer cancel()

@@ -69,15 +69,15 @@ func (out output) mons(l *status.MonList) {
 	}
 }
 
-// pgWords are the PG state words that are exported even when no PG is in that state, so that graphs and alerts can find
-// them.
+// pgWords lists the PG states that are exported even when their count is zero, so that graphs and alerts always find
+// the series.
 var pgWords = []string{
 	"active", "peered", "peering", "activating", "down", "incomplete", "unknown", "stale", "clean", "wait", "laggy",
 	"recovering", "recovery_wait", "recovery_unfound", "undersized", "degraded", "remapped", "backfilling", "backfill_wait",
 	"backfill_toofull", "scrubbing", "deep", "repair", "inconsistent",
 }
 
-// pgs emits the number of PGs by pool and PG state word.
+// pgs emits PG counts by pool and state.
 func (out output) pgs(l *status.PGList) {
 	type poolState struct{ pool, state string }
 	counts := map[poolState]int{} // few entries, even with many PGs

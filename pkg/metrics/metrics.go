@@ -21,7 +21,7 @@ import (
 // status 200 even if no monitor replied, in which case zeph_up is 0.
 func Handler(state func(context.Context) State) http.Handler {
 	opts := promhttp.HandlerOpts{
-		ErrorHandling: promhttp.ContinueOnError, // one bad value must not hide all others
+		ErrorHandling: promhttp.ContinueOnError, // one bad value must not fail the whole scrape
 		ErrorLog:      slog.NewLogLogger(slog.Default().Handler(), slog.LevelError),
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -44,7 +44,7 @@ func inTime(r *http.Request) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(r.Context(), time.Duration(seconds*0.8*float64(time.Second)))
 }
 
-// snapshot is a State as a prometheus.Collector.
+// snapshot adapts a State to prometheus.Collector.
 type snapshot State
 
 // Describe sends nothing, because the set of metrics depends on the state.
@@ -76,7 +76,7 @@ func (s *snapshot) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// metric is the name, type and help of one metric.
+// metric holds a metric's name, type and help text.
 type metric struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
@@ -96,7 +96,7 @@ var (
 	scrapeDuration = gauge("zeph_scrape_duration_seconds", "Time that the daemons took to reply.")
 )
 
-// output receives the values of metrics.
+// output is the channel to which metric values are sent.
 type output chan<- prometheus.Metric
 
 // set emits the value of a metric with the given label values.

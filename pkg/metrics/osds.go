@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/status"
 )
 
-const daemon = "zeph_daemon" // label with the name of a daemon, such as osd.3
+const daemon = "zeph_daemon" // label for the daemon name, such as osd.3
 
 var (
 	osdUp       = gauge("zeph_osd_up", "Whether an OSD is up in the osdmap: 1 yes, 0 no.", daemon)
@@ -48,7 +48,8 @@ func (out output) osds(l *status.OSDDF) {
 	}
 }
 
-// osdStats is the part of the reply to "osd stats" that becomes metrics. Older releases do not send the last field.
+// osdStats holds the fields of the "osd stats" reply that are exported as metrics. Older releases do not send the last
+// field.
 type osdStats struct {
 	Ops     uint64  `json:"ops"`
 	Done    uint64  `json:"ops_done"`
@@ -92,7 +93,7 @@ func (out output) osdStats(id osdmap.OSDID, answer json.RawMessage) {
 	}
 }
 
-// durations returns the histogram of an OSD. Prometheus expects cumulative buckets.
+// durations returns an OSD's latency histogram, with the cumulative buckets that Prometheus expects.
 func (s *served) durations(name string) prometheus.Metric {
 	const second = 1e6 // in microseconds
 	buckets := make(map[float64]uint64, len(s.UpTo))

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Guard passes on to h only the requests that address this server by its own name or address. This prevents DNS
+// Guard wraps h and rejects requests whose Host header is not this server's own name or address. This prevents DNS
 // rebinding, in which a website points its own name at this machine so that its scripts can read the web UI's data.
 // local indicates that the server listens only on loopback.
 func Guard(local bool, h http.Handler) http.Handler {
@@ -27,7 +27,7 @@ func Guard(local bool, h http.Handler) http.Handler {
 func isOwn(host string, local bool) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
-		name = strings.Trim(host, "[]") // without a port
+		name = strings.Trim(host, "[]") // host has no port
 	}
 	name = strings.ToLower(name)
 	if name == "localhost" {

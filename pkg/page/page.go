@@ -15,7 +15,7 @@ var static embed.FS
 func Files() fs.FS {
 	files, err := fs.Sub(static, "static")
 	if err != nil {
-		panic(err) // the name is constant
+		panic(err) // cannot happen: the name is a constant
 	}
 	return files
 }
@@ -38,7 +38,7 @@ type About struct {
 // Kind is what the web UI is showing.
 type Kind string
 
-// The kinds.
+// The values of Kind.
 const (
 	Cluster   Kind = "cluster"
 	Lab       Kind = "lab"

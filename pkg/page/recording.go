@@ -98,7 +98,7 @@ var (
 	otherLine  = regexp.MustCompile(`(?m)^(import|export)\b.*`)
 )
 
-// add appends a module after those that it imports.
+// add appends a module, preceded by the modules that it imports.
 func (b *bundle) add(name string) error {
 	if slices.Contains(b.done, name) {
 		return nil

@@ -24,7 +24,7 @@ type Engine struct {
 type call struct {
 	args int // number of arguments
 	do   func(e *Engine, a arguments) (any, error)
-	idle bool // works without a running cluster
+	idle bool // whether it can be called without a running cluster
 }
 
 var calls = map[string]call{
@@ -43,8 +43,8 @@ func Functions() []string { return slices.Sorted(maps.Keys(calls)) }
 // ok is the result of functions that have nothing else to return.
 var ok = map[string]bool{"ok": true}
 
-// Call calls a function, with a JSON array of arguments. It returns JSON, which is {"error": "…"} if the function
-// fails.
+// Call invokes the named function with a JSON array of arguments. It returns the result as JSON, or {"error": "…"} on
+// failure.
 func (e *Engine) Call(name string, args []byte) (result []byte) {
 	defer func() {
 		if p := recover(); p != nil { // a simulated daemon panics if one of its invariants is broken
@@ -63,7 +63,7 @@ func (e *Engine) Call(name string, args []byte) (result []byte) {
 }
 
 func failure(err error) []byte {
-	text, _ := json.Marshal(map[string]string{"error": err.Error()}) // strings can be encoded
+	text, _ := json.Marshal(map[string]string{"error": err.Error()}) // encoding strings cannot fail
 	return text
 }
 

@@ -47,7 +47,7 @@ const maxBody = 2 << 20
 // NewServer returns the handler for the simulator's web UI. The given lessons are listed before the built-in ones.
 func NewServer(lessons ...scenario.Lesson) *Server {
 	s := &Server{lessons: lessons, engines: make(map[string]*engine)}
-	_, _ = rand.Read(s.key[:]) // it never fails
+	_, _ = rand.Read(s.key[:]) // never fails
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /about.json", s.about)
 	mux.HandleFunc("POST /sim/{name}", s.call)
@@ -65,7 +65,7 @@ func (s *Server) about(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(about)
 }
 
-// token returns an id with its signature, so that the server need not remember tabs that never simulate.
+// token returns a signed id, so that the server need not keep state for tabs that never simulate.
 func (s *Server) token(id string) string {
 	mac := hmac.New(sha256.New, s.key[:])
 	mac.Write([]byte(id))

@@ -25,7 +25,7 @@ const (
 	idlePause  = 10 * time.Second       // loop interval while no browser is connected
 	idleTime   = 2 * time.Minute        // close the connection after this long without a request
 	lostTime   = 10 * time.Second       // after this long without a reply, reread the cluster file
-	firstLines = 200                    // log lines to fetch from before the server started
+	firstLines = 200                    // log lines of history to fetch at startup
 )
 
 // collector polls the cluster. Its loop runs in one goroutine, and other goroutines wait for its results.
@@ -257,7 +257,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	return a, log.Lines
 }
 
-// findHome computes where PGs belong, if the map has changed.
+// findHome recomputes each PG's home OSDs (see view.Home) if the map has changed.
 func (c *collector) findHome(ctx context.Context, cluster *client.Client, epoch osdmap.Epoch) error {
 	if c.home != nil && epoch <= c.epoch {
 		return nil

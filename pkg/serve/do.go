@@ -22,12 +22,12 @@ import (
 	"zeph/pkg/status"
 )
 
-// Act says what the web UI is allowed to change.
+// Act is the web UI's permission level for making changes.
 type Act string
 
 // The permission levels.
 const (
-	None     Act = "none"     // nothing
+	None     Act = "none"     // read-only
 	Operator Act = "operator" // operator commands, such as marking an OSD out
 	Faults   Act = "faults"   // operator commands and fault injection; labs only
 )
@@ -104,7 +104,7 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 	answer(w, []byte(`{"ok":true}`))
 }
 
-// check returns an error if a request is not allowed to make changes.
+// check returns an error if the request is not authorized to make changes.
 func (a *actions) check(r *http.Request) error {
 	origin, err := url.Parse(r.Header.Get("Origin"))
 	switch {
@@ -131,8 +131,8 @@ func readStep(body io.Reader) (*scenario.Step, error) {
 	return step, nil
 }
 
-// take executes a step and announces it to all browsers. A step with a duration is undone when that elapses or the
-// server shuts down.
+// take executes a step and announces it to all browsers. A step with a duration is undone when the duration elapses or
+// the server shuts down.
 func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	c, err := a.with.connected(ctx)
 	if err != nil {
@@ -163,7 +163,7 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	return nil
 }
 
-// say adds a line to the log that browsers show.
+// say appends a line to the log shown in the web UI.
 func (a *actions) say(text string) {
 	a.feed.say(status.LogLine{TimeMS: osdmap.UnixMilli(time.Now().UnixMilli()), Level: "info", Channel: "step", Who: "page", Text: text})
 	a.with.outdate()

@@ -24,8 +24,8 @@ const (
 	maxBytes = 32 << 20         // total size of all frames
 	maxLines = 1000             // log lines kept
 	maxLag   = 2 * keyEvery     // a browser this many frames behind skips ahead to a complete one
-	gapAlone = 5 * time.Second  // pause that counts as a gap in the history if no browser was open
-	gapOpen  = time.Minute      // the same with a browser open; only a suspended machine takes this long
+	gapAlone = 5 * time.Second  // with no browser open, a longer pause is a gap in the history
+	gapOpen  = time.Minute      // like gapAlone, with a browser open; only a suspend takes this long
 )
 
 // feed keeps the newest frames and log lines, for browsers to read at their own pace.
@@ -33,21 +33,21 @@ type feed struct {
 	mu     sync.Mutex
 	frames []entry // oldest first; the first one is always complete
 	bytes  int     // size of all frames
-	most   int     // upper limit on bytes
+	most   int     // maximum total frame size, in bytes
 	newest *view.Frame
 	lines  []status.LogLine
-	gone   uint64        // number of lines that were removed
+	gone   uint64        // number of log lines dropped so far
 	added  chan struct{} // closed when a frame is added
 	pages  int           // number of open readers
-	alone  bool          // whether there was a moment without browsers since the newest frame
+	alone  bool          // whether the reader count has been 0 since the newest frame
 }
 
-// entry is a frame as the feed keeps it.
+// entry is a frame stored in the feed.
 type entry struct {
 	n     uint64
 	at    time.Time
 	whole bool   // complete rather than incremental, so a reader can start here
-	json  []byte // without the log
+	json  []byte // the encoded frame, without log lines
 	lines uint64 // total number of log lines up to this frame
 }
 
@@ -191,7 +191,7 @@ type reader struct {
 	f     *feed
 	frame uint64 // last frame read; 0 if none
 	lines uint64 // log lines read or skipped
-	until uint64 // newest frame when the reader was opened; it may lag until it gets there
+	until uint64 // newest frame at open; the lag limit does not apply before it
 }
 
 // open returns a reader that resumes after the given frame, even if that frame has been dropped. If all frames are
@@ -281,7 +281,7 @@ func (f *feed) current() ([]byte, error) {
 	return json.Marshal(&frame)
 }
 
-// withLog returns a frame's JSON with log lines.
+// withLog adds log lines to a JSON-encoded frame.
 func withLog(frame []byte, lines []status.LogLine) ([]byte, error) {
 	if len(lines) == 0 {
 		return frame, nil

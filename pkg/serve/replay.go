@@ -22,7 +22,7 @@ const (
 // taken records the steps taken in the web UI and their times, so that they can be replayed as a scenario.
 type taken struct {
 	mu    sync.Mutex
-	steps []scenario.Step // At is the time since began
+	steps []scenario.Step // At is relative to began
 	began time.Time
 }
 
@@ -40,7 +40,7 @@ func (t *taken) add(step scenario.Step, at time.Time) {
 	}
 }
 
-// list returns the steps. The first one is taken at firstStep.
+// list returns the recorded steps, shifted so that the first one occurs at firstStep.
 func (t *taken) list() []scenario.Step {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -84,7 +84,7 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 	answer(w, text)
 }
 
-// shapeOf returns a scenario without steps for a cluster with the same daemons, hosts, racks and pools.
+// shapeOf returns a scenario that has no steps and matches the cluster's daemons, hosts, racks and pools.
 func shapeOf(ctx context.Context, cluster *client.Client) (*scenario.Scenario, error) {
 	var now *status.Status
 	var tree *status.OSDTree

@@ -25,7 +25,7 @@ type Config struct {
 	Act     Act                                           // what the web UI may change
 }
 
-// Server shows a cluster over HTTP.
+// Server serves a cluster's web UI and metrics over HTTP.
 type Server struct {
 	cfg       Config
 	feed      *feed
@@ -33,7 +33,7 @@ type Server struct {
 	actions   *actions
 }
 
-// New returns a server. It does nothing before Run.
+// New returns a server. Nothing is started until Run is called.
 func New(cfg Config) (*Server, error) {
 	if cfg.Act == Faults && cfg.Lab == nil {
 		return nil, errors.New("faults can only be injected into a lab, and this cluster is not one")

@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// laneWidth is the distance between two processes in the drawing, in columns.
+// laneWidth is the spacing between process lanes in the diagram, in columns.
 const laneWidth = 19
 
 // timeWidth is the width of the time column, left of the first process.
 const timeWidth = 12
 
-// Draw returns a sequence diagram: a column for each process, time from top to bottom, and an arrow for each message.
+// Draw returns a sequence diagram: one lane per process and one arrow per message, with time running downward.
 func (t *Trace) Draw() string {
 	d := drawing{lanes: t.lanes()}
 	d.heads(t)
@@ -38,7 +38,7 @@ func (t *Trace) lanes() []string {
 	return all
 }
 
-// event is a line of the drawing: an arrow from one lane to another, or a mark on one.
+// event is one line of the diagram: an arrow between two lanes, or a mark on a single lane.
 type event struct {
 	at       int64
 	from, to string
@@ -46,7 +46,7 @@ type event struct {
 	slowest  bool
 }
 
-// events returns the lines of the drawing, in order of time.
+// events returns the lines of the diagram in chronological order.
 func (t *Trace) events() []event {
 	var all []event
 	for _, m := range t.Messages {
@@ -65,7 +65,7 @@ func (t *Trace) events() []event {
 	return all
 }
 
-// word returns the drawing's label for a kind of stage.
+// word returns the diagram label for a stage kind.
 func word(k Kind) string {
 	switch k {
 	case Sending, Waiting:
@@ -76,7 +76,7 @@ func word(k Kind) string {
 	return "disk"
 }
 
-// drawing is a text in which lanes are vertical lines.
+// drawing is a text diagram in which each lane is a vertical line.
 type drawing struct {
 	lanes []string
 	text  strings.Builder
@@ -132,7 +132,7 @@ func (d *drawing) event(e event) {
 	})
 }
 
-// Table returns the time that the request spent on the wire to each process and back, in its queues, and on its disk.
+// Table breaks down the request's time per process: network round trip, queues and disk.
 func (t *Trace) Table() (rows []Row) {
 	for _, name := range t.lanes()[1:] {
 		r := Row{At: name, Silent: slices.ContainsFunc(t.Silent, func(id osdmap.OSDID) bool { return osdName(id) == name })}

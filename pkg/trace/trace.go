@@ -33,7 +33,7 @@ type Trace struct {
 	TotalUS  int64          `json:"total_us"`
 	Sends    int            `json:"sends"`
 	Slowest  Stage          `json:"slowest"`          // the longest stage that the reply waited for
-	Text     string         `json:"text"`             // Slowest as a sentence
+	Text     string         `json:"text"`             // human-readable description of Slowest
 	Silent   []osdmap.OSDID `json:"silent,omitempty"` // OSDs that report no timings because they run an older release
 	Stages   []Stage        `json:"stages"`
 	Messages []view.Message `json:"messages"`           // times are relative to the start of the operation
@@ -44,7 +44,7 @@ type Trace struct {
 
 // Stage is a part of the operation. Stages of different OSDs overlap.
 type Stage struct {
-	At      string `json:"at"`           // where it happens: a client or OSD
+	At      string `json:"at"`           // the client or OSD on which the stage ran
 	To      string `json:"to,omitempty"` // for a Wire stage, the other end
 	Kind    Kind   `json:"kind"`
 	StartUS int64  `json:"start_us"` // since the start of the operation
@@ -57,12 +57,12 @@ type Kind string
 
 // The kinds of stage.
 const (
-	Sending Kind = "sending" // the client itself, and requests that it had to resend
+	Sending Kind = "sending" // time in the client, including resent requests
 	Wire    Kind = "wire"    // between two processes: the network, and the queues of the connection
 	Inbox   Kind = "inbox"   // the OSD was handling earlier events
 	Waiting Kind = "waiting" // in the PG: for earlier operations on the object, a lease, recovery or free space
-	Reading Kind = "reading" // the disk
-	Storing Kind = "storing" // the disk: until the write is durable
+	Reading Kind = "reading" // disk read
+	Storing Kind = "storing" // disk write, until it is durable
 	Busy    Kind = "busy"    // the OSD handled other events before it sent the reply
 )
 
@@ -71,7 +71,7 @@ const asker = "client"
 
 func osdName(id osdmap.OSDID) string { return id.String() }
 
-// Options select what Run does.
+// Options configures Run.
 type Options struct {
 	client.TraceOptions
 	// Tries is the number of operations to run; 0 means one. The trace with the median time is returned. The first try
@@ -79,7 +79,7 @@ type Options struct {
 	Tries int
 }
 
-// Run executes an operation, and returns where its time went.
+// Run executes an operation and returns its latency breakdown.
 func Run(ctx context.Context, p client.Pool, name string, opt Options) (*Trace, error) {
 	var all []*Trace
 	var tries []int64
@@ -123,7 +123,7 @@ func newTrace(name string, read bool, c *client.Traced) *Trace {
 	return t
 }
 
-// build adds stages and messages.
+// build converts the client's timings into stages and messages.
 func (b *builder) build(c *client.Traced) {
 	total, took := b.TotalUS, c.Took.Microseconds()
 	primary := osdName(c.Acting[0])
@@ -154,7 +154,8 @@ func (b *builder) build(c *client.Traced) {
 	b.add(Stage{At: primary, Kind: Busy, StartUS: end, TookUS: arrived + int64(p.Total) - end, Awaited: true})
 }
 
-// last returns the index of the replica that the primary waited for longest, or -1 if its own disk took longer.
+// last returns the index of the replica that the primary waited for longest, or -1 if the primary's own disk was
+// slower.
 func last(p *wire.Times) int {
 	end, last := p.Inbox+p.Wait+p.Read+p.Commit, -1
 	for i, c := range p.Copies {
@@ -191,7 +192,7 @@ func (b *builder) stages(at string, from int64, awaited bool, list ...Stage) int
 	return from
 }
 
-// add adds a stage, unless it took no time.
+// add appends a stage unless its duration is zero.
 func (b *builder) add(s Stage) {
 	if s.TookUS > 0 {
 		b.Stages = append(b.Stages, s)
@@ -242,7 +243,7 @@ func (b *builder) sentence() string {
 	return fmt.Sprintf("the disk of %s took %s", s.At, took)
 }
 
-// join lists OSDs.
+// join formats a list of OSDs.
 func join(osds []osdmap.OSDID) string {
 	var names []string
 	for _, osd := range osds {

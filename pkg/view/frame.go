@@ -55,7 +55,7 @@ const (
 	Hung   State = "hung" // its loop is stalled, but it replies to pings
 )
 
-// Client is a client with its oldest in-flight operation.
+// Client describes a client and its oldest in-flight operation.
 type Client struct {
 	Name    string `json:"name"`
 	Op      string `json:"op,omitempty"` // such as write reg.4; empty if the client is idle
@@ -70,7 +70,7 @@ type Message struct {
 	Type    string `json:"type"` // such as write or sub-write
 	Reply   bool   `json:"reply,omitempty"`
 	Object  string `json:"object,omitempty"`
-	Request uint64 `json:"request,omitempty"` // a reply has the number of its request
-	SentUS  int64  `json:"sent_us"`           // on the clock of TimeMS, but in microseconds
+	Request uint64 `json:"request,omitempty"` // request number, shared by a request and its reply
+	SentUS  int64  `json:"sent_us"`           // same clock as TimeMS, but in microseconds
 	AtUS    int64  `json:"at_us"`             // when it arrived
 }

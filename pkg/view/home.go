@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// Home returns the OSDs on which each PG belongs, meaning those that would hold its replicas if all OSDs that are
-// marked in were also up. The web UI compares them with the acting OSDs to draw the missing replicas.
+// Home returns each PG's home OSDs: those that would hold its replicas if all OSDs that are marked in were also up. The
+// web UI compares them with the acting OSDs to draw the missing replicas.
 func Home(m *osdmap.Map) (map[string][]osdmap.OSDID, error) {
 	m, err := placement.InUp(m)
 	if err != nil {

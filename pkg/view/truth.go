@@ -49,7 +49,7 @@ func JudgeFrame(f *Frame) Verdict {
 	return v
 }
 
-// trouble returns a word for what is wrong with a daemon, or "" if it works. all is the number of daemons.
+// trouble returns a word for what is wrong with a daemon, or "" if it works. all is the total number of daemons.
 func (d *Daemon) trouble(all int) string {
 	switch {
 	case d.State != Runs:
@@ -112,7 +112,7 @@ func (t *truth) next() Answer {
 	return a
 }
 
-// tooFewWork counts the PGs that will not serve once the map shows which OSDs have failed.
+// tooFewWork counts the PGs that will stop serving clients once the failed OSDs are marked down.
 func (t *truth) tooFewWork() int {
 	n := 0
 	for i := range t.PGs.PGs {
@@ -154,8 +154,7 @@ func (t *truth) addFaults(v *Verdict) {
 	}
 }
 
-// listOf formats a list of names. If there are too many, it returns their count followed by the plural noun given in
-// many.
+// listOf formats a list of names. A long list is replaced by its length and the plural noun many.
 func listOf(names []string, many string) string {
 	if len(names) > maxNamed {
 		return fmt.Sprintf("%d %s", len(names), many)

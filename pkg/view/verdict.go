@@ -19,10 +19,10 @@ type Verdict struct {
 
 	Data    Answer `json:"data"`    // is the data safe?
 	Clients Answer `json:"clients"` // are clients served?
-	Next    Answer `json:"next"`    // what happens next, and who does it?
+	Next    Answer `json:"next"`    // what happens next, and who acts?
 }
 
-// Answer answers one question.
+// Answer is the answer to one of a Verdict's questions.
 type Answer struct {
 	Level   Level  `json:"level"`
 	Text    string `json:"text"`
@@ -33,7 +33,7 @@ type Answer struct {
 // Level is the severity of a statement.
 type Level string
 
-// The levels.
+// The severity levels.
 const (
 	Good    Level = "good"
 	Busy    Level = "busy" // the cluster is healing itself
@@ -42,7 +42,7 @@ const (
 	Unknown Level = "unknown"
 )
 
-// NoLeader returns the verdict for when no monitor replies on behalf of the cluster. why is the request's error.
+// NoLeader returns the verdict for a cluster with no responding leader. why is the error from the failed request.
 func NoLeader(why string) Verdict {
 	unknown := Answer{Level: Unknown, Text: "Not known"}
 	return Verdict{
@@ -58,7 +58,7 @@ func Judge(s *status.Status) Verdict {
 	v.Data, v.Clients, v.Next = dataOf(s), clientsOf(s), nextOf(s)
 	v.matchAnswers()
 	if sentence(v.Clients.Detail) == v.Headline {
-		v.Clients.Detail = "" // it would be printed twice
+		v.Clients.Detail = "" // avoid printing the same detail twice
 	}
 	return v
 }
@@ -142,7 +142,7 @@ func missing(s *status.Status) []status.Going {
 // maxNamed is the maximum number of daemons or hosts that a headline names.
 const maxNamed = 3
 
-// subject returns names with a verb: osd.3 is, Hosts h1 and h2 are, 5 OSDs are.
+// subject formats names as a sentence subject plus verb, such as "osd.3 is", "Hosts h1 and h2 are" or "5 OSDs are".
 func subject(one, many string, names []string) string {
 	switch n := len(names); {
 	case n == 1:
@@ -222,7 +222,7 @@ func dataOf(s *status.Status) Answer {
 	return Answer{Level: Good, Text: "Safe"}
 }
 
-// lastCopy returns the answer about the data if n PGs have only one replica left.
+// lastCopy returns the data safety answer when n PGs are down to their last replica.
 func lastCopy(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Warn, Text: "Only one copy left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data will be lost"}
 }
@@ -267,7 +267,7 @@ func nextOf(s *status.Status) Answer {
 	if len(s.Resizing) > 0 && len(down) == 0 && s.PGs.Degraded == 0 && len(checksOf(s)) == 0 {
 		return nextStep(&s.Resizing[0])
 	}
-	// A down OSD's data counts as waiting to be copied, although nothing is copied until the OSD is out.
+	// The data on a down OSD is counted as pending recovery, although nothing is copied until the OSD is marked out.
 	if a, ok := recovery(s); ok && (len(down) == 0 || pgsWith(&s.PGs, "recovering", "backfilling") > 0) {
 		return a
 	}
@@ -313,8 +313,8 @@ func nextStep(r *status.Resize) Answer {
 	return a
 }
 
-// startOSDs asks the operator to start the OSDs that are down. why is the reason that the cluster does not replace
-// their replicas.
+// startOSDs asks the operator to start the OSDs that are down. why explains why the cluster is not rebuilding their
+// replicas.
 func startOSDs(down []status.Going, why string) Answer {
 	var names []string
 	for _, g := range down {
@@ -373,7 +373,7 @@ func checksOf(s *status.Status) []status.Check {
 	return all
 }
 
-// longestPeering is how long, in milliseconds, it is normal for PGs to be peering after a map change.
+// longestPeering is the longest time, in milliseconds, that PGs normally spend peering after a map change.
 const longestPeering = 10_000
 
 // agree reports whether PGs are blocked only because they are peering after a map change.
@@ -392,7 +392,7 @@ func check(s *status.Status, code string) *status.Check {
 	return nil
 }
 
-// pgsWith counts the PGs whose state has one of the words.
+// pgsWith counts the PGs whose state includes any of the given words.
 func pgsWith(p *status.PGCounts, words ...string) int {
 	n := 0
 	for _, st := range p.States {

@@ -23,7 +23,7 @@ type Config struct {
 	Scenario *scenario.Scenario
 	Seed     uint64
 	Target   targets.Target
-	Operator *client.Client     // sends the commands
+	Operator *client.Client     // client for admin commands
 	Clients  *workload.Workload // provides the run's clock
 	Watch    Observer
 	Journal  *Journal
@@ -46,7 +46,7 @@ type Breaker struct {
 	lost string // the OSD that was killed permanently, if any
 }
 
-// cluster is what steps and random faults share: the means to observe and change a run's cluster.
+// cluster holds the state that steps and random faults share for observing and changing a run's cluster.
 type cluster struct {
 	scenario   *scenario.Scenario
 	target     targets.Target
@@ -58,7 +58,7 @@ type cluster struct {
 	background sync.WaitGroup // goroutines that inject faults, or that undo steps with `for` or `until`
 }
 
-// New returns a breaker.
+// New returns a Breaker for the given configuration.
 func New(c Config) *Breaker {
 	return &Breaker{seed: c.Seed, cluster: &cluster{
 		scenario: c.Scenario, target: c.Target, clients: c.Clients, watch: c.Watch, journal: c.Journal,
@@ -125,7 +125,7 @@ func (b *Breaker) LoseOSD(ctx context.Context) bool {
 	return true
 }
 
-// expectedWarnings are health warnings that a healthy cluster has when its scenario asks for few OSDs or replicas.
+// expectedWarnings lists the health warnings that are normal for a scenario with few OSDs or replicas.
 var expectedWarnings = []string{"TOO_FEW_OSDS", "POOL_NO_REDUNDANCY"}
 
 // PurgeLost purges the OSD that LoseOSD has killed, and checks that the maps have no trace of it and that the cluster

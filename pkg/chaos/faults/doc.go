@@ -6,12 +6,12 @@
 //	injector      operator        faults of daemons, and which are active │ commands, and what to restore
 //	       Journal                the faults file, and the failures
 //
-// A step or a fault that fails does not stop the run. The journal records it, and the run then fails in its verdict.
+// A failed step or fault does not stop the run, but is recorded in the journal and causes a failing verdict.
 //
 // Files:
 //
 //	breaker.go                  Breaker, and what its parts share
-//	steps.go, step_faults.go    steps; layout.go has the cluster as their selectors see it
+//	steps; layout.go describes the cluster for their selectors
 //	random.go, random_*.go      random faults: when they occur, and what each kind does
 //	injector.go, operator.go    the two ways to change a cluster
 //	journal.go                  Journal

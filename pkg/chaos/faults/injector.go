@@ -23,8 +23,8 @@ type injector struct {
 
 	mu     sync.Mutex
 	active map[string][]record.Mark // by daemon, the faults that have been injected and not yet undone
-	// excluded is keyed by daemon. While the count is above 0, no random fault may choose the daemon, because one of
-	// its faults is being undone or exclude was called.
+	// excluded is a reference count per daemon. Random faults skip a daemon with a nonzero count, which means that one
+	// of its faults is being undone or exclude was called.
 	excluded map[string]int
 }
 
@@ -63,7 +63,7 @@ func (in *injector) inject(ctx context.Context, faults []targets.Fault) undoFunc
 	return func(ctx context.Context) error { return in.undoFaults(ctx, done) }
 }
 
-// injectFor injects a fault into daemons, and undoes it after a while.
+// injectFor injects a fault into the named daemons for a limited time.
 func (in *injector) injectFor(ctx context.Context, f targets.Fault, names []string, duration time.Duration) {
 	if len(names) == 0 {
 		return
@@ -165,8 +165,8 @@ func (in *injector) undoAll(ctx context.Context) error {
 // to wait, but none may return a wrong result.
 const maxBroken = 2
 
-// pickHealthy returns up to n running, fault-free daemons: OSDs if osds is set, and otherwise monitors, of which it
-// leaves a majority healthy. Daemons listed in wanted are preferred.
+// pickHealthy returns up to n running, fault-free daemons, preferring those in wanted. It picks OSDs if osds is set.
+// Otherwise it picks monitors, always leaving a healthy majority.
 func (in *injector) pickHealthy(r *rand.Rand, n int, osds bool, wanted ...string) []string {
 	daemons, err := in.target.Daemons(context.Background())
 	if err != nil {
@@ -218,7 +218,7 @@ func (in *injector) daemonNames() []string {
 	return names
 }
 
-// otherDaemons returns the daemons whose names start with a prefix, such as "mon.", except the one with the given name.
+// otherDaemons returns all daemons other than name whose names have the prefix begin, such as "mon.".
 func (in *injector) otherDaemons(name, begin string) []string {
 	return slices.DeleteFunc(in.daemonNames(), func(other string) bool { return other == name || !strings.HasPrefix(other, begin) })
 }

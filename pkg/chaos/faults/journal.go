@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/chaos/record"
 )
 
-// Journal writes the faults file of a run, and collects what failed: steps, conditions and undos.
+// Journal writes a run's faults file and collects failed steps, conditions and undos.
 type Journal struct {
 	file     *record.Lines
 	now      func() time.Duration
@@ -17,12 +17,11 @@ type Journal struct {
 
 	mu        sync.Mutex
 	marks     []record.Mark
-	lastFault int // the number of the newest fault
+	lastFault int // sequence number of the most recent fault
 	failures  []string
 }
 
-// NewJournal returns a journal that writes to a file, and prints its messages with progress. now is the clock of the
-// run.
+// NewJournal returns a journal that writes to file and prints messages through progress. now is the run's clock.
 func NewJournal(file *record.Lines, now func() time.Duration, progress func(format string, args ...any)) *Journal {
 	return &Journal{file: file, now: now, progress: progress}
 }

@@ -49,7 +49,7 @@ func newLayout(daemons []targets.Daemon, m *osdmap.Map, pgs []osdmap.PGID, leade
 	return l
 }
 
-// actingNames returns the names of a PG's acting OSDs, the primary first; none if m is nil.
+// actingNames returns the names of a PG's acting OSDs, primary first. The list is empty if m is nil.
 func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
 	if m == nil {
 		return nil

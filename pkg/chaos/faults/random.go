@@ -33,8 +33,8 @@ type strike struct {
 	rand *rand.Rand
 }
 
-// randomKinds maps each entry of scenario.Kinds that works on real processes to its action, and to the verb that the
-// target and the machine must support to run it.
+// randomKinds has an entry for each of scenario.Kinds that works on real processes. An entry gives the fault's action
+// and the verb that the target and the machine must support.
 var randomKinds = map[string]struct {
 	needs string
 	do    func(*striker, context.Context, *rand.Rand)
@@ -228,12 +228,12 @@ func (st *striker) strikeDisk(ctx context.Context, r *rand.Rand) {
 }
 
 // strikeMon kills a monitor, pauses it, partitions it from the others, makes its disk hang, or makes it the leader.
-// Half of the time the victim is the leading monitor.
+// Half of the time, it targets the current leader.
 func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 	f := targets.Fault{Verb: []string{"kill", "pause", "cut", "stick", "transfer"}[r.IntN(5)]}
 	var wanted []string
 	if r.IntN(2) == 0 {
-		l, _ := st.layout(r) // the leader is known without the list of daemons
+		l, _ := st.layout(r) // ignore the error: only the leader is needed, not the daemon list
 		wanted = l.Select(scenario.Selector{Kind: scenario.Leader})
 	}
 	duration := randomDuration(r, 300, 6000)

@@ -91,7 +91,7 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	}
 	include, ok := st.injector.excludeIfHealthy(name)
 	if !ok {
-		return // another of its faults is active, and undoing that restarts the OSD
+		return // the OSD has another active fault, whose undo will restart it
 	}
 	defer include()
 	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: name}})
@@ -102,7 +102,7 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 		}
 		return
 	}
-	// The cluster no longer has the OSD, so this only makes the target forget it.
+	// The OSD has already been purged from the cluster, so this only removes it from the target.
 	_ = st.target.Do(ctx, targets.Fault{Verb: "leave", Daemon: name})
 	st.journal.Log("%s is purged", name)
 }

@@ -49,8 +49,8 @@ func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 // maxUpDownChanges is how many times per minute an OSD with a flapping link may be marked down or up (protocol 15.8).
 const maxUpDownChanges = 12
 
-// strikeFlappingLink disconnects and reconnects an OSD, every 0.2 to 5 seconds. Each time that the OSD goes down and
-// comes up, its PGs peer again, so the monitors must change its state less often than its link flaps.
+// strikeFlappingLink disconnects and reconnects an OSD, every 0.2 to 5 seconds. Every down/up transition makes its PGs
+// peer again, so the monitors must change its state less often than its link flaps.
 func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targets.Fault, name string) {
 	defer st.injector.exclude(name)()
 	counting, stop := context.WithCancel(ctx)

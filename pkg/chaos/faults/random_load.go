@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// crowdFactor is how many extra clients strikeLoad adds for each client of the workload.
+// crowdFactor is the number of extra clients that strikeLoad adds per workload client.
 const crowdFactor = 10
 
 // The objects that the extra clients use: one shared by all of them, and several large ones. Operations on these
@@ -48,7 +48,7 @@ func (st *striker) strikeLoad(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// runCrowdClient is one of the extra clients. It works until ctx is done.
+// runCrowdClient runs one of the extra clients until ctx is done.
 func (st *striker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
 	c, err := st.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
 	if err != nil {
@@ -92,7 +92,7 @@ func (st *striker) removeCrowdObjects(ctx context.Context) error {
 	})
 }
 
-// maxMemory is how much memory a daemon may use: the limit of the containers in docker-compose.yml.
+// maxMemory is the memory limit per daemon, matching the container limit in docker-compose.yml.
 const maxMemory = 512 << 20
 
 // checkMemory logs the daemon with the highest peak memory use, if the target can measure it, and fails the run if that

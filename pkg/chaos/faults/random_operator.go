@@ -74,7 +74,7 @@ func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// changeRule makes a pool spread its replicas over OSDs, not hosts or racks, so that nearly all of its data moves.
+// changeRule switches a pool's failure domain from hosts or racks to OSDs, which moves nearly all of its data.
 func (st *striker) changeRule(ctx context.Context, pool string) {
 	const rule = "spread-osd"
 	st.journal.Log("set pool %s to rule %s", pool, rule)
@@ -87,7 +87,7 @@ func (st *striker) changeRule(ctx context.Context, pool string) {
 	}
 }
 
-// strikeRecreate removes a pool that has an object, and creates another one with the same name. The new pool must not
+// strikeRecreate deletes a pool that holds an object and recreates it under the same name. The new pool must not
 // contain the object, and a client that still uses the old pool must not reach the new one.
 func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	if !st.recreating.TryLock() {
@@ -142,8 +142,8 @@ func (st *striker) createPool(ctx context.Context, name string) (p client.Pool, 
 	return p, err
 }
 
-// strikePurge tries to destroy or purge an OSD that PGs need: while it runs, and while it is down. The monitors must
-// reject both attempts.
+// strikePurge tries to destroy or purge an OSD that PGs still need, both while the OSD is running and while it is down.
+// The monitors must reject both attempts.
 func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	command := []string{"osd destroy", "osd purge"}[r.IntN(2)]
 	names := st.injector.pickHealthy(r, 1, true)

@@ -64,7 +64,7 @@ func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name stri
 	return from
 }
 
-// sortedSet returns the names of daemons, each once, monitors first.
+// sortedSet sorts daemon names, monitors first, and removes duplicates.
 func sortedSet(names []string) []string {
 	slices.SortFunc(names, targets.CompareNames)
 	return slices.Compact(names)

@@ -16,7 +16,7 @@ import (
 // stepper executes the steps of a scenario.
 type stepper struct {
 	*cluster
-	rand *rand.Rand // only for the goroutine of takeSteps
+	rand *rand.Rand // used only by the takeSteps goroutine
 }
 
 // takeSteps executes a scenario's steps in order, each when it is due.

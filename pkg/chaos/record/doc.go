@@ -3,5 +3,5 @@
 // their files (see Lines) during the run, so they survive a crash of the process. Read returns all of them as a Record,
 // which is all that the checkers see.
 //
-// All times are counted from the start of the clients. docs/experiment/chaos.md describes the files.
+// All times are relative to when the clients started. docs/experiment/chaos.md describes the files.
 package record

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The files in a run's directory. All times in them are counted from the start of the clients.
+// The files in a run's directory. Their timestamps are relative to when the clients started.
 const (
 	ScenarioFile = "scenario.yaml"
 	HistoryFile  = "history.jsonl" // one Op per line, in order of completion

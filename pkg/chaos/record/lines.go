@@ -23,7 +23,7 @@ func CreateLines(path string) (*Lines, error) {
 	return &Lines{file: f}, err
 }
 
-// Write appends a line. Any error is reported by Close.
+// Write appends a line. Errors are deferred until Close.
 func (l *Lines) Write(value any) {
 	text, err := json.Marshal(value)
 	l.mu.Lock()
@@ -34,7 +34,7 @@ func (l *Lines) Write(value any) {
 	l.err = errors.Join(l.err, err)
 }
 
-// Close closes the file, and returns the errors of all writes.
+// Close closes the file and returns any errors from earlier writes.
 func (l *Lines) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

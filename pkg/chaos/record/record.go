@@ -50,17 +50,17 @@ func (o *Op) ToOperation() (history.Operation, bool) {
 // Mark is a line of faults.jsonl: a fault, its undo, or a message.
 type Mark struct {
 	At time.Duration `json:"at_ns"`
-	// What is do (the fault starts), undo (its undo starts), undone (the undo has finished) or say (a message).
+	// What is one of do (the fault starts), undo (its undo starts), undone (the undo has finished) or say (a message).
 	What  string         `json:"what"`
-	N     int            `json:"n,omitempty"`     // number of the fault, the same in do, undo and undone
+	N     int            `json:"n,omitempty"`     // fault number, shared by its do, undo and undone marks
 	Fault *targets.Fault `json:"fault,omitempty"` // do, undo: the fault
 	Text  string         `json:"text,omitempty"`  // say: the message
-	Step  int            `json:"step,omitempty"`  // say: the message announces this step, counted from 1
-	Ended bool           `json:"ended,omitempty"` // say: from here on, no fault is injected
+	Step  int            `json:"step,omitempty"`  // say: 1-based number of the step being announced
+	Ended bool           `json:"ended,omitempty"` // say: marks the end of fault injection
 }
 
-// Facts holds everything that a run recorded apart from its history, faults and samples. Times are measured from the
-// start of the clients.
+// Facts holds everything that a run recorded apart from its history, faults and samples. Times are relative to when the
+// clients started.
 type Facts struct {
 	Scenario  string         `json:"scenario"`
 	Target    string         `json:"target"`
@@ -72,7 +72,7 @@ type Facts struct {
 	FaultsEnd time.Duration  `json:"struck_ns"` // when the fault phase ended
 	Undone    time.Duration  `json:"mended_ns"` // when all faults were undone
 	Clean     time.Duration  `json:"clean_ns"`  // when every PG was active+clean; 0 if never
-	// When the clients had stopped and all objects were read back.
+	// When the workload finished, including the final read of all objects.
 	WorkloadEnd time.Duration `json:"quiet_ns"`
 	// Why and where the run stopped early; empty if it finished.
 	Unfinished string   `json:"cut_short,omitempty"`
@@ -88,7 +88,7 @@ type Facts struct {
 	Moved    uint64   `json:"moved_bytes"` // copied between OSDs by recovery and backfill
 	// How much of Moved was necessary, given the writes and the OSDs' downtime.
 	LeastMoved   uint64   `json:"least_bytes"`
-	Inconsistent []string `json:"unequal"` // what the final scrubs found
+	Inconsistent []string `json:"unequal"` // inconsistencies found by the final scrubs
 }
 
 // ImageWarning returns a warning if the daemons may have been built from different sources than this binary, and ""

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Sample is the observed state of the cluster at one time.
+// Sample is a snapshot of the cluster's observed state.
 type Sample struct {
 	At    time.Duration `json:"at_ns"`
 	Epoch uint32        `json:"epoch"`
@@ -24,11 +24,11 @@ type Sample struct {
 	Health []string          `json:"health,omitempty"`
 	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor replies
 
-	// No problem is known, but some OSDs have not reported to the leader yet.
+	// Set if no problem is known but some OSDs have not reported to the leader yet.
 	HealthUnknown bool `json:"health_unknown,omitempty"`
 
 	Resizing []string `json:"resizing,omitempty"` // the progress of each pool that is being resized
-	Balancer string   `json:"balancer,omitempty"` // its state; only if the scenario uses the balancer
+	Balancer string   `json:"balancer,omitempty"` // balancer state; set only if the scenario uses the balancer
 }
 
 // EqualExceptTime reports whether two samples are equal, apart from their times.
@@ -81,7 +81,7 @@ func (s *Sample) IsUp(osd int) bool { return slices.Contains(s.Up, osd) }
 // IsIn reports whether an OSD is in.
 func (s *Sample) IsIn(osd int) bool { return slices.Contains(s.In, osd) }
 
-// HealthCodes returns the health check codes. They are known if there is a leader and it can assess the cluster's
+// HealthCodes returns the health check codes. known is true if there is a leader and it can assess the cluster's
 // health.
 func (s *Sample) HealthCodes() (codes []string, known bool) {
 	return s.Health, s.Leader != "" && !s.HealthUnknown

@@ -8,11 +8,10 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Attached is the target of a lab that is already running. It can only inject faults, because Up and Add need a
-// scenario.
+// Attached is a Target for an already running lab. It can only inject faults, because Up and Add need a scenario.
 type Attached struct{ *labTarget }
 
-// Attach returns the target of a lab that is already running.
+// Attach returns a Target for an already running lab.
 func Attach(l *lab.Lab) *Attached { return &Attached{&labTarget{folder: l.Dir()}} }
 
 // Can returns nil if this lab supports a verb, and otherwise an error that explains why not. Partitions work only if

@@ -13,7 +13,7 @@ import (
 
 // Helpers for calling a target and querying its cluster.
 
-// InParallel calls a function for all elements of a list concurrently, and returns all errors.
+// InParallel calls do concurrently for each element of list and returns all errors.
 func InParallel[T any](list []T, do func(T) error) error {
 	results := make(chan error, len(list))
 	for _, one := range list {

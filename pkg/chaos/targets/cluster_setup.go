@@ -16,8 +16,8 @@ import (
 
 // These functions set up a new cluster once its monitors respond. All targets use them.
 
-// settingsOf returns the cluster settings that a scenario asks for, each as daemon type, name and value. Real OSDs have
-// no setting for the length of a PG's log, so it keeps its default.
+// settingsOf returns a scenario's cluster settings as (daemon type, name, value) triples. The PG log length is not
+// configurable on real OSDs and keeps its default.
 func settingsOf(s *scenario.Scenario) [][3]string {
 	all := [][3]string{
 		{"osd", "osd_heartbeat_interval", scenario.Millis(s.Heartbeat)},

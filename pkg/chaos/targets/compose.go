@@ -29,7 +29,7 @@ import (
 // contains:
 //
 //	docker-compose.json   the services, for docker-compose
-//	compose.json          the active changes (composeState), written before they are made
+//	active changes (composeState), written before they are applied
 //	zeph.yaml             the cluster file, copied from the containers
 type composeTarget struct {
 	opts Options
@@ -41,7 +41,7 @@ type composeTarget struct {
 	networkMu sync.Mutex // held while the packet filter or the services change
 
 	mu    sync.Mutex   // guards state, as calls may run in parallel
-	state composeState // as in compose.json; its slices and maps are immutable
+	state composeState // mirrors compose.json; its slices and maps are immutable
 }
 
 // composeState is the contents of compose.json.
@@ -224,7 +224,7 @@ func findComposeDir() (string, error) {
 	}
 }
 
-// ensureImage builds the image if there is none.
+// ensureImage builds the image if it does not exist.
 func (t *composeTarget) ensureImage(ctx context.Context) error {
 	if _, err := t.docker(ctx, "image", "inspect", "--format", "{{.Created}}", imageName()); err == nil {
 		return nil
@@ -249,7 +249,7 @@ func (t *composeTarget) Image(ctx context.Context) (*Image, error) {
 	return readImage(imageName(), text)
 }
 
-// readImage decodes the engine's description of an image.
+// readImage decodes the container engine's description of an image.
 func readImage(name string, text []byte) (*Image, error) {
 	var all []struct {
 		ID     string `json:"Id"`
@@ -307,7 +307,7 @@ func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 // pollInterval is the interval for polling containers that are starting.
 const pollInterval = 100 * time.Millisecond
 
-// Add starts a service like osd-extra, whose OSD asks the monitors for its id.
+// Add starts a service modeled on osd-extra. The monitors assign the new OSD's ID.
 func (t *composeTarget) Add(ctx context.Context, host string) (string, error) {
 	t.networkMu.Lock()
 	defer t.networkMu.Unlock()

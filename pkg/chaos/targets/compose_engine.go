@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// container is what the engine reports about a container.
+// container holds the container engine's inspection output for one container.
 type container struct {
 	ID    string `json:"Id"`
 	Name  string
 	State struct {
 		Running, Paused bool
-		Pid             int // on the host
+		Pid             int // pid on the host
 	}
 	Config struct {
 		Env    []string
@@ -27,7 +27,7 @@ type container struct {
 		Networks map[string]struct{ IPAddress string }
 	}
 
-	service string // its service in the project
+	service string // Compose service name
 	daemon  string // mon.a, osd.3; empty if the container runs no daemon
 }
 
@@ -108,12 +108,12 @@ func (c *composeState) daemonOf(service string) string {
 	return c.Extra[service]
 }
 
-// containerOf returns a daemon's container, as last inspected.
+// containerOf returns a daemon's container from the most recent inspection.
 func (t *composeTarget) containerOf(daemon string) (container, error) {
 	return t.findInspected(daemon, func(c *container) bool { return c.daemon == daemon })
 }
 
-// serviceContainer returns a service's container, as last inspected.
+// serviceContainer returns a service's container from the most recent inspection.
 func (t *composeTarget) serviceContainer(name string) (container, error) {
 	return t.findInspected("service "+name, func(c *container) bool { return c.service == name })
 }
@@ -138,7 +138,7 @@ func (t *composeTarget) docker(ctx context.Context, args ...string) ([]byte, err
 func (t *composeTarget) compose(ctx context.Context, args ...string) ([]byte, error) {
 	args = append([]string{"-p", t.current().Project, "-f", t.path("docker-compose.json")}, args...)
 	if _, err := exec.LookPath("docker-compose"); err != nil {
-		return t.command(ctx, "docker", append([]string{"compose"}, args...)...) // the plugin
+		return t.command(ctx, "docker", append([]string{"compose"}, args...)...) // the Compose plugin
 	}
 	return t.command(ctx, "docker-compose", args...)
 }

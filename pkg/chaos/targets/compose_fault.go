@@ -82,7 +82,7 @@ func (t *composeTarget) Undo(ctx context.Context, f Fault) error {
 	return nil
 }
 
-// control runs an engine command on a container, and inspects the result.
+// control runs an engine command on a container and then inspects the resulting state.
 func (t *composeTarget) control(ctx context.Context, c container, command ...string) error {
 	if _, err := t.docker(ctx, append(command, c.ID)...); err != nil {
 		return err
@@ -145,7 +145,7 @@ func (t *composeTarget) recreate(ctx context.Context, c container, capacity uint
 	return t.applyCuts(ctx)
 }
 
-// startContainer starts a container and waits until its daemon responds. Addresses and process id may be new.
+// startContainer starts a container and waits until its daemon responds. The container's addresses and pid may change.
 func (t *composeTarget) startContainer(ctx context.Context, c container) error {
 	if _, err := t.docker(ctx, "start", c.ID); err != nil {
 		return err
@@ -175,7 +175,7 @@ func (t *composeTarget) awaitAnswer(ctx context.Context, c container) error {
 	}
 }
 
-// holdDisk makes a container's disk hang or slow. File paths are given as they appear inside the container.
+// holdDisk hangs or slows down a container's disk. File paths are given as they appear inside the container.
 func (t *composeTarget) holdDisk(ctx context.Context, c container, f Fault) error {
 	if slices.ContainsFunc(t.current().Held, func(h heldDisk) bool { return h.Daemon == f.Daemon && h.Hold.Holds() }) {
 		return fmt.Errorf("%s: its disk is already hung or slow", f.Daemon)

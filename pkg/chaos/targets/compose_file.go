@@ -61,7 +61,7 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	return file, nil
 }
 
-// add adds a copy of the service like, with its own volume and the given changes.
+// add adds a service copied from the template in like, with its own volume and the given changes.
 func (f *composeFile) add(name string, like, changed service, env map[string]any) {
 	s := like.withChanges(changed)
 	volumes, _ := like["volumes"].([]any)
@@ -99,7 +99,7 @@ func (s service) withChanges(changed service) service {
 	return s
 }
 
-// setEnv sets environment variables. It copies the map, which services may share.
+// setEnv sets environment variables. It copies the environment map first, because services may share it.
 func (s service) setEnv(env map[string]any) {
 	old, _ := s["environment"].(map[string]any)
 	all := make(map[string]any)

@@ -26,7 +26,7 @@ type Fault struct {
 	// By is the latency added to each commit (slow) or each message (delay), or the clock offset (wall).
 	By   time.Duration    `json:"by,omitempty"`
 	Rate int              `json:"rate,omitempty"` // choke: shared bandwidth in bytes per second
-	To   scenario.Percent `json:"to,omitempty"`   // fill: share of the disk that is used
+	To   scenario.Percent `json:"to,omitempty"`   // fill: target disk utilization
 	// Power makes a kill simulate a power loss, so connections hang instead of being refused.
 	Power bool `json:"power,omitempty"`
 	// Text depends on the verb: a string that identifies the block to corrupt (rot), the PG state in which to crash
@@ -75,7 +75,7 @@ var ErrCannot = errors.New("this target does not support that")
 // unsupported lists the verbs of faults that a kind of target cannot inject on any machine.
 var unsupported = map[string][]string{
 	scenario.Netns: {"repeat"},
-	// These need processes that this binary starts itself.
+	// These faults work only on processes that this binary starts itself.
 	scenario.Compose: {"block", "choke", "eio", "leave", "point", "repeat", "replace", "shrink", "twin", "wall"},
 }
 

@@ -30,7 +30,7 @@ func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) e
 	return err
 }
 
-// capacityFor returns the capacity in bytes at which an OSD's data fills the fraction that a fault asks for.
+// capacityFor returns the capacity, in bytes, that puts an OSD at the utilization requested by f.
 func capacityFor(ctx context.Context, t Target, f Fault) (uint64, error) {
 	c, err := t.Connect(ctx, ClientOptions{Name: "filler"})
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// labTarget is a lab: processes of this machine, on loopback or each in a network namespace.
+// labTarget is a Target backed by a lab: local processes, either on loopback or in separate network namespaces.
 type labTarget struct {
 	opts      Options
 	folder    string             // the lab's directory; if empty, it is inside opts.Folder
@@ -25,7 +25,7 @@ type labTarget struct {
 	scenario  *scenario.Scenario // set by Up
 	added     atomic.Int32       // number of OSDs that joined later
 	delays    delayQueues
-	repeaters sync.Map // *lab.Repeater by the name of the daemon whose messages it repeats
+	repeaters sync.Map // daemon name to the *lab.Repeater that duplicates its messages
 	purged    sync.Map // names of OSDs that were purged
 }
 

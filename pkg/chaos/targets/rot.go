@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// flipBits flips one bit of every occurrence of a text in the databases under a directory. As with bit rot on a real
-// disk, the OSD gets no error when that happens. Most occurrences are in pages that the database no longer uses.
+// flipBits flips one bit in every occurrence of text in the databases under folder. As with real bit rot, the OSD sees
+// no I/O error. Most occurrences are in pages that the database no longer uses.
 func flipBits(folder, text string) error {
 	if text == "" {
 		return errors.New("rot: this OSD has no object to corrupt")

@@ -21,7 +21,7 @@ import (
 // process can open a target for the same directory and undo everything.
 //
 // Calls may run in parallel, except for Do and Undo on the same daemon. Undo of a kill waits until the daemon is ready.
-// An OSD becomes ready only after the monitors, so a waiting Undo must not block the start of other daemons.
+// An OSD cannot become ready before the monitors do, so a waiting Undo must not block the start of other daemons.
 type Target interface {
 	// Can returns nil if this machine supports a verb, and otherwise the reason, such as missing root privileges or a
 	// missing strace. It is not called for verbs that this kind of target never supports, according to
@@ -32,7 +32,8 @@ type Target interface {
 	// healthy. OSD n is on host n modulo Hosts, and host h is in rack h modulo Racks.
 	Up(ctx context.Context, s *scenario.Scenario) error
 
-	// Do injects a fault into one daemon. If the error is a Notice, the fault was injected.
+	// Do injects a fault into one daemon. An error of type Notice is informational and means that the injection
+	// succeeded.
 	Do(ctx context.Context, f Fault) error
 
 	// Undo undoes a fault: it starts a daemon that was killed or stopped, resumes a paused one, and heals the partition
@@ -110,7 +111,7 @@ const (
 	Gone    State = "gone" // killed, stopped, or exited on its own
 )
 
-// ClientOptions describe a client that a target connects.
+// ClientOptions configures a client created by Target.Connect.
 type ClientOptions struct {
 	Name string // such as w0
 	// Beside names a daemon whose network the client shares, so that partitions of the daemon affect it too. Targets
@@ -131,23 +132,23 @@ func dial(ctx context.Context, clusterFile string, settings zmq.Settings, option
 	return client.Connect(ctx, client.Config{Cluster: cluster, Transport: zmq.New(settings), Name: cluster.Keys.NameOr("chaos-" + options.Name), Timeout: OpTimeout, Deaf: options.KeepOldMap})
 }
 
-// Options are a target's options.
+// Options configures a target.
 type Options struct {
 	Folder   string               // the run's directory; the target stores its files in Folder/cluster
 	Progress func(string, ...any) // prints progress messages; may be nil
 }
 
-// openers holds the function that opens each kind of target.
+// openers maps each target type to its constructor.
 var openers = map[string]func(Options) (Target, error){
 	scenario.Lab:     openLab,
 	scenario.Netns:   openNetns,
 	scenario.Compose: openCompose,
 }
 
-// Names returns the names of all kinds of targets, sorted.
+// Names returns the sorted names of all target types.
 func Names() []string { return slices.Sorted(maps.Keys(openers)) }
 
-// Open opens the target of a directory, which may be new or left over from an earlier run.
+// Open opens a target in the run's directory, which may be new or left over from an earlier run.
 func Open(name string, o Options) (Target, error) {
 	open, ok := openers[name]
 	if !ok {

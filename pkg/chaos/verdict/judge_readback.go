@@ -16,7 +16,7 @@ import (
 func (v *Verdict) checkReadBack(r *run) {
 	byObject := map[string][]*record.Op{}
 	for _, object := range workload.ObjectNames(r.Scenario) {
-		byObject[object] = nil // an object that was never read is a problem, too
+		byObject[object] = nil // also report objects that were never read
 	}
 	for i := range r.Ops {
 		op := &r.Ops[i]
@@ -82,7 +82,7 @@ func changesBefore(ops []*record.Op, read *record.Op) []*record.Op {
 	return all
 }
 
-// checkRegister checks that the last read returned the result of a change that no later acknowledged change replaced.
+// checkRegister checks that the last read returned a value that had not been superseded by a later acknowledged change.
 func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op) {
 	writers := changesBefore(ops, last)
 	var newest *record.Op // the latest-starting change acknowledged before the read began
@@ -148,7 +148,7 @@ func (v *Verdict) checkAppends(object string, ops []*record.Op, last *record.Op)
 	}
 }
 
-// shorten truncates a long text.
+// shorten truncates long text.
 func shorten(text string) string {
 	if len(text) > 80 {
 		return text[:60] + "…"

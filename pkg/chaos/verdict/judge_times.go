@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	waitThreshold = time.Second // an operation that takes longer had to wait for something
+	waitThreshold = time.Second // slower operations count as stalled
 	// delayThreshold is the latency above which an operation counts as delayed by a fault that started during it or
 	// shortly before.
 	delayThreshold = 250 * time.Millisecond
-	effectTime     = 15 * time.Second // operations that start later than this are not attributed to a fault
+	effectTime     = 15 * time.Second // later operations are not attributed to the fault
 )
 
 // Wait is the time until an event, or `never` if the event did not happen.
@@ -27,7 +27,7 @@ type Wait time.Duration
 
 const never Wait = -1
 
-// MarshalJSON encodes never as null, so that consumers do not compute with -1.
+// MarshalJSON encodes never as null, so that consumers cannot mistake -1 for a duration.
 func (w Wait) MarshalJSON() ([]byte, error) {
 	if w < 0 {
 		return []byte("null"), nil
@@ -35,7 +35,7 @@ func (w Wait) MarshalJSON() ([]byte, error) {
 	return json.Marshal(time.Duration(w))
 }
 
-// UnmarshalJSON decodes what MarshalJSON encodes.
+// UnmarshalJSON is the inverse of MarshalJSON.
 func (w *Wait) UnmarshalJSON(text []byte) error {
 	if string(text) == "null" {
 		*w = never
@@ -80,8 +80,8 @@ func (v *Verdict) measureFaults(r *run) {
 	}
 }
 
-// connectedOps returns the operations whose clients were connected to the cluster. It leaves out clients in the network
-// of a daemon that was partitioned during the operation.
+// connectedOps filters out operations whose client shared a network with a daemon that was partitioned during the
+// operation.
 func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 	var all []*record.Op
 	for i := range r.Ops {
@@ -171,7 +171,7 @@ type faultGroup struct {
 	daemons  []string
 }
 
-// groupWindow is the longest time between two faults of a group.
+// groupWindow is the maximum time between faults in the same group.
 const groupWindow = 50 * time.Millisecond
 
 // faultGroups returns the faults of a run, grouped.
@@ -219,8 +219,8 @@ func (r *run) faultGroups() []faultGroup {
 	return all
 }
 
-// detectTime returns how long it took until a map said that all victims are down, or until another monitor became
-// leader. If a victim suffers another fault first, the event is attributed to that later fault.
+// detectTime returns the time until a map marked all victims down or another monitor became leader. If a victim suffers
+// another fault first, the event is attributed to that later fault.
 func (r *run) detectTime(s faultGroup, next []faultGroup) Wait {
 	until := s.end + effectTime
 	for _, n := range next {
@@ -259,7 +259,7 @@ func (r *run) detectTime(s faultGroup, next []faultGroup) Wait {
 	return never
 }
 
-// healTime returns how long it took from a fault's undo until every PG was active+clean with the victims up.
+// healTime returns the time from a fault's undo until every PG was active+clean and the victims were up.
 func (r *run) healTime(s faultGroup) Wait {
 	for i := range r.Samples {
 		sample := &r.Samples[i]
@@ -279,7 +279,7 @@ func (r *run) healTime(s faultGroup) Wait {
 	return never
 }
 
-// blameTime is how long after its undo a fault may still be the reason that an OSD is marked down.
+// blameTime is how long after its undo a fault can still explain an OSD being marked down.
 const blameTime = 5 * time.Second
 
 // findFalseDowns finds OSDs that were marked down although no fault explains it.

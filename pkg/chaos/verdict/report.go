@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// Report is report.json.
+// Report is the contents of report.json.
 type Report struct {
 	Facts   record.Facts `json:"facts"`
 	Verdict *Verdict     `json:"verdict"`
@@ -99,7 +99,7 @@ type Row struct {
 
 // MissingReport returns a substitute report for a run that did not write one. Such a run counts as failed.
 func MissingReport(folder string) *Report {
-	name := strings.TrimRight(filepath.Base(folder), "-0123456789") // without the seed at the end
+	name := strings.TrimRight(filepath.Base(folder), "-0123456789") // strip the trailing seed
 	if text, err := os.ReadFile(filepath.Join(folder, record.ScenarioFile)); err == nil {
 		if s, err := scenario.Parse(folder, text); err == nil && s.Name != "" {
 			name = s.Name
@@ -108,7 +108,7 @@ func MissingReport(folder string) *Report {
 	return &Report{Facts: record.Facts{Scenario: name}, Verdict: &Verdict{Result: Fail, Problems: []Problem{{"steps", "there is no report"}}, Heal: never}}
 }
 
-// Table summarizes many reports in one row for each scenario, sorted by name.
+// Table summarizes reports as one row per scenario, sorted by name.
 func Table(reports []*Report) []Row {
 	byName := map[string][]*Report{}
 	for _, r := range reports {

@@ -32,14 +32,14 @@ func (v *Verdict) Late() bool {
 	return v.Result == Fail && !slices.ContainsFunc(v.Problems, func(p Problem) bool { return p.Judge != judgeExpected })
 }
 
-// linearizeTimeout limits the search for a valid order of one object's operations.
+// linearizeTimeout bounds the linearizability check for one object.
 const linearizeTimeout = 20 * time.Second
 
 // Verdict is the checkers' result for a run.
 type Verdict struct {
 	Result   Result    `json:"result"`
 	Problems []Problem `json:"problems"` // reasons why the run failed
-	Void     []string  `json:"void"`     // reasons why the run does not count
+	Void     []string  `json:"void"`     // reasons why the run is inconclusive
 
 	Operations int     `json:"operations"` // completed while faults were being injected
 	Rate       float64 `json:"operations_per_second"`
@@ -50,7 +50,7 @@ type Verdict struct {
 
 	// Fraction of the fault phase in which no operation took longer than a second.
 	Availability float64       `json:"availability"`
-	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period with operations slower than that
+	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period with operations slower than 1 s
 	// Fraction of the fault phase in which the monitors reported every PG active.
 	Active      float64       `json:"active"`
 	InactiveGap time.Duration `json:"inactive_gap_ns"`
@@ -152,7 +152,7 @@ func (v *Verdict) countOperations(r *run) {
 	if v.Rate < workload.MinRate {
 		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations per second completed: a run with fewer than %d does not count", v.Rate, workload.MinRate))
 	}
-	// These two kinds leave no mark in the faults file.
+	// These two fault kinds are not recorded in the faults file.
 	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
 		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon was eligible")
@@ -173,7 +173,7 @@ func (r *run) hadFault() bool {
 	return false
 }
 
-// checkLinearizable searches with porcupine for an order of each object's operations that explains all results.
+// checkLinearizable uses porcupine to check that each object's history is linearizable.
 func (v *Verdict) checkLinearizable(r *run) {
 	found := history.Check(r.operations(), linearizeTimeout)
 	for i := range found.Violations {
@@ -204,8 +204,8 @@ func Verify(folder string) (*Report, error) {
 	return &Report{Facts: r.Facts, Verdict: Judge(r)}, nil
 }
 
-// Conclude checks a run that has just finished, from the files in its directory, as Verify does later. It writes the
-// reports and the picture there.
+// Conclude checks a just-finished run from the files in its directory, as Verify would, and writes the reports and the
+// history visualization to that directory.
 func Conclude(folder string, facts record.Facts) (*Report, error) {
 	if err := record.WriteReport(folder, Report{Facts: facts}); err != nil {
 		return nil, err

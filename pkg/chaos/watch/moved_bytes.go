@@ -28,11 +28,11 @@ type movedBytes struct {
 	initialPGs map[osdmap.PoolID]int // pg_num at the first poll
 }
 
-// pgCopies is what movedBytes knows about a PG.
+// pgCopies is the per-PG state of movedBytes.
 type pgCopies struct {
-	counters  map[osdmap.OSDID]uint64        // by primary, its counter of recovered bytes at the last poll
+	counters  map[osdmap.OSDID]uint64        // each primary's recovered-bytes counter at the last poll
 	holders   []osdmap.OSDID                 // OSDs that had a replica when the PG was last clean
-	awaySince map[osdmap.OSDID]time.Duration // when each holder left the acting set, if it has since
+	awaySince map[osdmap.OSDID]time.Duration // when each holder left the acting set, if it has left
 }
 
 // absence is a period in which an OSD missed the writes to a PG. For an OSD that had no replica, the period starts
@@ -114,7 +114,7 @@ func (m *movedBytes) inherit(name string) {
 
 func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 	was := m.pgs[pg.PG]
-	// If the epoch is older, the state is from an earlier interval.
+	// A state reported before the current interval began is stale.
 	clean := scenario.HasWord(pg.State, "clean") && pg.Epoch >= pg.Interval
 	if was == nil { // first poll: nothing has moved yet
 		if clean {
@@ -123,7 +123,7 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 		return
 	}
 	before := was.counters[pg.Primary]
-	if pg.Recovered < before { // the primary restarted, and counts from 0 again
+	if pg.Recovered < before { // the primary restarted, which reset its counter
 		before = 0
 	}
 	m.copied += pg.Recovered - before
@@ -179,7 +179,7 @@ func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, 
 	return n
 }
 
-// missedBytes returns the total size of the objects that were changed during the absence.
+// missedBytes returns the total size of the objects modified during the absence.
 func (a *absence) missedBytes(groups map[string]string, ops []record.Op) uint64 {
 	sizes, changed := map[string]int{}, map[string]bool{}
 	for i := range ops {

@@ -27,8 +27,8 @@ type Watcher struct {
 	mu        sync.Mutex
 	last      record.Sample
 	lastStart time.Duration // when the last poll of all PGs started
-	maxGap    time.Duration // longest time between the starts of two such polls
-	updated   chan struct{} // closed and replaced by each such poll
+	maxGap    time.Duration // longest gap between the starts of full PG polls
+	updated   chan struct{} // closed and replaced on every full PG poll
 	osdMap    *osdmap.Map   // the newest map; nil if there is none yet
 	moved     movedBytes
 }
@@ -37,19 +37,20 @@ type Watcher struct {
 // may create and remove it.
 const IgnoredPool = "short-lived"
 
-// The watcher's intervals. It takes the newest map from its own client, but has to ask the monitors for the status.
+// Polling intervals. Maps are read from the watcher's own client, whereas the status requires a request to the
+// monitors.
 const (
 	MapInterval    = 10 * time.Millisecond
 	statusInterval = 200 * time.Millisecond
 	statusTimeout  = time.Second
 )
 
-// New returns a watcher for the cluster of a scenario, which writes its samples to file. now is the clock of the run.
+// New returns a watcher that observes a scenario's cluster and writes samples to file. now is the run's clock.
 func New(t targets.Target, c *client.Client, s *scenario.Scenario, now func() time.Duration, file *record.Lines) *Watcher {
 	return &Watcher{target: t, client: c, now: now, file: file, scenario: s, updated: make(chan struct{})}
 }
 
-// pgsOf returns the PGs of a scenario's pools according to a map, or the initial ones if m is nil.
+// pgsOf returns the PGs of a scenario's pools in m, or their initial PGs if m is nil.
 func pgsOf(s *scenario.Scenario, m *osdmap.Map) []osdmap.PGID {
 	var all []osdmap.PGID
 	for i, p := range s.AllPools() {
@@ -82,7 +83,7 @@ func (w *Watcher) Run(ctx context.Context) {
 	wg.Wait()
 }
 
-// pollMap takes the newest map that the client has.
+// pollMap picks up the client's newest map.
 func (w *Watcher) pollMap(ctx context.Context) {
 	m, err := w.client.Map(ctx, client.MapOptions{})
 	if err != nil {

@@ -15,15 +15,15 @@ import (
 	"zeph/pkg/history"
 )
 
-// Client is a client of the workload. When it is killed and restarted, a new incarnation continues its work.
+// Client is a workload client. If it is killed and restarted, a new incarnation continues its work.
 type Client struct {
 	w           *Workload
 	options     targets.ClientOptions
-	readPercent int      // share of reads among its operations, in percent
+	readPercent int      // percentage of operations that are reads
 	onlyReads   []string // if set, the client does nothing but read these objects
 	incarnation int      // number of times the client has been started
 
-	restarting sync.Mutex // held while an incarnation starts, because a random fault and the final undo may both try
+	restarting sync.Mutex // serializes restarts, since a random fault and the final undo may race
 
 	mu     sync.Mutex
 	conn   *client.Client
@@ -160,7 +160,7 @@ func (u *Client) Restart(ctx context.Context) error {
 // the value.
 const valueAttr = "v"
 
-// execute performs an operation and records its outcome. A value must not be used twice.
+// execute performs an operation and records its outcome. Each value must be unique.
 func (u *Client) execute(ctx context.Context, lane string, kind history.Kind, object, value string) {
 	pool, ok := u.pool(object)
 	if !ok {

@@ -9,5 +9,5 @@
 //	workload.go   Workload: starts and stops the clients, keeps the history and the clock of the run
 //	client.go     Client: its lanes and operations; it can be killed and restarted
 //	objects.go    the names and pools of the objects
-//	value.go      what clients write, so that a reader can check every byte
+//	written values, which let a reader verify every byte
 package workload

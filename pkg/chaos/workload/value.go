@@ -10,7 +10,7 @@ import (
 // that was written to it. The value may be followed by records derived from it, so that a reader can verify every byte.
 // Objects that are appended to contain only a sequence of values.
 
-// ValueBody returns the contents of an object that was written with a value.
+// ValueBody returns the object contents that encode value.
 func ValueBody(value string) []byte {
 	var b bytes.Buffer
 	b.WriteString(value)
@@ -41,7 +41,7 @@ func recordCount(value string) int {
 	return 0
 }
 
-// valueRecord returns record i of a value. Its text occurs nowhere else on a disk.
+// valueRecord returns record i of a value. The record's text is unique on disk.
 func valueRecord(value string, i int) string { return fmt.Sprintf("%s%05d;", value, i) }
 
 // ReadValue returns the value that an object's contents encode. If the contents match no value, it returns a

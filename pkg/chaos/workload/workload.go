@@ -34,12 +34,12 @@ type Workload struct {
 	history  *record.Lines
 
 	answered atomic.Int64 // number of operations that got a definite result
-	stopping atomic.Bool  // clients start no new operation
+	stopping atomic.Bool  // set to stop clients from starting new operations
 	wg       sync.WaitGroup
 
 	mu          sync.Mutex
 	ops         []record.Op
-	newestValue map[string]string // by object: the newest value that a client wrote or read, for swaps
+	newestValue map[string]string // last value written or read, by object; used for swaps
 	clients     []*Client
 }
 
@@ -52,7 +52,7 @@ func New(t targets.Target, s *scenario.Scenario, seed uint64, history *record.Li
 	return w
 }
 
-// Now returns the time since the clients started. It is the clock of the whole run.
+// Now returns the time since the clients started, which is the time base for the whole run.
 func (w *Workload) Now() time.Duration { return time.Since(w.started) }
 
 // Start connects the clients, writes the static objects, and starts the lanes. The map must be the current one.
@@ -89,7 +89,7 @@ func (w *Workload) Start(ctx context.Context, m *osdmap.Map) error {
 	return nil
 }
 
-// Clients returns all clients, once Start has returned.
+// Clients returns all clients. Call it only after Start has returned.
 func (w *Workload) Clients() []*Client { return w.clients }
 
 // Ops returns the operations that have completed so far.
@@ -138,7 +138,7 @@ func (w *Workload) ClientsBeside() map[string]string {
 	return all
 }
 
-// isSlow reports whether so few operations have completed that the run might not count if clients paused.
+// isSlow reports whether so few operations have completed that pausing could make the run inconclusive.
 func (w *Workload) isSlow() bool {
 	return float64(w.answered.Load()) < 2*MinRate*w.Now().Seconds()
 }

@@ -24,7 +24,7 @@ type Commander interface {
 	PGCommand(ctx context.Context, pg, name string, args map[string]string) ([]byte, string, error)
 	OSDCommand(ctx context.Context, osd osdmap.OSDID, name string) ([]byte, error)
 
-	// Map returns the newest osdmap, with its CRUSH map.
+	// Map returns the newest osdmap, including its CRUSH map.
 	Map(ctx context.Context) (*osdmap.Map, error)
 	MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, error)               // see client.Client
 	Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] // see client.Client
@@ -100,7 +100,8 @@ func Ask[T any](ctx context.Context, c Commander, name string, args Arguments) (
 	return value, UnmarshalAnswer(raw, value)
 }
 
-// RunQuery returns a cobra run function that queries the monitors and prints the reply, repeatedly with --watch.
+// RunQuery returns a cobra run function that queries the monitors and prints the reply. With --watch, the query is
+// repeated.
 func RunQuery[T any](a *App, name string, args func(given []string) (Arguments, error), show func(w *bufio.Writer, value *T)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, given []string) error {
 		var asked Arguments

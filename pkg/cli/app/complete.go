@@ -76,8 +76,8 @@ func (a *App) CompleteItems(cmd *cobra.Command, args []string, begin string) ([]
 	})(cmd, args, begin)
 }
 
-// CompleteObject completes the pool part of an object argument, except that the second argument completes as a file
-// name.
+// CompleteObject completes the pool part of an object argument. The second argument is completed as a file name
+// instead.
 func (a *App) CompleteObject(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 	if len(args) == 1 {
 		return nil, cobra.ShellCompDirectiveDefault

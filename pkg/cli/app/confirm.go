@@ -32,7 +32,7 @@ func (a *App) Change(ctx context.Context, c Commander, name string, args Argumen
 	return send()
 }
 
-// isInteractive reports whether a person can see a question and answer it.
+// isInteractive reports whether the user can be prompted.
 func (a *App) isInteractive() bool {
 	in, ok := a.Stdin.(io.Writer)
 	return ok && render.IsTerminal(in) && render.IsTerminal(a.Stdout)

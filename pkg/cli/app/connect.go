@@ -19,7 +19,7 @@ func (a *App) Options() client.OpenOptions {
 	}}
 }
 
-// ReadCluster reads the cluster file, with the keys that the user selected, and also returns its path.
+// ReadCluster returns the cluster file, loaded with the user's selected keys, and its path.
 func (a *App) ReadCluster() (*world.Cluster, string, error) {
 	o := a.Options()
 	cluster, path, err := o.ReadCluster()

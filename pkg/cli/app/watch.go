@@ -20,7 +20,7 @@ func AddWatch(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// PrintFromCluster connects to the cluster and prints the result of fetch, repeatedly with --watch.
+// PrintFromCluster connects to the cluster and prints the result of fetch. With --watch, it does so repeatedly.
 func (a *App) PrintFromCluster(cmd *cobra.Command, fetch func(context.Context, Commander) (render.Result, error)) error {
 	ctx, cancel := a.WithTimeout(cmd.Context())
 	c, err := a.Dial(ctx)

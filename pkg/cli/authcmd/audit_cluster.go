@@ -35,7 +35,7 @@ func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *tra
 	if err != nil {
 		return nil, err
 	}
-	var due status.LogLine // the files must reach this record
+	var due status.LogLine // the last record that the files are required to contain
 	if len(lines) > 0 {
 		due = lines[len(lines)-1]
 	}

@@ -46,14 +46,14 @@ func (r *filedRecord) previous() (hash string, at osdmap.UnixMilli) {
 	return l.Prev, l.PrevTimeMS
 }
 
-// monthOf returns the base name of the file that covers a time.
+// monthOf returns the base name of the monthly file that covers t.
 func monthOf(t osdmap.UnixMilli) string { return time.UnixMilli(int64(t)).UTC().Format("2006-01") }
 
 // notedHead is the expected hash of a record.
 type notedHead struct {
 	seq  uint64
 	hash string // in hexadecimal
-	from string // where the hash came from
+	from string // source of the hash
 }
 
 // trailVerdict is the result of zeph audit verify.
@@ -98,7 +98,7 @@ func (t *trail) problem(format string, args ...any) {
 // maxRecord is the maximum length of a line, in bytes.
 const maxRecord = 1 << 20
 
-// readTrail reads the records of files.
+// readTrail reads the audit records in the given files.
 func readTrail(files []string, noted []notedHead) (*trail, error) {
 	t := &trail{files: files, records: make(map[uint64][]filedRecord), noted: noted}
 	for _, path := range files {
@@ -109,7 +109,7 @@ func readTrail(files []string, noted []notedHead) (*trail, error) {
 	return t, nil
 }
 
-// read adds the records of a file.
+// read adds the records in the given file to the trail.
 func (t *trail) read(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

@@ -139,7 +139,7 @@ func loginFile(cluster *world.Cluster, name string) (string, error) {
 
 // readToken reads a token from a file, or from stdin for "-".
 func readToken(a *app.App, path string) (string, error) {
-	const most = 64 << 10 // above the monitors' own limit
+	const most = 64 << 10 // larger than the monitors' own limit
 	in := io.NopCloser(a.Stdin)
 	if path != "-" {
 		f, err := os.Open(path)

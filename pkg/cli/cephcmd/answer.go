@@ -71,16 +71,16 @@ func cephJSON(value any, pretty bool) (string, error) {
 	return strings.TrimSuffix(b.String(), "\n"), err
 }
 
-// alwaysJSON is the plain form of commands that print JSON by default.
+// alwaysJSON is the plain-text formatter for commands that print JSON by default.
 func alwaysJSON(answer any) string {
 	text, err := cephJSON(answer, true)
 	if err != nil {
-		panic("cli: Ceph output: " + err.Error()) // it holds only numbers, strings, lists and objects
+		panic("cli: Ceph output: " + err.Error()) // the value holds only numbers, strings, lists and objects
 	}
 	return text
 }
 
-// linesOf is the plain form of a list: one line for each value.
+// linesOf formats a list as plain text, one value per line.
 func linesOf[T any](answer any) string {
 	var lines []string
 	for _, v := range answer.([]T) {

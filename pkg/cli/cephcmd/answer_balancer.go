@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// cephBalancer is the state of the balancer. It has no stored plans.
+// cephBalancer reports the balancer's state. Zeph's balancer has no stored plans.
 var cephBalancer = &cephAnswer{plain: alwaysJSON, json: answerFrom("balancer status", func(b *status.Balancer) any {
 	started := ""
 	if b.PlannedMS != 0 {

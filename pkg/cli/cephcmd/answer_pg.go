@@ -93,7 +93,7 @@ var cephPGDump = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (an
 	}}, nil
 }}
 
-// cephPGQuery returns only the details that Zeph's own reply has, which is a subset of Ceph's.
+// cephPGQuery returns the subset of Ceph's fields that Zeph's own reply provides.
 var cephPGQuery = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	raw, _, err := q.PGCommand(ctx, q.given["PG"][0], "pg query", nil)
 	if err != nil {

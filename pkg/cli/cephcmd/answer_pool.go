@@ -84,7 +84,7 @@ var cephPoolStats = &cephAnswer{json: func(ctx context.Context, q cephQuestion) 
 	return pools, nil
 }}
 
-// onlyPool returns the pool that the command line names, or all pools if it names none.
+// onlyPool returns the pool named on the command line, or all pools if none is named.
 func onlyPool[T any](q cephQuestion, pools []T, nameOf func(T) string) ([]T, error) {
 	wanted := strings.Join(q.given["POOL"], "")
 	if wanted == "" {

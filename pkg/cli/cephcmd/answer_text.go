@@ -13,7 +13,7 @@ import (
 
 // The output in this file follows Ceph's layout exactly, because common monitoring checks parse it by column.
 
-// reread converts an answer to T by way of JSON.
+// reread converts an answer to T by round-tripping it through JSON.
 func reread[T any](answer any) T {
 	var value T
 	text, err := json.Marshal(answer)
@@ -21,7 +21,7 @@ func reread[T any](answer any) T {
 		err = json.Unmarshal(text, &value)
 	}
 	if err != nil {
-		panic("cli: Ceph output: " + err.Error()) // this package built the value
+		panic("cli: Ceph output: " + err.Error()) // cannot happen: this package built the value
 	}
 	return value
 }
@@ -35,7 +35,7 @@ func tablesText(write func(w *bufio.Writer)) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// dfText is the text of ceph df.
+// dfText formats the output of "ceph df".
 func dfText(answer any) string {
 	type space struct {
 		Size  uint64  `json:"total_bytes"`
@@ -79,7 +79,7 @@ func dfText(answer any) string {
 	})
 }
 
-// osdDumpText is the text of ceph osd dump.
+// osdDumpText formats the output of "ceph osd dump".
 func osdDumpText(answer any) string {
 	m := reread[struct {
 		Epoch                   int

@@ -17,13 +17,13 @@ import (
 type cephLine struct {
 	strict bool                // invoked as ceph or rados rather than as zeph
 	words  []string            // the line without its flags
-	given  map[string][]string // values by argument; empty for a flag without a value
+	given  map[string][]string // values by argument name; empty for a flag that takes none
 	odd    string              // the first unknown flag
 
 	inherited map[string]bool // the arguments in given that come from the environment
 }
 
-// parseCeph separates the flags of a command line from its words.
+// parseCeph splits a command line into flags and positional words.
 func parseCeph(args []string, rados bool) (*cephLine, error) {
 	args = injected(args)
 	l := &cephLine{given: make(map[string][]string)}

@@ -271,7 +271,7 @@ var cephDiffers = map[string]string{
 	"tell|daemon MON mon_status|quorum_status|status|sessions|ops": "this is the leader's view of all monitors",
 }
 
-// cephFlags lists the ceph and rados flags that take a value, by the argument that they set.
+// cephFlags lists the ceph and rados flags that take a value, keyed by the argument they set.
 var cephFlags = map[string][]string{
 	"FORMAT": {"-f", "--format"}, "OUT": {"-o", "--out-file", "--output"}, "NAME": {"-n", "--name"}, "ID": {"--id", "--user"},
 	"KEYRING": {"-k", "--keyring"}, "CONF": {"-c", "--conf"}, "CLUSTER": {"--cluster"}, "TIMEOUT": {"--connect-timeout", "--timeout"},
@@ -291,5 +291,5 @@ var cephSwitches = map[string][]string{
 	"ALWAYS": {"--concise", "--no-hints"}, // these request Zeph's default behavior
 }
 
-// cephWords lists the ceph flags that act as commands, by the word that represents them in cephCommands.
+// cephWords lists the ceph flags that act as commands, keyed by their spelling in cephCommands.
 var cephWords = map[string][]string{"-s": {"-s", "--status"}, "-w": {"-w"}, "--version": {"-v", "--version"}}

@@ -23,12 +23,12 @@ type translation struct {
 	pretty bool     // indent JSON
 	out    string   // output file; empty for stdout
 
-	keyFile  string   // the client's key file, if any, for which zeph has no flag
+	keyFile  string   // client key file, if any; zeph has no equivalent flag
 	dropped  []string // argument values that args cannot express; the cephAnswer applies them
 	warnings []string // ineffective flags and other differences from Ceph
 }
 
-// cephRefused gives the reason for each flag that Zeph rejects, by the argument that the flag sets.
+// cephRefused explains why Zeph rejects certain flags. It is keyed by the argument that the flag sets.
 var cephRefused = map[string]string{
 	"MONITOR":     "the monitors' addresses come from the cluster file: --cluster FILE",
 	"SOCKET":      "daemons have no admin sockets; to see an OSD's activity: zeph osd stats OSD",
@@ -141,7 +141,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 			} else if name != "YES" {
 				return nil, refuse("unknown flag: --%s", flag)
 			}
-		case c != nil || accepts(tr.zeph.Root(), words): // otherwise Zeph's error about the words is more helpful
+		case c != nil || accepts(tr.zeph.Root(), words): // otherwise Zeph's unknown-command error is more helpful
 			return nil, refuse("%s does not apply to this command", flagOf(name))
 		}
 	}
@@ -162,7 +162,7 @@ func flagOf(argument string) string {
 
 // dropped returns the argument values that are not passed on to the zeph command.
 func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
-	if c == nil || cephDiffers[c.ceph] != "" { // its warning already explains the difference
+	if c == nil || cephDiffers[c.ceph] != "" { // the cephDiffers warning already explains the difference
 		return nil
 	}
 	names := argument.FindAllString(c.ceph, -1)

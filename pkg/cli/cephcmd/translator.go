@@ -196,7 +196,7 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 	accepted := accepts(tr.zeph.Root(), args) // if so, the error is about argument values
 	if cmd, _, err := tr.zeph.Root().Find(args); err == nil && l.odd != "" {
 		if name, _, _ := strings.Cut(strings.TrimPrefix(l.odd, "--"), "="); cmd.Flags().Lookup(name) != nil {
-			return refused // a zeph-only flag, whose value must not be mistaken for an argument
+			return refused // a zeph-only flag; do not mistake its value for an argument
 		}
 	}
 	tables := [][]cephCommand{cephCommands, radosCommands}

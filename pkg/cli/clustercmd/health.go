@@ -73,7 +73,7 @@ func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
 	return healthCode(h.Status)
 }
 
-// healthCode returns the exit code for --check, as an error without a message.
+// healthCode returns a silent error that carries the exit code for --check.
 func healthCode(health string) error {
 	switch health {
 	case status.OK:

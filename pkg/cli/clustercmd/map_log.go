@@ -74,8 +74,8 @@ func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render
 	return log, log.addLines(ctx, c)
 }
 
-// addLines attaches cluster log lines to their epochs. It requests more and more lines until they reach back to the
-// first epoch.
+// addLines attaches cluster log lines to their epochs. It fetches progressively more of the log until the first epoch
+// is covered.
 func (l *mapLog) addLines(ctx context.Context, c app.Commander) error {
 	if len(l.Epochs) == 0 {
 		return nil

@@ -68,7 +68,7 @@ type osdConfig struct {
 type osdSetting struct {
 	osd.ShownSetting
 	SetFor   string `json:"set_for"`  // scope of the monitors' value: default, global, osd or osd.3
-	Monitors string `json:"monitors"` // the monitors' value for this OSD; empty if they do not know the setting
+	Monitors string `json:"monitors"` // the monitors' value for this OSD; empty if the setting is unknown to them
 	Same     bool   `json:"same"`     // whether the OSD uses the monitors' value
 }
 

@@ -32,7 +32,7 @@ func pgCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// pgStates lists the words that PG states consist of, including Ceph-only ones that scripts query.
+// pgStates lists the components of PG states, including Ceph-only ones that scripts query.
 const pgStates = "active activating backfill_toofull backfill_unfound backfill_wait backfilling clean creating deep degraded down " +
 	"failed_repair forced_backfill forced_recovery incomplete inconsistent laggy peered peering premerge recovering recovery_toofull " +
 	"recovery_unfound recovery_wait remapped repair scrubbing snaptrim_error snaptrim_wait stale undersized unknown"
@@ -117,7 +117,7 @@ func primaryCommand(a *app.App, name, short string, show func([]byte) (render.Re
 	})
 }
 
-// parseAnswer returns a function that parses a reply for show to print.
+// parseAnswer returns a function that parses a reply into a result that is printed by show.
 func parseAnswer[T any](show func(*bufio.Writer, *T)) func([]byte) (render.Result, error) {
 	return func(raw []byte) (render.Result, error) { return app.NewAnswer(raw, show, new(T)) }
 }

@@ -45,7 +45,7 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// poolRemoveCommand requires the pool's name twice, which is hard to type by accident.
+// poolRemoveCommand returns the pool removal command, which requires the pool's name twice to prevent accidents.
 func poolRemoveCommand(a *app.App) *cobra.Command {
 	var yes bool
 	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all of its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {
@@ -155,7 +155,7 @@ func poolTable(w *bufio.Writer, pools []status.Pool) {
 	t.Write(w)
 }
 
-// withTarget formats pg_num or pgp_num, together with its target unless that is 0.
+// withTarget formats pg_num or pgp_num, adding the target value if it is nonzero.
 func withTarget(n, target uint32) string {
 	if target == 0 {
 		return fmt.Sprint(n)

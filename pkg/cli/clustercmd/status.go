@@ -106,7 +106,7 @@ func leaderText(leader string) string {
 	return "leader mon." + render.Plain(leader)
 }
 
-// checkTable prints health checks and how long each has been raised.
+// checkTable prints the health checks and how long each has been active.
 func checkTable(w *bufio.Writer, checks []status.Check) {
 	wide := 0
 	for _, c := range checks {

@@ -263,7 +263,7 @@ func (l *tappedLine) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "%s  %-4s %-16s %-14s %-6s %s\n", l.Time.Local().Format("15:04:05.000000"), way, render.Plain(cmp.Or(peer, "-")), render.Plain(l.Type), render.Plain(l.PG), strings.Join(about, "  "))
 }
 
-// shortTime returns a number of microseconds as text, such as 7.4 ms.
+// shortTime formats a duration given in microseconds, such as 7.4 ms.
 func shortTime(us int64) string {
 	if us < 1000 {
 		return fmt.Sprintf("%d µs", us)

@@ -25,7 +25,7 @@ func ExactArgs(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// AtLeastOneArg checks that a command has one argument or more.
+// AtLeastOneArg checks that a command has at least one argument.
 func AtLeastOneArg(name string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {

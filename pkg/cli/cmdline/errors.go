@@ -65,7 +65,7 @@ func WithAdvice(err error, format string, args ...any) error {
 	return adviceError{err, fmt.Sprintf(format, args...)}
 }
 
-// Advice returns the advice of err, or "" if it has none.
+// Advice returns the advice attached to err, or "" if there is none.
 func Advice(err error) string {
 	var advised adviceError
 	errors.As(err, &advised)

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Require returns an error if one of the flags was not given.
+// Require returns an error if any of the flags is missing.
 func Require(cmd *cobra.Command, flags ...string) error {
 	for _, name := range flags {
 		if !cmd.Flags().Changed(name) {

@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// maxNewCrush is the size of the largest binary CRUSH map that fits in a command, which is about 25,000 OSDs.
+// maxNewCrush is the size of the largest binary CRUSH map that fits in a command, enough for about 25,000 OSDs.
 const maxNewCrush = 700 << 10
 
 func crushSetCommand(a *app.App) *cobra.Command {

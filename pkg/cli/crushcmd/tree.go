@@ -91,7 +91,7 @@ func newTree(m *crush.Map, shadows bool) (*tree, error) {
 	return t, nil
 }
 
-// roots returns the buckets that are in no other bucket, by ascending id.
+// roots returns the buckets that have no parent, in ascending id order.
 func (t *tree) roots(shadows bool) []crush.ItemID {
 	parents := t.m.Parents()
 	var roots []crush.ItemID

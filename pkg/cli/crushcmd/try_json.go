@@ -25,7 +25,7 @@ type tryJSON struct {
 	maps separator
 }
 
-// separator yields the text that precedes each list element. Its value is the number of elements so far.
+// separator counts list elements and yields the text that precedes each one.
 type separator int
 
 func (s *separator) next() string {

@@ -54,7 +54,7 @@ func (p *tryText) mapping(x int64, items []crush.ItemID, bad bool) {
 	}
 }
 
-// items appends a list to the line, and prints the line.
+// items appends the items to the current line and prints it.
 func (p *tryText) items(items []crush.ItemID) {
 	p.line = append(p.line, '[')
 	for i, id := range items {

@@ -220,7 +220,7 @@ type runnable struct {
 type runnableOne struct {
 	Name    string   `json:"name"`
 	About   string   `json:"about"`
-	Lacks   []string `json:"lacks,omitempty"`   // unsupported steps, which make the target reject the scenario
+	Lacks   []string `json:"lacks,omitempty"`   // unsupported steps; the target rejects the scenario
 	Without []string `json:"without,omitempty"` // random faults that the target skips
 }
 

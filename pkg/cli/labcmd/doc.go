@@ -1,6 +1,6 @@
 // Package labcmd implements the commands for experiments with real processes.
 //
-// The daemons do not run on Windows, so there each of these commands only prints an error that says so.
+// The daemons do not run on Windows, where these commands only print an error to that effect.
 //
 //	commands.go              the list of commands
 //	lab.go, lab_fault.go     "zeph lab": a cluster on this machine, and its faults

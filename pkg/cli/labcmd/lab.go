@@ -222,8 +222,8 @@ const (
 	flagRemove     = "rm"
 )
 
-// refuseFlagsOfNewLab returns an error if the user passed flags that describe a new lab although the directory already
-// holds a lab. That lab would simply be restarted, and the flags would have no effect.
+// refuseFlagsOfNewLab rejects flags that apply only to a new lab if dir already holds one. The existing lab would
+// simply be restarted, and the flags would have no effect.
 func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
 	if _, err := lab.Open(dir); err != nil {
 		return nil

@@ -16,8 +16,8 @@ type courseList []courseLine
 
 type courseLine struct {
 	*learn.Lab
-	State learn.State `json:"state"`            // new, begun, not passed or passed
-	Path  string      `json:"folder,omitempty"` // where the answer is
+	State learn.State `json:"state"`            // one of: new, begun, not passed, passed
+	Path  string      `json:"folder,omitempty"` // location of the answer
 }
 
 // listLabs returns all labs, with the state of any answers under the current directory.

@@ -77,8 +77,8 @@ func labOf(clusterFile string) *lab.Lab {
 	return l
 }
 
-// whatToAct returns which actions the web UI may take. By default, all actions are allowed if the cluster is a lab and
-// the web UI is reachable only from this machine; otherwise none are.
+// whatToAct returns the actions that the web UI is allowed to take. By default, all actions are allowed if the cluster
+// is a lab and the web UI is reachable only from this machine; otherwise none are.
 func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.Act, error) {
 	if act == "" {
 		if l == nil || !page.IsLocal(at) {

@@ -71,7 +71,7 @@ func Create(path string) (*Output, error) {
 	case old != nil && old.IsDir():
 		return nil, syscall.EISDIR
 	case open && old.Mode().IsRegular():
-		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0) // keep what other programs have written to it
+		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0) // append, to preserve what other programs have written
 		return &Output{File: f}, err
 	case open, old != nil && !old.Mode().IsRegular():
 		f, err := os.OpenFile(at, os.O_WRONLY, 0)
@@ -85,8 +85,8 @@ func Create(path string) (*Output, error) {
 	return &Output{File: f, path: at, old: old}, err
 }
 
-// besideName returns a temporary name in the same directory as path, based on the file's name, which is truncated if it
-// is long.
+// besideName returns a temporary file name in the same directory as path. It is derived from the base name, truncated
+// if necessary.
 func besideName(path string) string {
 	dir, name := filepath.Split(path)
 	name = strings.ToValidUTF8(name[:min(len(name), 80)], "")

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// keepOwner gives a file the owner of the file that it replaces.
+// keepOwner copies the ownership of the old file to its replacement.
 func keepOwner(file *os.File, old fs.FileInfo) {
 	if was, ok := old.Sys().(*syscall.Stat_t); ok {
 		file.Chown(-1, int(was.Gid)) // best effort: not every user may change owners

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// maxMapFile limits how much is read from a file. No map is larger.
+// maxMapFile limits how much is read from a map file. It is large enough for any map.
 const maxMapFile = 1 << 28
 
 // ReadCrush reads a CRUSH map in any format from a file, or from stdin for "-". It prints warnings to stderr.
@@ -46,7 +46,7 @@ func AdviseIfMixedUp(src []byte, other, wanted []string, advice string, err erro
 	return err
 }
 
-// holdsKeys reports whether a file contains a JSON object with all of the keys.
+// holdsKeys reports whether src contains a JSON object that has all the given keys.
 func holdsKeys(src []byte, keys ...string) bool {
 	text, err := mapfile.Text(src)
 	if err != nil {

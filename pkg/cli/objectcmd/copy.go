@@ -179,7 +179,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
 		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
-			if err != nil && info.Name == "" { // a named error affects only that corrupt object, whose copy will fail
+			if err != nil && info.Name == "" { // if Name is set, only that object is corrupt, and its copy will fail
 				listErr = err
 			} else if listed++; !yield(info) {
 				return

@@ -15,8 +15,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// maxFolders limits du's memory use. Beyond this many directories, the deepest level is counted only as part of its
-// parents.
+// maxFolders limits du's memory use. Beyond this many directories, the deepest level is folded into its parents.
 const maxFolders = 100_000
 
 func duCommand(a *app.App) *cobra.Command {

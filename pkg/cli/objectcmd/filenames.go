@@ -75,7 +75,7 @@ func fileFor(name, prefix string) (string, error) {
 	return filepath.Clean(local), nil
 }
 
-// fileName returns the default name of an object's file.
+// fileName returns the default local file name for an object.
 func fileName(t target) (string, error) {
 	name := path.Base(t.name)
 	if name == "/" || name == "." || name == ".." || strings.Contains(name, "\x00") {

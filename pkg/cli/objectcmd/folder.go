@@ -28,7 +28,7 @@ type folderResult struct {
 	Objects int      `json:"objects"` // number of objects transferred
 	Failed  int      `json:"failed,omitempty"`
 	Bytes   uint64   `json:"bytes"`
-	Skipped []string `json:"skipped,omitempty"` // irregular files, or objects that cannot be written as files
+	Skipped []string `json:"skipped,omitempty"` // non-regular files, or objects that cannot be written as files
 	Seconds float64  `json:"seconds"`
 }
 

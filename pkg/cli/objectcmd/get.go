@@ -151,7 +151,7 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress) (
 // fileSink writes to a file and can restart from offset 0.
 type fileSink struct {
 	f       *localfile.Output
-	to      string // the name that the user gave
+	to      string // destination as given by the user
 	bar     *progress
 	written int
 }

@@ -25,7 +25,7 @@ type failures struct {
 
 	mu      sync.Mutex
 	count   int
-	silent  int      // number of consecutive timeouts
+	silent  int      // consecutive timeouts so far
 	advices []string // deduplicated advice, printed at the end
 }
 

@@ -16,12 +16,12 @@ import (
 	"zeph/pkg/units"
 )
 
-// The commands in this file read and change parts of an object.
+// The commands in this file read and modify byte ranges of an object.
 
 // byteRange holds the flags that select part of an object.
 type byteRange struct{ offset, length string }
 
-// isGiven reports whether the user selected a part.
+// isGiven reports whether the user selected a byte range.
 func (r *byteRange) isGiven() bool { return r.offset != "" || r.length != "" }
 
 // parse returns the offset and the length. Without --length, the length is the maximum possible value.

@@ -98,7 +98,7 @@ func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *clie
 	return errors.Join(withLibraryAdvice(work(cmd.Context(), c)), c.Close())
 }
 
-// withLibraryAdvice adds advice to an error of the client library.
+// withLibraryAdvice adds advice to an error from the client library.
 func withLibraryAdvice(err error) error {
 	if cmdline.Advice(err) != "" {
 		return err

@@ -27,7 +27,7 @@ type yamlWriter struct {
 	bullets int // lists opening on the next line; each replaces one indent with a dash
 }
 
-// value writes the next JSON value. lead is what precedes it on its line: "key:", "-", or nothing.
+// value writes the next JSON value. lead is the prefix of its line: "key:", "-", or nothing.
 func (y *yamlWriter) value(depth int, lead string) error {
 	t, err := y.dec.Token()
 	if err != nil {

@@ -42,7 +42,7 @@ func (r simResult) WriteText(w *bufio.Writer) {
 	r.failure(w)
 }
 
-// failed reports whether an expectation is one of the violations.
+// failed reports whether the given expectation was violated.
 func (r *simResult) failed(claim string) bool {
 	return slices.ContainsFunc(r.Violations, func(v sim.Violation) bool { return strings.HasPrefix(v.Text, claim+": ") })
 }

@@ -26,7 +26,7 @@ func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
 	return scenario.Parse(name, text)
 }
 
-// ScenarioText returns the text of a scenario, and its name for errors.
+// ScenarioText returns a scenario's text and the name to use for it in error messages.
 func ScenarioText(a *app.App, name string) (string, []byte, error) {
 	if name == "-" {
 		text, err := io.ReadAll(io.LimitReader(a.Stdin, 2<<20))

@@ -59,7 +59,7 @@ func simSearchCommand(a *app.App) *cobra.Command {
 
 const noEnd = math.MaxUint64
 
-// parseSeeds parses a range such as 1-1000, or 1- without an end.
+// parseSeeds parses a seed range such as 1-1000, or an open-ended one such as 1-.
 func parseSeeds(s string) (first, last uint64, err error) {
 	a, b, ok := strings.Cut(s, "-")
 	switch {

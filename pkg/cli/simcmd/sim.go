@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// simFlags describes a simulated run. Values without a flag come from the scenario or the seed.
+// simFlags describes a simulated run. Parameters that no flag sets come from the scenario or the seed.
 type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int
@@ -102,7 +102,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	return o, nil
 }
 
-// replay returns the command line that reproduces a run.
+// replay returns a command line that reproduces the run with the given seed.
 func (f *simFlags) replay(seed uint64) string {
 	b := new(strings.Builder)
 	fmt.Fprintf(b, "zeph sim run --seed %d", seed)
@@ -190,7 +190,7 @@ func simRun(a *app.App, o sim.Options, f *simFlags, trace *simTrace, page *simPa
 // lastShown is how many events are printed before a violation.
 const lastShown = 40
 
-// simResult is the result of a run, with the speed of the simulation.
+// simResult is the result of a run, including the simulation speed.
 type simResult struct {
 	*sim.Report
 	Speed     int      `json:"virtual_seconds_per_second"`

@@ -16,7 +16,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// ofCluster returns what an edit would move on the cluster. PG sizes come from the cluster unless flags specify them.
+// ofCluster computes the data movement that an edit would cause on the cluster. PG sizes come from the cluster unless
+// flags specify them.
 func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps *mapinput.Flags, data *pgsizes.Flags) (*result, error) {
 	m, err := c.Map(ctx)
 	if err == nil {
@@ -103,7 +104,7 @@ type recovery struct {
 	ETASeconds int64     `json:"eta_seconds"`               // until all data has moved; -1 if unknown
 	Rate       uint64    `json:"recovery_bytes_per_second"` // as measured by the monitors; 0 without enough samples
 	Now        bool      `json:"recovery_now"`              // whether Rate comes from a recovery in progress
-	LeftBytes  uint64    `json:"left_bytes"`                // data already queued to move, which goes first
+	LeftBytes  uint64    `json:"left_bytes"`                // backlog that must be moved first
 	HeldBy     []string  `json:"held_by"`                   // cluster flags that block the movement
 	TooFull    []fullOSD `json:"too_full"`                  // OSDs without enough space for the data they would get
 }

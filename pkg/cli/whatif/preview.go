@@ -25,7 +25,7 @@ const PreviewTime = 3 * time.Second
 type Edit struct {
 	Text  string // human-readable, such as "osd out 3"
 	Apply func(*osdmap.Map) (*osdmap.Map, error)
-	Still bool // it moves no data and needs no preview
+	Still bool // set if the edit moves no data and needs no preview
 
 	// Staged marks a change that the monitors apply in steps, and may reject for reasons that the map does not show.
 	// The monitors are asked to validate it before the preview, and a dry run also prints their description of it.
@@ -54,7 +54,7 @@ func AddDryRun(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// RunChange prints what a command will move and then sends it. With --dry-run it only prints.
+// RunChange previews a command's data movement and then sends the command. With --dry-run, it stops after the preview.
 func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, edit Edit) error {
 	dry, err := cmd.Flags().GetBool("dry-run")
 	if err != nil {
@@ -115,7 +115,7 @@ func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args 
 // manyPGs is the number of PGs above which a preview uses average sizes.
 const manyPGs = 4096
 
-// summarize returns what an edit would move on the cluster.
+// summarize computes the data movement that an edit would cause on the cluster.
 func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error) {
 	m, err := c.Map(ctx)
 	if err != nil {

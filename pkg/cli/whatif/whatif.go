@@ -84,7 +84,7 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	return a.Print(r)
 }
 
-// compare returns what an edit would move.
+// compare computes the data movement that an edit would cause.
 func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	imagined, err := edit.Apply(m)
 	if err != nil {
@@ -211,7 +211,7 @@ func (r *result) flows(w *bufio.Writer) {
 	}
 }
 
-// endText returns the name of one end of a flow. A dash means no OSD, because the replica is created or removed.
+// endText formats the source or destination of a flow. A dash means no OSD, because the replica is created or removed.
 func endText(id osdmap.OSDID) string {
 	if id == osdmap.NoOSD {
 		return "–"

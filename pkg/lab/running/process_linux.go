@@ -11,7 +11,7 @@ import (
 // Process is what the OS reports about a process.
 type Process struct {
 	Began   string // boot id and start time
-	Stopped bool   // by a signal
+	Stopped bool   // stopped by a signal
 	Exiting bool   // all threads have exited except one that is blocked on a hung disk
 	Exited  bool   // a zombie: it has exited but has not been reaped
 }
@@ -82,7 +82,7 @@ func isStopped(pid int, state string) bool {
 	return true
 }
 
-// bootID returns an id of the current boot.
+// bootID returns an identifier for the current boot.
 func bootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if len(id) > 8 {

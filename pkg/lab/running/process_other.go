@@ -11,7 +11,7 @@ import (
 // Process is what the OS reports about a process.
 type Process struct {
 	Began   string
-	Stopped bool // by a signal
+	Stopped bool // stopped by a signal
 	Exiting bool // always false: disks can be made to hang on Linux only
 	Exited  bool // a zombie: it has exited but has not been reaped
 }
@@ -26,5 +26,5 @@ func FindProcess(pid int) (Process, bool) {
 	return Process{Began: strings.TrimSpace(began), Stopped: state[0] == 'T', Exited: state[0] == 'Z'}, true
 }
 
-// worksIn reports whether a process's working directory is the given one. Only Linux can tell.
+// worksIn always returns true, because a process's working directory can be checked only on Linux.
 func worksIn(int, string) bool { return true }

@@ -56,10 +56,10 @@ func StateDir() (string, error) {
 	return filepath.Join(home, ".local", "state", "zeph"), nil
 }
 
-// FolderHash returns a short name for a directory.
+// FolderHash returns a short hash of a directory's path.
 func FolderHash(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:16] }
 
-// Register adds a lab to every writable registry. It returns an error if there is none.
+// Register adds a lab to every writable registry. It returns an error if no registry is writable.
 func Register(dir string) error {
 	err := errors.New("this user has neither a home directory nor a login session")
 	registered := false
