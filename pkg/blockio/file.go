@@ -23,10 +23,10 @@ type File struct {
 	long       *os.File // buffered, with readahead
 	direct     *os.File // direct I/O; the same as random if the file system does not support it
 	recorder   Recorder
-	*syncState // behind a pointer, so that File stays comparable
+	*syncState // a pointer, so that File stays comparable
 }
 
-// syncState serializes the syncs of a file and remembers their failure.
+// syncState serializes a file's syncs and remembers whether one has failed.
 type syncState struct {
 	datasync func(*os.File) error  // Datasync, or a substitute in tests
 	syncing  sync.Mutex            // held during a sync, because only one of two concurrent syncs would see an error
@@ -188,7 +188,7 @@ func (f *File) Sync() error {
 	return nil
 }
 
-// sync makes a system call that syncs the file, and poisons the file if it fails.
+// sync runs call, which must sync the file, and poisons the file if call fails.
 func (f *File) sync(call func() error) error {
 	f.syncing.Lock()
 	defer f.syncing.Unlock()
@@ -197,7 +197,7 @@ func (f *File) sync(call func() error) error {
 	}
 	err := call()
 	if err != nil {
-		// Not wrapped, so it never looks like a full disk.
+		// The error is not wrapped, so that callers never mistake it for a full disk.
 		poison := fmt.Errorf("%s: an earlier sync failed: %v", f.name, err)
 		f.poison.Store(&poison)
 	}

@@ -19,8 +19,8 @@ func readCached(*os.File, []byte, int64) bool { return false }
 
 func writeDurable(*os.File, []byte, int64) (done bool, err error) { return false, nil }
 
-// Reserve reports that space cannot be reserved.
+// Reserve returns errors.ErrUnsupported, because this platform cannot preallocate.
 func Reserve(*os.File, int64, int64) error { return errors.ErrUnsupported }
 
-// Punch reports that holes are not supported.
+// Punch returns errors.ErrUnsupported, because holes cannot be punched on this platform.
 func Punch(*os.File, int64, int64) error { return errors.ErrUnsupported }

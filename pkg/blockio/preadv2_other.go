@@ -2,4 +2,4 @@
 
 package blockio
 
-const preadv2 = 0 // unknown, so ordinary reads are used
+const preadv2 = 0 // system call number unknown, so fall back to ordinary reads

@@ -27,7 +27,7 @@ import (
 // PanicError holds the value of a panic in bbolt, which is caused by a corrupt or unreadable page.
 type PanicError struct{ Value any }
 
-// Error returns the value as text.
+// Error describes the panic.
 func (e *PanicError) Error() string {
 	return fmt.Sprintf("a page is corrupt or cannot be read: %v", e.Value)
 }

@@ -80,7 +80,7 @@ func isFreelistHead(id uint64, stored []byte) bool {
 	return binary.NativeEndian.Uint64(stored) == id && binary.NativeEndian.Uint16(stored[8:]) == freelistType
 }
 
-// furtherOf returns the number of overflow pages in a node's header.
+// furtherOf returns the overflow page count from a node's header.
 func furtherOf(header []byte) uint64 { return uint64(binary.NativeEndian.Uint32(header[12:])) }
 
 // isFreelist reports whether a page contains a well-formed freelist, whether or not it is correct.

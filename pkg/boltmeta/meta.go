@@ -18,7 +18,7 @@ var ErrDamaged = errors.New("the file is corrupt")
 const (
 	magic      = 0xED0CDAED
 	version    = 2
-	summed     = 56 // number of bytes of a meta that the checksum covers
+	summed     = 56 // length of the meta prefix that the checksum covers, in bytes
 	noFreelist = ^uint64(0)
 )
 
@@ -89,7 +89,7 @@ type dataFile struct{ *os.File }
 // Sync makes the content durable.
 func (f dataFile) Sync() error { return blockio.Datasync(f.File) }
 
-// write writes the meta to the page of its commit, and syncs the file.
+// write writes the meta to the meta page selected by its commit number, and syncs the file.
 func (m *meta) write(f syncedWriter) error {
 	page := int64(m.commit() % 2)
 	if _, err := f.WriteAt(m[:], page*int64(m.pageSize())+unit); err != nil {

@@ -7,15 +7,16 @@ import (
 	"syscall"
 )
 
-// Paths validates the pages that a transaction is about to replace. Bbolt may reread a page long after the check at
-// startup, and it may have been corrupted on disk since. The methods read mapped memory, so call them within Guard.
+// Paths validates the pages that a transaction is about to replace. Bbolt may reread a page long after the startup
+// check, by which time the page may have been corrupted on disk. The methods read mapped memory, so call them within
+// Guard.
 type Paths struct {
 	file *os.File
 	tree tree
 	seen map[uint64]node // validated nodes of the base commit, by page id
 }
 
-// OpenPaths prepares to validate a file, which bbolt may have open at the same time. space is the number of bytes of
+// OpenPaths opens a file for validation. Bbolt may have the file open at the same time. space is the number of bytes of
 // address space to reserve, so that the file can grow.
 func OpenPaths(name string, space int) (*Paths, error) {
 	f, err := os.Open(name)

@@ -8,8 +8,9 @@ import (
 
 var errSuspect = errors.New("the freelist includes pages that are in use")
 
-// quickCheck validates the structures that could do the most harm in a write: the branches, and the freelist, which
-// must not contain pages in use. Nearly all pages are leaves, and it reads only the leaves that are next to free pages.
+// quickCheck validates the structures whose corruption would be most harmful during a write: the branches, and the
+// freelist, which must not contain pages in use. Of the leaves, which make up nearly all pages, it reads only those
+// adjacent to free pages.
 func (t *tree) quickCheck(freelist uint64) error {
 	top, err := t.check(position{id: t.root})
 	if err != nil {
@@ -37,8 +38,7 @@ func (t *tree) quickCheck(freelist uint64) error {
 	return t.checkFree(freelist)
 }
 
-// levels returns the number of levels of branches from a node down to the leaves. All leaves have
-// the same depth.
+// levels returns the number of branch levels between a node and the leaves. All leaves are at the same depth.
 func (t *tree) levels(n node, p position) (levels int) {
 	for ; !n.leaf && levels < maxDepth; levels++ {
 		p, _ = n.below(p, 0)
@@ -120,7 +120,7 @@ func (t *tree) isInLeaf(page uint64) bool {
 	return false
 }
 
-// freePages returns the ids in a freelist, and their number.
+// freePages returns the encoded page IDs in a freelist, and their count.
 func freePages(list []byte) (ids []byte, count uint64) {
 	count, ids = uint64(binary.NativeEndian.Uint16(list[10:])), list[unit:]
 	if count == manyFree {
@@ -129,9 +129,9 @@ func freePages(list []byte) (ids []byte, count uint64) {
 	return ids, count
 }
 
-// isLengthOf reports whether own is a valid number of pages for a freelist with count entries. Bbolt computes the
-// list's size before allocating pages for it, so if it takes those pages from the list itself, the list ends up with
-// that many fewer entries.
+// isLengthOf reports whether a freelist with count entries may occupy own pages. Bbolt computes the list's size before
+// allocating pages for it, so if it takes those pages from the list itself, the list ends up with that many fewer
+// entries.
 func isLengthOf(own, count uint64, size int) bool {
 	pages := func(count uint64) uint64 {
 		if count >= manyFree {

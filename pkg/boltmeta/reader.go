@@ -41,7 +41,7 @@ type root struct {
 	small *node // the whole bucket, if it is inline
 }
 
-// NewReader returns a Reader for the newest commit. file is the file of db.
+// NewReader returns a Reader for the newest commit. file must read from db's underlying file.
 func NewReader(db *bbolt.DB, file io.ReaderAt) (*Reader, error) {
 	tx, err := db.Begin(false)
 	if err != nil {
@@ -62,13 +62,13 @@ func (r *Reader) With(file io.ReaderAt) *Reader { return &Reader{r.commit, file}
 // Close closes the Reader, which allows bbolt to reuse the pages of its commit.
 func (r *Reader) Close() error { return r.tx.Rollback() }
 
-// Commit returns the number of the commit.
+// Commit returns the commit's transaction ID.
 func (r *Reader) Commit() int { return r.tx.ID() }
 
-// Bytes returns the size of the part of the file that the commit uses.
+// Bytes returns the database size as of this commit.
 func (r *Reader) Bytes() int64 { return r.tx.Size() }
 
-// Has reports whether the commit has a bucket.
+// Has reports whether the bucket exists in this commit.
 func (r *Reader) Has(bucket []byte) bool {
 	_, ok := r.roots[string(bucket)]
 	return ok
@@ -114,8 +114,8 @@ func (r *Reader) Get(dst, bucket, key []byte) (value []byte, found bool, err err
 	return append(dst, leaf.value(i)...), true, nil
 }
 
-// leaf returns the leaf where a key belongs or, if before is set, the leaf of the last row before the key. The leaf is
-// read into buffer, which grows if necessary.
+// leaf returns the leaf that would contain key or, if before is set, the leaf that holds the last row before key. The
+// leaf is read into buffer, which grows if necessary.
 func (r *Reader) leaf(top root, key []byte, before bool, buffer *[]byte) (node, position, error) {
 	if top.small != nil {
 		return *top.small, top.position, nil
@@ -148,7 +148,7 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 		return n, fmt.Errorf("%w: page %d: %w", ErrDamaged, at.id, err)
 	}
 	if !n.leaf {
-		*buffer = nil // the cached branch now owns it
+		*buffer = nil // the cached branch now owns the buffer
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.branches[at.id] = n
@@ -222,10 +222,10 @@ func (c *Cursor) Valid() bool { return c.valid }
 // Err returns the error that stopped the cursor, or nil.
 func (c *Cursor) Err() error { return c.err }
 
-// Key returns the key of the row.
+// Key returns the current row's key.
 func (c *Cursor) Key() []byte { return c.leaf.key(c.i) }
 
-// Value returns the value of the row.
+// Value returns the current row's value.
 func (c *Cursor) Value() []byte { return c.leaf.value(c.i) }
 
 // Seek moves to the first row at or after key.
@@ -261,7 +261,7 @@ func (c *Cursor) Prev() {
 	}
 }
 
-// load reads the leaf where a key belongs. It reports false for an empty bucket, and after an error.
+// load reads the leaf that would contain key. It reports false if the bucket is empty or an error has occurred.
 func (c *Cursor) load(key []byte, before bool) bool {
 	c.valid = false
 	if c.root.small == nil && c.root.id == 0 {

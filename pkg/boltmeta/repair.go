@@ -21,7 +21,7 @@ type Report struct {
 // does not check the contents of values.
 //
 // If whole is set, Repair reads the whole file. Otherwise it reads only the branches and the freelist, which are about
-// one page in a hundred, and reads the rest only if it finds an inconsistency. If whole is not set, Paths must validate
+// one page in a hundred, unless it finds an inconsistency in them. After such a partial check, Paths must validate
 // leaves before they are written to.
 //
 // Repair also makes the newest commit durable. If a sync failed, or a process exited before syncing, the operating
@@ -59,7 +59,7 @@ func Repair(name string, whole bool, rows Rows) (r Report, err error) {
 	return r, nil
 }
 
-// Examine reads the whole file, and returns what Repair would change. It changes nothing.
+// Examine reads the whole file and reports what Repair would change, without modifying the file.
 func Examine(name string, rows Rows) (r Report, err error) {
 	f, err := os.Open(name)
 	if err != nil {

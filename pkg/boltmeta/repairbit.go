@@ -38,7 +38,7 @@ func (t *tree) repairBit(p position, above *parent) bool {
 	return true
 }
 
-// mostKeyBytes is the number of bytes of a key within which repairKey tries flipping every pair of bits.
+// mostKeyBytes limits how many bytes of a key repairKey searches for a pair of flipped bits.
 const mostKeyBytes = 96
 
 // repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms that
@@ -75,8 +75,8 @@ func (t *tree) repairKey(p position, above *parent) bool {
 	return false
 }
 
-// isRight reports whether the node at a position is valid, and whether it and its parent match all their children. bad
-// is the number of invalid rows.
+// isRight reports whether the node at p is valid, and whether both the node and its parent are consistent with all
+// their children. bad is the number of invalid rows.
 func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 	n, err := t.check(p)
 	if err != nil || !t.agrees(n, p) || above != nil && !t.agrees(above.node, above.position) {
@@ -108,7 +108,7 @@ func (t *tree) checkedParts(id uint64) [][2]int {
 	return spans
 }
 
-// agrees reports whether the first key of each child matches the key that the branch has for it.
+// agrees reports whether each child's first key matches the corresponding key in the branch.
 func (t *tree) agrees(n node, p position) bool {
 	if n.leaf {
 		return true

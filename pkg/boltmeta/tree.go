@@ -8,11 +8,11 @@ import (
 	"sort"
 )
 
-// Rows reports whether a key-value pair (row) is as it was written, meaning that its key matches its value. get returns
-// the value of another row, or nil. Repair calls it only for rows near corruption.
+// Rows reports whether a key-value pair (row) is intact, meaning that its key matches its value. get returns the value
+// of another row, or nil. Repair calls it only for rows near corruption.
 type Rows func(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool
 
-// tree is the tree of nodes in a file.
+// tree is the B+tree of nodes in a bbolt file.
 type tree struct {
 	data  []byte // private copy of the file's content; changes do not reach the file
 	size  int    // page size in bytes
@@ -21,7 +21,7 @@ type tree struct {
 	rows  Rows
 
 	used    []uint64 // bitmap of the pages that visited nodes use
-	flipped []int    // repaired bits of data, as 8 × offset + bit
+	flipped []int    // positions of the repaired bits in data, as 8 × offset + bit
 }
 
 // position holds the constraints that a node's ancestors place on it.
@@ -47,7 +47,7 @@ func (t *tree) node(id uint64) (node, error) {
 	return wholeNode(t.data[int(id)*t.size:][:int(1+further)*t.size], t.size)
 }
 
-// furtherPages returns the number of overflow pages from the header of page id.
+// furtherPages returns the overflow page count from the header of page id.
 func furtherPages(header []byte, id, pages uint64) (uint64, error) {
 	further := furtherOf(header)
 	if own := binary.NativeEndian.Uint64(header); own != id || further >= pages-id {
@@ -56,7 +56,7 @@ func furtherPages(header []byte, id, pages uint64) (uint64, error) {
 	return further, nil
 }
 
-// wholeNode parses all pages of a node.
+// wholeNode parses a node, including its overflow pages.
 func wholeNode(body []byte, size int) (node, error) {
 	n, used, err := parseNode(body)
 	if need := (used - 1) / size; err == nil && need != len(body)/size-1 {
@@ -65,7 +65,7 @@ func wholeNode(body []byte, size int) (node, error) {
 	return n, err
 }
 
-// check reads the node at a position, and checks that it matches its ancestors.
+// check reads the node at p and validates it against the constraints from its ancestors.
 func (t *tree) check(p position) (node, error) {
 	n, err := t.node(p.id)
 	if err == nil {

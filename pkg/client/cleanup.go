@@ -9,7 +9,7 @@ import (
 )
 
 // removeNote removes a note from an object's record, and removes the record too if it is void and has no other notes.
-// It reports whether the record had the note.
+// It reports whether the note was present.
 func (p Pool) removeNote(ctx context.Context, name string, h *head, note string, r *retries) (bool, error) {
 	found := false
 	for _, n := range h.notes {
@@ -34,13 +34,13 @@ func (p Pool) removeNote(ctx context.Context, name string, h *head, note string,
 	return true, err
 }
 
-// cleanupContext returns a context for cleanup that outlives ctx for a short time.
+// cleanupContext returns a context that outlives ctx by a short time, so that cleanup can finish.
 func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), min(c.cfg.Timeout, 5*time.Second))
 }
 
-// removePieces removes the chunks that a manifest names, once no object uses them. If an OSD does not reply, the chunks
-// on that OSD remain until the next GC.
+// removePieces removes the chunks listed in a manifest that no object uses anymore. Chunks on an unresponsive OSD
+// remain until the next GC.
 func (p Pool) removePieces(ctx context.Context, name string, m *manifest) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

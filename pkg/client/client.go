@@ -32,8 +32,8 @@ type Config struct {
 	Logger   *slog.Logger  // if nil, nothing is logged
 	Software string        // name and version of the program, sent to the daemons
 
-	// Deaf disables the monitors' hints about new maps, for tests. The client then keeps its map until an OSD reports a
-	// newer one or an operation has waited for a long time.
+	// Deaf disables the monitors' hints about new maps, for tests. The client then refreshes its map only when an OSD
+	// reports a newer one or an operation has waited a long time.
 	Deaf bool
 
 	// RefuseQuota makes a write to a pool that has reached its quota fail immediately with ErrFull. By default such a
@@ -54,7 +54,7 @@ type Client struct {
 	ended chan struct{} // closed when the client's event loop (its world) has stopped
 	err   error         // what world.Run returned; set before ended is closed
 	stop  context.CancelFunc
-	noKey *world.NoKeyError             // where the client looked for its key; nil if it has one
+	noKey *world.NoKeyError             // lists the paths searched for a key; nil if a key was found
 	now   atomic.Pointer[osdmap.Map]    // the newest osdmap; nil until the first one arrives
 	mons  atomic.Pointer[world.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
 	piece int                           // PieceSize, except in tests
@@ -64,14 +64,14 @@ type Client struct {
 	waiting map[core.Token]*waiter // keyed by the operation's token
 }
 
-// waiter is a goroutine that waits for the result of an operation.
+// waiter represents a goroutine that is waiting for an operation's result.
 type waiter struct {
 	done    chan objecter.Done
 	why     string // why the operation is blocked; empty if it has been sent
 	pending bool   // a call to OnWaiting is scheduled
 }
 
-// waitingDelay is how long an operation waits before OnWaiting is called.
+// waitingDelay is how long an operation must be blocked before OnWaiting is called.
 const waitingDelay = time.Second
 
 // Connect connects to a cluster. It returns once a monitor has sent the osdmap.
@@ -149,7 +149,7 @@ func (c *Client) Cluster() *world.Cluster {
 	return c.cfg.Cluster
 }
 
-// clusterOf returns the cluster file for a newer list of monitors.
+// clusterOf builds a cluster file from an updated monmap.
 func (c *Client) clusterOf(m *wire.Monmap) *world.Cluster {
 	now := world.ClusterOf(c.cfg.Cluster.FSID, m)
 	now.Keys = c.cfg.Cluster.Keys
@@ -229,7 +229,7 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 		}
 	}
 	select {
-	case d := <-done: // the result arrived before the client was closed, or as a result of closing it
+	case d := <-done: // the result arrived before Close, or was caused by it
 		return closedBy(d)
 	default:
 	}

@@ -75,7 +75,7 @@ func (c *Client) command(ctx context.Context, name string, args Args,
 	}
 }
 
-// named prefixes an error with the command's name, unless the error already starts with that name.
+// named prefixes err with the command's name, unless the message already starts with it.
 func named(command string, err error) error {
 	var e *wire.Error
 	if errors.As(err, &e) && strings.HasPrefix(e.Text, command+":") {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/buffers"
 )
 
-// content is the data that a Put stores unstriped. A request appends the data of its later steps to the same buffer,
+// content buffers the data of an unstriped Put. The data for a request's later steps is appended to the same buffer,
 // which avoids copying the content.
 type content struct {
 	bytes []byte // has spare capacity; see sumSpace
@@ -17,7 +17,7 @@ type content struct {
 // sumSpace is the spare capacity in a chunk's buffer, enough for its checksum and kind.
 const sumSpace = 64
 
-// readContent reads size+1 bytes, or all of r if it is shorter.
+// readContent reads up to size+1 bytes from r.
 func readContent(r io.Reader, size int) (*content, error) {
 	guess := min(blindBytes, size)
 	if known, ok := r.(interface{ Len() int }); ok {
@@ -40,8 +40,7 @@ func readContent(r io.Reader, size int) (*content, error) {
 	return &content{bytes: buf[:n]}, err
 }
 
-// request returns the steps of a request that writes the content, with the steps in guard before the write and the
-// steps in more after it.
+// request builds a request from the steps in guard, the write of the content, and the steps in more, in that order.
 func (c *content) request(guard steps, more ...steps) steps {
 	r := all(more...)
 	if len(guard.bulk) > 0 || c.inUse || len(r.bulk) > cap(c.bytes)-len(c.bytes) {

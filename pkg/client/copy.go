@@ -38,8 +38,8 @@ func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt
 }
 
 const (
-	// maxSets is the number of attributes and omap entries in the write that creates a copy. OSDs accept 1024 steps per
-	// request.
+	// maxSets is the maximum number of attributes and omap entries in the write that creates a copy. OSDs accept 1024
+	// steps per request.
 	maxSets = 1000
 
 	// maxPlainCopy is how much data fits in one request alongside the attributes and a page of the omap.
@@ -66,7 +66,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		attrs[k] = v
 	}
 	chunks := slices.Collect(slices.Chunk(sortedKeys(attrs), maxSets))
-	var later []*Write // writes for the attributes that do not fit in the first one
+	var later []*Write // follow-up writes for attributes that do not fit in the first write
 	for _, names := range chunks[min(1, len(chunks)):] {
 		w := new(Write).Exists()
 		for _, name := range names {
@@ -137,7 +137,7 @@ func (p Pool) copyBytes(ctx, putCtx context.Context, name string, v Version, to 
 	return info, err
 }
 
-// copyRows copies the omap entries that follow page. It returns ErrChanged if the object is no longer at version v.
+// copyRows copies the omap entries after page. It returns ErrChanged if the object is no longer at version v.
 func (p Pool) copyRows(ctx context.Context, name string, v Version, to Pool, toName string, page *omapPage) error {
 	for page.more {
 		after := ""

@@ -11,8 +11,7 @@ import (
 var errCorruptRecord = wire.Damaged.Errorf("its record is corrupt, and no replica can repair it")
 
 // readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt
-// beyond repair, it removes the object first and reports that it did so. GC later collects the chunks of a large
-// object.
+// beyond repair, it removes the object first and sets removed. GC later collects the chunks of a large object.
 func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, removed bool, err error) {
 	h, _, err = p.readHead(ctx, name)
 	if !errors.Is(err, ErrDamaged) {

@@ -11,7 +11,7 @@ import (
 
 // GCOptions configures GC.
 type GCOptions struct {
-	Older  time.Duration // skip puts that stored something more recently than this; 0 skips none
+	Older  time.Duration // skip puts that were active within this duration; 0 skips none
 	DryRun bool          // only count what would be removed
 	Prefix string        // only consider objects whose names start with this prefix
 }
@@ -25,8 +25,8 @@ type GCResult struct {
 	Young       int    `json:"young"`       // number of puts skipped because they may still be running
 }
 
-// generation identifies the chunks of one put. If gen is empty, the value instead identifies an object's empty record,
-// which may be void.
+// generation identifies the chunks of one put. If gen is empty, it identifies an object's empty (possibly void) record
+// instead.
 type generation struct {
 	ns, object, gen string
 }
@@ -52,7 +52,7 @@ func (p Pool) GC(ctx context.Context, opt GCOptions) (GCResult, error) {
 	return g.result, err
 }
 
-// sweep is one run of GC.
+// sweep holds the state of one GC run.
 type sweep struct {
 	p        Pool
 	opt      GCOptions
@@ -125,7 +125,7 @@ func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error 
 		}
 		note := g.noteOf(h, gen)
 		if note == nil && gen.gen != "" && p.ns == gen.ns {
-			p.ns += "/" // also try the other namespace that stores its chunks here; see Pool.pieces
+			p.ns += "/" // retry with the other namespace that shares this chunk namespace; see Pool.pieces
 			continue
 		}
 		if note == nil {
@@ -179,7 +179,7 @@ func (g *sweep) noteOf(h *head, gen generation) *wire.Pair {
 	return nil
 }
 
-// mayBeUnderWay reports whether a put has stored something recently.
+// mayBeUnderWay reports whether a put was active recently and so may still be running.
 func (g *sweep) mayBeUnderWay(note *wire.Pair, lastPiece time.Time) bool {
 	last := lastPiece
 	if at, err := time.Parse(time.RFC3339, string(note.Value)); err == nil && at.After(last) {

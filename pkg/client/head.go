@@ -12,16 +12,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// PieceSize is the size of the chunks that larger objects are striped into. The last chunk may be smaller.
+// PieceSize is the chunk size for striping, which applies to objects larger than this. The last chunk may be smaller.
 const PieceSize = 4 << 20
 
 // The attributes that the library sets on an object. docs/reference/striping.md specifies them for other clients.
 const (
-	attrOwn      = "zeph."         // prefix of all of these attributes
+	attrOwn      = "zeph."         // prefix shared by all of the library's attributes
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
 	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
-	attrNote     = "zeph.put."     // prefix of a put's note; the generation follows, and the value is the start time
+	attrNote     = "zeph.put."     // prefix of a put's note; followed by the generation, with the start time as value
 )
 
 const (
@@ -74,7 +74,7 @@ func (p Pool) pieces() Pool {
 type head struct {
 	stored   bool // the record exists; it may be void
 	kind     string
-	hasKind  bool // the record has attrKind, which other clients may omit
+	hasKind  bool // the record has the attrKind attribute, which other clients may omit
 	version  Version
 	size     uint64 // object size in bytes
 	modified time.Time
@@ -120,7 +120,7 @@ func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, 
 	return h, a, nil
 }
 
-// setAttrs sets the fields that come from attributes.
+// setAttrs fills in the fields that are derived from the record's attributes.
 func (h *head) setAttrs(attrs []wire.Pair) (err error) {
 	for _, a := range attrs {
 		switch {

@@ -37,9 +37,8 @@ func (c *Client) MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, er
 	}
 }
 
-// Maps iterates over the osdmaps from first to last. If the monitors no longer have the earliest of these maps, it
-// starts at the oldest map that they still have. It fetches only that map in full, and computes the rest from
-// incremental changes.
+// Maps iterates over the osdmaps from first to last. If the monitors have trimmed the start of that range, it starts at
+// the oldest map available. It fetches only that map in full, and computes the rest from incremental changes.
 func (c *Client) Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] {
 	return func(yield func(*osdmap.Map, error) bool) {
 		r, _, err := c.getOldMaps(ctx, wire.GetMaps{After: first})

@@ -18,7 +18,7 @@ import (
 // ListOptions selects the objects to list.
 type ListOptions struct {
 	Prefix string // only names that start with this prefix
-	After  string // only objects after this name in listing order, even if it has been removed
+	After  string // resume after this name in listing order; the object need not exist
 	Limit  int    // maximum number of objects to return; 0 means all
 
 	AllNamespaces bool // list every namespace and set Info.Namespace; After must be empty
@@ -67,7 +67,8 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 	}
 }
 
-// listPages returns the pool's objects page by page. If after is not empty, it starts after the object with that name.
+// listPages iterates over the pool's objects one page at a time. If after is not empty, the listing starts after that
+// name.
 func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter.Seq2[[]wire.Listed, error] {
 	return func(yield func([]wire.Listed, error) bool) {
 		from, err := p.cursorAfter(ctx, what.Namespace, after)

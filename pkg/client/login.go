@@ -24,7 +24,7 @@ type Login struct {
 }
 
 // LogIn logs in as client.NAME, where NAME is cfg.Name. It returns a keyring entry that clients can connect with until
-// the login expires. It waits for as long as the user takes, or until ctx is done.
+// the login expires. It blocks until the user completes the login or ctx is done.
 func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	name := "client." + cfg.Name
 	entity, err := wire.ParseEntity(name)
@@ -92,7 +92,7 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}
 }
 
-// ticketCore is the core of a client that only logs in. It tries the monitors in turn until one replies.
+// ticketCore is the core of a client that only logs in. It tries each monitor in turn until one replies.
 type ticketCore struct {
 	mons  []core.Dest
 	calls uint64 // the newest token, which also selects the monitor to ask

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// OpenOptions configures Open. Zero values select what the command line uses when given no flags.
+// OpenOptions configures Open. Zero values select the same defaults as the command line.
 type OpenOptions struct {
 	// ClusterFile is the path of the cluster file. By default Open tries $ZEPH_CLUSTER, ./zeph.yaml, the running lab's
 	// file and InstalledClusterFile, in that order.
@@ -25,7 +25,7 @@ type OpenOptions struct {
 	// Keyring is the path of a keyring file or a directory of them. By default Open tries $ZEPH_KEYRING, the keyrings
 	// next to the cluster file, and the keyring of a login, in that order.
 	Keyring string
-	KeyFile string // optional path of a file with only the client's key, which overrides the keyring's
+	KeyFile string // optional file with just the client's key; overrides the key in the keyring
 
 	// Config holds all other settings. Name may start with "client.". With Open, Cluster defaults to the contents of
 	// the cluster file, and Transport to ZeroMQ.
@@ -78,8 +78,8 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 	return nil, &OpenError{err, "check that the cluster is running; the monitors' addresses are from " + path}
 }
 
-// withKeyFile returns c with the key in KeyFile. The public keys that authenticate the monitors still come from a
-// keyring.
+// withKeyFile returns a copy of c that uses the key in KeyFile. The public keys that authenticate the monitors still
+// come from a keyring.
 func (o *OpenOptions) withKeyFile(c world.Cluster) (*world.Cluster, error) {
 	text, err := os.ReadFile(o.KeyFile)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// team runs functions concurrently, up to a limit, until one fails.
+// team runs functions with bounded concurrency, and stops at the first failure.
 type team struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc

@@ -94,7 +94,7 @@ func (p Pool) wrap(verb, name string, err error) error {
 	return fmt.Errorf("%s %s/%s: %w", verb, p.name, name, err)
 }
 
-// write sends steps that change an object.
+// write sends a request that modifies an object.
 func (p Pool) write(ctx context.Context, name string, s steps) (*wire.WriteReply, objecter.Done, error) {
 	d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 		return objecter.Write{Token: tok, Object: p.object(name), Steps: s.steps, Bulk: s.bulk, Timeout: timeout}
@@ -106,7 +106,7 @@ func (p Pool) write(ctx context.Context, name string, s steps) (*wire.WriteReply
 	return reply, d, p.withQuota(ctx, err)
 }
 
-// answer is the data in the reply to a read.
+// answer holds the data returned by a read.
 type answer struct {
 	parts  [][]byte // the result of each step
 	memory []byte   // the buffer that backs all parts
@@ -123,7 +123,7 @@ func (a answer) last() []byte {
 // free releases the buffer for later replies. Calling it is optional, but saves time if the parts are large.
 func (a answer) free() { buffers.Put(a.memory) }
 
-// read sends steps that read an object.
+// read sends a read-only request for an object.
 func (p Pool) read(ctx context.Context, name string, s steps) (*wire.ReadReply, answer, error) {
 	d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 		return objecter.Read{Token: tok, Object: p.object(name), Steps: s.steps, Bulk: s.bulk, Timeout: timeout}
@@ -161,7 +161,7 @@ type steps struct {
 	bulk  []byte
 }
 
-// one returns a single step. It does not copy data.
+// one returns a list containing a single step. It does not copy data.
 func one(step wire.Step, data []byte) steps {
 	if step.Op.Uses()&wire.SendsBulk != 0 {
 		step.Length = uint64(len(data))

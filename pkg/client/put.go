@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// PutOptions holds the conditions and extras of a Put. With the zero value, Put replaces the object unconditionally.
+// PutOptions holds a Put's preconditions and optional settings. With the zero value, Put replaces the object
+// unconditionally.
 type PutOptions struct {
 	IfAbsent  bool     // only if the object does not exist; otherwise ErrExists
 	IfExists  bool     // only if the object exists; otherwise ErrNotFound
@@ -24,7 +25,7 @@ type PutOptions struct {
 
 	omap *omapPage // if not nil, replaces the omap
 
-	plainSize int // size of an unstriped Copy source that is larger than a chunk; the copy is not striped either
+	plainSize int // size of an unstriped Copy source larger than a chunk, so that the copy stays unstriped
 }
 
 // Info describes an object.
@@ -113,8 +114,8 @@ func (o *PutOptions) checkConditions(h *head) error {
 	return nil
 }
 
-// guard returns steps that fail if the object has changed since the caller's conditions were checked. h is the record
-// that they were checked against.
+// guard returns steps that fail if the object has changed since the caller's conditions were checked against the record
+// h.
 func (o *PutOptions) guard(h *head, r *retries) steps {
 	if o.IfVersion != nil {
 		return h.unchanged()
@@ -132,8 +133,8 @@ func (o *PutOptions) reportProgress(n int) {
 // sumOf returns the checksum of data in hexadecimal.
 func sumOf(data []byte) string { return fmt.Sprintf("%016x", xxhash.Sum64(data)) }
 
-// blindBytes is the size up to which Put sends an object without reading its record first. That saves a round trip, but
-// the data has to be resent if the OSD rejects the write.
+// blindBytes is the largest object size that Put sends without reading the record first. Skipping the read saves a
+// round trip, but the data has to be resent if the OSD rejects the write.
 const blindBytes = 64 << 10
 
 // putPlain stores an unstriped object. It sends a small object optimistically, first as a new object and then as a
@@ -215,7 +216,7 @@ func (w *plainPut) overPlain() steps {
 	return w.request(steps{}, setXattr(attrSum, []byte(w.sum)), w.opt.attrs(), isXattr(attrKind, []byte(kindPlain)))
 }
 
-// overHead returns the steps that replace an object whose record has been read.
+// overHead returns the steps that replace an object, given its previously read record h.
 func (w *plainPut) overHead(h *head, r *retries) steps {
 	switch {
 	case h.manifest != nil:

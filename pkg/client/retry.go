@@ -21,7 +21,7 @@ type retries struct {
 	noCountXattrs bool      // the OSD runs an older release without the "count xattrs" step
 }
 
-// The delay after a conflict is randomized exponential backoff, so callers that conflicted are unlikely to conflict
+// The delay after a conflict uses randomized exponential backoff, so that the same callers are unlikely to conflict
 // again.
 const (
 	firstPause   = time.Millisecond
@@ -29,7 +29,7 @@ const (
 )
 
 // retry backs off and returns nil if a write failed because of a conflict. For other errors, or once time has run out,
-// it returns the error for the caller.
+// it returns the error that the call should fail with.
 func (r *retries) retry(ctx context.Context, err error) error {
 	switch {
 	case r.canCountXattrs() && errors.Is(err, wire.UnknownStep) && !errors.Is(err, ErrUnknown):
@@ -62,7 +62,7 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 	}
 }
 
-// minTries is the minimum number of attempts, even if the call has run out of time.
+// minTries is the number of attempts that a call may always make, even after running out of time.
 const minTries = 20
 
 // canCountXattrs reports whether conditions may use the "count xattrs" step. The first attempt avoids it, because OSDs

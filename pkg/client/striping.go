@@ -23,7 +23,7 @@ type stripedPut struct {
 	gen         string  // generation of the chunks
 	note        []byte  // value of the note
 	noteVersion Version // version of the object after the note was added
-	sent        uint64  // number of chunks sent, any of which may have been stored
+	sent        uint64  // number of chunks sent so far; any of them may have been stored
 }
 
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
@@ -83,7 +83,7 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 	}
 }
 
-// store stores the chunks, a few at a time.
+// store uploads the chunks, a few at a time.
 func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manifest, error) {
 	size := s.p.c.piece
 	m := &manifest{Generation: s.gen, PieceSize: uint64(size)}
@@ -134,8 +134,8 @@ func nextPiece(r io.Reader, size int, second bool, extra byte) ([]byte, error) {
 	return buf[:from+n], err
 }
 
-// piece stores one chunk and reports whether data's buffer can be reused. The buffer cannot be reused if the chunk was
-// sent twice, because the first send may still be in progress.
+// piece stores one chunk and reports whether the buffer holding data can be reused. It cannot be if the chunk was sent
+// twice, because the first send may still be in progress.
 func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, error) {
 	sum := sumOf(data)
 	_, d, err := s.p.pieces().write(ctx, wire.PieceName(s.gen, i, s.name), steps{

@@ -19,9 +19,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TraceOptions selects what Trace does.
+// TraceOptions configures Trace.
 type TraceOptions struct {
-	Read  bool   // read the object itself
+	Read  bool   // trace a read of the object instead of a write
 	Size  uint64 // bytes to write, or maximum bytes to read; at most PieceSize
 	Piece uint64 // for a striped object, the chunk to trace, counted from 1; 0 traces the record
 }
@@ -75,7 +75,7 @@ func (p Pool) Trace(ctx context.Context, name string, opt TraceOptions) (*Traced
 			return fail(fmt.Errorf("there is no chunk %d: the object has %d", opt.Piece, t.Pieces))
 		}
 		at, t.Object = p.pieces(), wire.PieceName(h.manifest.Generation, opt.Piece-1, name)
-		if _, _, err := at.read(ctx, t.Object, step(wire.StepStat)); err != nil { // opens the connection to its primary
+		if _, _, err := at.read(ctx, t.Object, step(wire.StepStat)); err != nil { // connects to the chunk's primary
 			return fail(err)
 		}
 	}
@@ -163,7 +163,7 @@ func (p Pool) mapped(ctx context.Context) (*osdmap.Map, *osdmap.Pool, error) {
 	return m, &pool, nil
 }
 
-// probeMark is part of the names of objects that Trace writes.
+// probeMark appears in the name of every probe object that Trace writes.
 const probeMark = ".zeph-trace."
 
 // probeName returns an unused object name that maps to the same PG. It starts with the object's own name, so prefix

@@ -15,7 +15,7 @@ import (
 //	w := new(client.Write).IsXattr("state", []byte("draft")).Append(line).SetXattr("state", []byte("final"))
 type Write struct {
 	parts []steps
-	data  bool // a step changes the object's data
+	data  bool // at least one step changes the object's data
 }
 
 func (w *Write) add(s steps) *Write {
@@ -127,7 +127,7 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 	reply, _, err := p.write(ctx, name, all(append([]steps{isXattr(attrKind, []byte(kindPlain)), w.forgetSum()}, w.parts...)...))
 	for looked := false; err != nil; looked = true {
 		switch at := failed(reply.Results); {
-		// The error is not a conflict, or one of the caller's conditions failed.
+		// Either the error is not a conflict, or one of the caller's own conditions failed.
 		case !isConflict(err) && !looked, isConflict(err) && at > 0:
 			return fail(err)
 		case looked:
@@ -159,8 +159,8 @@ func (w *Write) forgetSum() steps {
 	return steps{}
 }
 
-// stepsFor returns the steps of a Write for an object whose record has been read. The library's own condition always
-// comes first, so the index of a failed step shows whose condition it was.
+// stepsFor builds the request for a Write, given the object's record h. The library's own condition always comes first,
+// so the index of a failed step shows whether the library's condition or the caller's failed.
 func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	parts := w.parts
 	switch {

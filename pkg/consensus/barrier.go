@@ -9,7 +9,7 @@ type sharedBarrier struct {
 	underWay bool
 }
 
-// joinBarrier makes a request wait for the next barrier to start.
+// joinBarrier queues a request for the next barrier.
 func (n *Node) joinBarrier(token core.Token) {
 	n.mu.Lock()
 	n.barrier.waiting = append(n.barrier.waiting, token)

@@ -145,7 +145,7 @@ func (r *reader) number() uint64 {
 	return 0
 }
 
-// bytes returns a copy, because raft retains it.
+// bytes reads a byte string and returns a copy of it, because raft retains the slice.
 func (r *reader) bytes(limit int) []byte {
 	n := r.count()
 	if n > limit && r.err == nil {
@@ -279,7 +279,7 @@ func decodeConfiguration(b []byte) (c raft.Configuration, err error) {
 type answer struct {
 	head      raft.RPCHeader // set by the transport, because raft omits it from some responses
 	term      uint64
-	success   bool // for a vote: it was granted
+	success   bool // for a vote request: the vote was granted
 	last      uint64
 	noBackoff bool
 }

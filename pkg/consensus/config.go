@@ -19,7 +19,7 @@ type Config struct {
 	Dir     string           // this member's directory, created by Make
 	Name    string           // name of the monitor, such as "a"
 	Store   string           // uuid of the directory; Name and Store together form the member's id
-	Addr    string           // this monitor's control endpoint, as other members reach it
+	Addr    string           // this monitor's control endpoint, as seen by other members
 	Machine core.Machine     // applies the commands
 	Call    Caller           // sends calls to the other members
 	Deliver func(core.Event) // receives Leading, Applied, Proposed and Members events, one at a time, in order
@@ -28,12 +28,12 @@ type Config struct {
 	Heartbeat time.Duration // a follower starts an election after this long without a leader; default 500ms
 	Election  time.Duration // election timeout; default 1s
 	Lease     time.Duration // a leader steps down after this long without replies from a majority; default 500ms
-	HangAfter time.Duration // a member goes silent while a disk write takes longer than this; default 500ms
+	HangAfter time.Duration // a member goes silent while a disk write has run longer than this; default 500ms
 	ExitAfter time.Duration // Run returns if a disk write takes longer than this; default 5s
 
 	SnapshotAfter uint64        // number of entries between snapshots; default 2048
 	Keep          uint64        // entries retained after a snapshot, for lagging members; default 2048
-	SnapshotEvery time.Duration // how often to check SnapshotAfter; default 10s
+	SnapshotEvery time.Duration // how often to check whether a snapshot is due; default 10s
 	// Pending is the maximum number of proposals in flight; further proposals are rejected. Keep/4 is both the default
 	// and the upper limit.
 	Pending int

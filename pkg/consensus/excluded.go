@@ -12,7 +12,7 @@ import (
 // a second cluster.
 var ErrExcluded = errors.New("another monitor was recovered without this one")
 
-// exclude makes Run return ErrExcluded. answer is the error that another member sent.
+// exclude makes Run return ErrExcluded. answer is the error received from the excluding member.
 func (n *Node) exclude(answer error) {
 	select {
 	case n.excluded <- fmt.Errorf("%w: %w", ErrExcluded, answer):
@@ -20,8 +20,8 @@ func (n *Node) exclude(answer error) {
 	}
 }
 
-// excludes reports whether the state bans a member permanently. A banned member may be leading other banned members in
-// a higher term, and following it would lose everything committed since the recovery.
+// excludes reports whether the replicated state permanently bans a member. A banned member may be leading other banned
+// members in a higher term, and following it would lose everything committed since the recovery.
 func (f *fsm) excludes(member string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

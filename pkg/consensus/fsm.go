@@ -29,7 +29,7 @@ type fsm struct {
 
 var _ raft.BatchingFSM = (*fsm)(nil)
 
-// result is the result of a command.
+// result is the outcome of applying a command.
 type result struct {
 	index uint64
 	value any
@@ -123,10 +123,10 @@ func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 	return sink.Close()
 }
 
-// Release does nothing, because nothing is held.
+// Release does nothing, because the snapshot holds no resources.
 func (s *fsmSnapshot) Release() {}
 
-// Restore replaces the state with a snapshot's.
+// Restore replaces the state with the contents of a snapshot.
 func (f *fsm) Restore(from io.ReadCloser) error {
 	b, err := io.ReadAll(from)
 	if err != nil {

@@ -34,7 +34,7 @@ func (e *wrongMemberError) Error() string {
 // identify verifies that member id is listening at an address before the address enters the log's configuration. A
 // member that never replies would leave the change pending, and one with a different id must not vote.
 func (t *transport) identify(id raft.ServerID, addr raft.ServerAddress) error {
-	var cause error // the last error; a timeout is kept only if there was no other error
+	var cause error // most recent error; a timeout never replaces another kind of error
 	for began := time.Now(); ; {
 		var a answer
 		err := t.request(id, addr, &identifyRequest{t.header()}, &a, identifyTimeout-time.Since(began))

@@ -44,14 +44,14 @@ func (t *transport) doubt(id raft.ServerID) {
 	t.wake()
 }
 
-// hasNews is called when entries have been stored or applied.
+// hasNews signals that entries have been stored or applied, so there is something new to send.
 func (t *transport) hasNews() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.wake()
 }
 
-// wake wakes everything that is waiting for news. t.mu must be held.
+// wake wakes all goroutines that are waiting for new entries to send. t.mu must be held.
 func (t *transport) wake() {
 	close(t.news)
 	t.news = make(chan struct{})
@@ -71,7 +71,7 @@ func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bo
 			return false
 		}
 		if stored, applied := t.lastEntry(); stored > r.PrevLogEntry || applied > r.LeaderCommitIndex {
-			return t.answeredWithin(id, 2*t.times.beat) // raft counts a success as contact with the follower
+			return t.answeredWithin(id, 2*t.times.beat) // raft treats success as contact, so require a recent reply
 		}
 		select {
 		case <-news:

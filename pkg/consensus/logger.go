@@ -23,7 +23,7 @@ type raftLog struct {
 
 const repeatAfter = 10 * time.Second
 
-// normal lists the raft warnings that every new cluster triggers. The node logs leader changes itself.
+// normal lists the raft warnings that are expected in every new cluster. The node logs leader changes itself.
 var normal = []string{"skipping application of old log", "heartbeat timeout reached, starting election"}
 
 func newRaftLog(to *slog.Logger) hclog.Logger {

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// logStore persists what a member must not forget: its log entries, term and vote. It is one bbolt file with two
-// buckets, and every key-value pair has a checksum:
+// logStore persists a member's durable state: its log entries, term and vote. It is one bbolt file with two buckets,
+// and every key-value pair has a checksum:
 //
 //	log   index → entry, without gaps
 //	self  "format" → kind and version of the file; "member" → the member's id; "bounds" → first, last, commit index;
@@ -47,10 +47,10 @@ type logStore struct {
 	bounds      bounds
 	stable      stable
 	snapshotEnd snapshotEnd
-	removedUpTo uint64 // last index before the log was last emptied, which raft may still refer to
+	removedUpTo uint64 // last index before the log was most recently emptied; raft may still refer to it
 }
 
-// snapshotEnd is the last entry that the newest snapshot contains.
+// snapshotEnd identifies the last entry covered by the newest snapshot.
 type snapshotEnd struct{ index, term uint64 }
 
 // placeholder is the type of an entry that has only an index and a term. Raft does not define this type, so it can
@@ -208,7 +208,7 @@ func (s *logStore) Set(key, value []byte) error {
 	return err
 }
 
-// Get returns the value under a key, or nil.
+// Get returns the value stored under key, or nil.
 func (s *logStore) Get(key []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -220,7 +220,7 @@ func (s *logStore) SetUint64(key []byte, n uint64) error {
 	return s.Set(key, binary.BigEndian.AppendUint64(nil, n))
 }
 
-// GetUint64 returns the number under a key, or 0.
+// GetUint64 returns the number stored under key, or 0.
 func (s *logStore) GetUint64(key []byte) (uint64, error) {
 	value, err := s.Get(key)
 	if err != nil || len(value) == 0 {
@@ -247,7 +247,7 @@ func (s *logStore) currentBounds() bounds {
 	return s.bounds
 }
 
-// write runs a transaction. Only one runs at a time.
+// write runs a write transaction. Writes are serialized.
 func (s *logStore) write(do func(*bbolt.Tx, *bounds) error) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()

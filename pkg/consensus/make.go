@@ -16,7 +16,8 @@ import (
 // same list, so they agree on the first entry without exchanging messages. first is nil for a member that will be added
 // to an existing log. Make rejects a directory that already has a log.
 //
-// The caller guarantees that no member listed in first has ever had another directory in which it might have voted.
+// The caller must guarantee that none of the initial members has ever had another directory in which it might have
+// voted.
 func Make(dir, name, store string, first []core.Member) error {
 	return makeFolder(dir, MemberID(name, store), first, true)
 }
@@ -35,8 +36,8 @@ func MakeVouched(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{newFolderID(), true}, true)
 }
 
-// Renew converts the directory of a member that has never voted into the directory of a new member, to be added to the
-// log. It does nothing if the directory has already been converted.
+// Renew resets the directory of a member that has never voted, so that it can be added to the log as a new member. It
+// does nothing if the directory has already been reset.
 func Renew(dir, name, old, store string) error {
 	lock, err := lockFolder(dir)
 	if err != nil {
@@ -76,8 +77,8 @@ func makeFolder(dir, id string, first []core.Member, sync bool) error {
 	return makeFolderAs(dir, id, first, unverifiedFolder{}, sync)
 }
 
-// unverifiedFolder is the information that a new directory stores for its member's first startup. The zero value lets
-// the member vote immediately.
+// unverifiedFolder is the state that a new directory stores for its member's first startup. The zero value lets the
+// member vote immediately.
 type unverifiedFolder struct {
 	folder  folderID
 	vouched bool // see MakeVouched

@@ -23,7 +23,7 @@ func (n *Node) startChange(c core.ChangeMembers) {
 	err := n.accept()
 	if err == nil {
 		if c.Action == core.RemoveMember {
-			n.leaving[raft.ServerID(c.Member.ID)]++ // stop waiting for it to join
+			n.leaving[raft.ServerID(c.Member.ID)]++ // stop waiting for this member to join
 		}
 		n.changes <- c // never blocks, because the channel has room for all accepted changes
 	}
@@ -79,7 +79,7 @@ func changeResult(f raft.IndexFuture) core.Proposed {
 	switch {
 	case err == nil:
 		return core.Proposed{Outcome: core.Committed, Index: f.Index()}
-	case f.Index() == 0 && !errors.Is(err, raft.ErrRaftShutdown): // it never got an index, so it was not proposed
+	case f.Index() == 0 && !errors.Is(err, raft.ErrRaftShutdown): // no index, so it was never proposed
 		return refused(ownError(err))
 	}
 	return core.Proposed{Outcome: core.Unknown, Err: err}
@@ -122,7 +122,7 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 	return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout))
 }
 
-// addrInUse reports whether raft has another member at an address.
+// addrInUse reports whether a member other than id already uses addr.
 func (n *Node) addrInUse(id raft.ServerID, addr raft.ServerAddress) bool {
 	return slices.ContainsFunc(n.raft.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.Address == addr && s.ID != id })
 }

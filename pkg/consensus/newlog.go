@@ -20,7 +20,7 @@ import (
 // member (see Renew).
 var ErrEmptied = errors.New("the cluster already exists, and this directory is new")
 
-// How often a new member queries each of the others, and how long it waits for a reply.
+// askInterval is how often a new member queries each of the others, and askTimeout is how long it waits for a reply.
 const (
 	askInterval = 100 * time.Millisecond
 	askTimeout  = time.Second
@@ -29,8 +29,8 @@ const (
 	reminderInterval = 30 * time.Second // interval between later reminders
 )
 
-// confirmNewLog waits until a member with a new directory may vote (protocol 14.11). For any other member it returns
-// immediately.
+// confirmNewLog waits until a member with a new directory is allowed to vote (protocol 14.11). It returns immediately
+// if the directory is not new.
 func (n *Node) confirmNewLog(ctx context.Context) error {
 	own, err := n.origin()
 	if err != nil || own.status != statusNew || own.folder == (folderID{}) {

@@ -32,8 +32,8 @@ type Node struct {
 
 	ready    chan struct{} // closed once raft is running
 	stopping chan struct{} // closed when Run must return
-	failed   chan error    // a disk error
-	excluded chan error    // the reply in which another member excluded this one
+	failed   chan error    // receives a disk error
+	excluded chan error    // receives the error with which another member excluded this one
 	closed   sync.Once
 
 	proposals chan proposal
@@ -121,7 +121,7 @@ func (n *Node) applied() uint64 {
 	}
 }
 
-// member reports whether an id is in the newest configuration that raft knows.
+// member reports whether id is in raft's latest configuration.
 func (n *Node) member(id raft.ServerID) bool {
 	_, known := n.server(id)
 	return known
@@ -211,7 +211,7 @@ func (n *Node) checkDisk() error {
 
 func diskError(err error) error { return fmt.Errorf("%w: %w", ErrDisk, err) }
 
-// observe makes raft report when its leader may have changed.
+// observe registers a raft observer that signals possible leader changes.
 func (n *Node) observe() {
 	n.raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		switch o.Data.(type) {
@@ -324,7 +324,8 @@ func (n *Node) Snapshot() error {
 	return err
 }
 
-// stopTimeout is how long Run may take to shut down, in addition to the lease of a leader with proposals in flight.
+// stopTimeout is how long Run may take to shut down, not counting the time that a leader with proposals in flight needs
+// to lose its lease.
 const stopTimeout = 5 * time.Second
 
 // stop stops raft and all goroutines. Pending proposals must complete first, because raft forgets them when it shuts

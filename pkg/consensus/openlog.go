@@ -87,7 +87,7 @@ func openNew(name string, sync bool) (*bbolt.DB, error) {
 	return db, err
 }
 
-// asDamage wraps an error in ErrDamaged, unless it indicates something other than corruption.
+// asDamage wraps err in ErrDamaged, unless its cause is known not to be corruption.
 func asDamage(err error) error {
 	if diskspace.Caused(err) {
 		return fmt.Errorf("%w: free some space, or move the directory to a larger disk: %w", ErrNoSpace, err)
@@ -198,7 +198,7 @@ func readSelf(tx *bbolt.Tx, member string) (b bounds, kept stable, err error) {
 	return b, kept, err
 }
 
-// copyLog verifies the key-value pairs that a transaction sees and copies them to a new file.
+// copyLog verifies the key-value pairs visible to tx and copies them to a new file.
 func copyLog(tx *bbolt.Tx, name, member string, b bounds, kept stable) error {
 	if err := os.RemoveAll(name); err != nil {
 		return err
@@ -221,8 +221,8 @@ func copyLog(tx *bbolt.Tx, name, member string, b bounds, kept stable) error {
 	return errors.Join(err, to.Close())
 }
 
-// eachEntry visits the entries. It checks that they match the bounds, that each is intact, and
-// that terms never decrease.
+// eachEntry calls visit for each log entry. It checks that the entries match the bounds, that each is intact, and that
+// terms never decrease.
 func eachEntry(from *bbolt.Bucket, b bounds, visit func(key, row []byte) error) error {
 	next, term := b.first, uint64(0)
 	err := from.ForEach(func(key, row []byte) error {

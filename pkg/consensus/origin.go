@@ -16,7 +16,7 @@ func newFolderID() (b folderID) {
 	return b
 }
 
-// status is a directory's relationship to its log.
+// status describes a directory's membership in its log.
 type status uint8
 
 const (
@@ -80,8 +80,8 @@ const maxFounders = 50
 // founds reports whether a directory is one of the log's founders.
 func (o *origin) founds(b folderID) bool { return slices.Contains(o.founders, b) }
 
-// origin returns this directory's origin. The stored record is only valid while the log is still as it was created; a
-// directory that has since been through a recovery has a log of its own.
+// origin returns this directory's origin. The stored origin applies only to the log that the directory was created for;
+// after a recovery, the directory holds a different log.
 func (n *Node) origin() (origin, error) {
 	b, err := n.store.Get(keyOrigin)
 	if err != nil {
@@ -106,7 +106,7 @@ func (n *Node) origin() (origin, error) {
 	case len(snaps) > 0 || last > 1 || last == 1 && term > 1:
 		o = origin{status: statusMember}
 	case last == 1:
-		o.status = statusNew // directories from Make or an earlier release have no id and query nobody
+		o.status = statusNew // directories from Make or an earlier release have no ID and skip the query
 	default:
 		o = origin{}
 	}

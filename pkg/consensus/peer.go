@@ -14,13 +14,13 @@ import (
 // has lost its store is a different member, because forgetting its vote could lead to two leaders in one term.
 func MemberID(name, store string) string { return name + "/" + store }
 
-// nameOf returns the monitor's name in an id.
+// nameOf extracts the monitor name from a member ID.
 func nameOf(id string) string {
 	name, _, _ := strings.Cut(id, "/")
 	return name
 }
 
-// storeOf returns the store's uuid in an id.
+// storeOf extracts the store UUID from a member ID.
 func storeOf(id string) string {
 	_, store, _ := strings.Cut(id, "/")
 	return store

@@ -10,11 +10,11 @@ import (
 	"zeph/pkg/core"
 )
 
-// proposal is a command or barrier on its way to raft.
+// proposal is a command or barrier that is queued for raft.
 type proposal struct {
 	command []byte
 	barrier bool
-	end     func(core.Proposed) // called with the result, and responsible for setting its Token
+	end     func(core.Proposed) // called with the result; must set the result's Token
 }
 
 // Errors for rejected proposals.
@@ -157,7 +157,7 @@ func outcome(f raft.Future) core.Proposed {
 	return p
 }
 
-// outcomeOf returns what a raft error means for a proposal (protocol 14.4).
+// outcomeOf maps a raft error to a proposal's outcome (protocol 14.4).
 func outcomeOf(err error) core.Outcome {
 	for _, definite := range []error{raft.ErrNotLeader, raft.ErrEnqueueTimeout, raft.ErrLeadershipTransferInProgress} {
 		if errors.Is(err, definite) {

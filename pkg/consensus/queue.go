@@ -26,7 +26,7 @@ func (q *queue) put(ev core.Event) {
 	q.notify()
 }
 
-// merge merges an event with the last one if possible. q.mu must be held.
+// merge coalesces ev with the last queued event, if possible. q.mu must be held.
 func (q *queue) merge(ev core.Event) bool {
 	a, ok := ev.(core.Applied)
 	if !ok || len(q.events) == 0 {

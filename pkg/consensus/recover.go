@@ -17,15 +17,15 @@ type Recovery struct {
 	Member      string        // id of the directory's member
 	Snapshot    uint64        // last entry of the newest intact snapshot; 0 if there was none
 	First, Last uint64        // first and last entries in the log
-	Known       uint64        // last entry known to be committed; later ones may not have been
+	Known       uint64        // last entry known to be committed; later entries may be uncommitted
 	Index       uint64        // last entry in the recovered state
-	Was, Is     []core.Member // members before and after
+	Was, Is     []core.Member // membership before and after the recovery
 }
 
 // Recover rewrites the membership of the log in a directory, whose member must not be running. Use it when so many
 // members are permanently lost that a majority can never form again. Every entry in the directory is treated as
-// committed, even if it never was, and anything that only the lost members had is gone. Recover only the most
-// up-to-date directory, with its own member as the only voter. Then add the other members back with new stores.
+// committed, even if it never was, and entries held only by the lost members are gone. Recover only the most up-to-date
+// directory, with its own member as the only voter. Then add the other members back with new stores.
 //
 // If edit is not nil, it is called before anything is written. It receives the findings so far and the log's final
 // state, and returns the state to continue with.
@@ -42,7 +42,7 @@ func Recover(dir, name, store string, machine core.Machine, members []core.Membe
 	}
 	done := make(chan error, 1)
 	r := new(Recovery)
-	go func() { done <- n.recover(r, members, edit) }() // a failed write never returns
+	go func() { done <- n.recover(r, members, edit) }() // in a goroutine, because a failed write never returns
 	select {
 	case err := <-n.failed:
 		return nil, fmt.Errorf("%w: %w", ErrDisk, err)

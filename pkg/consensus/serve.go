@@ -101,7 +101,7 @@ func (t *transport) submit(ctx context.Context, request any, data io.Reader) (an
 }
 
 // incomingSnapshot is a snapshot that another member is sending. It is spooled to a file first, because otherwise
-// raft's loop would block on the data, however slow or dead the sender is.
+// raft's loop would block while reading from a slow or dead sender.
 type incomingSnapshot struct {
 	from string
 	id   uint64
@@ -110,7 +110,8 @@ type incomingSnapshot struct {
 	size uint64
 }
 
-// addPart adds a part of a snapshot. It returns the file after the last part, and nil before.
+// addPart appends a part to the incoming snapshot. It returns the complete file after the last part, and nil for
+// earlier parts.
 func (t *transport) addPart(from string, size int64, call *wire.LogCall, part []byte) (*os.File, error) {
 	in, err := t.incomingFor(from, call)
 	if err != nil {

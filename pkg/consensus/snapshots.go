@@ -24,14 +24,14 @@ import (
 //
 //	magic "ZEPHSNP1", term u64, index u64, configuration index u64, configuration bytes, state, CRC-64 of all
 //
-// A file gets its final name once it is complete and durable.
+// A file is renamed to its final name once it is complete and durable.
 type snapshots struct {
 	dir       string
 	sync      bool
 	log       *slog.Logger
 	onCreated func(index, term uint64) // called after each new snapshot
 
-	unsaved atomic.Pointer[unsavedSnapshot] // if not nil, newer than all files
+	unsaved atomic.Pointer[unsavedSnapshot] // in-memory snapshot, if any; newer than all files
 }
 
 const (

@@ -19,8 +19,8 @@ const (
 	spacePause = 200 * time.Millisecond
 )
 
-// reserveSpace tops up the preallocated space when half of it is used. A failure is not an error, because the next
-// write tries again. No write may be in progress.
+// reserveSpace tops up the preallocated space when half of it is used. Failures are ignored, because the next write
+// tries again. No write may be in progress.
 func (s *logStore) reserveSpace() {
 	var end int64
 	if s.reserve == 0 || boltmeta.View(s.db, func(tx *bbolt.Tx) error { end = tx.Size(); return nil }) != nil {

@@ -24,10 +24,10 @@ type Caller func(ctx context.Context, to core.Member, class wire.Class, call *wi
 const (
 	protocolVersion = 3 // raft's protocol version
 
-	controlBulk  = 256 << 10 // larger requests use the bulk class
+	controlBulk  = 256 << 10 // requests larger than this many bytes use the bulk class
 	appendBulk   = 4 << 20   // bytes of entries in one append request, unless a single entry is larger
 	snapshotPart = 1 << 20   // bytes in one part of a snapshot
-	minRate      = 1 << 20   // deadlines allow for this transfer rate, in bytes per second
+	minRate      = 1 << 20   // slowest transfer rate that deadlines allow for, in bytes per second
 )
 
 var (
@@ -62,13 +62,13 @@ type transport struct {
 
 	mu            sync.Mutex
 	contacts      map[raft.ServerID]*contact
-	news          chan struct{} // closed when entries are stored or applied, or a follower is in doubt
+	news          chan struct{} // closed when entries are stored or applied, or when doubt is called
 	snapshotsSent uint64        // number of snapshots sent so far
 	incoming      *incomingSnapshot
 	discarding    sync.WaitGroup // goroutines that remove replaced snapshots
 }
 
-// timeouts limits the durations of calls.
+// timeouts holds the timeout for each kind of call.
 type timeouts struct {
 	heartbeat, vote, append, part, install time.Duration
 	beat                                   time.Duration // heartbeat interval; see awaitBeat
@@ -78,7 +78,7 @@ type timeouts struct {
 type contact struct {
 	last       time.Time
 	nextAnswer chan struct{} // closed at the next reply
-	followed   time.Time     // when it last accepted an append or heartbeat
+	followed   time.Time     // when the member last accepted an append or heartbeat
 	confirmed  confirmed
 	held       *raft.AppendEntriesRequest // the append that awaitNews is holding, if any
 }
@@ -131,7 +131,7 @@ func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, args 
 }
 
 // RequestPreVote asks a member whether it would vote for this one. If the call fails, the error has a fixed text,
-// because raft interprets one particular error text from other members as a yes.
+// because raft treats one particular error message from a peer as a granted vote.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if err := t.request(id, addr, args, resp, t.times.vote); err != nil {
 		return errNoReply
@@ -194,9 +194,9 @@ func (t *transport) append(id raft.ServerID, addr raft.ServerAddress, args *raft
 	return t.request(id, addr, args, resp, t.times.append)
 }
 
-// holdError delays an append's error until the member replies to any call, such as a heartbeat. Raft backs off after
-// each error, for up to ten seconds, so a member that has just come back could otherwise get no entries for that long,
-// even if it is needed for a majority. holdError returns immediately if the member has been removed.
+// holdError delays an append's error until the target member replies to any call, such as a heartbeat. Raft backs off
+// after each error, for up to ten seconds, so a member that has just come back could otherwise receive no entries for
+// that long, even if it is needed for a majority. holdError returns immediately if the member has been removed.
 func (t *transport) holdError(id raft.ServerID, term uint64) {
 	t.mu.Lock()
 	heard := t.contact(id).nextAnswer
@@ -222,7 +222,7 @@ func (t *transport) contact(id raft.ServerID) *contact {
 	return c
 }
 
-// answered records a reply from a member. follows means that the member has accepted an append or heartbeat.
+// answered records a reply from a member. follows is true if the member accepted an append or heartbeat.
 func (t *transport) answered(id raft.ServerID, follows bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// unsavedSnapshot is a snapshot that prepare needs for startup but keeps in memory because the disk is full. This is
+// unsavedSnapshot is a snapshot that prepare creates at startup and keeps in memory because the disk is full. This is
 // safe because the log still has all of the snapshot's entries, and raft only removes entries after it has saved
 // another snapshot.
 type unsavedSnapshot struct {

@@ -62,7 +62,7 @@ type runningClock struct {
 
 const (
 	readEvery = 125 * time.Millisecond
-	maxGap    = 2 * readEvery // the longest gap between readings that counts entirely as running time
+	maxGap    = 2 * readEvery // longest gap between readings that still counts entirely as running time
 )
 
 func (a *runningClock) now() time.Duration {

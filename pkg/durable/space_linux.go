@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// FreeSpace returns how many bytes this process may still write to the file system at a path.
+// FreeSpace returns the bytes available to this process on the file system that holds path.
 func FreeSpace(path string) (uint64, error) {
 	var fs syscall.Statfs_t
 	if err := syscall.Statfs(path, &fs); err != nil {
@@ -16,5 +16,5 @@ func FreeSpace(path string) (uint64, error) {
 }
 
 // free returns the free bytes of a file system. Bavail counts fragments, whose size is Frsize, or Bsize if Frsize is 0.
-// Otherwise Bsize is only the preferred transfer size, and may be larger.
+// If Frsize is set, Bsize is only the preferred transfer size, and may be larger.
 func free(fs *syscall.Statfs_t) uint64 { return fs.Bavail * uint64(cmp.Or(fs.Frsize, fs.Bsize)) }

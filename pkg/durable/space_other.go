@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// FreeSpace returns how many bytes this process may still write to the file system at a path.
+// FreeSpace returns the bytes available to this process on the file system that holds path.
 func FreeSpace(path string) (uint64, error) {
 	var fs syscall.Statfs_t
 	if err := syscall.Statfs(path, &fs); err != nil {

@@ -23,7 +23,7 @@ import (
 )
 
 // Read returns what an OSD stores about its cluster. path is the OSD's directory, or a file from zeph-osd export-maps.
-// common provides the cluster file and the transport.
+// The common argument provides the cluster file and the transport.
 func Read(ctx context.Context, common daemon.Common, path string) (*wire.Kept, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -13,7 +13,7 @@ type State interface {
 	Span(pg osdmap.PGID) (Span, bool) // the span of an existing PG
 	Overlaps(s Span) bool             // whether the span of any PG overlaps s
 	Owner(k Key) bool                 // whether the object belongs to an existing PG
-	Head(pg osdmap.PGID) Version      // version of the newest entry in the PG's log
+	Head(pg osdmap.PGID) Version      // version of the PG's newest log entry
 	ObjectAttrs(k Key) []Attr
 	ObjectRows(k Key) uint64 // number of entries in the object's omap
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// SetAttr sets an attribute in a sorted list, possibly in place.
+// SetAttr sets an attribute in a sorted list and returns the list. It may modify attrs in place.
 func SetAttr(attrs []Attr, name string, value []byte) []Attr {
 	at, found := findAttr(attrs, name)
 	if found {
@@ -15,7 +15,7 @@ func SetAttr(attrs []Attr, name string, value []byte) []Attr {
 	return slices.Insert(attrs, at, Attr{name, value})
 }
 
-// RemoveAttr removes an attribute from a sorted list, possibly in place.
+// RemoveAttr removes an attribute from a sorted list and returns the list. It may modify attrs in place.
 func RemoveAttr(attrs []Attr, name string) []Attr {
 	if at, found := findAttr(attrs, name); found {
 		return slices.Delete(attrs, at, at+1)

@@ -116,8 +116,8 @@ func checkEntries(entries []LogEntry) error {
 	return nil
 }
 
-// limit returns ErrTooBig if n exceeds the limit, most. The argument what names the quantity in the error, such as "a
-// write" or "an attribute".
+// limit returns ErrTooBig if n > most. what describes the quantity for the error message, such as "a write" or "an
+// attribute".
 func limit(what string, n, most uint64) error {
 	if n > most {
 		return fmt.Errorf("%s of %d, the limit is %d: %w", what, n, most, ErrTooBig)

@@ -13,7 +13,7 @@ var (
 	ErrFull     = errors.New("store is full")                    // only operations that need no more space are accepted
 	ErrTooBig   = errors.New("beyond a limit")                   // retrying will not help
 	ErrBusy     = errors.New("store queue is full")              // retry after the next outcome
-	ErrUncached = errors.New("the disk is needed")               // returned only by Cached; retry on the Store
+	ErrUncached = errors.New("the disk is needed")               // only from Cached's Reader; retry on the Store
 	ErrInvalid  = errors.New("invalid operation")                // a bug in the caller
 	ErrConflict = errors.New("conflicts with the store's state") // such as a missing PG, or log entries out of order
 	// The store has failed or been closed. Transactions that were pending may or may not be durable.

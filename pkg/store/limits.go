@@ -22,7 +22,7 @@ const (
 	MaxLogEntry  = 64 << 10
 	MaxInfo      = 1 << 20
 
-	CachedBytes = 64 << 10 // largest read that Cached is sure to serve if the data is in memory
+	CachedBytes = 64 << 10 // Cached always serves reads up to this size if the data is in memory
 
 	MaxPage      = 1000    // items in a page, even if more are requested
 	MaxPageBytes = 1 << 20 // a page ends after the item that reaches this size

@@ -46,8 +46,8 @@ type PGState struct {
 	Head  Version // version of the newest log entry; the next one must be newer
 	Stats PGStats
 
-	// LostWrites is set if the object records are intact but are not the ones that were last written. That means the
-	// disk has lost a write, so objects may be stale or missing. MakePG clears it.
+	// LostWrites is set if the object records are intact but differ from what was last written. The disk has then lost
+	// a write, so objects may be stale or missing. MakePG clears the flag.
 	LostWrites bool
 }
 

@@ -11,10 +11,10 @@ type Op struct {
 	Kind     OpKind
 	Key      Key         // for operations on an object
 	PG       osdmap.PGID // for operations on a PG
-	Off, Len uint64      // range of an object's data, in bytes; Len is its new length for OpTruncate
+	Off, Len uint64      // byte range in the object's data; for OpTruncate, Len is the new size
 	Name     string      // name of an attribute
 	From, To string      // key range [From, To); an empty To means no upper bound
-	Data     []byte      // data to write, value of an attribute, or info
+	Data     []byte      // object data, attribute value or PG info, depending on Kind
 	Rows     []Row
 	Entries  []LogEntry
 	Version  Version          // version of an object's last write, or of a log entry
@@ -47,7 +47,7 @@ const (
 	OpSetRows                      // sets Rows of the PG; they must be sorted
 	OpDeleteRows                   // deletes a range of the PG's rows
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
-	OpSplitPG                      // splits the PG in two; Count is the pg_num that gives its current span
+	OpSplitPG                      // splits the PG in two; Count is a pg_num that yields the PG's current span
 	opKinds
 )
 

@@ -13,9 +13,9 @@ type Span struct {
 	Bits uint8 // 0 to 32
 }
 
-// SpanOf returns the span of a PG in a pool with pgNum PGs. If pgNum is not a power of two, the
-// pool has PGs of two sizes: those that the next power of two would split are twice as large. The
-// seed must be lower than pgNum.
+// SpanOf returns the span of a PG in a pool with pgNum PGs. If pgNum is not a power of two, the pool has PGs of two
+// sizes: a PG that would split at the next power of two is twice as large as the others. The seed must be lower than
+// pgNum.
 func SpanOf(pg osdmap.PGID, pgNum uint32) Span {
 	return Span{PG: pg, Bits: osdmap.SpanBits(pg.Seed, pgNum)}
 }

@@ -22,11 +22,11 @@ type Store interface {
 	// for listings and for reads larger than CachedBytes.
 	Cached() Reader
 
-	// Stats returns current statistics. It must be cheap, because it is called for every acknowledgment.
+	// Stats returns current statistics. It must be cheap, because callers invoke it for every acknowledgment.
 	Stats() Stats
 
 	// Fsck reads the whole store and reports each inconsistency, in order. It returns an error only if it could not
-	// read the store. Transactions may continue in the meantime, but use more space while it runs.
+	// read the store. Transactions may run concurrently with Fsck, but need more space until it finishes.
 	Fsck(ctx context.Context, depth Depth, report func(Finding)) error
 
 	// Close waits until all submitted transactions are durable and their outcomes delivered. Every later call returns
@@ -90,9 +90,9 @@ type Stats struct {
 	InFlight uint64        // total size of the queued transactions; see Txn.Bytes
 	Txns     uint64        // transactions that became durable since the store was opened
 	Damaged  uint64        // reads that found corruption since the store was opened
-	Stalled  time.Duration // time since the write in progress last advanced; 0 if there is none
+	Stalled  time.Duration // time since the current write last made progress; 0 if none is running
 
-	// UncleanStops counts how often the store was opened without having been closed. After such a stop, the newest
+	// UncleanStops counts how many times the store was reopened without a clean Close. After such a stop, the newest
 	// durable transactions may be missing without a trace, because corruption at the end of a journal looks like a torn
 	// write. The counter is durable, and never decreases (protocol 5.12).
 	UncleanStops uint64

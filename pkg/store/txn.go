@@ -49,7 +49,7 @@ func (t *Txn) DeleteOmap(k Key, from, to string) {
 	t.add(Op{Kind: OpDeleteOmap, Key: k, From: from, To: to})
 }
 
-// SetVersion stores the version of the object's last write, and when that write was ordered.
+// SetVersion records the version of the object's last write and the time at which the write was ordered.
 func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified})
 }
@@ -95,7 +95,7 @@ func (t *Txn) RemovePG(pg osdmap.PGID, n uint32) {
 	t.add(Op{Kind: OpRemovePG, PG: pg, Count: n})
 }
 
-// overhead is the estimated memory in bytes of an operation, row or entry, without its data.
+// overhead is the estimated memory use of an operation, row or entry, in bytes, excluding its data.
 const overhead = 64
 
 // Bytes returns roughly how much memory the transaction uses.

@@ -1,8 +1,8 @@
 // Package powerloss records a process's writes to files, and reconstructs the files that a power failure could have
 // left at any moment.
 //
-// The model is that a disk keeps everything that was synced, and any subset of later writes, in any order. Sectors of
-// 512 bytes are written atomically.
+// In this model, a power failure preserves everything that was synced, plus any subset of later writes, in any order.
+// Sectors of 512 bytes are written atomically.
 //
 // Bbolt does its own I/O, so the caller reports its commits instead. A commit syncs all other pages before it writes
 // the meta page, so a power failure leaves either the whole commit, or the old meta page and any subset of the new
@@ -88,8 +88,8 @@ func (r *Recording) Committed(name string) {
 // Mark records a number, such as the index of an acknowledged transaction.
 func (r *Recording) Mark(n uint64) { r.add(event{kind: marked, mark: n}) }
 
-// Begin records the current contents of all files in the directory as durable. The arguments name the files that bbolt
-// manages.
+// Begin records the current contents of all files in the directory as durable. The bbolt argument lists the files that
+// bbolt manages.
 func (r *Recording) Begin(bbolt ...string) error {
 	return filepath.WalkDir(r.dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -185,7 +185,8 @@ func (r *Recording) Leave(dir string, n int, draw *rand.Rand) (mark uint64, err 
 	return mark, nil
 }
 
-// unfinished returns the event that completes the commit started by event i, if it comes after the first n events.
+// unfinished returns the event that completes the commit started by event i, if the commit is still in progress after
+// the first n events.
 func (r *Recording) unfinished(name string, i, n int) *event {
 	for at := i; at < len(r.events); at++ {
 		if e := &r.events[at]; e.kind == committed && e.name == name {

@@ -23,7 +23,7 @@ type Judge struct {
 type entry struct{ index, id, hash uint64 }
 
 type member struct {
-	hasState bool   // there was an Applied event since the member started
+	hasState bool   // the member has delivered an Applied event since it started
 	to       uint64 // index up to which the member has applied entries
 	count    uint64 // number of commands in its state
 	term     uint64 // term of its last Leading event
@@ -37,7 +37,7 @@ type request struct {
 	acked   uint64 // Judge.acknowledged at the time of the request
 }
 
-// NewJudge returns a Judge for a log with this many members. It calls fail with each violation.
+// NewJudge returns a Judge for a log with the given number of members. The Judge calls fail for each violation.
 func NewJudge(members int, fail func(string)) *Judge {
 	return &Judge{fail: fail, members: make([]member, members), position: make(map[uint64]int), requests: make(map[core.Token]*request),
 		refused: make(map[uint64]bool), acknowledgedID: make(map[uint64]uint64), leaders: make(map[uint64]int)}
@@ -65,7 +65,7 @@ func (j *Judge) Request(m int, ef core.Effect) {
 	j.requests[token] = a
 }
 
-// Open returns the number of a member's requests that have not completed.
+// Open returns how many of a member's requests are still outstanding.
 func (j *Judge) Open(m int) int {
 	open := 0
 	for _, a := range j.requests { // iteration order does not affect a sum

@@ -16,8 +16,8 @@ type State struct {
 	Count  uint64 // number of commands
 	Index  uint64 // index of the last command
 	ID     uint64 // id of the last command
-	Hash   uint64 // hash of all commands
-	Before *State // nil in the state that New returns
+	Hash   uint64 // running hash of all commands
+	Before *State // previous state; nil in the state that New returns
 }
 
 // Command returns the command with the given id, padded to size bytes.

@@ -20,7 +20,7 @@ type Cluster interface {
 	Snapshot(m int)            // makes the member write a snapshot now
 }
 
-// T is the part of testing.TB that the scenarios need.
+// T is the subset of testing.TB that the scenarios need.
 type T interface {
 	Helper()
 	Errorf(format string, args ...any)

@@ -10,7 +10,7 @@ import (
 type Scenario struct {
 	Name    string
 	Members int
-	Well    bool // applies only to logs that never fail unless a fault is injected
+	Well    bool // only for logs that never fail unless a fault is injected
 	play    func(*Play)
 }
 
@@ -67,7 +67,7 @@ func alone(p *Play) {
 func largeCommands(p *Play) {
 	l := p.leader()
 	away := p.others(l)[0]
-	p.crash(away) // the member later receives all commands at once
+	p.crash(away) // the member later catches up on all commands at once
 	for range 7 {
 		t := p.proposeSized(l, 3<<20)
 		p.until(30*time.Second, "a large command ends", func() bool { return p.outcome(t) != 0 })
@@ -75,7 +75,7 @@ func largeCommands(p *Play) {
 	p.restart(away)
 }
 
-// firstBarrier requests a barrier from a new leader before it knows which entries are committed.
+// firstBarrier requests a barrier from a new leader before the leader knows which entries are committed.
 func firstBarrier(p *Play) {
 	p.step = time.Millisecond
 	for range 6 {
@@ -265,7 +265,8 @@ func Soak(members int, duration time.Duration) Scenario {
 	}}
 }
 
-// chaos injects random faults for a while. Usually they affect at most a minority at once, but sometimes all members.
+// chaos injects random faults for a while. The faults usually affect at most a minority at once, but sometimes all
+// members.
 func chaos(p *Play, duration time.Duration) {
 	hurt := make([]time.Duration, p.n) // per member: when its fault ends
 	for at := time.Duration(0); at < duration; at += p.step {

@@ -20,7 +20,7 @@ type blockFile struct {
 	space
 	held      heldBlocks
 	readOnly  bool // the store was opened through a Folder
-	ownsSpace bool // its free blocks are preallocated, so they can be written on a full disk
+	ownsSpace bool // free blocks are preallocated, so writing them works even on a full disk
 }
 
 func openBlocks(dir string, cfg Config) (*blockFile, error) {
@@ -116,7 +116,7 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	return err
 }
 
-// readBelow reads adjacent blocks, taking any that are held in memory from there; see heldBlocks.
+// readBelow reads adjacent blocks, using the in-memory copy of any block that is held; see heldBlocks.
 func (b *blockFile) readBelow(into []byte, at uint64) error {
 	for ; len(into) > 0; into, at = into[store.BlockSize:], at+1 {
 		if b.copyHeld(into, at) {
@@ -132,7 +132,7 @@ func (b *blockFile) readBelow(into []byte, at uint64) error {
 	return nil
 }
 
-// giveBack frees blocks that were written but that no batch refers to.
+// giveBack frees blocks that were written but never referenced by a batch.
 func (b *blockFile) giveBack(pieces []piece) {
 	for _, p := range pieces {
 		b.release(p.extent)

@@ -19,7 +19,7 @@ type chunk struct {
 	damaged [blocksPerChunk]bool // blocks that are corrupt and have not been fully overwritten since
 }
 
-// sumsLength returns the length of the data that a row of hashes covers, or -1 if the row is invalid.
+// sumsLength returns how many data bytes a row of hashes covers, or -1 if the row is invalid.
 func sumsLength(sums []byte) int {
 	if len(sums) < 4 {
 		return -1
@@ -66,7 +66,7 @@ func newChunk(seed uint64, n uint32, data, sums []byte) *chunk {
 	return c
 }
 
-// grow extends the data to a length with zeros.
+// grow pads the data with zeros up to length.
 func (c *chunk) grow(length int) {
 	if length > len(c.data) {
 		c.data = append(c.data, make([]byte, length-len(c.data))...)

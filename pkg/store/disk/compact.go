@@ -32,8 +32,8 @@ type Compacted struct {
 //  2. replaces the index with a copy that has no free pages;
 //  3. truncates the free tail of the block file, and removes all but two journal segments.
 //
-// A crash at any point leaves an intact store: step 2 replaces the file atomically, and step 3 removes only what no
-// record uses. Compact calls progress periodically with the current step and that step's progress.
+// A crash at any point leaves an intact store: step 2 replaces the file atomically, and step 3 removes only
+// unreferenced data. Compact calls progress periodically with the current step and that step's progress.
 func Compact(ctx context.Context, dir string, progress func(step string, done, all uint64)) (c Compacted, err error) {
 	c.Folder = dir
 	if err := mayCompact(dir); err != nil {
@@ -97,7 +97,8 @@ func mayCompact(dir string) error {
 	return f.checkSpace(u.Index.Used - min(u.Index.Used, old))
 }
 
-// checkSpace returns an error if the disk has no room for a copy of an index with the given number of bytes in use.
+// checkSpace returns an error if the disk has no room for a copy of the index. used is the number of bytes in use in
+// the index.
 func (f *Folder) checkSpace(used uint64) error {
 	need := used + used/4 + 4<<20 // the copy's pages are not quite full, and each commit rewrites some pages
 	free, err := durable.FreeSpace(f.dir)
@@ -145,7 +146,7 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 	if err != nil {
 		return err
 	}
-	if found > 0 { // a corrupt record's blocks count as free and would be lost permanently
+	if found > 0 { // a corrupt record's blocks look free, so compacting would destroy them
 		return fmt.Errorf("it has corrupt parts (%d), which zeph-osd store fsck lists: repair them first with zeph pg repair", found)
 	}
 	pages, err := boltmeta.ReadUsage(filepath.Join(f.dir, dbName))

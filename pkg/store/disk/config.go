@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// Identity names the cluster, the OSD and the disk that a store belongs to. It never changes.
+// Identity identifies the cluster, OSD and disk that a store belongs to. It never changes.
 type Identity struct {
 	FSID  osdmap.UUID // cluster id
 	OSD   osdmap.OSDID
@@ -30,7 +30,7 @@ type Config struct {
 	QueueBytes uint64 // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int    // number of queued transactions at which Submit returns ErrBusy; default 4,096
 
-	// Strict is for callers whose transactions depend on each other. Once one transaction fails with ErrFull, every
+	// Strict should be set if transactions depend on earlier ones. Once one transaction fails with ErrFull, every
 	// transaction that is not yet durable fails too, until the store is reopened. This keeps gaps out of the stored
 	// history.
 	Strict bool
@@ -55,7 +55,7 @@ type Config struct {
 	recorder recorder // for tests: observes all file changes; may be nil
 }
 
-// recorder extends blockio.Recorder with atomic changes: index commits, and replacing the super file.
+// recorder extends blockio.Recorder to observe atomic changes: index commits and replacements of the super file.
 type recorder interface {
 	blockio.Recorder
 	Committing(name string)

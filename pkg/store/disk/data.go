@@ -12,7 +12,8 @@ import (
 // through the journal, which is faster for them because it takes one sync instead of two.
 const directBlocks = 8
 
-// wholeBlocks returns the range of a write's blocks that go directly to free blocks, which may be empty.
+// wholeBlocks returns the range of blocks that a write sends directly to free space, bypassing the journal. The range
+// may be empty.
 func wholeBlocks(off, n uint64) (first, end uint64) {
 	first, end = blocksOf(off), (off+n)/store.BlockSize
 	if end < first+directBlocks {

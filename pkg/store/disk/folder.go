@@ -19,7 +19,7 @@ import (
 
 // Folder is the directory of a stopped store, opened read-only. Nothing in it is modified: there is no repair, journal
 // replay or conversion from format 1. The journal's changes are instead layered over the files in memory. If the store
-// is corrupt, whatever is still readable is made available.
+// is corrupt, Folder exposes whatever is still readable.
 type Folder struct {
 	dir      string
 	lock     *os.File
@@ -27,7 +27,7 @@ type Folder struct {
 	format   int      // 0 if unknown
 	store    *Store   // nil if the index is unreadable
 	pending  uint64   // journal batches that are not in the index yet
-	problems []string // problems that Open would notice
+	problems []string // problems that Open would detect
 }
 
 // OpenFolder opens a store's directory read-only. It fails if there is no store or a process has it open.
@@ -157,7 +157,7 @@ func (f *Folder) openJournal() error {
 	if err == nil && s.journal.Size() == 0 {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start will recreate it"))
 	}
-	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // grow as a replay would
+	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // grow, as a replay would
 	return err
 }
 

@@ -14,11 +14,10 @@ import (
 // guard runs a function that uses bbolt and converts its panics to errors.
 var guard = boltmeta.Guard
 
-// suspectName is the name of a file that makes the next Open check the whole index. The file contains the reason for
-// the check.
+// suspectName is a marker file that makes the next Open check the whole index. It contains the reason for the check.
 const suspectName = "suspect"
 
-// replaceAdvice is the next step for a store that cannot be opened.
+// replaceAdvice tells the operator what to do with a store that cannot be opened.
 const replaceAdvice = "if other OSDs have replicas of its objects, replace this store: zeph osd lost, then mkfs a new one"
 
 // checkFile verifies that the index is safe for bbolt to write to. For a large file it checks only the most critical

@@ -16,7 +16,7 @@ import (
 // the block is in a hole. Reads are served from here, and a checkpoint must write these blocks before it trims the
 // journal.
 type heldBlocks struct {
-	any atomic.Bool // true if at is not empty
+	any atomic.Bool // fast check for whether any block is held
 
 	mu sync.RWMutex
 	at map[uint64][]byte // content by address

@@ -12,12 +12,13 @@ import (
 // bbolt memory-maps the index. Growing the map would wait for all readers to finish, and the store always has one open,
 // so the store reserves ample address space up front and does not let the index outgrow it.
 const (
-	usualMap  = 64 << 30 // in bytes
-	mapMargin = 64 << 20 // room for growth in the smallest map, in bytes; bbolt grows its file by 16 MiB
-	mapShare  = 8        // with limited address space, the map takes at most 1/mapShare of it
+	usualMap  = 64 << 30 // default size of the mmap, in bytes
+	mapMargin = 64 << 20 // minimum headroom in the mmap, in bytes; bbolt grows its file by 16 MiB
+	mapShare  = 8        // if address space is limited, the mmap uses at most 1/mapShare of it
 )
 
-// mapSize returns the size of the map for an index, given the process's address space limit. All values are in bytes.
+// mapSize returns the mmap size for an index of the given size, under the process's address space limit. All values are
+// in bytes.
 func mapSize(index int64, limit uint64) int {
 	ample := min(max(usualMap, 4*uint64(index)), limit/mapShare)
 	return int(min(max(ample, 2*uint64(index)+mapMargin), math.MaxInt/2))
@@ -32,7 +33,7 @@ func addressLimit() uint64 {
 	return limit.Cur
 }
 
-// explainMap adds the cause and the next step to errors about the memory map.
+// explainMap annotates mmap errors with their cause and a suggested fix.
 func explainMap(err error) error {
 	switch {
 	case errors.Is(err, bbolterrors.ErrMaxSizeReached):

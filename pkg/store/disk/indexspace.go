@@ -15,8 +15,8 @@ import (
 // changed rows stay in memory and in the journal.
 
 const (
-	reserveShare  = 80       // the index reserves 1/80 of the size of the store
-	mostReserved  = 16 << 20 // in bytes
+	reserveShare  = 80       // the index reserves 1/80 of the store's size
+	mostReserved  = 16 << 20 // upper bound on the reserve, in bytes
 	leastReserved = 256 << 10
 	fewestRows    = 16 // commits are not split below this many rows
 	spacePause    = time.Second
@@ -26,8 +26,8 @@ const (
 // commit. It is false for a failed sync, which leaves the state on disk unknown.
 func hasNoSpace(err error) bool { return diskspace.IsRejectedCommit(err) }
 
-// commitSome writes as many of the leading rows to the index as the disk has space for. If there is no space at all, it
-// waits. If the store is closed during the wait, it returns the write error.
+// commitSome commits the longest prefix of rows that fits on the disk. If nothing fits, it waits for space, and returns
+// the write error if the store is closed in the meantime.
 func (s *Store) commitSome(rows []row) (n int, err error) {
 	for n = len(rows); ; {
 		switch err := s.commitRows(rows[:n]); {
@@ -106,7 +106,7 @@ func (s *Store) reserveIndex(end int64) {
 	s.indexSpare.Store(have)
 }
 
-// extendIndex reserves n more bytes. It reports false if the file system cannot do that.
+// extendIndex preallocates n more bytes for the index. It reports false if the file system cannot provide them.
 func (s *Store) extendIndex(n int64) bool {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
 	if err != nil {

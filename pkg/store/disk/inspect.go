@@ -49,7 +49,7 @@ type PGSize struct {
 	Damaged    bool   `json:"damaged,omitempty"`
 }
 
-// Inspect returns what the directory contains, as far as it can be read.
+// Inspect summarizes the readable contents of the directory.
 func (f *Folder) Inspect() (*Inspection, error) {
 	files, err := f.Files()
 	if err != nil {
@@ -122,7 +122,7 @@ func filesIn(dir string) (files []FileSize, err error) {
 	return files, err
 }
 
-// ObjectRecord is the record of an object, for operators.
+// ObjectRecord describes an object's record for operators.
 type ObjectRecord struct {
 	Pool      osdmap.PoolID    `json:"pool"`
 	PG        string           `json:"pg"` // empty if the object belongs to no PG
@@ -134,7 +134,7 @@ type ObjectRecord struct {
 	Modified  osdmap.UnixMilli `json:"modified_ms"`
 	OmapRows  uint64           `json:"omap_rows"`
 	Attrs     []AttrValue      `json:"attributes"`
-	Blocks    []BlockRun       `json:"blocks"`  // where the data is; ranges that are not listed are holes
+	Blocks    []BlockRun       `json:"blocks"`  // data locations; unlisted ranges are holes
 	Old       bool             `json:"format1"` // the data is in kv.db, as in format 1
 	Damage    string           `json:"damage,omitempty"`
 }

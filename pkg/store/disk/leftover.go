@@ -16,8 +16,8 @@ import (
 // ErrLostSuper is returned by Mkfs for a directory that contains data but no super file.
 var ErrLostSuper = errors.New("the super file is missing, but there is data: restore super, or move " + dbName + " and " + journalName + " away")
 
-// mostUnused is the largest size, in bytes, at which an unreadable index is assumed to be left over from an interrupted
-// Mkfs. Mkfs writes only a few pages, whereas the index of a store in use grows by megabytes.
+// mostUnused is a size limit in bytes: an unreadable index up to this size is assumed to be left over from an
+// interrupted Mkfs. Mkfs writes only a few pages, whereas the index of a store in use grows by megabytes.
 const mostUnused = 1 << 20
 
 // removeUnused removes the index left by an interrupted Mkfs. It fails if the directory contains data, because it may

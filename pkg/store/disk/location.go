@@ -21,12 +21,12 @@ type location struct {
 	hardware string // hardware UUID, which only root can read
 	device   uint64 // device number of the lock's file system
 	inode    uint64 // inode of the lock
-	volume   string // file system id, if device does not identify it; see volumeOf
+	volume   string // file system ID, if the device number is not stable; see volumeOf
 }
 
 const locationName = "place"
 
-// currentLocation returns the location of the directory whose lock is open.
+// currentLocation returns a directory's location, given its open lock file.
 func currentLocation(lock *os.File) (location, error) {
 	info, err := lock.Stat()
 	if err != nil {
@@ -49,7 +49,7 @@ func line(name string) string {
 	return strings.Join(strings.Fields(string(text)), "-")
 }
 
-// is reports whether the current location and a stored one are the same.
+// is reports whether the current location p matches the stored location other.
 func (p location) is(other location) bool {
 	switch {
 	case p.inode != other.inode:
@@ -60,7 +60,7 @@ func (p location) is(other location) bool {
 	return !differ(p.machine, other.machine) && !differ(p.hardware, other.hardware)
 }
 
-// differ reports whether both names are known, and are different.
+// differ reports whether a and b are both known (non-empty) and unequal.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
 // text returns the content of the "place" file. Unknown values are written as dashes.
@@ -101,8 +101,8 @@ func writeLocation(dir string, lock *os.File) error {
 	return durable.WriteFile(filepath.Join(dir, locationName), []byte(p.text()), fileMode)
 }
 
-// findLocation determines whether the directory has moved. If it has not, it rewrites the location after each reboot,
-// so that the device number can still identify later copies. On a full disk the old file is kept.
+// findLocation determines whether the directory has moved. If not, the stored location is refreshed after each reboot,
+// so that later copies can still be detected by device number. On a full disk the old file is kept.
 func (s *Store) findLocation(dir string) error {
 	now, err := currentLocation(s.lock)
 	if err != nil {

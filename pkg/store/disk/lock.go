@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/durable"
 )
 
-// lockDir locks the directory for this process. The kernel releases the lock however the process exits.
+// lockDir locks the directory for this process. The kernel releases the lock when the process exits, even after a
+// crash.
 func lockDir(dir string) (*os.File, error) {
 	file, err := os.OpenFile(filepath.Join(dir, lockName), os.O_RDWR|os.O_CREATE, fileMode)
 	if err != nil {

@@ -17,7 +17,7 @@ type LossError struct {
 	Partial bool // an interrupted checkpoint has written parts of the lost transactions to the index
 }
 
-// Error names the file, the loss and the next steps.
+// Error describes the file, the loss and what the operator can do next.
 func (e *LossError) Error() string {
 	return fmt.Sprintf("%v; %s; otherwise continue without the lost writes: zeph-osd store accept-loss --data %s",
 		e.Journal, replaceAdvice, e.Dir)

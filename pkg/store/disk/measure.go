@@ -11,9 +11,9 @@ const (
 	staleAfter   = 500 * time.Millisecond // Stats makes an idle store remeasure once the last result is this old
 )
 
-// headroom is the free space in bytes that the store leaves untouched where overwrites need free space: on a
-// copy-on-write file system, or if the block file has holes. The store counts as full once less than half of the
-// headroom is free.
+// headroom is the free space, in bytes, that the store keeps in reserve when overwrites need free space, as they do on
+// a copy-on-write file system or if the block file has holes. The store counts as full once less than half of the
+// headroom is left.
 const headroom = 32 << 20
 
 // measure updates the store's used space and capacity.
@@ -54,7 +54,7 @@ func (s *Store) measure() {
 // could not even remove objects. The amount is smaller than the margin that store.FullAt withholds from clients.
 const (
 	keptShare = 40        // 1/40 of the capacity
-	mostKept  = 256 << 20 // in bytes
+	mostKept  = 256 << 20 // upper bound, in bytes
 )
 
 // measureIndex returns the space used by the index, excluding its reserve, free pages and holes. It must not be called

@@ -20,7 +20,7 @@ type meter struct {
 func (m *meter) synced(took time.Duration, journal int64) {
 	m.batches.Add(1)
 	m.syncing.Add(int64(took))
-	m.longest.Store(max(m.longest.Load(), int64(took))) // safe, because there is only one writer
+	m.longest.Store(max(m.longest.Load(), int64(took))) // no race, because there is only one writer
 	m.journal.Store(journal)
 }
 

@@ -67,10 +67,10 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 // Keys of the bucket S.
 var (
 	identityKey   = []byte("identity")   // contents of the super file, as written by Mkfs
-	journalKey    = []byte("journal")    // id of the journal u64
-	checkpointKey = []byte("checkpoint") // number of the newest batch in the index u64
-	startedKey    = []byte("started")    // newest batch that may be partially written to the index u64
-	stopsKey      = []byte("stops")      // lower bound for the number of unclean stops u64: see markOpen
+	journalKey    = []byte("journal")    // u64: journal ID
+	checkpointKey = []byte("checkpoint") // u64: number of the newest batch in the index
+	startedKey    = []byte("started")    // u64: newest batch that may be partially written to the index
+	stopsKey      = []byte("stops")      // u64: lower bound on the number of unclean stops; see markOpen
 )
 
 // makeBuckets creates any missing buckets and the journal id. The id is random and never exposed, so a client cannot
@@ -109,7 +109,7 @@ func makeFiles(dir string, cfg Config) error {
 	return errors.Join(blocks.Close(), durable.SyncDir(dir))
 }
 
-// numberRow returns an entry of the bucket S.
+// numberRow returns a row of bucket S that stores n under key.
 func numberRow(key []byte, n uint64) row {
 	return row{bucketSelf[0], key, sealed(bucketSelf, key, binary.LittleEndian.AppendUint64(nil, n))}
 }

@@ -15,7 +15,7 @@ func (s *Store) moveChunked() {
 		k, next, err := s.nextChunked(from)
 		if err != nil || next == nil && !refused {
 			s.allMoved.Store(err == nil)
-			s.wakeCommitter() // so that it reclaims the space of the last objects
+			s.wakeCommitter() // so that the committer reclaims the space of the last objects migrated
 			return
 		}
 		from = next
@@ -30,7 +30,7 @@ func (s *Store) moveChunked() {
 			refused, pause = true, s.cfg.fullPause
 		case err != nil:
 			return
-		case s.txns.Load() > before+1: // other transactions are running, so leave them 3/4 of the time
+		case s.txns.Load() > before+1: // other transactions are running, so yield 3/4 of the time to them
 			pause = 3 * time.Since(began)
 		}
 		select {

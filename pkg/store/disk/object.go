@@ -18,7 +18,7 @@ type object struct {
 	lost    bool   // its row may have been lost, because a neighboring row is corrupt
 	dirty   bool   // its row must be written
 	seal    uint64 // hash of its stored row; 0 if it has none
-	longest uint64 // largest size during this batch; groups beyond it have no rows
+	longest uint64 // largest size reached during this batch; no group rows exist past it
 	record  record
 	groups  map[uint32]*blockGroup // groups that were read or changed, except for the first
 }
@@ -50,9 +50,9 @@ func loadObject(v *view, k store.Key) (*object, error) {
 	return o, nil
 }
 
-// object returns the value of an object's row, or nil. lost is set if the row may have existed: a row whose key was
-// corrupted stays at its position in the index, under a key that does not match its value. "Not found" is therefore
-// certain only if both neighboring rows are intact.
+// object returns the value of an object's row, or nil. lost is set if the row is missing but may once have existed. A
+// row with a corrupted key stays at its position in the index, so "not found" is certain only if both neighboring rows
+// are intact.
 func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	if r, changed := v.changed(bucketObjects, key); changed {
 		return r.value, false, nil
@@ -146,7 +146,7 @@ func (b *batch) remove(o *object) error {
 	return nil
 }
 
-// flushObject writes the changes of an object.
+// flushObject turns an object's pending changes into rows of the batch.
 func (b *batch) flushObject(o *object) {
 	before := o.seal
 	if !o.there {

@@ -78,7 +78,7 @@ func (s *Store) openIndex(isOld bool) (err error) {
 		return err // bbolt would create an empty file
 	}
 	if err := os.Remove(name + durable.Suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err // left by an interrupted Compact
+		return err // the file was left by an interrupted Compact
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err

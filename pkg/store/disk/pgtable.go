@@ -21,7 +21,7 @@ func (t *pgTable) set(p *pgRecord) {
 	t.note(p.state.Span)
 }
 
-// update stores the changes of a batch.
+// update applies a batch's PG changes to the table.
 func (t *pgTable) update(pgs map[osdmap.PGID]*pgState) {
 	for id, p := range pgs {
 		if p.gone {

@@ -8,8 +8,8 @@ import (
 // All transactions share one committer, so no transaction may delete an unbounded number of rows. Large ranges get a
 // tombstone instead, and their rows are purged in slices. The limits are in bytes, as counted by row.bytes.
 const (
-	defaultEagerBytes = 32 << 10  // limit on the rows that one transaction deletes without a tombstone
-	purgeBytes        = 256 << 10 // size of the rows that one batch purges, on top of its own changes
+	defaultEagerBytes = 32 << 10  // most that one transaction may delete without a tombstone
+	purgeBytes        = 256 << 10 // how much one batch purges, in addition to its own changes
 )
 
 // deleteRange deletes the rows with from <= key < to. Its cost does not depend on the number of rows.
@@ -57,7 +57,7 @@ func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more
 }
 
 // isPurgeDue reports whether a batch should purge rows even if it has no transactions. Purging pauses during a
-// checkpoint, so that it never makes writers wait for one, and while it would use up the last space of the disk.
+// checkpoint, so that it never causes writers to stall. It also pauses if it would use up the remaining disk space.
 func (s *Store) isPurgeDue() bool {
 	return !s.tombstones.isEmpty() && !s.diskLow.Load() && (s.running == nil || s.isClosing() && !s.indexFull.Load())
 }

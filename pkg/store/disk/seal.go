@@ -9,7 +9,7 @@ import (
 
 // The first byte of every value is its format version. Values with an unknown version are rejected.
 const (
-	rowVersion    = 1 // all rows except those below
+	rowVersion    = 1 // used by every row type not listed below
 	chunkedRecord = 1 // format 1: an object whose data is in chunks
 	blocksRecord  = 2 // an object whose data is in the block file
 	uncountedPG   = 1 // format 1: a PG without a sum of its object hashes

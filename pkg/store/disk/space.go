@@ -26,7 +26,7 @@ type space struct {
 	step    uint64   // preferred number of blocks to grow the file by
 	extend  func(size uint64) error
 	disk    func() uint64 // returns how many blocks the file could grow by; nil if unlimited
-	keep    uint64        // number of the available disk blocks to leave for the index and the journal
+	keep    uint64        // free disk blocks to leave for the index and the journal
 	freed   []extent      // released blocks that are waiting for the next checkpoint
 	covered []extent      // released blocks that are waiting for the running checkpoint to finish
 	waiting uint64        // number of blocks in freed and covered
@@ -81,7 +81,7 @@ func (s *space) holdBack(blocks []uint64) {
 
 func (s *space) isUsed(block uint64) bool { return s.used[block/64]>>(block%64)&1 == 1 }
 
-// isShared reports whether another object may use the block, too.
+// isShared reports whether the block may also belong to another object.
 func (s *space) isShared(block uint64) bool {
 	_, ok := s.shared[block] // no lock needed: only written during Open
 	return ok
@@ -104,7 +104,7 @@ func (s *space) allocate(n uint64) (extent, error) {
 	return s.takeAnywhere(min(n, free)), nil
 }
 
-// ensure reserves n blocks for allocateReserved. It replaces an earlier reservation.
+// ensure reserves n blocks for allocateReserved, replacing any earlier reservation.
 func (s *space) ensure(n uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,14 +145,14 @@ func (s *space) takeAnywhere(n uint64) extent {
 	return e
 }
 
-// setKeep sets how many blocks of the disk the file leaves to the index and the journal.
+// setKeep sets how many free disk blocks must be left for the index and the journal.
 func (s *space) setKeep(blocks uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.keep = blocks
 }
 
-// kept returns how many blocks of the disk the file leaves to the index and the journal.
+// kept returns how many free disk blocks must be left for the index and the journal.
 func (s *space) kept() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,8 +160,7 @@ func (s *space) kept() uint64 {
 }
 
 // grow tries to extend the file by step or wanted blocks, whichever is larger, while leaving keep blocks of the disk
-// free. It fails unless it can add the minimum number of blocks given by least. Some of the new blocks may already be
-// in use; see mark.
+// free. It fails if it can add fewer than least blocks. Some of the new blocks may already be in use; see mark.
 func (s *space) grow(least, wanted, keep uint64) error {
 	more := max(s.step, wanted+1)
 	if s.disk != nil {
@@ -198,7 +197,7 @@ func (s *space) take(from, n uint64) (extent, bool) {
 	return extent{}, false
 }
 
-// free records that objects no longer use some blocks. They become free after a checkpoint.
+// free releases blocks that objects no longer use. They become reusable after a checkpoint.
 func (s *space) free(freed []extent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

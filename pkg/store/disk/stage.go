@@ -8,7 +8,7 @@ import (
 // Several transactions can be staged concurrently. A nil *staged means that there are no large payloads.
 type staged struct {
 	ready  chan struct{}   // closed when everything is written
-	pieces map[int][]piece // by operation index
+	pieces map[int][]piece // written block runs, keyed by operation index
 	err    error
 }
 
@@ -40,7 +40,7 @@ func hasLong(t *store.Txn) bool {
 	return false
 }
 
-// longPart returns the range of an operation's blocks that go directly to free blocks.
+// longPart returns the range of blocks that an operation writes directly to free space, bypassing the journal.
 func longPart(op *store.Op) (first, end uint64) {
 	if op.Kind == store.OpWrite || op.Kind == store.OpWriteFull {
 		return wholeBlocks(op.Off, uint64(len(op.Data)))
@@ -67,7 +67,7 @@ func (st *staged) write(blocks *blockFile, t *store.Txn) error {
 	return nil
 }
 
-// wait waits until everything is written.
+// wait blocks until all of the payloads are written.
 func (st *staged) wait() {
 	if st != nil {
 		<-st.ready
@@ -94,7 +94,7 @@ func (st *staged) failure() error {
 	return st.err
 }
 
-// of returns the block runs of operation i.
+// of returns the block runs that were staged for operation i.
 func (st *staged) of(i int) []piece {
 	if st == nil {
 		return nil
@@ -102,7 +102,7 @@ func (st *staged) of(i int) []piece {
 	return st.pieces[i]
 }
 
-// all returns the block runs of all operations.
+// all returns the block runs that were staged for all operations.
 func (st *staged) all() (pieces []piece) {
 	if st != nil {
 		for _, p := range st.pieces {

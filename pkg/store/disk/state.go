@@ -129,7 +129,7 @@ func isRejected(err error) bool {
 	return errors.As(err, &op) && op.Op != "sync" && diskspace.IsFull(err)
 }
 
-// advance records that a batch is durable, without a sync.
+// advance records the number of the newest durable batch. It does not sync the state file.
 func (f *stateFile) advance(batch uint64) error {
 	if f.file == nil {
 		return nil

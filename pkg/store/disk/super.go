@@ -23,7 +23,7 @@ var (
 	ErrInUse       = errors.New("directory is in use")       // another process has it open
 	ErrOtherFormat = errors.New("unknown format")            // written by another release
 	ErrOtherStore  = errors.New("belongs to another store")  // another cluster, OSD or disk
-	ErrBadSuper    = errors.New("the super file is corrupt") // its content is ignored
+	ErrBadSuper    = errors.New("the super file is corrupt") // the file's content is not trusted
 )
 
 const (

@@ -16,10 +16,10 @@ type row struct {
 	value  []byte // in its stored form; nil for a deletion
 }
 
-// rowOverhead is roughly how much memory a row uses apart from its key and value, in bytes.
+// rowOverhead is a row's approximate memory use in bytes, excluding its key and value.
 const rowOverhead = 100
 
-// bytes returns roughly how much memory the row uses.
+// bytes returns the row's approximate memory use.
 func (r row) bytes() int { return len(r.key) + len(r.value) + rowOverhead }
 
 // table holds rows sorted by bucket and key. Copies are cheap (copy-on-write) and independent. A copy that is not

@@ -18,7 +18,7 @@ type tombstone struct {
 	from, to []byte // to is exclusive
 }
 
-// tombstones indexes all tombstones of a view by bucket and end.
+// tombstones indexes a view's tombstones by bucket and end key.
 type tombstones struct{ byEnd *table }
 
 func newTombstones() tombstones { return tombstones{newTable()} }

@@ -15,7 +15,7 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 	st := s.state
 	backup, err := s.shown.number(stopsKey)
 	hadState := err == nil
-	covered, _ := s.shown.number(checkpointKey) // openJournal has read it
+	covered, _ := s.shown.number(checkpointKey) // cannot fail: openJournal has already read this key
 	// Release 0.2 ignores the state file. An unclean stop under that release shows up as journal batches that no clean
 	// stop accounts for.
 	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
@@ -35,8 +35,8 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 // too.
 //
 // The index keeps a backup of the count, in case the state file is lost. If the state file cannot be written because
-// the disk is full, the backup is incremented instead: when the backup is higher than the count in the state file, the
-// next Open counts an unclean stop.
+// the disk is full, the backup is incremented instead: the next Open counts an unclean stop if the backup exceeds the
+// count in the state file.
 func (s *Store) markOpen() error {
 	var unclean bool
 	if s.uncleanStops, unclean = s.countStops(); unclean {
@@ -80,7 +80,7 @@ func (s *Store) warnUnclean() {
 	s.warnings = append(s.warnings, text)
 }
 
-// saveState records the current extent of the journal durably.
+// saveState durably records where the journal currently ends.
 func (s *Store) saveState(closed bool) error {
 	st := state{
 		UncleanStops: s.uncleanStops, Covered: s.state.Covered, Durable: s.journal.Last(), Closed: closed, Torn: s.journal.Torn(),

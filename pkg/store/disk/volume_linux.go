@@ -7,9 +7,9 @@ import (
 	"syscall"
 )
 
-// volumeOf returns an id for a file's file system if its device number does not identify it, and otherwise "". Btrfs,
+// volumeOf returns an ID for the file system holding file, or "" if the device number already identifies it. Btrfs,
 // ZFS, NFS and overlays have no device of their own: their device numbers have major 0 and change with each mount. The
-// id from statfs is stable and differs between snapshots. NFS has no such id, so the path on the server is used
+// ID from statfs is stable and differs between snapshots. NFS has no such ID, so the path on the server is used
 // instead.
 func volumeOf(file *os.File, device uint64) string {
 	major, minor := device>>8&0xfff|device>>32&^0xfff, device&0xff|device>>12&^0xff&0xffffffff

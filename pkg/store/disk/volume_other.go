@@ -4,5 +4,5 @@ package disk
 
 import "os"
 
-// volumeOf returns "": the device number identifies a file system.
+// volumeOf returns "", because on this platform the device number identifies the file system.
 func volumeOf(*os.File, uint64) string { return "" }

@@ -84,7 +84,8 @@ func (s *Store) shrinkIndex() error {
 	return err
 }
 
-// keepAlive reports progress on behalf of a write that is waiting for the checkpoint.
+// keepAlive reports progress on behalf of a write that is waiting for the checkpoint, so that the write does not look
+// stalled.
 func (s *Store) keepAlive() {
 	if since := s.since.Load(); since > 0 && !s.indexFull.Load() {
 		s.since.CompareAndSwap(since, s.sinceStart())

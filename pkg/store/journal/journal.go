@@ -22,11 +22,10 @@ type Config struct {
 	Largest  int64  // maximum segment size, in bytes; default 16 MiB
 	ReadOnly bool   // never modify the files; Append fails
 	Recorder blockio.Recorder
-	Known    Known // lets Open detect the loss of the newest batches
+	Known    Known // what the owner has recorded about the journal; lets Open detect lost batches
 
 	// AcceptLoss makes Open succeed even if batches were lost, keeping the batches that precede the loss. Before
-	// calling Append, the caller must then record that every batch up to Last is covered, meaning that it needs no
-	// replay.
+	// calling Append, the caller must then record that every batch up to Last is covered (needs no replay).
 	AcceptLoss bool
 
 	// HasSpace reports whether the disk has room for a spare segment of n bytes. It may be called from another
@@ -45,7 +44,7 @@ type Journal struct {
 	off    int64  // offset of the next batch in the active segment
 	last   uint64 // number of the newest batch
 	hash   uint64 // hash of the newest batch; 0 if unknown
-	name   uint32 // highest segment name so far
+	name   uint32 // highest segment file number so far
 	buffer []byte // reused to build the next batch
 
 	torn bool       // see Torn

@@ -13,7 +13,7 @@ import (
 // has lost its newest batches is indistinguishable from one that never had them.
 type Known struct {
 	Durable  uint64    // every batch up to this number was durable, and possibly later ones
-	Segments []Segment // the result of an earlier InUse call, or just its newest entries
+	Segments []Segment // an earlier result of InUse, or just its newest entries
 	Closed   bool      // no batch was written after Durable
 }
 
@@ -29,7 +29,7 @@ type LossError struct {
 	File  string // the segment or directory at fault
 	Cause string
 	First uint64 // number of the first lost batch
-	Last  uint64 // newest batch known to be lost; First-1 if it is uncertain whether any was lost
+	Last  uint64 // newest batch known to be lost; First-1 if the loss is only suspected
 	Tail  bool   // all files exist and no later batch is readable, just as after a torn write
 }
 
@@ -106,7 +106,7 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 		// Either nothing was written after the last batch, or the journal has advanced since Known was recorded.
 		return nil, nil
 	}
-	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First }) // under any name
+	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First }) // whatever its name
 	if i < 0 {
 		i = slices.IndexFunc(segments, func(s *segment) bool { return s.name == want.Name })
 	}

@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/durable"
 )
 
-// fewestSegments is the number of segments that a journal always has. The second segment means that a store on a full
-// disk can keep writing after Trim.
+// fewestSegments is the number of segments that a journal always has. With a second segment, a store on a full disk can
+// keep writing after Trim.
 const fewestSegments = 2
 
 // Create creates dir and an empty journal in it.
@@ -205,7 +205,7 @@ func (j *Journal) replay(segments []*segment, replay func(body []byte) error) er
 		}
 		j.used = append(j.used, s)
 	}
-	if s := j.active(); s != nil && s.last < j.last { // the newest batches are lost but covered: use a new segment
+	if s := j.active(); s != nil && s.last < j.last { // the newest batches are lost but checkpointed: use a new segment
 		j.used, j.hash = nil, 0
 	}
 	for _, s := range segments {

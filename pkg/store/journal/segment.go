@@ -111,8 +111,8 @@ func (s *segment) read(off int64, id uint64) (h header, body []byte, err error) 
 	return h, batch[headerBytes:], nil
 }
 
-// startsBatch reports whether the header at an offset belongs to a given batch, even if one of its fields is corrupt.
-// before is the hash of the preceding batch, or 0.
+// startsBatch reports whether the header at off belongs to the batch with the given number, tolerating one corrupt
+// field. before is the preceding batch's hash, or 0.
 func (s *segment) startsBatch(off int64, number, id, before uint64) (bool, error) {
 	if off+blockio.Align > s.size {
 		return false, nil

@@ -2,7 +2,7 @@ package mem
 
 import "slices"
 
-// Clone returns a new store with everything that is durable in this one, like a disk image.
+// Clone returns a new store that holds a copy of this store's durable state, like a disk image.
 func (s *Store) Clone() *Store {
 	c := New(s.cfg)
 	c.used = s.used

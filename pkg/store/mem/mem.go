@@ -22,12 +22,12 @@ type Store struct {
 	waiting    []waiting // submitted transactions that are not durable, in order
 	delivering bool      // outcomes are being delivered, so new transactions are only queued
 
-	used    uint64 // bytes of all objects, see object.cost
+	used    uint64 // total cost of all objects, in bytes; see object.cost
 	queued  uint64 // bytes of all waiting transactions, see Txn.Bytes
 	growth  uint64 // upper bound on the bytes that the waiting transactions add; see Txn.Growth
 	txns    uint64 // transactions that became durable
 	damaged uint64 // reads that found corruption
-	dead    string // why every call returns store.ErrDead; empty while the store works
+	dead    string // why every call returns store.ErrDead; empty while the store is healthy
 }
 
 // waiting is a pending transaction.

@@ -50,7 +50,7 @@ func (o *object) stat() store.Info {
 	return info
 }
 
-// cost returns the number of bytes that the object adds to the used space.
+// cost returns how many bytes the object contributes to the store's usage.
 func (o *object) cost() uint64 {
 	sum := 128 + len(o.key.Name) + len(o.key.Namespace) + len(o.data)
 	for _, a := range o.attrs {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// pg is a PG without its objects.
+// pg holds a PG's state, excluding its objects.
 type pg struct {
 	state  store.PGState
 	log    []store.LogEntry

@@ -15,7 +15,7 @@ type noObject struct{ key store.Key }
 func (e *noObject) Error() string { return fmt.Sprintf("object %v: %v", e.key, store.ErrNotFound) }
 func (e *noObject) Unwrap() error { return store.ErrNotFound }
 
-// get returns a readable object.
+// get returns an object, or an error if it cannot be read.
 func (s *Store) get(k store.Key) (*object, error) {
 	if s.dead != "" {
 		return nil, s.deadError()
@@ -31,7 +31,7 @@ func (s *Store) get(k store.Key) (*object, error) {
 	return o, nil
 }
 
-// getPG returns an existing PG.
+// getPG looks up a PG, and returns an error if it does not exist.
 func (s *Store) getPG(id osdmap.PGID) (*pg, error) {
 	if s.dead != "" {
 		return nil, s.deadError()
@@ -88,7 +88,7 @@ func (s *Store) Omap(k store.Key, from, to string, max int) ([]store.Row, bool, 
 	return s.intactPage(o.damagedRows, store.CorruptError{Part: store.PartOmap, Key: k}, o.omap, from, to, max)
 }
 
-// List lists the objects of a range.
+// List lists the objects in a key range.
 func (s *Store) List(from, to store.Key, max int) ([]store.Item, bool, error) {
 	if s.dead != "" {
 		return nil, false, s.deadError()

@@ -43,7 +43,8 @@ func (r *damagedRows) healRange(from, to string) {
 	})
 }
 
-// intactPage returns a page of key-value pairs, or an error based on the template e if one of them is corrupt.
+// intactPage returns a page of key-value pairs. If one of them is corrupt, it returns an error built from the template
+// e.
 func (s *Store) intactPage(bad damagedRows, e store.CorruptError, rows []store.Row, from, to string, max int) ([]store.Row, bool, error) {
 	page, more := pageOfRows(rows, from, to, max)
 	end := to

@@ -14,7 +14,7 @@ func findRow(rows []store.Row, key string) (int, bool) {
 	})
 }
 
-// rowsBetween returns the indexes of the rows in a range.
+// rowsBetween returns the index range [lo, hi) of the rows in a key range.
 func rowsBetween(rows []store.Row, from, to string) (lo, hi int) {
 	lo, _ = findRow(rows, from)
 	hi = len(rows)
@@ -42,7 +42,7 @@ func deleteRows(rows []store.Row, from, to string) []store.Row {
 	return slices.Delete(rows, lo, hi)
 }
 
-// pageOfRows returns copies of the rows in one page of a range.
+// pageOfRows returns a copy of the first page of rows in a key range.
 func pageOfRows(rows []store.Row, from, to string, max int) (page []store.Row, more bool) {
 	lo, hi := rowsBetween(rows, from, to)
 	p := store.NewPage(max)

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// damage flips bits. It skips the test if the store does not support that.
+// damage corrupts the target, or skips the test if the store cannot inject corruption.
 func (f *fixture) damage(what Target) {
 	f.Helper()
 	if f.Damage == nil {

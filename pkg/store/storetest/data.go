@@ -21,7 +21,7 @@ func (r *rng) next() uint64 {
 // below returns a random number from 0 to n−1.
 func (r *rng) below(n int) int { return int(r.next() % uint64(n)) }
 
-// chance returns true once in n times, on average.
+// chance returns true with probability 1/n.
 func (r *rng) chance(n int) bool { return r.below(n) == 0 }
 
 // bytes returns n random bytes. No two blocks in the result are equal.
@@ -33,7 +33,7 @@ func (r *rng) bytes(n int) []byte {
 	return b[:n]
 }
 
-// pattern returns n bytes that depend on the seed.
+// pattern returns n pseudorandom bytes derived from seed.
 func pattern(seed uint64, n int) []byte {
 	r := rng(seed)
 	return r.bytes(n)

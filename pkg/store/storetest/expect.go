@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// wantData checks the whole data of an object, and then some random ranges of it.
+// wantData checks an object's data, first in full and then in random ranges.
 func (f *fixture) wantData(k store.Key, want []byte) {
 	f.Helper()
 	got, info, err := f.Store.Read(nil, k, 0, store.MaxObject)
@@ -119,7 +119,7 @@ func sameRows(a, b []store.Row) bool {
 	return slices.EqualFunc(a, b, func(a, b store.Row) bool { return a.Key == b.Key && bytes.Equal(a.Value, b.Value) })
 }
 
-// list returns the objects of a range, read in pages of max items.
+// list returns the objects in a key range, read in pages of max items.
 func (f *fixture) list(from, to store.Key, max int) []store.Item {
 	f.Helper()
 	var all []store.Item

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// awkward contains keys whose order is easy to get wrong, unsorted.
+// awkward is an unsorted list of keys whose sort order is easy to get wrong.
 var awkward = []store.Key{
 	{Pool: 1, Hash: 1, Name: "a"},
 	{Pool: 1, Hash: 0x80000000, Name: "a"}, // sorts before hash 1, because its bit-reversed hash is 1

@@ -48,7 +48,7 @@ func (m *model) submit(t *store.Txn) bool {
 	return true
 }
 
-// seedOf returns the seed of an object's PG, calculated as in Ceph.
+// seedOf returns the seed of the PG that owns a hash, using Ceph's algorithm.
 func seedOf(hash, pgNum uint32) uint32 {
 	mask := uint32(1)
 	for mask < pgNum {
@@ -208,7 +208,7 @@ func without(m map[string]string, from, to string) map[string]string {
 	return m
 }
 
-// rowsOf returns the rows of a range, sorted.
+// rowsOf returns the rows in a key range, sorted.
 func rowsOf(m map[string]string, from, to string) []store.Row {
 	var rows []store.Row
 	for _, key := range slices.Sorted(maps.Keys(m)) {

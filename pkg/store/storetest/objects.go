@@ -166,7 +166,7 @@ func testOmap(f *fixture) {
 	f.fsck()
 }
 
-// testOmapPages checks that pages are also limited by their bytes, and by MaxPage.
+// testOmapPages checks that pages are also limited by their size in bytes and by MaxPage.
 func testOmapPages(f *fixture) {
 	f.withPool()
 	k := key("a")

@@ -236,9 +236,9 @@ func testBytesOwned(f *fixture) {
 	}
 }
 
-// testBusy submits from within done, while the store starts no other transaction.
+// testBusy submits transactions from inside a done callback, during which the store starts no other transaction.
 func testBusy(f *fixture) {
-	const limit = 4 // Options.QueueTxns of this test
+	const limit = 4 // must match this test's Options.QueueTxns
 	var accepted int
 	var refusal error
 	outcomes := make(chan error, 2*limit)

@@ -62,7 +62,7 @@ func testLogEnds(f *fixture) {
 		t.AppendLog(pgOne, entry(1, 1), entry(1, 2), entry(1, 3), entry(1, 4), entry(1, 5), entry(1, 6))
 	})
 	f.do(func(t *store.Txn) { t.TrimLog(pgOne, version(1, 2)) })
-	// The log diverged, and the authoritative entries replace its end in one transaction.
+	// The log has diverged, so one transaction replaces its tail with the authoritative entries.
 	f.do(func(t *store.Txn) {
 		t.RewindLog(pgOne, version(1, 4))
 		t.AppendLog(pgOne, entry(2, 5), entry(2, 6))
@@ -220,8 +220,8 @@ func testRows(f *fixture) {
 	f.fsck()
 }
 
-// testRemovePG removes a PG in several transactions. It must exist until its last object is
-// removed, and the other PG must not change.
+// testRemovePG removes a PG in several transactions. The PG must exist until its last object is removed, and the other
+// PG must not change.
 func testRemovePG(f *fixture) {
 	even, odd := osdmap.PGID{Pool: 1, Seed: 0}, osdmap.PGID{Pool: 1, Seed: 1}
 	f.do(func(t *store.Txn) {

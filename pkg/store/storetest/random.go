@@ -34,7 +34,7 @@ type walk struct {
 // pools holds the number of PGs in each pool, by pool id; pool 0 has none.
 var pools = []uint32{0, 3, 4, 1}
 
-// step submits some transactions at once, and compares their outcomes with the model's.
+// step submits several transactions together and compares their outcomes with the model's.
 func (w *walk) step() {
 	if w.chance(15) {
 		w.Reopen(w.T)

@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/store"
 )
 
-// DamagedCopy opens a copy of a stored state with one bit flipped. The seed selects the bit, and the result named where
-// describes its location. The function may return an error if the copy cannot be opened.
+// DamagedCopy opens a copy of a store with one bit flipped. The seed selects the bit, and where describes the bit's
+// location. It may return an error if the copy cannot be opened.
 type DamagedCopy func(t *testing.T, seed uint64) (copied *Subject, where string, err error)
 
 // Rot fills a store and flips one bit in each of many copies of it. It then writes to each copy that opens. Everything
 // that was still readable after the corruption must stay unchanged.
 //
-// The argument leave must close the store and return a function that opens corrupt copies of it.
+// The leave callback must close the store and return a function that opens corrupt copies of it.
 func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCopy, seeds int) {
 	f := &fixture{t, open(t, Options{})}
 	r := &rot{}
@@ -113,7 +113,7 @@ func (r *rot) fill(f *fixture) {
 	}
 }
 
-// look reads everything that does not change. Anything unreadable gets an empty value.
+// look reads all the data that the test never modifies. Unreadable items map to an empty value.
 func (r *rot) look(f *fixture) map[string]string {
 	seen := map[string]string{}
 	note := func(name string, err error, what ...any) {

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// seedsOfOne returns PGs of pool 1.
+// seedsOfOne returns the IDs of the PGs in pool 1 that have the given seeds.
 func seedsOfOne(seeds ...uint32) (ids []osdmap.PGID) {
 	for _, seed := range seeds {
 		ids = append(ids, osdmap.PGID{Pool: 1, Seed: seed})
@@ -16,7 +16,7 @@ func seedsOfOne(seeds ...uint32) (ids []osdmap.PGID) {
 	return ids
 }
 
-// hashed returns the key of an object in pool 1.
+// hashed returns the key of an object in pool 1 with the given hash.
 func hashed(hash uint32) store.Key { return store.Key{Pool: 1, Hash: hash, Name: "x"} }
 
 // testSplit splits a PG twice in a transaction that also writes to its objects.

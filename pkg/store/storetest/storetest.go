@@ -40,11 +40,11 @@ type Subject struct {
 	Damage func(t *testing.T, what Target)
 }
 
-// Target is something to corrupt.
+// Target selects the data to corrupt.
 type Target struct {
 	Part       store.Part // PartData, PartObject, PartOmap, PartPG, PartLog, PartRows
 	Key        store.Key
-	As         store.Key // for PartObject: change the record's key to this; if zero, corrupt the record
+	As         store.Key // for PartObject: new key for the record; if zero, corrupt the record itself
 	Unreadable bool      // for PartObject: change the record's key to one that no object can have
 	Off        uint64    // for PartData: offset of the corrupt byte
 	Row        string    // for PartOmap and PartRows: key of the corrupt entry
@@ -56,7 +56,7 @@ type Target struct {
 // Open creates an empty store.
 type Open func(t *testing.T, o Options) *Subject
 
-// Run runs all tests of the contract.
+// Run runs the whole contract test suite.
 func Run(t *testing.T, open Open) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -151,7 +151,7 @@ func (f *fixture) do(build func(t *store.Txn)) {
 	}
 }
 
-// fsck checks that Fsck finds nothing.
+// fsck checks that Fsck reports no findings.
 func (f *fixture) fsck() {
 	f.Helper()
 	err := f.Store.Fsck(context.Background(), store.Deep, func(found store.Finding) {
@@ -162,7 +162,7 @@ func (f *fixture) fsck() {
 	}
 }
 
-// findings returns what Fsck finds.
+// findings runs Fsck and returns its findings.
 func (f *fixture) findings(depth store.Depth) []store.Finding {
 	f.Helper()
 	var all []store.Finding
