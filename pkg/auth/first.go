@@ -2,7 +2,7 @@ package auth
 
 import "zeph/pkg/caps"
 
-// The clients that every new cluster with keys starts with.
+// The initial clients of every new cluster that has keys.
 const (
 	AdminName     = "client.admin"         // has full access; the default client name
 	BootstrapName = "client.bootstrap-osd" // may add OSDs

@@ -21,7 +21,7 @@ import (
 
 // Key is an entity's secret: an X25519 key pair. The zero Key means no key.
 type Key struct {
-	private *[32]byte // a pointer, which fmt does not follow, so no verb prints the secret
+	private *[32]byte // behind a pointer so that no fmt verb prints the secret
 	public  wire.PublicKey
 }
 
@@ -68,7 +68,7 @@ func (k Key) String() string { return "key with the public half " + k.public.Str
 // ClusterKey is the secret that all of a cluster's monitors hold: an Ed25519 key that signs tickets. The zero
 // ClusterKey means no key.
 type ClusterKey struct {
-	private *ed25519.PrivateKey // a pointer, for the same reason as in Key
+	private *ed25519.PrivateKey // behind a pointer so that no fmt verb prints the secret
 }
 
 // NewClusterKey returns a random key.
@@ -143,7 +143,7 @@ func (p ClusterPublic) String() string { return base64.StdEncoding.EncodeToStrin
 // IsZero reports whether there is no key.
 func (p ClusterPublic) IsZero() bool { return p == ClusterPublic{} }
 
-// ID returns the first 8 bytes, which monitors use to compare their keys.
+// ID returns the key's first 8 bytes, which monitors compare to check that they share a cluster key.
 func (p ClusterPublic) ID() []byte { return p[:8:8] }
 
 func decode(text string, size int) ([]byte, error) {

@@ -33,7 +33,7 @@ type Entry struct {
 	Name    string                  // such as client.app, or "mon." for the monitors
 	Key     Key                     // the entity's key; zero in the monitors' section
 	Signer  ClusterKey              // only in the monitors' section
-	Cluster []ClusterPublic         // public keys that authenticate the monitors; two during a key rotation
+	Cluster []ClusterPublic         // cluster public keys, used to authenticate monitors; two during a key rotation
 	Ticket  []byte                  // from a login; if empty, the entity uses its key to get tickets
 	Caps    map[caps.Service]string // informational; the monitors hold the authoritative caps
 
@@ -170,7 +170,7 @@ func (e *Entry) set(name, value string) (err error) {
 			e.Settings = make(map[string]string)
 		}
 		e.Settings[strings.ReplaceAll(name, " ", "_")] = value
-	case "caps mds", "caps mgr", "auid": // found in Ceph's files; they mean nothing here
+	case "caps mds", "caps mgr", "auid": // accepted for compatibility with Ceph's files, but ignored
 	default:
 		// Do not echo the line, which may contain a secret.
 		err = errors.New("unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")

@@ -23,7 +23,7 @@ var suite = noise.NewCipherSuite(noise.DH25519, noise.CipherAESGCM, noise.HashSH
 // Lengths of the two messages in bytes, without their payloads.
 const (
 	greetingSize = 32 + 32                  // ephemeral and static public key
-	answerSize   = 32 + 32 + 2*wire.TagSize // the same, with the static key encrypted
+	answerSize   = 32 + 32 + 2*wire.TagSize // both keys again, with the static key encrypted
 )
 
 // GreetingSize returns the length of message 1.

@@ -41,7 +41,7 @@ func newAEAD(key [32]byte) cipher.AEAD {
 	return a
 }
 
-// part holds the state needed to encrypt one body or bulk.
+// part holds the state needed to encrypt a single body or bulk payload.
 type part struct {
 	aead  cipher.AEAD
 	nonce [12]byte
@@ -52,7 +52,7 @@ func (p *part) number(n uint64) []byte {
 	return p.nonce[:]
 }
 
-// turnTo rekeys as often as needed to reach this counter, using Noise's REKEY.
+// turnTo advances the key to the one used for the given frame counter, applying Noise's REKEY as often as needed.
 func (s *Sealer) turnTo(counter uint64) {
 	for ; s.rekeys < counter/rekeyEvery; s.rekeys++ {
 		var zeros [32]byte
@@ -95,8 +95,8 @@ func (l *LaterBulk) Seal(dst, bulk []byte) []byte {
 	return aead.Seal(dst, l.part.number(l.n), bulk, nil)
 }
 
-// OpenBody decrypts a body in place. sealed includes the tag. The caller must have checked the counter, because the
-// Sealer rekeys up to it.
+// OpenBody decrypts a body in place. sealed includes the tag. The caller must validate the counter first, because the
+// Sealer advances its key to match.
 func (s *Sealer) OpenBody(counter uint64, header, sealed []byte) ([]byte, error) {
 	s.turnTo(counter)
 	return open(s.part.aead.Open(sealed[:0], s.part.number(2*counter), sealed, header))

@@ -41,7 +41,7 @@ func (p Perm) String() string {
 // Service is the kind of daemon that caps are for. It determines which grants are valid.
 type Service string
 
-// The services.
+// Services that caps can apply to.
 const (
 	Mon Service = "mon"
 	OSD Service = "osd"
@@ -111,7 +111,7 @@ func (c *Caps) AllowsCommand(name string) bool {
 	return false
 }
 
-// Commands returns the names of the commands that grants permit individually.
+// Commands returns the names of the individually granted commands.
 func (c *Caps) Commands() []string {
 	var names []string
 	for i := range c.grants {
@@ -122,7 +122,7 @@ func (c *Caps) Commands() []string {
 	return names
 }
 
-// Scope is what a request to an OSD accesses.
+// Scope describes the objects that an OSD request accesses.
 type Scope struct {
 	Pool       string
 	Namespace  string
@@ -169,7 +169,7 @@ func (c *Caps) WithPool(pool, other string) *Caps {
 	return &Caps{all}
 }
 
-// includes reports whether a grant's condition is absent or equal to another grant's.
+// includes reports whether a grant's condition covers other, meaning that it is unset or equal to other.
 func includes(condition, other *string) bool {
 	return condition == nil || other != nil && *condition == *other
 }
@@ -235,7 +235,7 @@ func quote(word string) string {
 		return word
 	}
 	if strings.Contains(word, `"`) {
-		return "'" + word + "'" // Parse accepts no word with both kinds of quote
+		return "'" + word + "'" // Parse never accepts a word containing both kinds of quote
 	}
 	return `"` + word + `"`
 }

@@ -49,7 +49,7 @@ func parse(s Service, text string) (*Caps, error) {
 	}
 }
 
-// word is a token: a word, or one of the punctuation signs "=", "," and ";".
+// word is a token: a word, or one of the punctuation marks "=", "," and ";".
 type word struct {
 	text string
 	sign bool
@@ -62,7 +62,7 @@ func isControl(r rune) bool { return r < ' ' && !strings.ContainsRune(spaces, r)
 // isSpecial reports whether a word that contains r must be quoted.
 func isSpecial(r rune) bool { return strings.ContainsRune(spaces+`=,;"'`, r) }
 
-// split divides the text into words and signs.
+// split tokenizes text into words and punctuation.
 func split(text string) (words []word, err error) {
 	for {
 		text = strings.TrimLeft(text, spaces)
@@ -93,7 +93,7 @@ type parser struct {
 	words   []word
 }
 
-// take consumes the next word if it is the given sign.
+// take consumes the next token if it is the given punctuation mark.
 func (p *parser) take(sign string) bool {
 	if len(p.words) == 0 || p.words[0] != (word{sign, true}) {
 		return false
@@ -102,7 +102,7 @@ func (p *parser) take(sign string) bool {
 	return true
 }
 
-// next consumes and returns the next word. It returns "" at the end of the text or at a sign.
+// next consumes and returns the next word. It returns "" at the end of the text or at a punctuation mark.
 func (p *parser) next() string {
 	if len(p.words) == 0 || p.words[0].sign {
 		return ""

@@ -32,7 +32,7 @@ type Common struct {
 	Messenger string   // name of the transport
 	LogLevel  string
 	LogFormat string
-	StopWait  time.Duration // how long the daemon keeps running after a stop signal if the cluster needs it
+	StopWait  time.Duration // how long to keep running after a stop signal while the cluster needs the daemon
 	CopyID    string        // UUID shared by all daemons of a copied cluster; empty if it is not a copy
 
 	openFiles []fs.FileInfo // files in Data that the daemon has open; see Hold
@@ -46,7 +46,7 @@ type Common struct {
 	Fail     string        // PG state at which the process crashes; see crashHandler
 }
 
-// Flags defines the flags for the settings.
+// Flags registers the command-line flags for these settings.
 func (c *Common) Flags(f *pflag.FlagSet) {
 	c.DataFlag(f)
 	f.StringVar(&c.Cluster, "cluster", "zeph.yaml", "the cluster `file`: fsid and monitors")
@@ -142,8 +142,8 @@ func (c *Common) listen(names []string) (map[string]string, error) {
 	return listen, errors.Join(errs...)
 }
 
-// Endpoints returns the endpoints to listen on, by name. For a name that has no --listen flag, the otherwise callback
-// supplies the endpoint.
+// Endpoints returns the endpoints to listen on, by name. Names without a --listen flag get their endpoint from the
+// fallback function, otherwise.
 func (c *Common) Endpoints(names []string, otherwise func(name string) string) map[string]string {
 	listen, _ := c.listen(names) // Complete has already reported any errors
 	for _, name := range names {
@@ -185,12 +185,12 @@ func (c *Common) ReadCluster() (*world.Cluster, error) {
 	return f, nil
 }
 
-// Transport returns the transport that the settings name.
+// Transport returns the configured transport.
 func (c *Common) Transport() (messenger.Transport, error) {
 	return backend.Named(c.Messenger, zmq.Settings{})
 }
 
-// Logger returns a logger that writes to w, with the level and format of the settings.
+// Logger returns a logger that writes to w at the configured level and in the configured format.
 func (c *Common) Logger(w io.Writer) *slog.Logger {
 	var level slog.Level
 	level.UnmarshalText([]byte(c.LogLevel)) // already validated by Complete

@@ -63,8 +63,8 @@ func (c *Common) watchFolder(ctx context.Context) error {
 }
 
 // sleepUntilNext sleeps until the clock reaches the next multiple of the given interval, and returns false if ctx is
-// done first. The alignment lets the process wake only once for all of its periodic work, since waking up costs more
-// than the work itself.
+// done first. Aligning the deadlines lets all periodic tasks share one wakeup, which costs more than the tasks
+// themselves.
 func sleepUntilNext(ctx context.Context, every time.Duration) bool {
 	now := time.Now()
 	timer := time.NewTimer(now.Truncate(every).Add(every).Sub(now))
@@ -84,7 +84,7 @@ func (c *Common) CheckFolder() error {
 		path := filepath.Join(c.Data, was.Name())
 		now, err := os.Stat(path)
 		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
-		// Other errors may be temporary. If they persist, the store hits them too and stops the daemon.
+		// Other errors may be temporary. If they persist, the store will also hit them and stop the daemon.
 		if gone || err == nil && !os.SameFile(was, now) {
 			return fmt.Errorf("%s: %w", path, ErrFolderGone)
 		}

@@ -26,8 +26,8 @@ const (
 )
 
 // Supervise calls run, which opens the data directory and serves. If run fails because the disk is full, Supervise
-// calls it again so that the daemon resumes by itself, unless the error matches one of the errors in final. Supervise
-// also logs when the disk fills up, and manages the ballast on a copy-on-write file system.
+// calls it again so that the daemon resumes by itself, unless the error matches an entry in final. Supervise also logs
+// when the disk fills up, and manages the ballast on a copy-on-write file system.
 func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() error, final ...error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -51,7 +51,7 @@ func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() err
 	}
 }
 
-// isForLackOfSpace reports whether a daemon stopped because its disk was full and may reopen its directory.
+// isForLackOfSpace reports whether err means that the daemon stopped on a full disk and may reopen its directory.
 func isForLackOfSpace(err error, final []error) bool {
 	if errors.Is(err, ErrFolderGone) || slices.ContainsFunc(final, func(f error) bool { return errors.Is(err, f) }) {
 		return false
@@ -95,8 +95,8 @@ func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
 	}
 }
 
-// writeAnnouncements writes the files that Announce has not written yet. On a full disk it overwrites them in place,
-// and if even that fails, they stay pending.
+// writeAnnouncements writes any files still pending from Announce. On a full disk it overwrites them in place; if that
+// fails too, they stay pending.
 func (c *Common) writeAnnouncements() error {
 	for _, name := range slices.Sorted(maps.Keys(c.announcements)) { // pid comes last, because scripts wait for it
 		path, text := filepath.Join(c.Data, name), c.announcements[name]

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// usageError marks an invalid command line or setting. Nothing was done.
+// usageError marks an invalid command line or setting, detected before any work was done.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }

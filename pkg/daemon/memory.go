@@ -19,7 +19,7 @@ const memoryShare = 80
 
 const (
 	memoryEvery = 5 * time.Second // how often the cgroup's limit is read, because it may change
-	findEvery   = 12              // number of limit reads between cgroup lookups, which are much more expensive
+	findEvery   = 12              // the cgroup lookup is much more expensive, so it runs only once per this many reads
 )
 
 // keepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT
@@ -106,8 +106,8 @@ type cgroupMount struct {
 	point string // mount point
 }
 
-// within returns a cgroup's path relative to the mount point. A container may see a path that is outside its mount, in
-// which case its own cgroup is the root of the mount.
+// within returns a cgroup's path relative to the mount point. Inside a container the path may lie outside the mount, in
+// which case the process's cgroup is the mount's root.
 func (m *cgroupMount) within(path string) string {
 	rel, err := filepath.Rel(m.root, path)
 	if err != nil || rel == ".." || strings.HasPrefix(rel, "../") {

@@ -14,8 +14,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// MonmapName is the file in the data directory that holds the latest list of monitors that the daemon has received, in
-// cluster file format.
+// MonmapName is the file in the data directory that caches the latest monitor list, in cluster file format.
 const MonmapName = "monmap.yaml"
 
 // Monitors returns the monitors that the daemon connects to at startup: first the ones in its stored list (see

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// otherUsers are the permission bits of users who are neither a file's owner nor in its group.
+// otherUsers is the mask of permission bits for "other" users, who are neither the owner nor in the group.
 const otherUsers fs.FileMode = 0o007
 
 // MakePrivate denies other users access to the data directory and its contents if the daemon has a key, because reading
@@ -24,7 +24,7 @@ func (c *Common) MakePrivate(log *slog.Logger) {
 	}
 }
 
-// makePrivate leaves the targets of symbolic links in the directory alone, because others may share them.
+// makePrivate does not follow symbolic links in the directory, because their targets may be shared.
 func makePrivate(dir string) error {
 	var errs []error
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {

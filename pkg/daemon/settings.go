@@ -22,7 +22,7 @@ func applySettings(flags *pflag.FlagSet, env func(string) (string, bool)) error 
 	return errors.Join(errs...)
 }
 
-// environment is the origin of settings that come from environment variables.
+// environment is the origin label for settings that come from environment variables.
 const environment = "the environment"
 
 // originKey is the flag annotation that records where a value came from, if not from the command line.
@@ -61,7 +61,7 @@ func Variable(flag string) string {
 	return "ZEPH_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// fill sets the flags that are still unset to the values that find returns. origin names the source in errors.
+// fill sets each flag that is still unset to the values returned by find. origin names the source in errors.
 func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string, bool)) []error {
 	var errs []error
 	flags.VisitAll(func(f *pflag.Flag) {
@@ -79,8 +79,8 @@ func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string,
 	return errs
 }
 
-// sharedVariables matches the variables that are not flags of every daemon but belong in an environment that all
-// daemons share.
+// sharedVariables matches variables that may legitimately appear in an environment shared by all daemons, even though
+// not every daemon has a flag for them.
 var sharedVariables = regexp.MustCompile(`^ZEPH_(S3_.*|TEST_.*|KEYRING|WIRE_LOG|AUTH|(PUBLIC|CLUSTER)_(NETWORK|ADDR))$`)
 
 // warnOfVariables logs the ZEPH_ variables that no command of this binary reads. They are probably misspelled, but they

@@ -71,7 +71,7 @@ func readPairs(path string) ([]*ast.MappingValueNode, error) {
 	return nil, fmt.Errorf("%s: expected YAML, with lines such as log-level: debug", path)
 }
 
-// valuesOf returns the values to set a flag to, or nil if the file leaves it empty. Values are kept as written, so a
+// valuesOf returns a flag's values from the file, or nil if the file leaves it empty. Values are kept as written, so a
 // name such as 007 does not become a number.
 func valuesOf(f *pflag.Flag, n ast.Node) ([]string, error) {
 	if n.Type() == ast.NullType {

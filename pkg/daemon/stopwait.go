@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// shutdown holds the function that a daemon calls when it gets a stop signal. It is stored in each command's context,
-// so that BeforeEnd can set the function.
+// shutdown holds a daemon's stop-signal hook. It is stored in each command's context so that BeforeEnd can set the
+// hook.
 type shutdown struct {
 	mu   sync.Mutex
 	wait func(context.Context) // returns when the daemon may exit; if nil, it exits immediately

@@ -86,7 +86,7 @@ func (c claims) get(name string) []string {
 	return nil
 }
 
-// one returns the value of a claim that has exactly one, and "" otherwise.
+// one returns the value of a single-valued claim, or "" if the claim is missing or has several values.
 func (c claims) one(name string) string {
 	if values := c.get(name); len(values) == 1 {
 		return values[0]

@@ -24,7 +24,7 @@ var scopes = []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "gro
 const (
 	pollTime    = 5 * time.Second // default interval, and how much slow_down adds to it
 	maxInterval = time.Hour       // upper bound on the intervals that issuers and clients send
-	maxBackoff  = time.Minute     // failures do not stretch the interval beyond this
+	maxBackoff  = time.Minute     // maximum polling interval when backing off after failures
 	maxFailures = 8               // consecutive failed polls before the login fails; takes several minutes
 )
 
@@ -37,7 +37,7 @@ type deviceLogin struct {
 	failures int           // consecutive polls that the issuer has not replied to
 }
 
-// reply tells the client to poll again after the interval, but not before the given delay.
+// reply tells the client to poll again after the interval (with backoff), but no sooner than the given delay.
 func (d deviceLogin) reply(delay time.Duration) *wire.TicketReply {
 	state := url.Values{
 		"iss": {d.from.Issuer}, "aud": {d.from.Audience}, "code": {d.code},
@@ -104,12 +104,12 @@ func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wir
 	if proof == "" {
 		return nil, nil, fmt.Errorf("issuer %s: it sent no ID token", d.from.Issuer)
 	}
-	// The device code is spent, so a further poll could not fetch the token again.
+	// The device code has been consumed, so another poll could not fetch the token again.
 	all, err := retry(ctx, func() ([]wire.Claim, error) { return c.check(ctx, proof, []Trust{d.from}) })
 	return all, nil, err
 }
 
-// exchange asks the issuer once for the user's token.
+// exchange makes a single request to the issuer for the user's token.
 func (d deviceLogin) exchange(ctx context.Context) (*oauth2.Token, error) {
 	config, err := configOf(ctx, d.from)
 	if err != nil {
@@ -120,7 +120,8 @@ func (d deviceLogin) exchange(ctx context.Context) (*oauth2.Token, error) {
 		oauth2.SetAuthURLParam("device_code", d.code))
 }
 
-// next returns when to poll again after a poll that failed with err, or an error if the login has failed.
+// next handles a poll that failed with err. It returns a reply saying when to poll again, or an error if the login
+// cannot continue.
 func (d deviceLogin) next(err error) (*wire.TicketReply, error) {
 	var code string
 	if answer, ok := errors.AsType[*oauth2.RetrieveError](err); ok {

@@ -3,12 +3,12 @@
 //
 //   - A client that has a token sends it, and Checker verifies it and returns its claims.
 //   - For a user without a token, Checker starts a device login: the user opens the issuer's web page and approves the
-//     login there while the client polls. The token goes from the issuer to the monitor and no further.
+//     login there while the client polls. The issuer sends the token to the monitor, which never passes it on.
 //
 // This package decides whether a token is genuine and intended for this cluster. The leading monitor then uses the
 // claims to decide who may log in.
 //
-// Issuers are contacted over HTTPS, within the limits that transport sets. Their keys are cached for a minute, so
+// Issuers are contacted over HTTPS, subject to the limits in the transport type. Their keys are cached for a minute, so
 // requests with bad tokens put no load on the issuers. Nothing else depends on an issuer, so if one is down, only new
 // logins fail.
 package login

@@ -50,9 +50,9 @@ func newChecker(base http.RoundTripper, now func() time.Time, limit time.Duratio
 	return &Checker{client: &http.Client{Transport: newTransport(base, now, limit)}, now: now}
 }
 
-// AnyParty returns a Checker that also accepts tokens whose authorized party (azp) differs from the audience, and
-// tokens for several audiences that name such a party. The caller must then decide from the claims whether it trusts
-// the party.
+// AnyParty returns a Checker that also accepts tokens whose authorized party (azp) differs from the audience, as well
+// as multi-audience tokens that name such a party. The caller must then decide from the claims whether it trusts the
+// party.
 func (c *Checker) AnyParty() *Checker {
 	lenient := *c
 	lenient.anyParty = true
@@ -60,8 +60,8 @@ func (c *Checker) AnyParty() *Checker {
 }
 
 // Ask handles a login request and returns the claims of a genuine, trusted token. If the user first has to approve the
-// login on another device, it instead returns a reply that says what to show the user, or that approval is still
-// pending.
+// login on another device, it instead returns a reply with either instructions for the user or notice that approval is
+// still pending.
 func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust) (all []wire.Claim, wait *wire.TicketReply, err error) {
 	ctx = oidc.ClientContext(ctx, c.client)
 	switch {
@@ -128,13 +128,13 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	return all, nil
 }
 
-// keySet captures the key set's error, because the verifier only passes on its text.
+// keySet wraps a remote key set to capture its error, because the verifier preserves only the error's text.
 type keySet struct {
 	keys *oidc.RemoteKeySet
 	err  error
 }
 
-// VerifySignature returns the payload of a token that one of the keys has signed.
+// VerifySignature returns the token's payload if it was signed by one of the keys.
 func (s *keySet) VerifySignature(ctx context.Context, token string) (payload []byte, err error) {
 	payload, s.err = s.keys.VerifySignature(ctx, token)
 	return payload, s.err

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// retryTime is the total time for which a request waits for a busy issuer. It leaves time for the last attempt to
-// finish within the monitor's login timeout.
+// retryTime is the total time that a request spends waiting for a busy issuer. It is short enough for the last attempt
+// to finish within the monitor's login timeout.
 const retryTime = 6 * time.Second
 
 // busyError is an issuer's response that asks the caller to try again later.
@@ -23,7 +23,7 @@ func (e *busyError) Error() string {
 	return fmt.Sprintf("it responded with \"%d %s\"; try again in %v", e.code, http.StatusText(e.code), e.wait)
 }
 
-// busyErrorOf returns the error for a response with a transient status, and nil for any other.
+// busyErrorOf returns a busyError if the response has a transient HTTP status, and nil otherwise.
 func busyErrorOf(resp *http.Response, now time.Time) *busyError {
 	switch resp.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:

@@ -118,8 +118,8 @@ func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 }
 
 // isMonitor reports whether a request comes from another monitor. Once an auth database exists, the sender must
-// authenticate with the cluster key. A monitor that has the cluster key requires authentication even while its state is
-// still empty, because an unauthenticated peer could otherwise replicate an arbitrary state to it.
+// authenticate with the cluster key. A monitor that holds the cluster key requires this even while its state is still
+// empty; otherwise an unauthenticated peer could replicate arbitrary state to it.
 func (c *Core) isMonitor(a *asker) bool {
 	if a.entity.Kind() != wire.Mon {
 		return false

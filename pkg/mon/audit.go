@@ -27,7 +27,7 @@ func newAudit(now time.Duration) audit {
 	return audit{refusals: make(refusals), uses: make(map[clientUse]useCount), usesSince: now}
 }
 
-// note adds a line.
+// note queues a line for the audit log.
 func (a *audit) note(line wire.LogLine) { a.lines = append(a.lines, line) }
 
 // noteRefused adds a line for count rejected requests, subject to the rate limit.

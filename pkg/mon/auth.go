@@ -15,8 +15,8 @@ import (
 
 // Auth holds a monitor's keys, which are the same on every monitor of a cluster.
 type Auth struct {
-	Cluster string                    // public half of the cluster key, as written to client keyrings
-	ID      []byte                    // first 8 bytes of the public key, which monitors compare
+	Cluster string                    // cluster public key, as written to client keyrings
+	ID      []byte                    // first 8 bytes of the public key, compared between monitors
 	Sign    func(*wire.Claims) []byte // issues a ticket; must be deterministic
 	First   []AuthEntity              // initial entities for a new auth database
 
@@ -36,7 +36,7 @@ type authDB struct {
 	Time     uint32       `cbor:"1,keyasint"`           // current ticket time
 	Version  uint64       `cbor:"2,keyasint"`           // state version of the last entity change; never 0
 	Entities []authEntity `cbor:"3,keyasint,omitempty"` // sorted by name
-	// Changed lists the entities that were changed or removed while their older tickets may still be valid.
+	// Changed lists modified or removed entities whose earlier tickets may not have expired yet.
 	Changed  []authChange `cbor:"4,keyasint,omitempty"`
 	PoolKeys []poolKey    `cbor:"5,keyasint,omitempty"` // oldest first
 }
@@ -59,7 +59,7 @@ type authEntity struct {
 	mon, osd *caps.Caps // parsed from Mon and OSD
 }
 
-// authRule is a login rule: anyone whose token has all of the rule's claims may log in as the entity.
+// authRule is a login rule: anyone whose token contains all of the rule's claims may log in as the entity.
 type authRule struct {
 	Claims []wire.Setting `cbor:"1,keyasint"` // sorted by name
 	TTL    uint32         `cbor:"2,keyasint"` // maximum duration of a login, in seconds
@@ -109,8 +109,8 @@ func (db *authDB) entity(name string) *authEntity {
 	return nil
 }
 
-// edited returns a copy of the database with e applied. version and now are the state's version and time after the
-// entry that contains e.
+// edited returns a copy of the database with e applied. version and now are the state's version and timestamp once the
+// log entry containing e has been applied.
 func (db *authDB) edited(e *authEdit, version uint64, now osdmap.UnixMilli) *authDB {
 	next := &authDB{Version: version}
 	if db != nil {
@@ -192,7 +192,7 @@ func (db *authDB) changedSince(version uint64) []wire.AuthChanged {
 	return list
 }
 
-// publicOf returns the public half of a key, which is the second half of its bytes.
+// publicOf extracts the public key, which is the second half of the decoded key.
 func publicOf(key string) (wire.PublicKey, error) {
 	b, err := base64.StdEncoding.Strict().DecodeString(key)
 	if err != nil || len(b) != 64 || bytes.Equal(b[32:], make([]byte, 32)) {

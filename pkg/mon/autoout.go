@@ -45,7 +45,7 @@ func (*autoOut) cancel(*leader, *wire.Error) {}
 func (w *autoOut) plan(l *leader, d *draft) verdict {
 	o, exists := d.m.OSD(w.osd)
 	if !exists || o.Up || o.Weight == 0 || d.m.Has(osdmap.FlagNoOut) || l.view().OutLimit(d.m, w.osd, 0) != "" {
-		return done // earlier OSDs in this draft may have reached the auto-out limit
+		return done // OSDs marked out earlier in this draft may have used up the auto-out limit
 	}
 	if d.touches(w.osd) {
 		return later

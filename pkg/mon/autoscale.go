@@ -116,7 +116,8 @@ func (s *autoscaler) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// growTowards raises a pool's pg_num target as close to ideal as the checks on an operator's command allow.
+// growTowards raises a pool's pg_num target as close to ideal as possible, subject to the same checks as an operator's
+// command.
 func growTowards(d *draft, p *osdmap.Pool, ideal uint32) (err error) {
 	for n := ideal; n > p.TargetPGNum(); n /= 2 {
 		grown := *p

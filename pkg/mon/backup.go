@@ -10,10 +10,10 @@ import (
 	"zeph/pkg/status"
 )
 
-// Backup formats. Both have the same fields, but older releases reject the second.
+// Backup format versions. Both have the same fields, but older releases reject format 2.
 const (
 	backupFormat         = 1
-	backupFormatFeatures = 2 // the state requires features
+	backupFormatFeatures = 2 // used if the state requires feature support
 )
 
 // monBackup returns the monitors' replicated state, including the keys of all clients.

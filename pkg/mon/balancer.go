@@ -18,7 +18,7 @@ const (
 	// milliseconds, so planning for a large cluster is spread over several ticks.
 	planEffort = 200_000
 
-	// longestRest is the longest time that the balancer waits before it retries an OSD that it could not relieve.
+	// longestRest is the maximum delay before the balancer retries an overfull OSD that it could not move data off.
 	longestRest = 10 * time.Minute
 )
 
@@ -36,8 +36,8 @@ type balancer struct {
 	plannedAt     osdmap.UnixMilli // when the last round started
 }
 
-// rest records the deviations at the end of the last search. Without it, an OSD that cannot be brought within the
-// tolerance would make the balancer swap PGs of almost equal size whenever one of them grows.
+// rest records each OSD's deviation at the end of the last search. Without this record, an OSD that cannot be brought
+// within the tolerance would make the balancer swap PGs of almost equal size whenever one of them grows.
 type rest struct {
 	deviations map[osdmap.OSDID]balance.Deviation
 	obstacle   string
@@ -102,9 +102,9 @@ func (b *balancer) wait(why string, until time.Duration) {
 
 func waitsForData(bytes uint64) string { return "for " + units.SizeText(bytes) + " to move" }
 
-// endsWith reports whether any OSD is full enough for balancing to resume. The OSD's deviation must be more than one
-// tolerance above both the goal and the last search's result, so that pools which grow evenly do not keep the balancer
-// busy.
+// endsWith reports whether any OSD is full enough for balancing to resume. An OSD qualifies if its deviation exceeds
+// twice the tolerance and has grown by more than the tolerance since the last search. This keeps evenly growing pools
+// from constantly waking the balancer.
 func (r *rest) endsWith(report *balance.Report, tolerance balance.Deviation) bool {
 	for _, o := range report.OSDs {
 		if o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance {
@@ -125,7 +125,7 @@ func (r *rest) describe(report *balance.Report) string {
 	return fmt.Sprintf("the OSDs are balanced; the fullest is at %v", fullest)
 }
 
-// balanceRound is an intent that applies one plan of the balancer.
+// balanceRound is an intent that applies one balancer plan.
 type balanceRound struct {
 	search *balance.Search
 	result *balance.Plan // nil until the search has finished
@@ -141,7 +141,7 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	b, v, moves := &l.balancer, l.view(), r.result.Moves
 	switch {
 	case d.changed || len(d.config) > 0:
-		return later // the checks below do not see the draft
+		return later // the checks below do not account for the draft's changes
 	case b.round != r:
 		return done // the balancer was turned off
 	case !d.st.balancerIsOn() || r.opt.Primaries != (d.st.balancerMode() == modeUpmapRead),
@@ -173,7 +173,7 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// conclude handles a plan without moves.
+// conclude finishes a round whose plan contains no moves.
 func (r *balanceRound) conclude(l *leader, d *draft) {
 	b, plan := &l.balancer, r.result
 	switch {

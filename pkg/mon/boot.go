@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// boot is an intent that marks an OSD up at its request. If an earlier incarnation is still up in the map, this takes
-// two epochs: down, then up (protocol 3.2).
+// boot is an intent that marks an OSD up at its request. If the OSD's previous incarnation is still up in the map, this
+// takes two epochs: down, then up (protocol 3.2).
 type boot struct {
 	asker
 	ask *wire.Boot
@@ -89,9 +89,10 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 // noteBootWaits records why a running OSD is not yet asking to be marked up. If the OSD is waiting for its previous
 // incarnation to be marked down, noteBootWaits may mark that incarnation down.
 //
-// This happens when a store is moved to another host. If all OSDs are moved at once, nothing reports the previous
-// incarnations, and there are too many of them to be marked down for missing beacons (see soft.View.WhySilentStayUp).
-// That limit protects OSDs that cannot reach this monitor, but the new incarnation evidently can.
+// This happens when a store is moved to another host. If all OSDs are moved at once, no peer is left to report the
+// previous incarnations as failed, and there are too many of them to be marked down for missing beacons (see
+// soft.View.WhySilentStayUp). That limit protects OSDs that cannot reach this monitor, which does not apply here
+// because the new incarnation has just reached it.
 func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	o, ok := l.c.st.m.OSD(ask.OSD)
@@ -109,8 +110,8 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	}
 }
 
-// check rejects a store other than the one in the map. It also rejects a rolled-back or cloned store, which has no
-// record of the last incarnation in the map (protocol 1.3).
+// check rejects the boot if the OSD's store is not the one recorded in the map. It also rejects a rolled-back or cloned
+// store, which it recognizes because the store does not know the map's last incarnation of the OSD (protocol 1.3).
 func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	if err := compat.Check(b.entity, b.lacks, d.requires()); err != nil {
 		return err // the cluster opted into a feature while the request was queued
@@ -178,8 +179,8 @@ func isFirstBoot(o *osdmap.OSD, exists bool) bool {
 	return !exists || o.GID == 0 && o.UpFrom == 0 || o.Destroyed
 }
 
-// addToCrush returns a CRUSH map that includes the OSD, or nil if m already does. An existing OSD keeps its location,
-// because an operator may have moved it.
+// addToCrush returns a CRUSH map that includes the OSD, or nil if m includes it already. An existing OSD keeps its
+// location, because an operator may have moved it.
 func (b *boot) addToCrush(t *soft.Tree, m *crush.Map) (*crush.Map, string, error) {
 	id := b.ask.OSD
 	if m == nil || t.Contains(id) {

@@ -23,7 +23,7 @@ type command struct {
 	change func(v *view, d *draft, a args) (outcome, error)
 	member func(ms *membership, a asker, args args)
 
-	// answered, if set, is called with the result of a successful query so that the leader can record the result.
+	// answered, if set, is called after a successful query so that the leader can record the result.
 	answered func(l *leader, a args, answer any)
 
 	secret bool // the reply describes an entity and must include its key
@@ -44,7 +44,7 @@ var commands = join(
 	featureCommands, balancerCommands,
 )
 
-// IsCommand reports whether the monitors have a command of this name, such as "osd out".
+// IsCommand reports whether name is a monitor command, such as "osd out".
 func IsCommand(name string) bool {
 	_, ok := commands[name]
 	return ok || name == tapCommand
@@ -212,7 +212,8 @@ func likelyCommands(name string) string {
 	return "; similar commands: " + strings.Join(near, ", ")
 }
 
-// dryRun is an argument that every change accepts. It makes the leader validate the change without applying it.
+// dryRun is an argument accepted by every mutating command. It makes the leader validate the change without applying
+// it.
 const dryRun = "dry_run"
 
 // switches lists the boolean arguments.

@@ -120,7 +120,7 @@ func (a args) entity(d *draft) (authEntity, error) {
 	return authEntity{}, notFound("%s does not exist; zeph auth ls lists the entities", name)
 }
 
-// editEntity adds an entity change to the draft. A draft may change each entity only once.
+// editEntity adds an entity change to the draft. Each entity can be changed at most once per draft.
 func (d *draft) editEntity(a args, edit entityEdit) error {
 	auth := d.authEdit()
 	if slices.ContainsFunc(auth.Entities, func(e entityEdit) bool { return e.Entity.Name == edit.Entity.Name }) {
@@ -131,7 +131,7 @@ func (d *draft) editEntity(a args, edit entityEdit) error {
 	return nil
 }
 
-// signature returns the sender's name, followed by the person logged in as it, if any.
+// signature returns the sender's entity name, followed by the logged-in user, if any.
 func (a *asker) signature(st *State) string {
 	if id := st.identify(a.entity, a.who); id.login != "" {
 		return a.name() + " (" + id.login + ")"
@@ -223,8 +223,8 @@ func authRemove(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: e.Name + " was removed"}, d.editEntity(a, entityEdit{Entity: e, Remove: true})
 }
 
-// authTrust adds a login rule, which admits tokens that have all of its claims. The claims must include the issuer, the
-// audience, and at least one that selects a person or role.
+// authTrust adds a login rule, which admits any token that contains all of the rule's claims. These must include the
+// issuer, the audience, and at least one claim that identifies a person or role.
 func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
@@ -270,7 +270,7 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editEntity(a, entityEdit{Entity: e})
 }
 
-// claim returns the value of the named claim, or "" if the rule does not have it.
+// claim returns the value that the rule requires for the named claim, or "" if the rule has no such claim.
 func (r *authRule) claim(name string) string {
 	for _, c := range r.Claims {
 		if c.Name == name {
@@ -280,7 +280,7 @@ func (r *authRule) claim(name string) string {
 	return ""
 }
 
-// String returns the claims.
+// String formats the rule's claims for display.
 func (r authRule) String() string {
 	var words []string
 	for _, c := range r.Claims {

@@ -37,7 +37,7 @@ func (s *State) balancerMode() string {
 	return cmp.Or(s.setFor(balancerMode, balancerTarget), modeUpmap)
 }
 
-// store sets a setting, or removes it if the value is empty. It reports whether that changes anything.
+// store adds a setting change to the draft; an empty value removes the setting. It reports whether the value changed.
 func (d *draft) store(who, name, value string) bool {
 	now := State{config: d.st.editConfig(d.config)}
 	if now.setFor(name, who) == value {

@@ -193,7 +193,7 @@ func logLines(v *view, a args) (any, error) {
 	return r, nil
 }
 
-// mapGet returns the map of an epoch, or the newest one.
+// mapGet returns the map for the requested epoch, or the newest map by default.
 func mapGet(v *view, a args) (any, error) {
 	st := v.st
 	n, err := a.number("epoch", uint64(st.Epoch()))

@@ -51,7 +51,7 @@ func (a args) item(m *crush.Map) (crush.ItemID, error) {
 	return id, nil
 }
 
-// setCrush sets the draft's CRUSH map. It fails if a rule that a pool uses no longer works.
+// setCrush sets the draft's CRUSH map. It fails if the new map breaks a rule that is in use by a pool.
 func (d *draft) setCrush(m *crush.Map) error {
 	return d.edit(func(c *osdmap.Change) { c.Crush = m })
 }

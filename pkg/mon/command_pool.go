@@ -86,7 +86,7 @@ func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{query.Pool(d.m, &p)}}}.withPool(d, p)
 }
 
-// withPool stores the pool in the draft, and adds a warning to the outcome if there are fewer failure domains than
+// withPool adds the pool to the draft, and adds a warning to the outcome if there are fewer failure domains than
 // replicas.
 func (o outcome) withPool(d *draft, p osdmap.Pool) (outcome, error) {
 	if err := d.editPool(p); err != nil {

@@ -43,8 +43,8 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editPool(p)
 }
 
-// entitiesFor returns the entities whose caps grant access to a pool called name that they would not have to a pool
-// called other.
+// entitiesFor returns the entities whose caps grant some access to the pool called name that they do not grant to the
+// pool called other.
 func (s *State) entitiesFor(name, other string) []string {
 	if s.auth == nil {
 		return nil

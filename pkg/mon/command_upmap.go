@@ -81,7 +81,7 @@ func parseUpmaps(text string, kind balance.Kind) ([]balance.Move, error) {
 }
 
 // setUpmaps validates moves and adds them to the draft. Setting a primary opts the cluster into a feature, in which
-// case optIn is the reply clause from view.require.
+// case optIn is the text that view.require returns for the reply.
 func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (optIn string, _ error) {
 	t := d.tableFrom(v.Mappings.Table)
 	check := balance.NewChecker(t)
@@ -113,8 +113,8 @@ func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (opt
 	return optIn, d.addMoves(primaries)
 }
 
-// checkPrimary validates a move that sets a primary. If the OSD already comes first in the mapping, the move is turned
-// into a removal of the entry.
+// checkPrimary validates a move that sets a primary. If the OSD already comes first in the mapping, the move is
+// rewritten to remove the PG's primary override.
 func checkPrimary(t *placement.Table, m *balance.Move) error {
 	mapping, _ := t.PG(m.PG)
 	osds := t.Mapper().Upmapped(m.PG, mapping.Raw)

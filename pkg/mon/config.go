@@ -24,7 +24,7 @@ type Config struct {
 	Auth    *Auth       // nil if this monitor has no keys
 	Archive bool        // emit Archive effects
 	Logins  bool        // emit CheckLogin effects; if false, logins are rejected
-	Joins   bool        // the data directory is new but the cluster exists: replace any monitor of this name
+	Joins   bool        // set for a new data directory in an existing cluster; replaces any monitor of this name
 }
 
 // Validate checks the configuration and returns all errors found.
@@ -69,8 +69,8 @@ func checkSetting(name, value string) (string, error) {
 	return v, nil
 }
 
-// MemberID returns a monitor's id in the replicated log, in the format that package consensus uses. A monitor with a
-// new store is a different member (protocol 14.6).
+// MemberID returns a monitor's id in the replicated log, in the format that package consensus uses. A monitor whose
+// store is replaced becomes a different member (protocol 14.6).
 func MemberID(name string, store osdmap.UUID) string { return name + "/" + store.String() }
 
 // entityOf returns the entity of a monitor, such as mon.a for a, or the zero Entity if the name is invalid.

@@ -12,7 +12,7 @@ import (
 )
 
 // Core is a monitor's state machine. It holds the replicated state and serves maps. All other requests go to the
-// leader: the lead field handles them while this monitor leads, and otherwise Core forwards them.
+// leader: Core passes them to its lead field if this monitor is the leader, and forwards them otherwise.
 type Core struct {
 	cfg    Config
 	entity wire.Entity
@@ -27,7 +27,7 @@ type Core struct {
 	logins    map[uint64]func(LoginChecked)  // callbacks for pending login checks, by token
 
 	st          *State        // the newest applied state
-	hintedEpoch osdmap.Epoch  // epoch in the last hint
+	hintedEpoch osdmap.Epoch  // epoch announced in the last map hint
 	nextLine    uint64        // next cluster log line to publish
 	members     []core.Member // members of the replicated log
 	mapServer   mapsync.Server
@@ -132,7 +132,7 @@ func (c *Core) newToken() core.Token {
 	return core.Token{N: c.tokens}
 }
 
-// timer sets a timer. It cannot be cancelled.
+// timer schedules a timer. Timers cannot be cancelled.
 func (c *Core) timer(key any, after time.Duration) {
 	c.emit(core.SetTimer{Key: key, At: c.now.Mono + after})
 }
@@ -166,8 +166,8 @@ func (c *Core) fired(key any) {
 	}
 }
 
-// tick does the periodic work. Once a second it repeats the map hint, because hints may be lost, and reports to the
-// leader.
+// tick runs periodic tasks. Once a second it reports to the leader and republishes the map hint, in case a hint was
+// lost.
 func (c *Core) tick() {
 	if second := c.now.Mono / time.Second; second != c.second {
 		c.second = second
@@ -273,14 +273,14 @@ func (c *Core) propose(e *entry, then func(core.Proposed)) {
 	c.emit(core.Propose{Token: t, Command: e.encode()})
 }
 
-// barrier requests a barrier from the replicated log and passes the outcome to the then callback.
+// barrier requests a barrier from the replicated log and invokes the callback with the outcome.
 func (c *Core) barrier(then func(core.Proposed)) {
 	t := c.newToken()
 	c.proposals[t.N] = then
 	c.emit(core.Barrier{Token: t})
 }
 
-// changeMembers asks the replicated log to change its members or its leader.
+// changeMembers asks the replicated log to change its membership or transfer leadership.
 func (c *Core) changeMembers(action core.MemberAction, m core.Member, then func(core.Proposed)) {
 	t := c.newToken()
 	c.proposals[t.N] = then

@@ -32,12 +32,12 @@ func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	}
 }
 
-// downSince returns the DownTime of an OSD that was marked down in epoch e. The log records when that epoch and the
-// last entry were written, but the time since the last entry has to come from the wall clock. A leader writes an entry
-// at least once per ticketPeriod, so a longer gap means that there was no leader.
+// downSince returns the DownTime of an OSD that was marked down in epoch e. The time between that epoch and the last
+// log entry comes from their timestamps; the time since the last entry comes from the wall clock. A leader writes an
+// entry at least once per ticketPeriod, so a longer gap means that there was no leader.
 func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
 	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
-	if e == 0 { // it has never been up
+	if e == 0 { // the OSD has never been up
 		return d
 	}
 	made := st.madeAt(e)
@@ -64,7 +64,7 @@ func millisBetween(a, b osdmap.UnixMilli) time.Duration {
 // the process or its machine was suspended.
 const suspendedAfter = 2 * time.Second
 
-// skip excludes the elapsed time from the countdown to marking OSDs out.
+// skip excludes the given elapsed time from every OSD's auto-out countdown.
 func (t downTimes) skip(passed time.Duration) {
 	for id, d := range t {
 		d.Counted += passed

@@ -30,7 +30,7 @@ type draft struct {
 	onCommit []func(e osdmap.Epoch) // called on commit with the resulting epoch
 }
 
-// newDraft returns an empty draft. Its time never decreases, even if the clock does.
+// newDraft returns an empty draft. Draft timestamps never decrease, even if the clock goes backwards.
 func newDraft(st *State, now osdmap.UnixMilli) *draft {
 	d := &draft{st: st, m: st.m, time: max(st.time, now)}
 	if d.m != nil {
@@ -57,7 +57,7 @@ func (d *draft) edit(change func(c *osdmap.Change)) error {
 	return nil
 }
 
-// editOSD edits the draft's change to one OSD.
+// editOSD modifies the draft's pending change for one OSD.
 func (d *draft) editOSD(id osdmap.OSDID, change func(c *osdmap.OSDChange)) error {
 	return d.edit(func(c *osdmap.Change) {
 		o := c.OSDs[id]
@@ -77,8 +77,8 @@ func (d *draft) editPool(p osdmap.Pool) error {
 // touches reports whether the draft changes an OSD.
 func (d *draft) touches(id osdmap.OSDID) bool { _, ok := d.c.OSDs[id]; return ok }
 
-// authEdit replaces the draft's auth edit with a copy and returns the copy, which the caller may modify without
-// affecting earlier copies of the draft.
+// authEdit returns the draft's auth edit for modification. It clones the edit first, so that earlier copies of the
+// draft are unaffected.
 func (d *draft) authEdit() *authEdit {
 	next := new(authEdit)
 	if d.auth != nil {

@@ -18,7 +18,7 @@ import (
 type enrolment struct {
 	c *Core
 
-	done        bool          // this monitor's entry is correct, or it must not be changed
+	done        bool          // this monitor's entry is already correct, or must be left alone
 	asking      bool          // a command is in flight
 	notBefore   time.Duration // when the next command may be sent
 	nextMon     int           // index of the monitor to ask; advances after a failure
@@ -30,8 +30,8 @@ type enrolment struct {
 	changed map[string]bool
 }
 
-// Enrolled is the effect that a joining monitor (Config.Joins) emits once it is a member. It does not need to join
-// again on its next start.
+// Enrolled is the effect that a joining monitor (Config.Joins) emits once it is a member. The monitor then does not
+// need to join again on its next start.
 type Enrolled struct{}
 
 const (
@@ -51,8 +51,8 @@ func (e *enrolment) ownMember() core.Member {
 }
 
 // monmapMayBeOld reports whether the replicated monitor list may be older than the cluster file, because monitors have
-// moved and not yet updated their entries. Such a list is not sent to peers, since it would overwrite the addresses
-// that a peer just used to reach this monitor.
+// moved and not yet updated their entries. A stale list is not sent to peers, since it would overwrite the working
+// addresses that they just used to reach this monitor.
 func (e *enrolment) monmapMayBeOld() bool {
 	if e.c.cfg.Store.IsZero() || e.c.now.After(e.since+moveWait) {
 		return false
@@ -107,7 +107,7 @@ func addCommand(m Mon) *wire.Command {
 	return cmd
 }
 
-// joinWithList takes the next step towards a correct entry, given the current monitor list: it either removes the
+// joinWithList takes the next step in joining the cluster, based on the current monitor list: it either removes the
 // previous monitor of this name or adds this one.
 func (e *enrolment) joinWithList(me Mon, list []byte) {
 	var mons status.MonList
@@ -156,7 +156,7 @@ func atAddrs(listed status.Mon, me Mon) bool {
 }
 
 // askAny sends a command to one of the other monitors, which forwards it to the leader. After a failure the next
-// command goes to another monitor. On success, the JSON reply is passed to the then callback.
+// command goes to another monitor. On success, askAny invokes the callback with the JSON reply.
 func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 	others := slices.DeleteFunc(slices.Clone(e.c.mons()), func(m Mon) bool { return m.Name == e.c.cfg.Name })
 	if len(others) == 0 {

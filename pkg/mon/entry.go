@@ -23,7 +23,7 @@ type entry struct {
 	Records [][]byte         `cbor:"11,keyasint,omitempty"` // replaces Lines if there is an auth database
 }
 
-// create creates the cluster.
+// create is the part of the first entry that initializes the cluster.
 type create struct {
 	FSID osdmap.UUID `cbor:"1,keyasint"`
 }

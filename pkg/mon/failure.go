@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// reportLifetime is how long a report stays valid unless it is repeated.
+// reportLifetime is how long a failure report stays valid without being repeated.
 const reportLifetime = 10 * time.Second
 
 // failure handles a failure report or its withdrawal. Neither changes the map directly, so it replies immediately. The
@@ -39,19 +39,19 @@ func (l *leader) markReportedDown(v *soft.View) {
 	}
 }
 
-// reportCheck decides which OSDs are unreachable, from the failure reports about all OSDs.
+// reportCheck evaluates all failure reports to decide which OSDs are unreachable.
 type reportCheck struct {
 	*soft.View
 	confirmed []osdmap.OSDID // confirmed unreachable; their own reports are ignored
 }
 
-// findUnreachable confirms the OSDs that have been reported from enough failure domains. A confirmed OSD cannot report
-// others, so each confirmation lowers the number of reporters required for the remaining OSDs. In a cluster of three
-// hosts, this lets the last surviving host get the other two marked down.
+// findUnreachable confirms the OSDs that have been reported from enough failure domains. Reports from a confirmed OSD
+// no longer count, so each confirmation lowers the number of reporters required for the remaining OSDs. In a cluster of
+// three hosts, this lets the last surviving host get the other two marked down.
 //
 // If two OSDs report each other, the one with more reports against it is confirmed first, which voids its own reports.
-// That singles out an OSD whose own link is broken: it reports all the others, and they all report it. Ties go to the
-// OSD that became unreachable first.
+// This isolates an OSD whose own link is broken, since it reports all of its peers and they all report it. Ties go to
+// the OSD that became unreachable first.
 func (j *reportCheck) findUnreachable() {
 	var reported []osdmap.OSDID
 	for _, id := range j.SortedOSDs() {
@@ -111,8 +111,8 @@ func (j *reportCheck) hasEnoughReports(id osdmap.OSDID) bool {
 	return len(slices.Compact(domains)) >= j.reportersNeeded(id)
 }
 
-// isValid reports whether a failure report counts. It must have been repeated recently by an incarnation that is itself
-// up and reachable. Unless connections are being refused, the failure must also have lasted longer than the target's
+// isValid reports whether a failure report counts. The reporter must itself be up and reachable, and must have repeated
+// the report recently. Unless connections are being refused, the failure must also have lasted longer than the target's
 // grace period.
 func (j *reportCheck) isValid(target *soft.OSD, r *soft.Report) bool {
 	now := j.Now
@@ -123,7 +123,7 @@ func (j *reportCheck) isValid(target *soft.OSD, r *soft.Report) bool {
 }
 
 // reportersNeeded returns the number of failure domains that must report an OSD: mon_osd_min_down_reporters, capped at
-// the number of other domains with an OSD that is able to report.
+// the number of other domains that contain an OSD capable of reporting.
 func (j *reportCheck) reportersNeeded(id osdmap.OSDID) int {
 	own := j.Tree.Domain(id, j.Settings.ReporterLevel)
 	var domains []crush.ItemID

@@ -18,7 +18,7 @@ import (
 
 // Before a command stores something that older releases would drop or misread, it calls view.require (protocol 20).
 // Client features are recorded in the map. Daemon features are recorded as settings for the pseudo-daemon
-// featureTarget; OSDs keep all settings, so the record survives a recovery from OSDs.
+// featureTarget; because OSDs store a copy of all settings, the record survives a monitor rebuild from the OSDs.
 
 const featureTarget = "features"
 
@@ -83,7 +83,7 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 }
 
 // checkMonitors returns an error if a monitor is known not to support a feature. Unlike require, it records nothing and
-// ignores OSDs. Use it for state that older monitors preserve but would not maintain while they lead.
+// ignores OSDs. Use it for state that older monitors preserve but would not keep up to date as leader.
 func (v *view) checkMonitors(f osdmap.Features) error {
 	var old []string
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
@@ -101,8 +101,8 @@ func (v *view) oldClients() []soft.Peer {
 	return v.OldClients(v.served.Report(v.Now.Mono), compat.Memory)
 }
 
-// checkDaemons returns an error unless all daemons are known to support a feature. If the missing reports are simply
-// not due yet, the error is Busy so that the client retries.
+// checkDaemons returns an error unless all daemons are known to support a feature. If some daemons have simply not had
+// time to report yet, the error is Busy so that the client retries.
 func checkDaemons(daemons []soft.Peer, f osdmap.Features) error {
 	var old, unknown []string
 	overdue := false
@@ -186,8 +186,8 @@ func (c *Core) rejectOld(a asker, body any) bool {
 	return err != nil
 }
 
-// noteOldClient remembers the sender of a request if it is a client that opting into a feature would lock out. A newly
-// seen client is reported to the leader immediately, in case an operator is about to opt in.
+// noteOldClient records the sender if it is a client that would be locked out by opting into a feature. A newly seen
+// client is reported to the leader immediately, in case an operator is about to opt in.
 func (c *Core) noteOldClient(a asker, m *core.Received) {
 	if m.Lacks != 0 && c.st.admit(&a, m.Type, m.Body) == nil && c.served.Note(m, c.now.Mono) {
 		c.reportToLeader()

@@ -11,7 +11,7 @@ const (
 	proofKey     = "key"         // the sender has the entity's key
 	proofLogin   = "login"       // a person or role is logged in as the entity
 	proofCluster = "cluster key" // the sender is a monitor, or a tool with a monitor's keyring
-	proofUnknown = "unknown key" // the sender has a key, but not the entity's
+	proofUnknown = "unknown key" // the sender's key does not belong to the entity
 )
 
 // identity is the authenticated identity of a request's sender. Its caps come from the state, not from a ticket.

@@ -35,7 +35,7 @@ type urgency uint8
 
 const (
 	gathered urgency = iota // batched with others, after mon_osd_gather
-	urgent                  // as soon as the core has handled its pending events
+	urgent                  // as soon as the core has drained its pending events
 )
 
 // leaderKey is the key of a timer that belongs to one term.
@@ -143,7 +143,7 @@ func (c *Core) proposed(l *leader, d *draft, p core.Proposed) {
 			then(r.Epoch)
 		}
 	case p.Outcome == core.Committed && r.Stale && holds, p.Outcome == core.Refused && holds:
-		l.queue = append(d.intents, l.queue...) // the entry was not applied, so plan its intents again
+		l.queue = append(d.intents, l.queue...) // the entry was not applied, so requeue its intents
 		if p.Outcome == core.Refused {
 			c.timer(leaderKey{l.term, "again"}, 50*time.Millisecond)
 			return

@@ -8,7 +8,7 @@ import (
 )
 
 // joins batches the boots of OSDs that join at about the same time, so that they come up in one epoch (protocol 14.7).
-// Every epoch with such a boot moves PGs, which must then peer again while their clients wait.
+// Each epoch that adds an OSD remaps PGs, which must then peer again while their clients wait.
 //
 // A new OSD announces itself at startup, shortly before it boots, so even the first boot can wait for the others.
 type joins struct {
@@ -22,8 +22,8 @@ const (
 	joinLimit = 2 * time.Second        // maximum time that a boot waits
 )
 
-// note records that an OSD is joining. It returns the time at which another OSD last joined, or 0 if none has within
-// joinLimit.
+// note records that an OSD is joining. It returns the most recent arrival time of any other OSD, or 0 if none has
+// arrived within joinLimit.
 func (j *joins) note(id osdmap.OSDID, now time.Duration) (other time.Duration) {
 	if j.arrived == nil {
 		j.arrived = make(map[osdmap.OSDID]time.Duration)
@@ -82,9 +82,8 @@ func (l *leader) joined() {
 	j.waiting = nil
 }
 
-// canWait reports whether an OSD's boot can be delayed to batch it with others, which is the case unless a PG may need
-// the OSD. On a first boot, only a PG below min_size counts as needing it; on later boots, any PG below its pool's size
-// does.
+// canWait reports whether an OSD's boot can be delayed to batch it with others, which is true unless a PG may need the
+// OSD. For a first boot, that means a PG below min_size; for later boots, any PG below its pool's size.
 func canWait(v *soft.View, id osdmap.OSDID) bool {
 	m := v.Map
 	o, exists := m.OSD(id)

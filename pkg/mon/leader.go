@@ -16,7 +16,7 @@ import (
 type leader struct {
 	c     *Core
 	term  uint64
-	ready bool // the state contains all entries of earlier terms
+	ready bool // all entries from earlier terms have been applied
 
 	queue        []intent // intents for the next draft
 	inflight     *draft   // proposed draft awaiting its outcome, or nil
@@ -58,8 +58,8 @@ func newLeader(c *Core, term uint64) *leader {
 	return l
 }
 
-// prepare waits until the state contains all entries of earlier terms, and then starts the leader. The replicated log
-// may announce leadership before those entries are applied (protocol 17).
+// prepare activates the leader once all entries from earlier terms have been applied. The wait is needed because the
+// replicated log may announce leadership before applying them (protocol 17).
 func (l *leader) prepare() {
 	if l.ready {
 		return
@@ -89,8 +89,8 @@ func (l *leader) start() {
 	l.answerQuestions()
 }
 
-// end fails all queued requests, none of which has changed anything. Requests in the in-flight draft keep waiting for
-// its outcome.
+// end fails all queued requests; none of them has taken effect. Requests in the in-flight draft keep waiting for its
+// outcome.
 func (l *leader) end() {
 	for _, in := range l.queue {
 		in.cancel(l, l.c.noLeader())
@@ -184,7 +184,7 @@ func (l *leader) follow(a asker, f *wire.Follow) {
 	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch()}, nil)
 }
 
-// checkSender reports whether a message about OSD id was sent by that OSD, and rejects it if not.
+// checkSender reports whether a message about OSD id came from that OSD. If not, it rejects the message.
 func (l *leader) checkSender(a asker, id osdmap.OSDID) bool {
 	if a.entity.String() == id.String() {
 		return true
@@ -202,7 +202,7 @@ func (l *leader) applied() {
 	l.soft.Update(l.c.st.m, l.c.now)
 }
 
-// tick does the periodic work of the leader.
+// tick runs the leader's periodic tasks.
 func (l *leader) tick() {
 	if !l.ready || l.c.st.m == nil {
 		return
@@ -246,8 +246,8 @@ func (l *leader) afterBarrier(a asker, answer func()) {
 	l.answerQuestions()
 }
 
-// refuse rejects a request based on the current state. This also needs a barrier, because a deposed leader might reject
-// a request that the cluster would accept.
+// refuse rejects a request based on the current state. Even a rejection needs a barrier, because a deposed leader might
+// reject a request that the cluster would accept.
 func (l *leader) refuse(a asker, err *wire.Error) {
 	l.afterBarrier(a, func() { l.c.fail(a, err) })
 }

@@ -6,7 +6,7 @@ type list[T any] struct {
 	start  uint64 // sequence number of the first element
 	n      int
 	skip   int   // elements trimmed from the first chunk
-	chunks [][]T // all are full, except the last
+	chunks [][]T // every chunk but the last is full
 }
 
 const chunkLen = 64
@@ -50,7 +50,7 @@ func (l list[T]) last(n int) list[T] {
 	return l.from(l.end() - uint64(n))
 }
 
-// at returns the element with the given number, if the list has it.
+// at returns the element with the given sequence number, if present.
 func (l list[T]) at(number uint64) (v T, ok bool) {
 	if number < l.start || number >= l.end() {
 		return v, false

@@ -35,7 +35,7 @@ const (
 	maxPerson = 256 // maximum length of a person's or role's name, in bytes
 )
 
-// isLogin reports whether a ticket request is part of a login, as opposed to being authenticated by the entity's key.
+// isLogin reports whether a ticket request is part of a login rather than authenticated by the entity's key.
 func isLogin(ask *wire.TicketAsk) bool { return ask.Token != "" || ask.Begin || ask.Device != "" }
 
 // login logs a person or role in as an entity. The token is verified on the leader, because a follower may not know the
@@ -129,8 +129,8 @@ func valuesOf(claims []wire.Claim, name string) []string {
 	return nil
 }
 
-// personIn returns the name of the person or role that a token was issued to, for tickets and the cluster log: its
-// subject, followed by a recognizable email address or user name in parentheses.
+// personIn returns the name of the token's user or role, as shown in tickets and the cluster log: the subject, followed
+// by a recognizable email address or user name in parentheses.
 func personIn(claims []wire.Claim) string {
 	name := strings.Join(valuesOf(claims, "sub"), " ")
 	known := valuesOf(claims, "email")
@@ -143,7 +143,7 @@ func personIn(claims []wire.Claim) string {
 	return escaped(name, maxPerson)
 }
 
-// escaped escapes the unprintable characters in text and truncates the result to the byte limit given by most.
+// escaped escapes unprintable characters in text and truncates the result. most is the length limit in bytes.
 func escaped(text string, most int) string {
 	const cut = "…"
 	var b strings.Builder

@@ -17,6 +17,6 @@ func (c *Core) Look(name string, arguments ...wire.Setting) (any, error) {
 	case c.lead == nil || !c.lead.ready || c.st.m == nil:
 		return nil, fmt.Errorf("look: %v is not the leader", c.entity)
 	}
-	v := c.lead.viewFor(nil, c.lead.checker.Clone()) // cloned because a Checker remembers its findings
+	v := c.lead.viewFor(nil, c.lead.checker.Clone()) // cloned because running the checks updates the Checker
 	return cmd.query(v, args{cmd: &wire.Command{Name: name, Args: arguments}})
 }

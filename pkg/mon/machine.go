@@ -85,7 +85,7 @@ func (s *State) apply(command []byte) (*State, error) {
 	return &next, nil
 }
 
-// applyMap creates the first map or applies a change to the newest one, and then removes the maps that the entry trims.
+// applyMap creates the first map or applies a change to the newest one, and then trims old maps as the entry specifies.
 func (s *State) applyMap(e *entry) error {
 	if e.Create != nil && s.m != nil {
 		return fmt.Errorf("cluster %v already exists", s.m.FSID())

@@ -24,8 +24,8 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 }
 
 // mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map would retry a rejected
-// GetMaps indefinitely. It therefore gets just enough of a map to move on to another request, whose rejection it does
-// show to its user (protocol 20.4).
+// GetMaps indefinitely. Instead, it is sent just enough of a map to proceed to another request, and it reports that
+// request's rejection to the user (protocol 20.4).
 func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	st := c.st
 	rejection := compat.Check(a.entity, a.lacks, st.m.Requires())
@@ -42,8 +42,8 @@ func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, 
 	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text) // release 0.2 logs this code
 }
 
-// plainMaps is a mapsync.Source that serves the maps up to an epoch with the fields of optional features removed. It
-// claims that all changes were trimmed, so that the receiver fetches full maps.
+// plainMaps is a mapsync.Source that serves maps up to a given epoch, stripped of all fields that belong to optional
+// features. It claims that all changes were trimmed, so that the receiver fetches full maps.
 type plainMaps struct {
 	st     *State
 	newest osdmap.Epoch
@@ -65,5 +65,5 @@ func (p plainMaps) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 // keptMaps adapts a State to mapsync.Source.
 type keptMaps struct{ *State }
 
-// MadeAt returns when the map of an epoch was made, or 0 if that is no longer known.
+// MadeAt returns the creation time of an epoch's map, or 0 if it is no longer known.
 func (k keptMaps) MadeAt(e osdmap.Epoch) osdmap.UnixMilli { return k.madeAt(e) }

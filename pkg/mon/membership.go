@@ -30,7 +30,7 @@ func (ms *membership) end() {
 	ms.removals = nil
 }
 
-// add adds a monitor to the members of the replicated log, and then to the list in the state.
+// add adds a monitor to the replicated log's membership, and then to the monitor list in the state.
 func (ms *membership) add(a asker, args args) {
 	mon, err := args.newMon(ms.c.members)
 	if err != nil {
@@ -42,7 +42,7 @@ func (ms *membership) add(a asker, args args) {
 		fmt.Sprintf("mon.%s (store %v, at %s) is now a member", mon.Name, mon.Store, mon.Control))
 }
 
-// newMon returns the record of the monitor that the arguments describe.
+// newMon builds a monitor record from the command's arguments.
 func (a args) newMon(members []core.Member) (Mon, error) {
 	var mon Mon
 	var err error
@@ -191,8 +191,7 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 	})
 }
 
-// join attaches a retried request to the membership change that is already in progress for it, and reports whether
-// there is such a change.
+// join attaches a retried request to its in-progress membership change, and reports whether it found one.
 func (ms *membership) join(a asker) bool {
 	askers, under := ms.changes[a.key]
 	if under {
@@ -201,7 +200,7 @@ func (ms *membership) join(a asker) bool {
 	return under
 }
 
-// record enqueues the change of a monitor's record in the state, and replies once it is committed.
+// record enqueues an update to a monitor's record, and replies once the update is committed.
 func (ms *membership) record(askers []asker, cmd *wire.Command, edit monEdit, text string) {
 	note := &command{change: func(_ *view, d *draft, _ args) (outcome, error) {
 		d.mons = append(d.mons[:len(d.mons):len(d.mons)], edit)

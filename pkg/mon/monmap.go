@@ -16,7 +16,7 @@ func (s *State) Dests() []core.Dest {
 	return all
 }
 
-// Members returns the ids of the monitors, see MemberID.
+// Members returns the monitors' member ids; see MemberID.
 func (s *State) Members() []string {
 	var all []string
 	for _, m := range s.mons {
@@ -25,8 +25,8 @@ func (s *State) Members() []string {
 	return all
 }
 
-// monmap returns the monitor list for a peer whose current version is has. The result is empty if the peer is up to
-// date, or if the list in the state may be stale.
+// monmap returns the monitor list to send to a peer. has is the version that the peer already holds. The result is
+// empty if the peer is up to date, or if the list in the state may be stale.
 func (c *Core) monmap(has uint64) wire.Monmap {
 	if c.enrolment.monmapMayBeOld() {
 		return wire.Monmap{}

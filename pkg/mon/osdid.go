@@ -11,7 +11,7 @@ import (
 // This file builds the errors for an OSD id that is taken. The usual cause is a copied command line, so the messages
 // must never advise discarding the data or the key of an OSD that is up.
 
-// runsAt returns where an OSD is up: its position in the CRUSH map and its public address.
+// runsAt describes where an OSD is running: its CRUSH location and its public address.
 func (d *draft) runsAt(id osdmap.OSDID) string {
 	where := new(soft.Tree).Of(d.m.Crush()).Location(id)
 	o, _ := d.m.OSD(id)
@@ -21,7 +21,7 @@ func (d *draft) runsAt(id osdmap.OSDID) string {
 	return fmt.Sprintf("%v is already up at %s", id, strings.Join(where, " "))
 }
 
-// adviseFreeID returns advice that suggests the lowest id with neither an OSD nor a key.
+// adviseFreeID returns a hint suggesting the lowest id that has no OSD and no key.
 func (d *draft) adviseFreeID() string {
 	free := osdmap.OSDID(0)
 	for d.m.Exists(free) || d.st.auth != nil && d.st.auth.entity(free.String()) != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // noteOutdated records that an OSD has a newer map than the log has ever committed. Call it only after a barrier;
-// without one, this monitor may simply not have applied the entry with that map yet.
+// otherwise this monitor may simply be behind in applying entries.
 func (l *leader) noteOutdated(id osdmap.OSDID, epoch osdmap.Epoch) {
 	if !l.view().IsOutdated() {
 		l.c.log(core.Error, "the monitors have an old state", "epoch", l.c.st.Epoch(), "osd", id, "has", epoch)
@@ -39,7 +39,7 @@ func (l *leader) bootWithNewerMap(a asker, ask *wire.Boot) {
 	l.boot(a, ask)
 }
 
-// outdatedError returns an error with the cause and the next step.
+// outdatedError returns an error that explains why the monitors' state is outdated and what to do next.
 func outdatedError(v *soft.View, code wire.Code) *wire.Error {
 	return code.Errorf("%s. %s", v.OutdatedSummary(), outdatedNext)
 }

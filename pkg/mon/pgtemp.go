@@ -86,7 +86,7 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	old, has := d.m.PGTemp(pg)
 	wanted := ask.OSDs
 	if slices.Equal(wanted, mapping.Up) {
-		wanted = nil // without an entry, acting equals up
+		wanted = nil // without a pg_temp, the acting set is the up set
 	}
 	if !has && len(wanted) == 0 || has && slices.Equal(old, wanted) {
 		return false, nil
@@ -102,8 +102,8 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	return true, nil
 }
 
-// removeUselessTemps removes from the draft's map every pg_temp that has no effect, because all of its OSDs are down or
-// it equals the up set.
+// removeUselessTemps removes redundant pg_temp entries from the draft's map: those that equal the up set, and those
+// whose OSDs are all down.
 func (l *leader) removeUselessTemps(d *draft) {
 	if !d.changed || d.m == nil {
 		return

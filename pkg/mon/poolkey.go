@@ -21,18 +21,19 @@ import (
 // poolKeysCommand is the command that returns the keys of a pool.
 const poolKeysCommand = "auth pool-keys"
 
-// poolKey is a key that has been handed out.
+// poolKey is a pool key that has been issued to a client.
 type poolKey struct {
 	Pool osdmap.PoolID `cbor:"1,keyasint"`
-	Name string        `cbor:"2,keyasint"` // pool name when the key was last handed out
+	Name string        `cbor:"2,keyasint"` // pool name when the key was last issued
 	Key  []byte        `cbor:"3,keyasint"`
 }
 
 // followWait is how long a new leader waits for the first message from each monitor before it reports one as missing.
 const followWait = 3 * time.Second
 
-// poolKeys returns the keys of a pool to a client that has a gateway's caps. A pool's first key is withheld until every
-// monitor is able to serve it, unless the client sets force because it needs the key to decrypt existing secrets.
+// poolKeys returns the keys of a pool to a client with gateway caps (see isGateway). A pool's first key is withheld
+// until every monitor is able to serve it, unless the client sets force because it needs the key to decrypt existing
+// secrets.
 func poolKeys(v *view, a args) (any, error) {
 	st := v.st
 	if st.auth == nil || v.auth == nil || v.auth.Derive == nil {
@@ -54,8 +55,8 @@ func poolKeys(v *view, a args) (any, error) {
 	r := &status.PoolKeys{Pool: pool.ID, Name: name, Keys: [][]byte{current}}
 	recorded := false
 	for _, k := range st.auth.PoolKeys {
-		// Also return the keys of a removed pool with the same name, because this pool may have been restored from a
-		// copy of that one.
+		// Also return the keys of any deleted pool with the same name, because this pool may have been restored from a
+		// copy of the deleted one.
 		if _, exists := st.m.Pool(k.Pool); k.Pool != pool.ID && (exists || k.Name != name) {
 			continue
 		}
@@ -95,7 +96,7 @@ func (v *view) checkPoolKeyMons() error {
 	return errors.New(text + "; start or upgrade them")
 }
 
-// notePoolKeys logs that the keys of a pool were read, and records the current one.
+// notePoolKeys logs that a pool's keys were read, and records the current key in the auth database.
 func notePoolKeys(l *leader, a args, answer any) {
 	r := answer.(*status.PoolKeys)
 	l.audit.note(l.c.st.auditLine(a.from, poolKeysCommand+": the keys of pool "+r.Name+" were read"))
@@ -108,7 +109,7 @@ func notePoolKeys(l *leader, a args, answer any) {
 type recordPoolKey struct{ key poolKey }
 
 func (*recordPoolKey) absorb(*leader, intent) bool { return false }
-func (*recordPoolKey) cancel(*leader, *wire.Error) {} // the next request records it
+func (*recordPoolKey) cancel(*leader, *wire.Error) {} // the next request for the key retries
 
 func (r *recordPoolKey) plan(_ *leader, d *draft) verdict {
 	known := func(k poolKey) bool { return k.Name == r.key.Name && bytes.Equal(k.Key, r.key.Key) }

@@ -152,8 +152,8 @@ func (h *osdHistory) epoch() osdmap.Epoch {
 	return h.newest.Epoch()
 }
 
-// compare returns an error if the newest map of some OSD differs from the chosen history's map of that epoch. That
-// means two sets of monitors have issued maps, and only an operator can decide which history to keep.
+// compare returns an error if any OSD's newest map conflicts with the chosen history at the same epoch. A conflict
+// means that two sets of monitors have issued maps, and only an operator can decide which history to keep.
 func (r *Rebuilt) compare(sources []Source, histories []osdHistory) error {
 	m := r.maps.base
 	for i := 0; ; i++ {

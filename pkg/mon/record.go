@@ -37,7 +37,7 @@ func (r *Record) Line() []byte {
 	return append(append(hex.AppendEncode(nil, r.Head), ' '), append(r.JSON, '\n')...)
 }
 
-// ParseRecord parses a line that Line returned. It does not check the head: see Follows.
+// ParseRecord parses a line produced by Record.Line. It does not verify the hash chain; see Follows.
 func ParseRecord(line []byte) (Record, error) {
 	text, record, ok := bytes.Cut(bytes.TrimSuffix(line, []byte("\n")), []byte(" "))
 	head, err := hex.DecodeString(string(text))
@@ -48,11 +48,12 @@ func ParseRecord(line []byte) (Record, error) {
 	return Record{Seq: l.Seq, Time: l.TimeMS, Head: head, JSON: record}, nil
 }
 
-// Follows reports whether the record continues a hash chain, given the chain's last head in before. A cluster's first
-// record follows the empty head.
+// Follows reports whether the record extends the hash chain whose last head is before. For a cluster's first record,
+// before is empty.
 func (r *Record) Follows(before []byte) bool { return bytes.Equal(r.Head, chainHead(before, r.JSON)) }
 
-// recordOf encodes the record for l, whose number and time must be set. before is the preceding line.
+// recordOf encodes the hash chain record for l, whose sequence number and time must be set. before is the preceding
+// line.
 func recordOf(l, before *wire.LogLine) []byte {
 	r := describeLine(l)
 	if len(before.Head) > 0 {
@@ -83,7 +84,7 @@ func describeLine(l *wire.LogLine) *status.LogLine {
 	}
 }
 
-// addRecord appends a line to the log and to the chain.
+// addRecord appends a line to the cluster log and to the hash chain.
 func (s *State) addRecord(record []byte) error {
 	var r status.LogLine
 	if err := json.Unmarshal(record, &r); err != nil {
@@ -113,7 +114,7 @@ func chainHead(before, record []byte) []byte {
 	return h.Sum(nil)
 }
 
-// addLine appends a line to the log, and to the chain if there is one.
+// addLine appends a line to the cluster log, and to the hash chain if the cluster keeps one.
 func (s *State) addLine(l wireLine) error {
 	l.Seq, l.Time = s.lines.end(), s.time
 	if s.auth != nil {

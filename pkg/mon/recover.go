@@ -16,7 +16,7 @@ const recoveryGap = 1000
 // Recovery describes how a cluster continues after losing most or all of its monitors: with a single monitor,
 // permanently excluding the others.
 type Recovery struct {
-	Mon     Mon              // the monitor that continues, which may be new
+	Mon     Mon              // the monitor to continue with, which may be new
 	Without []string         // ids of the other members; see MemberID
 	Time    osdmap.UnixMilli // the current time
 	OSDs    *Rebuilt         // maps and settings from OSDs; if nil, the monitor's own are used
@@ -52,10 +52,10 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	}
 	next.monsVersion += recoveryGap
 	if next.auth != nil {
-		next.version += recoveryGap // OSDs may have heard of newer tickets
+		next.version += recoveryGap // OSDs may have seen newer ticket versions
 	}
-	// A backup's maps may be stale, in which case OSDs hold later epochs. Advancing the epochs would hide that, so they
-	// are not advanced when a backup is the only source.
+	// A backup's maps may be stale, in which case OSDs hold later epochs. Advancing the epochs would hide that, so
+	// epochs are left unchanged when a backup is the only source.
 	if r.Backup == nil || r.OSDs != nil {
 		if err := next.skipTo(above + recoveryGap); err != nil {
 			return nil, err

@@ -11,8 +11,8 @@ import (
 
 // refusals rate-limits log lines about rejected requests. In each period, an authenticated sender gets a few lines per
 // reason. All senders without a known key share one allowance, because they can make up names and keys. A final line
-// counts the suppressed requests, and any suppression makes the next period longer, so that a client that retries
-// forever cannot flood the log.
+// counts the suppressed requests, and each period with suppressed requests lengthens the next one, so that a client
+// that retries forever cannot flood the log.
 type refusals map[string]*refusal
 
 type refusal struct {
@@ -29,7 +29,7 @@ const (
 	refusalLines  = 5 // lines per period, including the summary
 )
 
-// add returns the lines to log, if any, for a line that represents count rejected requests.
+// add rate-limits a line that stands for count rejected requests, and returns the lines to log, if any.
 func (r refusals) add(now time.Duration, line wire.LogLine, count uint64) []wire.LogLine {
 	key := line.Who + "\n" + line.Login + "\n" + line.Text
 	if line.Proof == proofNone || line.Proof == proofUnknown {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// asker identifies a request and its sender, for replying.
+// asker identifies a request and its sender, so that a reply can be sent.
 type asker struct {
 	req        core.Request
 	entity     wire.Entity
@@ -23,7 +23,7 @@ type asker struct {
 
 func (a asker) name() string { return a.entity.String() }
 
-// reply replies to a request. It does nothing for a one-way message.
+// reply sends the response to a request. It does nothing for a one-way message.
 func (c *Core) reply(a asker, body any, bulk []byte) {
 	if a.req == 0 {
 		return
@@ -109,7 +109,7 @@ func (c *Core) ownProof() *wire.Who {
 	return &wire.Who{Key: own, Claims: wire.Claims{Entity: c.entity.String(), Key: own}}
 }
 
-// noLeader returns the error for requests that need the leader, if this monitor does not lead.
+// noLeader returns the error to send when a request needs the leader and this monitor is not the leader.
 func (c *Core) noLeader() *wire.Error {
 	if c.leader.IsZero() || c.leader == c.entity {
 		return wire.NoQuorum.Errorf("%v does not know which monitor is the leader", c.entity)
@@ -178,7 +178,7 @@ func (c *Core) forward(a asker, typ wire.Type, body any) {
 	c.passOn(to, a, typ, body, expect, func(ev core.Answered) { c.passBack(a, typ, ev) })
 }
 
-// passOn forwards a request to another monitor and passes the reply to the then callback. expect is the maximum size of
+// passOn forwards a request to another monitor and invokes the callback with the reply. expect is the maximum size of
 // the reply's bulk payload.
 func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int, then func(core.Answered)) {
 	f := &wire.Forward{Type: typ, Body: wire.AppendBody(nil, body), Entity: a.entity.String(), GID: a.key.GID, ID: a.key.Request}
@@ -189,15 +189,15 @@ func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeForward, Body: f}, Expect: expect, Timeout: forwardTimeout}, then)
 }
 
-// call sends a request to another monitor and passes the reply to the then callback.
+// call sends a request to another monitor and invokes the callback with the reply.
 func (c *Core) call(call core.Call, then func(core.Answered)) {
 	call.Token, call.Epoch = c.newToken(), c.st.Epoch()
 	c.calls[call.Token.N] = then
 	c.emit(call)
 }
 
-// passBack relays the leader's reply to the original sender. If no reply arrived, the outcome of a command that changes
-// the state is unknown; all other requests can simply be retried.
+// passBack relays the leader's reply to the original sender. If no reply arrived, a mutating command has an unknown
+// outcome; all other requests can simply be retried.
 func (c *Core) passBack(a asker, typ wire.Type, ev core.Answered) {
 	var refused *wire.Error
 	switch {

@@ -29,7 +29,7 @@ type Setting struct {
 // Kind is the type of a setting's value.
 type Kind uint8
 
-// The kinds.
+// Setting kinds.
 const (
 	Duration Kind = iota // such as 500ms, 2s, 1m; a plain number means seconds, as in Ceph
 	Number               // an integer
@@ -163,8 +163,8 @@ func parseMillionths(s string) (uint64, error) {
 	return strconv.ParseUint(whole+(part + "000000")[:6], 10, 64)
 }
 
-// value returns a setting's effective value for a daemon. In order of precedence, that is the value set for the daemon,
-// for its kind, for all daemons, or the default.
+// value returns a setting's effective value for a daemon. A value set for the daemon takes precedence, then one set for
+// its daemon type, then a global one, and finally the default.
 func (s *State) value(name string, who ...string) string {
 	for _, w := range append(who, global) {
 		if i, ok := slices.BinarySearchFunc(s.config, configEdit{Who: w, Name: name}, compareConfig); ok {
@@ -195,8 +195,8 @@ var defaults = func() map[string]string {
 // global is the target that means all daemons.
 const global = "global"
 
-// duration returns the value of a Duration setting. It is looked up for the given daemons or daemon kinds first, and
-// then for the monitors.
+// duration returns the value of a Duration setting. Overrides for the given daemons or daemon types take precedence
+// over overrides for the monitors.
 func (s *State) duration(name string, who ...string) time.Duration {
 	d, _ := parseDuration(s.value(name, append(who, "mon")...)) // checked when it was set
 	return d
@@ -244,8 +244,8 @@ func (s *State) allSettings() wire.AllSettings {
 	return all
 }
 
-// setFor returns the first value that is set for any of the given daemons or daemon kinds, in order, or "" if there is
-// none.
+// setFor checks the given daemons or daemon types in order and returns the first override for the setting, or "" if
+// there is none.
 func (s *State) setFor(setting string, who ...string) string {
 	for _, w := range who {
 		if i, ok := slices.BinarySearchFunc(s.config, configEdit{Who: w, Name: setting}, compareConfig); ok {

@@ -48,7 +48,7 @@ func (machine) Encode(s core.State) ([]byte, error) {
 	return encMode.Marshal(&snap)
 }
 
-// Decode decodes a state that Encode encoded.
+// Decode decodes the output of Encode.
 func (machine) Decode(b []byte) (core.State, error) {
 	var snap snapshot
 	if err := decMode.Unmarshal(b, &snap); err != nil {
@@ -69,7 +69,7 @@ func (machine) Decode(b []byte) (core.State, error) {
 	return st, st.restoreMaps(snap.Base)
 }
 
-// plainLines returns the lines that have no records.
+// plainLines returns the cluster log lines that are not part of the hash chain.
 func (s *State) plainLines() []wireLine {
 	all := s.lines.slice()
 	return all[:len(all)-s.records.n]

@@ -16,14 +16,14 @@ const (
 
 // State is the monitors' replicated state. It is immutable: each entry produces a new State.
 type State struct {
-	version uint64           // number of entries that changed something
-	time    osdmap.UnixMilli // time of the last such entry
+	version uint64           // number of entries that modified the state
+	time    osdmap.UnixMilli // timestamp of the last entry that modified the state
 
 	m       *osdmap.Map    // the newest map; nil before the cluster is created
-	base    *osdmap.Map    // the oldest map that is kept
+	base    *osdmap.Map    // the oldest retained map
 	changes list[[]byte]   // changes after base, indexed by the epoch that they produce
 	lines   list[wireLine] // cluster log, indexed by Seq
-	records list[[]byte]   // the hashed encodings of the newest lines
+	records list[[]byte]   // hash chain records for the newest lines
 	answers list[answer]
 
 	configVersion uint64
@@ -42,7 +42,7 @@ func (s *State) Map() *osdmap.Map { return s.m }
 // Version returns the number of entries that changed the state.
 func (s *State) Version() uint64 { return s.version }
 
-// Oldest returns the oldest epoch whose change is kept, which is the epoch after the oldest full map.
+// Oldest returns the epoch of the oldest retained change, which is one past the oldest full map.
 func (s *State) Oldest() osdmap.Epoch { return osdmap.Epoch(s.changes.start) }
 
 // Epoch returns the epoch of the newest map, or 0 if there is none.
@@ -53,7 +53,7 @@ func (s *State) Epoch() osdmap.Epoch {
 	return s.m.Epoch()
 }
 
-// Change returns the change that led to an epoch, if it is kept.
+// Change returns the encoded change that produced an epoch, unless it has been trimmed.
 func (s *State) Change(e osdmap.Epoch) ([]byte, bool) { return s.changes.at(uint64(e)) }
 
 // MapAt returns the map of an epoch that has not been trimmed. It computes the map by applying changes to the oldest
@@ -72,7 +72,7 @@ func (s *State) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 	return m, true
 }
 
-// madeAt returns when the map of an epoch was made, or 0 if that is no longer known.
+// madeAt returns the creation time of an epoch's map, or 0 if it is no longer known.
 func (s *State) madeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	switch {
 	case s.m == nil || e < s.base.Epoch():
@@ -172,7 +172,8 @@ func (s *State) editMons(edits []monEdit) []Mon {
 // Time returns the time of the last change.
 func (s *State) Time() osdmap.UnixMilli { return s.time }
 
-// Answered returns the requests that have stored replies, starting at number from, and the number of the next reply.
+// Answered returns the requests with stored replies, starting at sequence number from, along with the next sequence
+// number.
 func (s *State) Answered(from uint64) (askers []wire.Asker, next uint64) {
 	for n := max(from, s.answers.start); n < s.answers.end(); n++ {
 		a, _ := s.answers.at(n)

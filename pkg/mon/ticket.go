@@ -9,8 +9,8 @@ import (
 // ticketPeriod is the unit of ticket time.
 const ticketPeriod = 10 * time.Minute
 
-// ticket serves a ticket request after a barrier. The sender must have its entity's key or an unexpired login. A login
-// keeps its expiry time but gets the entity's current caps.
+// ticket serves a ticket request after a barrier. The sender must have its entity's key or an unexpired login. A
+// renewed login ticket keeps its expiry time but picks up the entity's current caps.
 func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 	st := l.c.st
 	switch {

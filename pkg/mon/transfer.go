@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// transfer is a leadership transfer that has not been replied to yet. The replicated log only reports that this monitor
-// has stepped down. The new leader becomes known a moment later, and may be a third monitor.
+// transfer is a leadership transfer whose reply is still pending. The replicated log only reports that this monitor has
+// stepped down; the new leader becomes known shortly afterwards, and may not be the requested one.
 type transfer struct {
 	asker
 	cmd   *wire.Command

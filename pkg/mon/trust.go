@@ -8,22 +8,23 @@ import (
 	"zeph/pkg/wire"
 )
 
-// covers reports whether a token has all claims of the rule. A claim with several values must include the rule's value.
+// covers reports whether a token contains all of the rule's claims. A multi-valued claim matches if it includes the
+// rule's value.
 func (r *authRule) covers(token []wire.Claim) bool {
 	missing := func(c wire.Setting) bool { return !slices.Contains(valuesOf(token, c.Name), c.Value) }
 	return !slices.ContainsFunc(r.Claims, missing)
 }
 
-// objection returns the reason why the rule rejects a token even though the token has all of the rule's claims, or ""
-// if the rule admits the token.
+// objection explains why the rule rejects a token that contains all of its claims. It returns "" if the rule admits the
+// token.
 func (r *authRule) objection(token []wire.Claim) string {
 	for _, c := range r.Claims {
 		if flag := unverified(token, c.Name); flag != "" {
 			return fmt.Sprintf("the issuer has not verified its %s (%s is not true)", c.Name, flag)
 		}
 	}
-	// Another application could replay a token that was issued to it or that lists it as an audience, so the rule must
-	// name the authorized party.
+	// Require the rule to name the authorized party. Otherwise another application could replay a token that was issued
+	// to that application or lists it as an audience.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
 	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +

@@ -13,7 +13,7 @@ import (
 // removalsLogged is the maximum number of cluster log lines about upmap removals in one epoch.
 const removalsLogged = 8
 
-// removeBadUpmaps removes the upmaps that break their rule or have no effect in the draft's map, so that no epoch
+// removeBadUpmaps removes upmaps that violate their CRUSH rule or have no effect from the draft's map, so that no epoch
 // contains an invalid upmap (protocol 22.2). A new leader also reviews the map that it inherits, because monitors of
 // older releases do not remove such upmaps.
 func (l *leader) removeBadUpmaps(d *draft) {
@@ -60,7 +60,7 @@ func remaps(c *osdmap.Change) bool {
 	return c.Crush != nil || len(c.Pools)+len(c.RemovedPools)+len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0
 }
 
-// outdatesPlans reports whether a change touches anything that the balancer's plans are computed from.
+// outdatesPlans reports whether a change modifies any input to the balancer's plans.
 func outdatesPlans(c *osdmap.Change) bool {
 	for _, o := range c.OSDs {
 		if o.Up != nil || o.Down || o.PrimaryAffinity != nil {

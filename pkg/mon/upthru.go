@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// upThru records in the map that a primary was up in the first epoch of an interval (protocol 4.3). One request serves
-// all PGs of an OSD.
+// upThru is an intent that records in the map that a primary was up in the first epoch of an interval (protocol 4.3).
+// One request covers all of an OSD's PGs.
 type upThru struct {
 	askers []asker
 	osd    osdmap.OSDID

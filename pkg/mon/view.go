@@ -23,7 +23,7 @@ type view struct {
 	balancer    *balancer
 }
 
-// view returns the cluster as the leader knows it now. Plans, health checks and queries all read it.
+// view returns the leader's current view of the cluster. Plans, health checks and queries all read it.
 func (l *leader) view() *soft.View {
 	v := l.newView() // this function is inlined, so most views stay on the stack
 	return &v
@@ -45,8 +45,8 @@ func (l *leader) newView() soft.View {
 	}
 }
 
-// treeOf returns the tree of a draft's CRUSH map. The draft caches the tree, because many more intents may need it
-// after one intent has changed the map.
+// treeOf returns the tree of a draft's CRUSH map. The tree is cached in the draft, because one CRUSH change may be
+// followed by many intents that need it.
 func (l *leader) treeOf(d *draft) *soft.Tree {
 	if d.tree == nil {
 		d.tree = l.view().Tree
@@ -102,7 +102,7 @@ func (h history) Lines() iter.Seq[wire.LogLine] {
 	}
 }
 
-// epochsToFollow is how many old maps a new leader examines to find when intervals started.
+// epochsToFollow is how many past maps a new leader scans to find the start of each PG's current interval.
 const epochsToFollow = 100
 
 // updateMappings advances p to the newest map in the state.

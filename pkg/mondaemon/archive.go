@@ -25,7 +25,7 @@ type archive struct {
 	mu      sync.Mutex
 	waiting []mon.Record
 
-	known   map[string]bool // heads of the newest records in the files at startup; nil until read
+	known   map[string]bool // hashes of the newest archived records at startup; nil until loaded
 	warning string          // the last warning logged
 }
 
@@ -55,8 +55,8 @@ func (a *archive) wakeUp() {
 	}
 }
 
-// run writes records until done is closed. After the first record it waits briefly to batch more, and it never wakes an
-// idle monitor.
+// run writes records until done is closed. It waits briefly after the first record in order to batch more, and causes
+// no wakeups while the monitor is idle.
 func (a *archive) run(done <-chan struct{}) {
 	for ended := false; !ended; {
 		select {

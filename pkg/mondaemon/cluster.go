@@ -71,7 +71,7 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 	return cmd
 }
 
-// newCluster returns a cluster with the monitors that the arguments name.
+// newCluster builds a cluster from the monitors named in args.
 func newCluster(args []string) (*world.Cluster, error) {
 	var errs []error
 	lines := fmt.Sprintf("fsid: %v\nmons:\n", world.NewUUID())
@@ -132,7 +132,7 @@ func create(file string, text []byte, keep bool) (made bool, err error) {
 	return true, nil
 }
 
-// cause strips the path from an error of package os, because the caller names the file itself.
+// cause strips the path from an os error, because the caller's message already names the file.
 func cause(err error) error {
 	if below := errors.Unwrap(err); below != nil {
 		return below

@@ -12,9 +12,9 @@ import (
 	"zeph/pkg/durable"
 )
 
-// excludedName is a marker file in the directory of a monitor that no longer belongs to the cluster, because another
-// monitor was recovered without it. The file contains the reason. The monitor must not start again, even if no other
-// monitor is around to reject it.
+// excludedName is a marker file in the directory of a monitor that no longer belongs to the cluster, because a recovery
+// excluded it. The file contains the reason. The monitor must not start again, even if no other monitor is around to
+// reject it.
 const excludedName = "excluded"
 
 // checkExcluded returns an error if the directory contains the "excluded" file.
@@ -29,8 +29,8 @@ func (s *settings) checkExcluded() error {
 	return s.excluded(errors.New(strings.TrimSpace(string(why))))
 }
 
-// noteExcluded writes the "excluded" file if the monitor exited because another one was recovered without it. It
-// returns err, with advice appended if the monitor was excluded.
+// noteExcluded writes the "excluded" file if the monitor exited because a recovery excluded it. It returns err, with
+// advice appended if the monitor was excluded.
 func (s *settings) noteExcluded(err error) error {
 	if !errors.Is(err, consensus.ErrExcluded) {
 		return err

@@ -31,7 +31,7 @@ type identity struct {
 	fsid     osdmap.UUID
 	name     string
 	store    osdmap.UUID
-	replaces osdmap.UUID // store id in the cluster file; zero if the file names this store or no store
+	replaces osdmap.UUID // store id listed in the cluster file; zero if that id is this store's or is absent
 	joins    bool        // the monitor has yet to become a member
 
 	requires osdmap.Features // features required by the state that this monitor has applied
@@ -140,8 +140,8 @@ func (id identity) check(dir, name string, fsid, store osdmap.UUID) error {
 	return nil
 }
 
-// renew gives the directory a new identity, because the monitor has lost its previous directory and the votes that it
-// cast. Under the new identity it is a member that has never voted. The log adopts this identity when the monitor
+// renew gives the directory a new identity after the monitor has lost its previous directory, and with it the record of
+// its votes. The monitor becomes a new member that has never voted. The log adopts this identity when the monitor
 // starts.
 func (s *settings) renew() (identity, error) {
 	id, err := readIdentity(s.Data)
@@ -162,7 +162,7 @@ type identityFile struct {
 	id  identity // matches the contents of the file
 }
 
-// update applies an edit, and writes the file if that changes the identity.
+// update applies edit to the identity, and rewrites the file if anything changed.
 func (f *identityFile) update(edit func(*identity)) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

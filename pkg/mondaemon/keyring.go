@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// keys holds a monitor's keys, in the forms that its core and its world.World need. Both are nil if the monitor has no
+// keys holds a monitor's keys in the forms needed by the core and by world.World. Both are nil if the monitor has no
 // keyring.
 type keys struct {
 	core     *mon.Auth

@@ -149,7 +149,8 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 	return report.write(out, r.output)
 }
 
-// othersStopped returns an error if another monitor is still running, because it would continue without this one.
+// othersStopped returns an error if another monitor is still running, because that monitor would carry on separately
+// from the recovered one.
 func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -194,8 +195,8 @@ func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths [
 }
 
 // identity returns the directory's identity. If the state comes from OSDs or a backup, it creates the directory if
-// necessary. The new directory may reuse the store id from the cluster file even though the votes cast under that id
-// are lost, because the members that know about those votes are excluded permanently.
+// necessary. Although the votes cast under the cluster file's store id are lost, the new directory may reuse that id,
+// because every member that knows about those votes is permanently excluded.
 func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identity, error) {
 	id, err := readIdentity(r.Data)
 	if err == nil {

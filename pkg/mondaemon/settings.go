@@ -16,7 +16,7 @@ import (
 // listenerNames are the names of a monitor's listeners.
 var listenerNames = []string{"control", "bulk", "hints"}
 
-// settings are the settings of a monitor.
+// settings holds a monitor's startup configuration.
 type settings struct {
 	daemon.Common
 	name string
@@ -58,7 +58,7 @@ func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	return m, cluster, nil
 }
 
-// mons returns the monitors in the cluster file in the form that the monitor's core needs.
+// mons converts the cluster file's monitors to the core's representation.
 func mons(c *world.Cluster) []mon.Mon {
 	var all []mon.Mon
 	for _, m := range c.Mons {

@@ -100,8 +100,8 @@ type State interface {
 	HealthCodes() (codes []string, known bool) // known is false while no monitor reports health
 }
 
-// GrowthState is a State that also knows about resizing and balancing. In any other State, no pool is resized and the
-// balancer has no state.
+// GrowthState is a State that also knows about resizing and balancing. Conditions about resizing or the balancer never
+// hold in any other State.
 type GrowthState interface {
 	State
 	AllResized() bool
@@ -227,7 +227,7 @@ type Outcome struct {
 	Healing time.Duration // from the end of the faults until every PG was active+clean; negative if never
 	Active  Percent       // share of the fault phase in which every PG was active
 	Gap     time.Duration // longest period in which some PG was inactive
-	Warned  bool          // health reported the claim's code while the claim's condition held
+	Warned  bool          // the claim's health code was raised while its condition held
 }
 
 // Holds reports whether the claim holds for a run.

@@ -48,7 +48,7 @@ func (s *Scenario) fillPools() {
 	s.MinSize = cmp.Or(s.MinSize, min(2, s.Size))
 }
 
-// AllPools returns all pools. The first one has the values of PGs, Size and MinSize.
+// AllPools returns all pools. The first pool takes its values from PGs, Size and MinSize.
 func (s *Scenario) AllPools() []Pool {
 	first := Pool{Name: "sim", Domain: "host"}
 	var others []Pool
@@ -72,7 +72,7 @@ func (w *Workload) fill() {
 	w.Think = cmp.Or(w.Think, 100*time.Millisecond)
 }
 
-// stepSeconds returns how many seconds the steps may take, plus ten. Without steps it returns 30.
+// stepSeconds returns the maximum duration of the steps in seconds, plus ten. It returns 30 if there are no steps.
 func (s *Scenario) stepSeconds() int {
 	if len(s.Steps) == 0 {
 		return 30

@@ -15,7 +15,7 @@ func (s *Scenario) Format() []byte {
 	short := *s
 	if len(s.Pools) > 0 {
 		short.Pools = s.AllPools()
-		short.PGs, short.Size, short.MinSize = 0, 0, 0 // a file has either these or pools
+		short.PGs, short.Size, short.MinSize = 0, 0, 0 // a file sets either these or pools, not both
 	}
 	if !s.Swarm { // in swarm mode, omitted values would be generated from the seed
 		short.dropDefaults()

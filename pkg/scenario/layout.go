@@ -105,8 +105,8 @@ func partOf(acting []string, t Selector) []string {
 	return acting[:min(t.N, len(acting))]
 }
 
-// OtherSide returns the far side of a network step such as cut. own is the side that the step's `on` selected. A daemon
-// appears twice if `from` both names it and includes `others`.
+// OtherSide returns the far side of a network step such as cut. own is the near side, selected by the step's `on` key.
+// A daemon appears twice if `from` both names it and includes `others`.
 func (l *Layout) OtherSide(s *Step, own []string) []string {
 	from := l.Select(s.From...)
 	if s.IsFromOthers() {

@@ -78,7 +78,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 	misread := len(d.problems)
 	d.checkWhole(s)
 	problems := slices.Clone(d.problems[:misread])
-	// Skip problems on lines that already have one, since they are a consequence of it.
+	// Skip problems on lines that already have one, since they are follow-on errors.
 	for _, p := range d.problems[misread:] {
 		if !slices.ContainsFunc(problems[:misread], func(q Problem) bool { return p.Line == q.Line }) {
 			problems = append(problems, p)
@@ -91,7 +91,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 	return s, nil
 }
 
-// checkWhole checks the scenario as a whole.
+// checkWhole runs the checks that involve the entire scenario.
 func (d *decoder) checkWhole(s *Scenario) {
 	one := s.PGs != 0 || s.Size != 0 || s.MinSize != 0
 	if one && len(s.Pools) > 0 {

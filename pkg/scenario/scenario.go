@@ -44,7 +44,7 @@ type Scenario struct {
 	MinLog int `json:"osd_min_pg_log_entries" yaml:"settings.osd_min_pg_log_entries"`
 	// Number of old maps that the monitors keep. Default 500.
 	MinMaps int `json:"mon_min_osdmap_epochs" yaml:"settings.mon_min_osdmap_epochs"`
-	// Share of all bytes that steps of pgp_num and the balancer may leave waiting to move. Default 5 %.
+	// Maximum share of all bytes that pgp_num steps and the balancer may have waiting to move. Default 5 %.
 	MaxMisplaced Percent `json:"target_max_misplaced_ratio,omitempty" yaml:"settings.target_max_misplaced_ratio"`
 	// Time between two rounds of the balancer. Default 10s.
 	BalancerInterval time.Duration `json:"balancer_interval,omitempty" yaml:"settings.balancer_interval"`
@@ -64,7 +64,7 @@ type Scenario struct {
 	// How the run ends: healed (all OSDs come back; the default), lost (one OSD is lost permanently) or few (too few
 	// OSDs are left to serve, for a while).
 	End End `json:"end" yaml:"end"`
-	// Number of seconds after the faults within which the cluster must be healthy again. Default 90.
+	// How soon after the faults end the cluster must be healthy again, in seconds. Default 90.
 	Heal int `json:"heal" yaml:"heal"`
 	// Additional claims that the run must satisfy; see below.
 	Expect []Claim `json:"expect,omitempty" yaml:"expect"`
@@ -90,12 +90,12 @@ type Workload struct {
 	Writers int `json:"writers" yaml:"writers"`
 	// Number of clients that mostly read and keep their map until an OSD sends a newer one. Default 2.
 	Readers int `json:"readers" yaml:"readers"`
-	// Number of clients that are allowed to access only some objects but try all of them. Having any turns on
-	// authentication. Simulator only.
+	// Number of clients that may access only some objects but try all of them. A nonzero value enables authentication.
+	// Simulator only.
 	Tenants int `json:"tenants,omitempty" yaml:"tenants"`
 	// Number of concurrent operations per client. Default 1.
 	Lanes int `json:"lanes" yaml:"lanes"`
-	// Number of objects that clients write and swap. A quarter as many more are used for appends. Default 16.
+	// Number of objects that clients write and swap. Another 25 % on top of these are used for appends. Default 16.
 	Objects int `json:"objects" yaml:"objects"`
 	// Share of operations that go to a tenth of the objects. By default, access is uniform.
 	Hot Percent `json:"hot,omitempty" yaml:"hot"`
@@ -128,7 +128,7 @@ type Fault struct {
 	Every time.Duration `json:"every" yaml:"every"`
 }
 
-// End is the way in which a run ends.
+// End specifies how a run ends.
 type End string
 
 // The ways in which a run can end.

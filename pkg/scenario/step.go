@@ -78,7 +78,7 @@ type Step struct {
 	Line int `json:"-" yaml:"-"`
 }
 
-// AsWait returns a step that does nothing, at the same time or on the same condition.
+// AsWait returns a no-op step with the same start time or start condition.
 func (s *Step) AsWait() Step {
 	return Step{At: s.At, After: s.After, When: s.When, Within: s.Within, Do: "wait", Line: s.Line}
 }

@@ -21,7 +21,7 @@ var (
 const defaultMinLog = 1000
 
 // Unsupported returns the parts of a valid scenario that a target does not support. A scenario with unsupported steps
-// is rejected. Unsupported random faults are skipped, as is the one setting that only simulated OSDs have.
+// is rejected. Unsupported random faults are merely skipped, as is the one simulator-only OSD setting.
 func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 	for i := range s.Steps {
 		verb := VerbNamed(s.Steps[i].Do)

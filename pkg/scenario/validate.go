@@ -168,7 +168,7 @@ func (s *Scenario) checkSteps(c *checker) {
 	}
 }
 
-// checkKeys checks that a step has every key that its verb requires and none that the verb does not accept.
+// checkKeys checks that a step has all keys required by its verb, and no keys that the verb does not accept.
 func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	for _, k := range []struct {
 		name  string
@@ -192,7 +192,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	s.checkSelectors(c, path+".from", verb, step.From, append(slices.Clone(onProcesses), Others))
 }
 
-// checkSelectors checks that the selectors refer to things that exist and that the verb can act on.
+// checkSelectors checks that each selector names something that exists and is a valid target for the verb.
 func (s *Scenario) checkSelectors(c *checker, path string, verb *Verb, ts Selectors, may []SelectorKind) {
 	for _, t := range ts {
 		c.want(slices.Contains(may, t.Kind), path, "%s: this verb cannot act on %s", verb.Name, t)
@@ -247,7 +247,7 @@ func (s *Scenario) UsesBalancer() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Do == "balancer" })
 }
 
-// mostPGs returns the pg_num of the nth pool after the steps before the given one, or after all steps if that is nil.
+// mostPGs returns the nth pool's pg_num just before the given step, or after all steps if the step is nil.
 func (s *Scenario) mostPGs(n int, before *Step) int {
 	pools := s.AllPools()
 	most := pools[n].PGs

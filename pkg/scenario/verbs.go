@@ -15,7 +15,7 @@ type Verb struct {
 	Where     []string // targets that support it
 	ByHand    bool     // it can also be applied manually to a running cluster
 	ByCommand bool     // it is an operator command, which needs no access to processes, disks or links
-	NoFault   bool     // it does not count as a fault; for strike, the injected fault counts instead
+	NoFault   bool     // not counted as a fault; for strike, the injected fault is counted instead
 }
 
 var (

@@ -39,7 +39,7 @@ type Who struct {
 // HelloProof is the payload of the first Noise message, which is the bulk of a hello.
 type HelloProof struct {
 	Salt   []byte `cbor:"1,keyasint,omitempty"` // combined with the sender's key to derive its gid
-	Ticket []byte `cbor:"2,keyasint,omitempty"` // empty: the sender authenticates only its key
+	Ticket []byte `cbor:"2,keyasint,omitempty"` // empty: the sender proves only that it holds its key
 }
 
 // WelcomeProof is the payload of the second Noise message, which is the bulk of a welcome.
@@ -75,7 +75,7 @@ type AuthNews struct {
 	Changed []AuthChanged `cbor:"5,keyasint,omitempty"`
 }
 
-// AuthChanged is an entity whose key or caps changed, or that was removed, since the version that the OSD knows.
+// AuthChanged identifies an entity that was removed, or whose key or caps changed, since the OSD's last known version.
 type AuthChanged struct {
 	Entity  string `cbor:"1,keyasint"`
 	Version uint64 `cbor:"2,keyasint"` // tickets with a lower version are revoked
@@ -90,8 +90,8 @@ type Use struct {
 	Writes uint64        `cbor:"5,keyasint,omitzero"`
 }
 
-// Refusal counts a client's requests that an OSD has rejected for a missing key or insufficient caps since its last
-// accepted beacon.
+// Refusal counts the requests from one client that an OSD has rejected since its last accepted beacon, because of a
+// missing key or insufficient caps.
 type Refusal struct {
 	Entity string `cbor:"1,keyasint"`           // empty: unauthenticated senders, whose names cannot be trusted
 	Login  string `cbor:"2,keyasint,omitempty"` //

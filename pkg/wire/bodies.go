@@ -23,15 +23,15 @@ type Welcome struct {
 	Window   uint64      `cbor:"5,keyasint"`          // bytes of requests that this side can buffer
 	Replies  uint64      `cbor:"6,keyasint"`          // bytes of replies that this side buffers for a slow reader
 	Software string      `cbor:"7,keyasint,omitzero"` // name and version, for display
-	// Tells a cloned cluster from the original with the same FSID; zero: the original.
+	// Distinguishes a cloned cluster from its original (same FSID); zero: the original.
 	Copy osdmap.UUID `cbor:"8,keyasint,omitzero"`
 }
 
-// FeatureSealed is the bit in Welcome.Features that indicates that all further messages of the session are sealed.
+// FeatureSealed is set in Welcome.Features if all further messages in the session are sealed.
 const FeatureSealed = 1
 
-// Credit allows its receiver to send more. Done is the number of bytes processed since the session started, counting
-// whole messages with their headers but not credits.
+// Credit allows its receiver to send more. Done is the number of bytes processed since the session started, including
+// message headers but excluding credit messages.
 type Credit struct {
 	Done uint64 `cbor:"1,keyasint"`
 	// Ids of requests still in progress, which the peer should neither abandon nor resend.
@@ -50,7 +50,7 @@ type Ping struct {
 type Pong struct {
 	Sent uint64 `cbor:"1,keyasint"`
 	Turn uint64 `cbor:"2,keyasint,omitzero"` // time spent in the core's current turn, in microseconds; 0: idle
-	// Time since the current disk write made progress, in microseconds; 0: idle.
+	// Time since the current disk write last made progress, in microseconds; 0: idle.
 	Commit uint64 `cbor:"3,keyasint,omitzero"`
 	Clock  uint64 `cbor:"4,keyasint,omitzero"` // this daemon's monotonic clock in microseconds, for measuring drift
 	// Monitors only: first 8 bytes of the cluster's public key, if it has one.

@@ -66,7 +66,7 @@ type LogCall struct {
 	Body []byte `cbor:"5,keyasint,omitempty"` // request fields; large payloads go in the bulk
 	Pad  []byte `cbor:"6,keyasint,omitempty"` // zeros that pad a heartbeat to a full packet
 
-	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // features that the cluster uses; if any, the call has the flag MustUnderstand
+	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // features in use; if nonzero, the call sets MustUnderstand
 }
 
 // MaxLogAnswer is the maximum size of a LogReply's bulk, in bytes.
@@ -88,7 +88,7 @@ type LogLine struct {
 	Seq     uint64           `cbor:"1,keyasint"` // sequence number
 	Time    osdmap.UnixMilli `cbor:"2,keyasint"` // in milliseconds since 1970
 	Level   string           `cbor:"3,keyasint"` // info, warn, error
-	Who     string           `cbor:"4,keyasint"` // entity that caused it, or the monitor that decided it
+	Who     string           `cbor:"4,keyasint"` // entity that caused the event, or the monitor that made the decision
 	Text    string           `cbor:"5,keyasint"`
 	Epoch   osdmap.Epoch     `cbor:"6,keyasint,omitzero"`  // epoch of the resulting osdmap
 	Channel string           `cbor:"7,keyasint,omitempty"` // cluster, audit
@@ -117,11 +117,11 @@ type Cursor struct {
 	Name      string `cbor:"3,keyasint,omitempty"` // empty: before all objects with this hash
 }
 
-// ListReply is the reply to a List. Without More, Next is zero for the last PG in hash order, and for every PG in
-// releases up to 0.2, whose PGs never split.
+// ListReply is the reply to a List. If More is false, Next is zero for the last PG in hash order. It is also zero in
+// that case for every PG in releases up to 0.2, whose PGs never split.
 type ListReply struct {
 	Objects []Listed `cbor:"1,keyasint,omitempty"`
-	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue; without More: the start of the next PG
+	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue; if More is false, the start of the next PG
 	More    bool     `cbor:"3,keyasint,omitzero"` // more objects of this PG follow
 }
 

@@ -1,7 +1,7 @@
 // Package wire encodes and decodes Zeph's messages. It opens no sockets.
 //
-// A message is one ZeroMQ frame: a 128-byte header, a CBOR body, bulk data, and tags where the
-// mode has them.
+// A message is one ZeroMQ frame: a 128-byte header, a CBOR body, bulk data, and authentication tags if the mode uses
+// them.
 //
 //	offset  size  field      meaning (integers are little-endian)
 //	     0     4  magic      'Z' 'E' 'P' 'H'
@@ -31,8 +31,8 @@
 // encoded length. In the most frequent bodies (see scan.go) all strings share one copy of the input, so a caller that
 // keeps a name for a long time should clone it. Decoding into an existing struct reuses its slices.
 //
-// Decoding is tolerant: integers may be longer than necessary, keys may come in any order, and unknown keys are ignored
-// unless the request has the MustUnderstand flag. Encoding is canonical: each value has exactly one encoding.
+// Decoding is tolerant: integers need not use the shortest encoding, keys may come in any order, and unknown keys are
+// ignored unless the request has the MustUnderstand flag. Encoding is canonical: each value has exactly one encoding.
 //
 // Types, codes, steps and body keys may be added, but never removed or reused. testdata records the numbers in use.
 package wire

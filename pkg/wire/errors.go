@@ -36,7 +36,7 @@ const (
 
 // Cluster errors, which mostly arise because daemons and clients can have different osdmaps.
 const (
-	WrongPrimary Code = 22 // this OSD's newer osdmap gives the PG another primary: fetch that map and retry
+	WrongPrimary Code = 22 // the OSD has a newer osdmap in which the PG has another primary: fetch that map and retry
 	Interrupted  Code = 23 // the PG's interval ended during the operation: retry with the resend flag
 	Forgotten    Code = 24 // the result of a resent request may have been trimmed, so the outcome is unknown
 	NoPool       Code = 25 // the pool was deleted, or never existed

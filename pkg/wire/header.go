@@ -11,7 +11,7 @@ import (
 // HeaderSize is the length of a message's header in bytes.
 const HeaderSize = 128
 
-// TopicSize is the number of bytes at the start of a header that form the topic of a hint. They include its type.
+// TopicSize is the length of a hint's topic: the leading bytes of the header, which include the message type.
 const TopicSize = 8
 
 // Version is the version of the message format. There is no other yet.
@@ -155,7 +155,7 @@ func (h *Header) check(b *[HeaderSize]byte, frame int) error {
 // Mode selects how a payload is protected.
 type Mode uint8
 
-// The modes.
+// Protection modes.
 const (
 	None      Mode = 0 // unprotected
 	Sign      Mode = 1 // reserved, and currently rejected
@@ -165,10 +165,11 @@ const (
 
 func (m Mode) known() bool { return m == None || m == Sealed || m == Published }
 
-// TagSize is the length in bytes of the tag that follows the body of a sealed message, and its bulk if it has any.
+// TagSize is the length in bytes of an authentication tag. In a sealed message, one tag follows the body and another
+// follows the bulk, if any.
 const TagSize = 16
 
-// Tags returns the number of bytes in the frame that belong neither to the header nor to the payload.
+// Tags returns the total size of the frame's authentication tags, in bytes.
 func (h *Header) Tags() int {
 	switch {
 	case h.Mode != Sealed:
@@ -179,7 +180,7 @@ func (h *Header) Tags() int {
 	return TagSize
 }
 
-// Parts returns the lengths of body and bulk in the frame, each with the tag that follows it.
+// Parts returns the lengths of the frame's body and bulk, each including its tag.
 func (h *Header) Parts() (body, bulk int) {
 	body, bulk = int(h.Body), int(h.Payload-h.Body)
 	if h.Mode == Sealed {
@@ -239,6 +240,5 @@ type GID uint64
 // String returns 16 hexadecimal digits.
 func (g GID) String() string { return fmt.Sprintf("%016x", uint64(g)) }
 
-// CapsDigest identifies the ticket that a sender presented by a prefix of its SHA-256. It is zero if there was no
-// ticket.
+// CapsDigest is a prefix of the SHA-256 of the sender's ticket, or zero if the sender presented no ticket.
 type CapsDigest [16]byte

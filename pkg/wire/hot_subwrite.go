@@ -14,7 +14,7 @@ type SubWrite struct {
 	Round    uint64       `cbor:"6,keyasint"` // peering round within that interval
 	To       GID          `cbor:"7,keyasint"` // incarnation that the message is for
 	Version  PGVersion    `cbor:"8,keyasint"` // version of this write
-	// PG version before this write; a replica that is behind it has missed writes.
+	// PG version before this write; a replica with an older version has missed writes.
 	Previous PGVersion `cbor:"9,keyasint"`
 	// Object version before this write; zero: the object is new.
 	Prior     PGVersion        `cbor:"10,keyasint,omitzero"`
@@ -43,7 +43,7 @@ type SubWriteReply struct {
 	Coming   uint64       `cbor:"10,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
 	// Replica's clock when it sampled these values, in microseconds; the latest wins.
 	At uint64 `cbor:"11,keyasint,omitzero"`
-	// Applied: only the log entry was stored, because the base version is missing.
+	// For an applied write: only the log entry was stored, as the base version is missing.
 	Lacks bool   `cbor:"12,keyasint,omitzero"`
 	Times *Times `cbor:"13,keyasint,omitempty"` // latency breakdown, if the request was traced
 }

@@ -43,7 +43,7 @@ func (s *scanner) pg() (pg PG) {
 	return pg
 }
 
-// two appends a map with two numbers.
+// two appends a CBOR map holding two integers.
 func (m *mapAppender) two(k byte, one, two uint64) {
 	m.key(k)
 	m.b = appendHead(append(m.b, majorMap|2, 1), majorUint, one)

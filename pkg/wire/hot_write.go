@@ -14,7 +14,7 @@ type Write struct {
 	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
 	Timeout Millis `cbor:"5,keyasint,omitzero"`
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // changes and conditions
-	// Newest PG version the client knew when first sending, or (its epoch, 0) if newer.
+	// Greater of the newest PG version seen and (map epoch, 0), as of the client's first send.
 	Floor  PGVersion `cbor:"7,keyasint"`
 	Resend bool      `cbor:"8,keyasint,omitzero"` // the request was sent before and got no reply
 }

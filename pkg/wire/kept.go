@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Kept is what an OSD's store knows about its cluster. If all monitors are lost, they can be rebuilt from it.
+// Kept is the cluster information held in an OSD's store. If all monitors are lost, they can be rebuilt from it.
 type Kept struct {
 	FSID   osdmap.UUID  `cbor:"1,keyasint"`
 	OSD    osdmap.OSDID `cbor:"2,keyasint"`
@@ -19,7 +19,7 @@ type Kept struct {
 
 	Base    []byte   `cbor:"5,keyasint,omitempty"` // oldest osdmap, encoded; empty if it is missing or corrupt
 	Changes [][]byte `cbor:"6,keyasint,omitempty"` // changes after Base, up to the first missing or corrupt one
-	Damage  string   `cbor:"7,keyasint,omitempty"` // why Base and Changes do not reach Newest, if they do not
+	Damage  string   `cbor:"7,keyasint,omitempty"` // if Base and Changes stop short of Newest, the reason
 
 	Settings *AllSettings `cbor:"8,keyasint,omitempty"` // nil if written by an older release, which did not store them
 	Monmap   Monmap       `cbor:"9,keyasint,omitzero"`  // the monitors; the daemon keeps this list beside the store

@@ -15,7 +15,7 @@ const (
 	ReplyAllowance    = 4 << 10         // size of a reply beyond its header and the requested bulk
 
 	HelloTimeout = 2 * time.Second // from the start of a connection to its hello
-	StallTimeout = 5 * time.Second // a peer that reads less than the stall bytes in this time is dropped
+	StallTimeout = 5 * time.Second // a peer that reads fewer than the stall bytes within this time is dropped
 	StallBytes   = 4 << 10         // see the stall timeout
 )
 

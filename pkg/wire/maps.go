@@ -30,9 +30,9 @@ type GetMapsReply struct {
 	Size    uint64       `cbor:"5,keyasint,omitzero"`  // size of the encoded map, in bytes
 	Monmap  Monmap       `cbor:"6,keyasint,omitzero"`  // sent by monitors if the requester's monmap is older
 
-	// Made is when the map of epoch After was made, in milliseconds since 1970, or 0 if unknown. If the requester's map
-	// of that epoch was made at another time, it comes from monitors with a diverged history, and these changes do not
-	// apply to it.
+	// Made is the creation time of the map of epoch After, in milliseconds since 1970, or 0 if unknown. If the
+	// requester's map of that epoch has a different creation time, it comes from monitors with a diverged history, and
+	// these changes do not apply to it.
 	Made osdmap.UnixMilli `cbor:"7,keyasint,omitzero"`
 }
 

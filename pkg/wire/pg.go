@@ -34,7 +34,7 @@ type PGInterval struct {
 	MinSize uint32         `cbor:"7,keyasint,omitzero"`
 	Lease   uint64         `cbor:"8,keyasint,omitzero"`  // longest lease that its primary was granted, in microseconds
 	Wrote   bool           `cbor:"9,keyasint,omitzero"`  // the PG may have accepted writes
-	CutOff  bool           `cbor:"10,keyasint,omitzero"` // the osdmaps from its start have been trimmed
+	CutOff  bool           `cbor:"10,keyasint,omitzero"` // the osdmaps for the start of the interval have been trimmed
 }
 
 // PGInfo describes one replica of a PG and the PG's history. The store keeps it as the PG's info.
@@ -53,25 +53,25 @@ type PGInfo struct {
 	Cursor     Cursor       `cbor:"9,keyasint,omitzero"`   // backfill cursor: objects up to here match the log
 	Interval   PGInterval   `cbor:"10,keyasint"`           // current interval
 	Past       []PGInterval `cbor:"11,keyasint,omitempty"` // intervals since last_epoch_clean, oldest first
-	Cleared    osdmap.Epoch `cbor:"12,keyasint,omitzero"`  // intervals that ended before this are not in Past
+	Cleared    osdmap.Epoch `cbor:"12,keyasint,omitzero"`  // Past omits intervals that ended before this
 	DupTail    PGVersion    `cbor:"13,keyasint,omitzero"`  // newest entry whose result is no longer kept
 	// Objects in the log that the replica is missing; only in messages.
 	Missing      uint64 `cbor:"14,keyasint,omitzero"`
-	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num that gives the replica's span
+	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num from which the replica's hash range follows
 	Objects      uint64 `cbor:"16,keyasint,omitzero"` // only in messages
 	Bytes        uint64 `cbor:"17,keyasint,omitzero"` // only in messages
 	Scrubbed     uint64 `cbor:"18,keyasint,omitzero"` // time of the last scrub, in milliseconds since 1970
 	DeepScrubbed uint64 `cbor:"19,keyasint,omitzero"` // time of the last deep scrub, in milliseconds since 1970
 	Inconsistent uint64 `cbor:"20,keyasint,omitzero"` // number of inconsistent objects in the last scrub
 	BeingRemoved bool   `cbor:"21,keyasint,omitzero"` // its objects are being deleted
-	// It was unreadable and is being rebuilt; until then it does not count for past intervals.
+	// The replica was unreadable; until it is rebuilt, it does not count for past intervals.
 	Damaged     bool   `cbor:"22,keyasint,omitzero"`
 	Unsure      bool   `cbor:"23,keyasint,omitzero"` // its store may have lost objects; only in messages
 	Confirmed   uint64 `cbor:"24,keyasint,omitzero"` // the store's count of unclean stops when peering last confirmed the log; only in the store
 	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // its store has stopped uncleanly since, so its newest writes may be lost; only in messages
 }
 
-// PGBound is how long an incarnation may still use a lease.
+// PGBound is an upper bound on how much longer an incarnation may use a lease.
 type PGBound struct {
 	Holder PGMember `cbor:"1,keyasint"`
 	Left   uint64   `cbor:"2,keyasint"` // in microseconds, counted from receipt of this message
@@ -87,7 +87,7 @@ type PGObject struct {
 // PGEntry is one entry of a PG's log.
 type PGEntry struct {
 	Version  PGVersion        `cbor:"1,keyasint"`
-	Object   PGObject         `cbor:"2,keyasint"`          // empty: a marker for entries that a split has removed
+	Object   PGObject         `cbor:"2,keyasint"`          // empty: the entry stands in for entries removed by a split
 	Prior    PGVersion        `cbor:"3,keyasint,omitzero"` // version of the object before this write; zero: the object did not exist
 	Delete   bool             `cbor:"4,keyasint,omitzero"` // the write removed the object
 	Asker    Asker            `cbor:"5,keyasint"`
@@ -101,7 +101,7 @@ type PGDup struct {
 	Version  PGVersion        `cbor:"2,keyasint"`
 	Code     Code             `cbor:"3,keyasint,omitzero"`
 	Modified osdmap.UnixMilli `cbor:"4,keyasint,omitzero"` // when the primary ordered the write, in milliseconds since 1970
-	Hash     uint32           `cbor:"5,keyasint,omitzero"` // the object's hash, by which a split divides results; 0: unknown
+	Hash     uint32           `cbor:"5,keyasint,omitzero"` // object hash, used to divide results in a split; 0: unknown
 }
 
 // PGMissing is an object that a replica is missing.

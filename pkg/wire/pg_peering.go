@@ -69,7 +69,7 @@ type PGLeases struct {
 	At uint64 `cbor:"6,keyasint,omitzero"`
 }
 
-// PGLease asks a replica not to accept another primary for a while, or acknowledges such a request.
+// PGLease asks a replica not to accept another primary for a given duration, or acknowledges such a request.
 type PGLease struct {
 	PG       PG           `cbor:"1,keyasint"`
 	Interval osdmap.Epoch `cbor:"2,keyasint"`

@@ -17,7 +17,7 @@ type PGPull struct {
 type PGPush struct {
 	PGHead
 	Object   PGObject         `cbor:"5,keyasint"`
-	Version  PGVersion        `cbor:"6,keyasint"`            // the push is applied only if this version is missing
+	Version  PGVersion        `cbor:"6,keyasint"`            // applied only if the replica is missing this version
 	Batch    uint64           `cbor:"7,keyasint,omitzero"`   // backfill batch; 0: log-based recovery
 	Delete   bool             `cbor:"8,keyasint,omitzero"`   // the object should not exist
 	Part     uint64           `cbor:"9,keyasint,omitzero"`   // number of the part, from 0
@@ -73,8 +73,7 @@ func (r Reserving) String() string {
 	return "unknown"
 }
 
-// PGReserve requests a reservation from a replica's OSD, which limits its number of concurrent recoveries, or replies
-// to such a request.
+// PGReserve is a reservation request or its reply. A replica's OSD uses reservations to limit concurrent recoveries.
 type PGReserve struct {
 	PGHead
 	Step     Reserving `cbor:"5,keyasint"`

@@ -128,7 +128,7 @@ func (s *scanner) peek() byte {
 	return s.b[s.at] & majorMask
 }
 
-// head decodes the argument of an item, which must be of the major type.
+// head decodes an item's argument. The item must have the given major type.
 func (s *scanner) head(major byte) uint64 {
 	if s.at < len(s.b) && s.b[s.at]-major < 24 { // most arguments are small
 		s.at++
@@ -138,7 +138,7 @@ func (s *scanner) head(major byte) uint64 {
 		return s.decline()
 	}
 	size := 1 << (s.b[s.at] - major - 24)
-	if size > 8 || s.left() <= size { // 28 to 30 do not exist, 31 is an indefinite length
+	if size > 8 || s.left() <= size { // 28 to 30 are reserved, and 31 means indefinite length
 		return s.decline()
 	}
 	n := bigEndian(s.b[s.at+1 : s.at+1+size])

@@ -41,10 +41,10 @@ const (
 	StepCountXattrs StepOp = 23 // fails unless exactly length attributes have the name as a prefix
 )
 
-// Uses describes a step: which requests may contain it and which fields it uses.
+// Uses is a set of flags that says which requests may contain a step and which fields the step uses.
 type Uses uint8
 
-// The elements of Uses.
+// The flags in Uses.
 const (
 	InWrite     Uses = 1 << iota // may be part of a write
 	InRead                       // may be part of a read
@@ -97,7 +97,7 @@ func (op StepOp) String() string {
 	return fmt.Sprintf("step %d", uint8(op))
 }
 
-// Uses returns what the step uses, and 0 for an unknown one.
+// Uses returns the operation's flags, or 0 if the operation is unknown.
 func (op StepOp) Uses() Uses {
 	if op.Known() {
 		return stepOps[op].uses
@@ -105,7 +105,7 @@ func (op StepOp) Uses() Uses {
 	return 0
 }
 
-// Compares reports whether the step fails depending on the object's state, and so reveals something about it.
+// Compares reports whether the step's success depends on the object's state, and thus reveals something about it.
 func (op StepOp) Compares() bool {
 	switch op {
 	case StepExists, StepAbsent, StepIsVersion, StepIsXattr, StepCountXattrs:

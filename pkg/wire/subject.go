@@ -54,7 +54,7 @@ func SubjectOf(t Type, f Flags, data []byte) (s Subject) {
 	return s
 }
 
-// tellsSubject reports whether SubjectOf reads a body of this type.
+// tellsSubject reports whether SubjectOf can extract a subject from this type of body.
 func tellsSubject(body any) bool {
 	switch body.(type) {
 	case *Error, *Write, *WriteReply, *Read, *ReadReply, *SubWrite, *List, *Command, *Forward, interface{ Head() *PGHead }:

@@ -23,7 +23,7 @@ type PGVersion struct {
 // IsZero reports whether the version is unset.
 func (v PGVersion) IsZero() bool { return v == PGVersion{} }
 
-// Compare orders versions by epoch, then count.
+// Compare orders versions by epoch, then by sequence number.
 func (v PGVersion) Compare(other PGVersion) int {
 	return cmp.Or(cmp.Compare(v.Epoch, other.Epoch), cmp.Compare(v.Seq, other.Seq))
 }
@@ -31,7 +31,7 @@ func (v PGVersion) Compare(other PGVersion) int {
 // String formats the version as Ceph does, such as 12'345.
 func (v PGVersion) String() string { return fmt.Sprintf("%d'%d", v.Epoch, v.Seq) }
 
-// Asker uniquely identifies a client request by the client's incarnation and the request id that it chose.
+// Asker uniquely identifies a client request by the client's incarnation and its request id.
 type Asker struct {
 	GID     GID    `cbor:"1,keyasint"`
 	Request uint64 `cbor:"2,keyasint"`

@@ -210,7 +210,7 @@ type Classes uint8
 // AllClasses contains every class.
 const AllClasses Classes = 1<<NumClasses - 1
 
-// With returns the set with one more class.
+// With returns the set with class c added.
 func (s Classes) With(c Class) Classes { return s | 1<<c }
 
 // Has reports whether the class is in the set.

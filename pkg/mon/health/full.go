@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// fullCheck fills in c with the OSDs at the given fullness level. how describes that level in words.
+// fullCheck fills in c with the OSDs at the given fullness level. The how argument describes that level for the
+// message.
 func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
@@ -81,7 +82,7 @@ func checkPoolFull(v *soft.View) *status.Check {
 	return c
 }
 
-// quotaText describes the limits of a pool.
+// quotaText describes a pool's quota limits.
 func quotaText(q *osdmap.Quota) string {
 	switch {
 	case q.MaxBytes > 0 && q.MaxObjects > 0:

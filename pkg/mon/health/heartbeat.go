@@ -37,8 +37,7 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	return c
 }
 
-// fullPackets is advice for finding a link that drops full-size packets. OSD and monitor pings use packets of that
-// size.
+// fullPackets is advice for finding a link that drops full-size packets, which OSDs and monitors use for their pings.
 const fullPackets = "do full-size packets get through (ping -M do -s 1472 HOST)? Is a firewall blocking a port?"
 
 // checkSlowPings finds OSDs that respond to pings slowly.
@@ -75,7 +74,7 @@ func checkSlowPings(v *soft.View) *status.Check {
 }
 
 // describeLost describes lost heartbeats in words. A one-way partition soon shows up on both sides, because a ping and
-// its reply need both directions. If only one side reports a loss, its peer is hung or refusing connections.
+// its reply travel in opposite directions. If only one side reports a loss, its peer is hung or refusing connections.
 func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 	var words []string
 	now := v.Now.Mono
@@ -112,7 +111,7 @@ func receivedSince(v *soft.View, id, other osdmap.OSDID, since time.Duration) bo
 	return ok && v.IsUp(other, s.Heartbeats[i].GID) && v.Now.Mono-s.Heartbeats[i].AgeAt(v.Now.Mono) > since+time.Second
 }
 
-// noContactText returns a suffix saying that the leader has not heard from the OSD either, or "" if it has.
+// noContactText returns a message suffix if the leader has also lost contact with the OSD, and "" otherwise.
 func noContactText(v *soft.View, id osdmap.OSDID) string {
 	s := v.OSDs[id]
 	if s == nil || !v.Now.After(v.LastContact(s)+soft.ContactLifetime) {

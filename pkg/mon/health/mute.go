@@ -10,7 +10,7 @@ import (
 )
 
 // Mute is a health check that an operator has muted. The check is still listed but does not affect the overall status.
-// Monitors store a Mute as JSON.
+// Monitors store mutes as JSON.
 type Mute struct {
 	Code     string           `json:"-"`
 	Until    osdmap.UnixMilli `json:"until,omitempty"` // 0 for no time limit
@@ -65,7 +65,7 @@ type EndedMute struct {
 const forgiveness = 10 * time.Second
 
 // endMutes returns the mutes that have expired, or whose problem has cleared or become worse. A problem only counts as
-// worse if it was worse in two consecutive seconds. All OSDs must have reported.
+// worse if it was worse in two consecutive seconds. Call it only once all OSDs have reported.
 func (w *Watch) endMutes(now core.Time, mutes []Mute, faults map[string]status.Check) (ended []EndedMute) {
 	for _, m := range mutes {
 		c, found := faults[m.Code]

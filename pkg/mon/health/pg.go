@@ -98,7 +98,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	return c
 }
 
-// startDown returns advice to start the OSDs that are down, with a reason.
+// startDown returns advice to start the down OSDs, including the given reason.
 func startDown(v *soft.View, why string) string {
 	var ids []osdmap.OSDID
 	for id, o := range v.Map.OSDs() {
@@ -112,7 +112,7 @@ func startDown(v *soft.View, why string) string {
 	return "start the OSDs that are down" + why + ": " + status.OSDNames(ids)
 }
 
-// answers reports whether a PG's primary is up and has reported the PG, and can therefore serve queries about it.
+// answers reports whether a PG's primary can serve queries about the PG, meaning that it is up and has reported the PG.
 func answers(v *soft.View, pg osdmap.PGID) bool {
 	p := v.PGs[pg]
 	mapping, _ := v.Mappings.Table.PG(pg)

@@ -81,8 +81,8 @@ func checkRedundancy(v *soft.View) *status.Check {
 }
 
 // checkUnmapped finds PGs that are mapped to too few OSDs even though no OSD is both down and in, because the OSDs that
-// could hold the other replicas are out. Such an OSD keeps its replicas for as long as it runs. (Ceph merely shows
-// these PGs as remapped indefinitely.)
+// could hold the other replicas are out. An out OSD keeps its replicas for as long as it runs. (Ceph merely shows these
+// PGs as remapped indefinitely.)
 func checkUnmapped(v *soft.View) *status.Check {
 	m := v.Map
 	var out []osdmap.OSDID

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// Health messages are written for an operator in a hurry. The summary names the thing and its state. The first
+// Health messages are written for an operator in a hurry. The summary says what is affected and how. The first
 // suggested step is a read-only command that runs exactly as printed; later steps may change something. A command at
 // the end of a step follows a colon, so that it is easy to copy. Destructive commands omit --yes, so that they first
 // explain what they would do.
@@ -25,7 +25,7 @@ type details struct {
 	all   int
 }
 
-// next counts one more line, and reports whether it should be added.
+// next counts another detail line and reports whether there is room for it.
 func (d *details) next() bool {
 	d.all++
 	return d.all <= maxDetails
@@ -81,7 +81,7 @@ func idList(ids []osdmap.OSDID) string {
 	return strings.Join(words, " ")
 }
 
-// durationText formats a duration in at most two units, with tenths below ten seconds.
+// durationText formats a duration using at most two units. Durations under ten seconds include tenths of a second.
 func durationText(d time.Duration) string {
 	if d < 10*time.Second {
 		return units.TenthsText(d)

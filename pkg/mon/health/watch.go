@@ -21,8 +21,8 @@ type Watch struct {
 	mutedGone map[string]time.Duration // when each muted problem cleared, by code
 }
 
-// Compare compares h with the health from the previous call, provided that all OSDs have reported. It returns cluster
-// log lines and the mutes to remove. Call it once a second.
+// Compare compares h with the health from the previous call, once all OSDs have reported. It returns cluster log lines
+// and the mutes to remove. Call it once a second.
 func (w *Watch) Compare(v *soft.View, h status.Health, mutes []Mute) ([]wire.LogLine, []EndedMute) {
 	if len(h.Waiting) > 0 {
 		return nil, nil
@@ -61,7 +61,7 @@ func loggedFaults(h soft.History) map[string]string {
 // healthPrefix starts every line that a Watch logs.
 const healthPrefix = "health: "
 
-// changes returns log lines for the problems that were raised or cleared.
+// changes returns log lines for newly raised or cleared problems.
 func (w *Watch) changes(now map[string]status.Check, who string) []wire.LogLine {
 	var lines []wire.LogLine
 	line := func(level, text string) {

@@ -74,7 +74,7 @@ func Flags(v *soft.View) *status.Flags {
 	return &status.Flags{Flags: status.List(v.Map.Flags().String())}
 }
 
-// Heartbeats returns which OSDs and monitors answer each other's pings.
+// Heartbeats returns the ping connectivity between OSDs and between monitors.
 func Heartbeats(v *soft.View) *status.Heartbeats {
 	now := v.Now.Mono
 	list := v.LostHeartbeats()

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// Features returns the features of this release, with the daemons and clients that do not support them.
+// Features lists this release's features and, for each, the daemons and clients that do not support it.
 func Features(required osdmap.Features, daemons, clients []soft.Peer) *status.Features {
 	r := &status.Features{Daemons: []status.Supporter{}, OldClients: []status.Supporter{}}
 	for _, name := range osdmap.SupportedFeatures().Names() {

@@ -117,7 +117,7 @@ func osdNode(m *osdmap.Map, id osdmap.OSDID, w crush.Weight, depth int) status.T
 	return n
 }
 
-// OSDDF returns how full the OSDs are, and how many PGs each has.
+// OSDDF returns each OSD's disk usage and PG count.
 func OSDDF(v *soft.View) *status.OSDDF {
 	m := v.Map
 	held, primary := make(map[osdmap.OSDID]int), make(map[osdmap.OSDID]int)

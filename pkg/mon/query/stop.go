@@ -40,7 +40,7 @@ func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	return r
 }
 
-// riskToStop returns the reason why a PG might stop serving, or "" if it would keep serving. live is the number of
+// riskToStop explains why a PG might stop serving, or returns "" if it would keep serving. live is the number of
 // replicas that would remain.
 func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) string {
 	state := v.PGState(pg)
@@ -56,7 +56,7 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) strin
 }
 
 // SafeToDestroy reports whether the data on the given OSDs is no longer needed. This is the case if no PG is mapped to
-// these OSDs, no unclean PG might need their data, and those that are up hold no replicas.
+// these OSDs, no unclean PG might need their data, and none of the OSDs that are up holds a replica.
 func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	r := &status.SafeToDestroy{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
 	down := false
@@ -102,8 +102,8 @@ func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
 // to notice that the monitor has stopped.
 const stopTurnLifetime = 2 * soft.ContactLifetime
 
-// whyNeeded returns the reason why a monitor should not stop now. It returns "" if all other monitors are responding
-// and none of them is about to stop.
+// whyNeeded explains why a monitor should not stop now. It returns "" if all other monitors are responding and none of
+// them is about to stop.
 func whyNeeded(v *soft.View, name string) string {
 	if t := v.StopTurn; t.Name != "" && t.Name != name && !v.Now.After(t.At+stopTurnLifetime) {
 		return fmt.Sprintf("mon.%s is about to stop", t.Name)

@@ -45,9 +45,9 @@ func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 const settleTime = 10 * time.Second
 
 // OutLimit describes the limit that keeps an OSD from being marked out automatically, or returns "" if there is none.
-// before is the number of OSDs that will be marked out before this one.
+// The before argument counts the OSDs that will be marked out ahead of this one.
 func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
-	all, automatic := uint64(0), before+1 // automatic includes this OSD
+	all, automatic := uint64(0), before+1 // the count of automatic outs includes this OSD
 	for _, o := range m.OSDs() {
 		all++
 		if o.OldWeight != 0 {
@@ -71,8 +71,8 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	return fmt.Sprintf("all OSDs in %s %s are down (mon_osd_down_out_subtree_limit)", kind, t.m.ItemName(bucket))
 }
 
-// foreseeLimits annotates the down OSDs that an auto-out limit will keep in when their countdown expires. It returns
-// the OSDs that will be marked out, earliest first.
+// foreseeLimits annotates each down OSD that will stay in after its countdown expires because of an auto-out limit. It
+// returns the OSDs that will be marked out, earliest first.
 func (v *View) foreseeLimits(down []status.Going) (out []osdmap.OSDID) {
 	var due []*status.Going
 	for i := range down {

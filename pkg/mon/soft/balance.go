@@ -34,8 +34,8 @@ func (v *View) BalanceInput() balance.Input {
 	return in
 }
 
-// WhyNotRebalance returns a phrase that says what the balancer is waiting for, worded to follow "waits". It returns ""
-// if the balancer may move data.
+// WhyNotRebalance returns what the balancer is waiting for, as a phrase that follows the word "waits". It returns "" if
+// the balancer may move data.
 func (v *View) WhyNotRebalance() string {
 	for _, f := range []osdmap.Flags{osdmap.FlagNoRebalance, osdmap.FlagNoBackfill, osdmap.FlagNoRecover} {
 		if v.Map.Has(f) {

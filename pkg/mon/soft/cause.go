@@ -24,8 +24,8 @@ func (t *traffic) cause(h History, reported string) string {
 	return describeEpoch(h, epoch)
 }
 
-// noteCause caches the description of a cause when it is first reported, because the change may be trimmed before all
-// data has moved.
+// noteCause caches the description of a cause when it is first reported, because the underlying map change may be
+// trimmed before all the data has moved.
 func (t *traffic) noteCause(h History, reported string) {
 	epoch, ok := causeEpoch(reported)
 	if _, known := t.causes[epoch]; !ok || known {

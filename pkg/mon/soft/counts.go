@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// MonCounts returns which monitors respond.
+// MonCounts counts the monitors and lists which of them are responding.
 func (v *View) MonCounts() status.Mons {
 	r := status.Mons{Quorum: []string{}, Missing: []string{}, Leader: v.Self.Name, Term: v.Term}
 	for _, m := range v.Monmap {
@@ -77,7 +77,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 	return r
 }
 
-// Data returns how much is stored, and how much space the OSDs that are up have.
+// Data returns the amount of data stored and the capacity of the OSDs that are up.
 func (v *View) Data() status.Data {
 	d := status.Data{}
 	for pool := range v.Map.Pools() {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Clients report OSDs that they cannot reach, although the map shows them as up. OSDs do not notice such failures
-// themselves, because they use different ports and possibly a different network. Clients are not trusted: their reports
+// Clients report OSDs that are up in the map but unreachable. OSDs cannot detect these failures themselves, because
+// traffic between OSDs uses different ports and possibly a different network. Clients are not trusted: their reports
 // never mark an OSD down, the addresses shown come from the map, and the number of stored reports is limited.
 
 // CutOff is a client's report that it cannot reach an OSD.
@@ -43,7 +43,7 @@ func (s *State) CutOff(m *osdmap.Map, now core.Time, by wire.GID, r *wire.CutOff
 	}
 }
 
-// IsVoid reports whether the report no longer counts.
+// IsVoid reports whether r is no longer valid.
 func (r *CutOff) IsVoid(m *osdmap.Map, now core.Time) bool {
 	return now.After(r.At+cutOffFor) || !IsUp(m, r.OSD, r.GID)
 }

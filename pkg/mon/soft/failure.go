@@ -19,7 +19,7 @@ type Report struct {
 	RepeatedAt time.Duration // when the report last arrived
 }
 
-// Failure stores a failure report, or removes a withdrawn one. It reports whether it stored a report.
+// Failure stores a failure report, or removes a withdrawn one. It returns true if a report was stored.
 func (s *State) Failure(m *osdmap.Map, now time.Duration, f *wire.Failure) bool {
 	if !IsUp(m, f.OSD, f.GID) || !IsUp(m, f.Target, f.TargetGID) {
 		return false // ignore reports by or about an incarnation that is not up (protocol 15.2)

@@ -12,10 +12,10 @@ import (
 // Peer is a daemon or client, with the features that it supports.
 type Peer struct {
 	Name     string // such as osd.3
-	Software string // name and version; may be empty
+	Software string // binary name and version; may be empty
 	Known    bool   // the peer has reported to this leader; if false, Features is 0
 	Features osdmap.Features
-	Age      time.Duration // time since its last report or request; if Known is false, how long the leader has waited
+	Age      time.Duration // time since the peer's last report or request; if !Known, how long the leader has waited
 }
 
 // Daemons returns all monitors, and the OSDs that are up in m, which may be newer than the view's map.
@@ -46,8 +46,8 @@ func (v *View) Daemons(m *osdmap.Map) []Peer {
 	return list
 }
 
-// OldClients returns the clients that are missing a client feature and were served by any daemon within the given time,
-// sorted by name. own lists the clients that the leader has served itself.
+// OldClients returns the recently served clients that are missing a client feature, sorted by name. It covers clients
+// that any daemon has served within the given duration. own lists the clients that the leader has served itself.
 func (v *View) OldClients(own []wire.OldClient, within time.Duration) []Peer {
 	var list []Peer
 	add := func(reports []wire.OldClient, at time.Duration) {

@@ -36,7 +36,7 @@ func (s *OSD) storeHeartbeats(m *osdmap.Map, now time.Duration, reports []wire.H
 	}
 }
 
-// FindHeartbeat returns the index of a peer's heartbeat, or its insertion point, and whether it was found.
+// FindHeartbeat searches for a peer's heartbeat. It returns the index (or insertion point) and whether it was found.
 func (s *OSD) FindHeartbeat(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(s.Heartbeats, id, func(h Heartbeat, id osdmap.OSDID) int { return cmp.Compare(h.OSD, id) })
 }
@@ -47,7 +47,7 @@ func (h *Heartbeat) AgeAt(now time.Duration) time.Duration {
 	return time.Duration(h.Age)*time.Millisecond + now - h.ReportedAt
 }
 
-// LostHeartbeat records that OSD gets no replies from Peer, although both are up.
+// LostHeartbeat records that an OSD receives no ping replies from a peer, although both are up.
 type LostHeartbeat struct {
 	OSD, Peer osdmap.OSDID
 	Reason    wire.Reason

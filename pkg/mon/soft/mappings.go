@@ -10,7 +10,7 @@ type Mappings struct {
 	Table *placement.Table // for the newest map examined; nil before the first
 
 	firstEpoch    osdmap.Epoch                 // the first map that was examined
-	intervalStart map[osdmap.PGID]osdmap.Epoch // an entry equal to firstEpoch means that epoch or earlier
+	intervalStart map[osdmap.PGID]osdmap.Epoch // a value of firstEpoch means firstEpoch or earlier
 
 	shortages shortages // cached for the map in Table
 }
@@ -34,7 +34,7 @@ func (p *Mappings) startIntervals(pool *osdmap.Pool, e osdmap.Epoch) {
 	}
 }
 
-// Advance examines the next map.
+// Advance updates the mappings for the next map.
 func (p *Mappings) Advance(m *osdmap.Map) {
 	old := p.Table
 	t, err := old.Next(m)
@@ -68,7 +68,7 @@ func (p *Mappings) Advance(m *osdmap.Map) {
 	}
 }
 
-// IsCurrentInterval reports whether the current interval of a PG started in epoch e, as far as is known.
+// IsCurrentInterval reports whether a PG's current interval started in epoch e, as far as the leader can tell.
 func (p *Mappings) IsCurrentInterval(pg osdmap.PGID, e osdmap.Epoch) bool {
 	start, ok := p.intervalStart[pg]
 	return ok && (e == start || start == p.firstEpoch && e <= start)

@@ -14,7 +14,7 @@ const (
 	meterSpan  = 5  // averaging window for client rates, in seconds
 	etaSpan    = 10 // averaging window for recovery rates, in seconds
 
-	meterCredible = 3 // seconds of recovery before its rate is used for estimates
+	meterCredible = 3 // seconds of recovery needed before the rate is used for estimates
 )
 
 // add adds an amount to the current second.
@@ -86,7 +86,7 @@ func (a *average) add(now time.Duration, n uint64) {
 	}
 }
 
-// rate returns the amount per second, or 0 if the time was too short for an estimate.
+// rate returns the amount per second, or 0 if there have been too few seconds of activity for an estimate.
 func (a *average) rate() uint64 {
 	if a.seconds < meterCredible {
 		return 0

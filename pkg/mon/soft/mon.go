@@ -21,7 +21,7 @@ type Mon struct {
 	OldClients []wire.OldClient
 }
 
-// StopTurn is the monitor that was last allowed to stop.
+// StopTurn records the monitor that was most recently given permission to stop.
 type StopTurn struct {
 	Name string        // empty if none
 	At   time.Duration // when permission was given
@@ -56,7 +56,7 @@ func (v *View) MonHeartbeats() []status.MonHeartbeat {
 		if m.Name != v.Self.Name {
 			s := v.Mons[m.Name]
 			if s == nil || !v.MonResponds(m.Name) {
-				continue // it has not reported recently
+				continue // this monitor has not reported recently
 			}
 			reports, at = s.Heartbeats, s.LastContact
 		}

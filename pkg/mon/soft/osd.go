@@ -15,7 +15,7 @@ type OSD struct {
 	GID        wire.GID      // incarnation that the other fields describe
 	BeaconAt   time.Duration // when its last beacon arrived; 0 if none in this term
 	Beacon     wire.Beacon   // the last beacon, without its PGs
-	Complete   bool          // the OSD has reported every PG that it is primary for
+	Complete   bool          // the OSD has reported all PGs for which it is primary
 	Proven     bool          // the OSD has authenticated
 	Reports    []*Report     // failure reports about this OSD, sorted by reporter
 	Heartbeats []Heartbeat   // its pings to its peers, sorted by peer
@@ -25,15 +25,15 @@ type OSD struct {
 	Up          bool            // as in the newest map
 	UpAt        time.Duration   // when it came up, as far as this leader knows
 	WhyDown     string          // why it went down
-	WhyNotOut   string          // why it will not be marked out automatically; empty otherwise
+	WhyNotOut   string          // why it will not be marked out automatically; empty if it will be
 	BootWaits   string          // why it is running but not asking to be marked up
 	BootWaitsAt time.Duration   // when it last sent BootWaits
 	Reason      wire.Reason     // why it was reported; 0 if it shut down or was marked down by hand
 	Flaps       []time.Duration // times at which it came up after being wrongly marked down
 }
 
-// OSD returns the status of an OSD. Every OSD in the newest map has one. For any other id, the result is an empty
-// status, and changes to it are discarded.
+// OSD returns an OSD's status. For an id that is not in the newest map, it returns an empty status that is not stored,
+// so any changes to it are lost.
 func (f *Facts) OSD(id osdmap.OSDID) *OSD {
 	if s := f.OSDs[id]; s != nil {
 		return s
@@ -48,7 +48,7 @@ func (f *Facts) SortedOSDs() []osdmap.OSDID {
 	return ids
 }
 
-// updateOSDs brings the status of all OSDs up to date with the newest map. It adds and removes OSDs as the map does.
+// updateOSDs syncs every OSD's status with the newest map, adding and removing OSDs to match.
 func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
 	for id, o := range m.OSDs() {
 		known := s.OSD(id)
@@ -77,7 +77,7 @@ func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 	s.GID, s.Up, s.Reports, s.Heartbeats = wire.GID(o.GID), o.Up, nil, nil
 }
 
-// BootWaitReason returns the reason why the OSD is not asking to be marked up, or "" if it has not sent one recently.
+// BootWaitReason returns the OSD's reason for not asking to be marked up, or "" if it has not sent a reason recently.
 func (s *OSD) BootWaitReason(now time.Duration) string {
 	if s.BootWaits == "" || now-s.BootWaitsAt > 2*ContactLifetime {
 		return ""
@@ -85,8 +85,7 @@ func (s *OSD) BootWaitReason(now time.Duration) string {
 	return s.BootWaits
 }
 
-// LastContact returns when the OSD's last beacon arrived, when the OSD came up or when this leader started, whichever
-// is latest.
+// LastContact returns the latest of three times: the OSD's last beacon, when it came up, and when this leader started.
 func (v *View) LastContact(s *OSD) time.Duration {
 	return max(s.BeaconAt, s.UpAt, v.Since)
 }
@@ -95,7 +94,7 @@ func (v *View) LastContact(s *OSD) time.Duration {
 // considered able to report others, and a monitor is considered to be responding.
 const ContactLifetime = 3 * time.Second
 
-// flapWindow is how long a flap counts. An OSD flaps when it comes up after it was wrongly marked down.
+// flapWindow is how long a flap is remembered. An OSD flaps when it comes back up after being wrongly marked down.
 const flapWindow = 10 * time.Minute
 
 // flapsSince returns how often the OSD has flapped since start.

@@ -16,8 +16,8 @@ type PG struct {
 	GID     wire.GID      // the primary's incarnation
 	Since   time.Duration // when it entered its current state
 
-	// If nonzero, splitAt means that the counts are estimates made at a split, and that reports from before this epoch
-	// describe the whole parent PG.
+	// splitAt is nonzero while the counts are estimates from a PG split. Reports from before this epoch describe the
+	// whole parent PG.
 	splitAt osdmap.Epoch
 }
 
@@ -43,8 +43,8 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 	}
 }
 
-// keepCounts carries over the last known object counts while the new primary does not know them. The primary may even
-// be an empty OSD, either until it has recovered the objects or until a pg_temp lets other OSDs serve the PG.
+// keepCounts carries over the last known object counts until the new primary has its own. The new primary may even be
+// an empty OSD, until it recovers the objects or a pg_temp lets other OSDs serve the PG.
 func (p *PG) keepCounts(old *wire.PGStat) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {

@@ -18,7 +18,7 @@ import (
 type Step struct {
 	PGNum, PGPNum uint32
 	Waits         string // what the resize is waiting for, such as "for 3 PGs to become active"
-	Unblock       string // the command that ends the wait, if an operator caused it
+	Unblock       string // command that unblocks the resize, if an operator blocked it
 }
 
 // maxSplitWork limits the splitWork that one step may cause on any OSD, because all writes on that OSD wait during a
@@ -119,8 +119,8 @@ func holders(m *placement.Mapping) []osdmap.OSDID {
 	return slices.DeleteFunc(slices.Compact(all), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD })
 }
 
-// MoveBudget returns the number of bytes waiting to be copied in the whole cluster, and the budget for that number,
-// which is target_max_misplaced_ratio times the size of all replicas.
+// MoveBudget returns the number of bytes waiting to be copied across the cluster, and the limit on that number:
+// target_max_misplaced_ratio times the total size of all replicas.
 func (v *View) MoveBudget() (moving, budget uint64) {
 	var all uint64
 	for pool := range v.Map.Pools() {
@@ -159,7 +159,7 @@ func (v *View) newcomers(want, have []osdmap.OSDID) uint64 {
 func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64) uint32 {
 	trial := *pool
 	var scratch placement.Scratch
-	costs := make(map[uint32]uint64) // by seed; a long step can remap a PG more than once
+	costs := make(map[uint32]uint64) // by seed; a large step can remap a PG more than once
 	for trial.PGPNum != goal {
 		reached, before := trial.PGPNum, moving
 		if goal > reached {

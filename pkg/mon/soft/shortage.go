@@ -8,15 +8,15 @@ import (
 	"zeph/pkg/placement"
 )
 
-// ShortPool is a pool whose CRUSH rule cannot find an OSD for each replica, even if every OSD were up and in. Usually
-// there are fewer failure domains than replicas.
+// ShortPool is a pool whose CRUSH rule could not place every replica even if all OSDs were up and in. This usually
+// means that there are fewer failure domains than replicas.
 type ShortPool struct {
 	Pool  osdmap.Pool
 	Found int // number of OSDs that the rule finds
 }
 
-// FindShortPool reports whether a pool has fewer failure domains than replicas. It reports false if there are no OSDs
-// at all, because nothing can be concluded then.
+// FindShortPool reports whether a pool has fewer failure domains than replicas. It returns false if the cluster has no
+// OSDs, because it is too early to tell.
 func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
 	all, err := placement.AllUpIn(m)
 	if err != nil {
@@ -41,7 +41,7 @@ type shortages struct {
 	hasPools bool // the pools field is valid
 	pools    []ShortPool
 
-	hasNoPlace bool // noPlace is valid for the OSDs in out
+	hasNoPlace bool // noPlace has been computed for the OSDs in out
 	out        []osdmap.OSDID
 	noPlace    bool
 }

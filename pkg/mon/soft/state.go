@@ -15,7 +15,7 @@ type Facts struct {
 
 	OSDs     map[osdmap.OSDID]*OSD // all OSDs of the newest map
 	PGs      map[osdmap.PGID]*PG   // PGs that a primary has reported
-	Mons     map[string]*Mon       // the other monitors that have sent a message, by name
+	Mons     map[string]*Mon       // other monitors that this leader has heard from, by name
 	CutOffs  []CutOff              // client reports, in arrival order
 	Outdated Outdated
 	StopTurn StopTurn
@@ -28,10 +28,10 @@ type Facts struct {
 type State struct {
 	Facts
 	cleanEpochs cleanEpochs // last_epoch_clean of all PGs
-	updated     *osdmap.Map // the map of the last Update; nil before the first
+	updated     *osdmap.Map // map passed to the last Update; nil before the first call
 }
 
-// New returns the empty state of a term.
+// New returns the empty soft state for a new term.
 func New(term uint64, now time.Duration) *State {
 	return &State{Facts: Facts{
 		Term: term, Since: now, traffic: newTraffic(), resizedAt: make(map[osdmap.PoolID]time.Duration),

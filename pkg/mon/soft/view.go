@@ -32,7 +32,7 @@ type View struct {
 	Facts
 }
 
-// Self is the monitor that leads.
+// Self describes the leading monitor itself.
 type Self struct {
 	Name       string          // such as a
 	Software   string          // binary name and version
@@ -62,10 +62,10 @@ type Settings struct {
 
 // History gives access to the map changes and log lines that the monitors retain.
 type History interface {
-	// Change returns the encoded change that led to an epoch, if it is kept.
+	// Change returns the encoded change that produced an epoch, unless it has been trimmed.
 	Change(osdmap.Epoch) ([]byte, bool)
 
-	// Lines returns the lines of the cluster log, the newest one first.
+	// Lines iterates over the cluster log, newest line first.
 	Lines() iter.Seq[wire.LogLine]
 }
 
@@ -86,8 +86,8 @@ func IsUp(m *osdmap.Map, id osdmap.OSDID, gid wire.GID) bool {
 	return ok && o.Up && wire.GID(o.GID) == gid
 }
 
-// Unreported returns the OSDs that are up and have not sent a complete report to this leader. As long as there are any,
-// the leader does not know the states of all PGs (protocol 15.5).
+// Unreported returns the up OSDs that have not yet sent this leader a complete report. Until the list is empty, some PG
+// states are unknown (protocol 15.5).
 func (v *View) Unreported() []osdmap.OSDID {
 	list := []osdmap.OSDID{}
 	for _, id := range v.SortedOSDs() {
@@ -98,7 +98,7 @@ func (v *View) Unreported() []osdmap.OSDID {
 	return list
 }
 
-// WhyUnknown returns why the leader does not know the state of all PGs yet, or "" if it does.
+// WhyUnknown explains why some PG states are still unknown to the leader, or returns "" if all are known.
 func (v *View) WhyUnknown() string {
 	waiting := v.Unreported()
 	if len(waiting) == 0 {

@@ -16,16 +16,16 @@ import (
 
 // Cluster is a cluster as its leader knows it. A test edits the fields, and then calls View.
 //
-// A new Cluster is healthy. It has the monitors a, b and c, of which a leads, and osd.0 to osd.3 on the hosts h0 to h3.
-// Each disk has 100 GiB, of which 10 are used. The pool "data" has size 3, min_size 2, and two PGs with 10 objects of
-// 1 MiB each: 1.0 is on the OSDs 0, 1, 2, and 1.1 on 1, 2, 3.
+// A new Cluster is healthy. It has monitors a (the leader), b and c, and osd.0 to osd.3 on hosts h0 to h3. Each disk
+// holds 100 GiB, of which 10 GiB are used. Pool "data" has size 3, min_size 2, and two PGs, each with 10 objects of
+// 1 MiB. PG 1.0 is on OSDs 0, 1, 2, and PG 1.1 is on OSDs 1, 2, 3.
 type Cluster struct {
 	Now       core.Time
 	Map       *osdmap.Map
 	Settings  soft.Settings // the defaults
 	Autoscale map[osdmap.PoolID]string
 	State     *soft.State
-	Log       []wire.LogLine // the cluster log, the oldest line first
+	Log       []wire.LogLine // cluster log, oldest line first
 
 	// The reports that the daemons send. Deleting a daemon's entry silences it.
 	Beacons map[osdmap.OSDID]*wire.Beacon
@@ -127,7 +127,7 @@ func (c *Cluster) EditPool(edit func(*osdmap.Pool)) {
 	})
 }
 
-// SetFlags sets flags of the cluster in the next epoch.
+// SetFlags sets cluster flags in the next epoch.
 func (c *Cluster) SetFlags(f osdmap.Flags) { c.Edit(func(ch *osdmap.Change) { ch.SetFlags = f }) }
 
 // Down marks OSDs down in the next epoch.
@@ -149,7 +149,7 @@ func (c *Cluster) Out(ids ...osdmap.OSDID) {
 	})
 }
 
-// Pass has all daemons send their reports, and then advances the clock by d.
+// Pass delivers every daemon's report, and then advances the clock by d.
 func (c *Cluster) Pass(d time.Duration) {
 	c.report()
 	c.Now.Mono += d
@@ -178,7 +178,7 @@ func (c *Cluster) report() {
 	}
 }
 
-// View has all daemons send their reports, and returns the resulting view.
+// View delivers every daemon's report and returns the resulting view.
 func (c *Cluster) View() *soft.View {
 	c.report()
 	v := &soft.View{
