@@ -19,18 +19,18 @@ const (
 	cephName  = "ceph"
 	cephPool  = "bench"
 	cephOSDs  = 3
-	cephStart = 5 * time.Minute // limit for the whole startup, which takes ten seconds on an idle machine
+	cephStart = 5 * time.Minute // startup timeout; startup takes ten seconds on an idle machine
 )
 
 const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-mgr ceph-common librados-dev gcc libc6-dev"
 
-// ceph is a cluster of Ceph's daemons as child processes: a monitor, a manager and the OSDs.
+// ceph is a Ceph cluster that runs as child processes: a monitor, a manager and the OSDs.
 type ceph struct {
 	folder  string
 	daemons []*exec.Cmd // the OSDs come last
 }
 
-// The settings are Ceph's defaults, apart from what a cluster on one machine without authentication needs.
+// These settings keep Ceph's defaults, except as needed to run on one machine without authentication.
 const cephConf = `[global]
 fsid = %[1]s
 mon_host = [v2:127.0.0.1:%[2]d]

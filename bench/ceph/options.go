@@ -127,5 +127,5 @@ func (r row) String() string {
 	return fmt.Sprintf("%s %s, %d in flight", r.op, figures.Size(r.size), r.inFlight)
 }
 
-// objects returns the number of objects to write or read, which is the same as in zeph bench.
+// objects returns the number of objects to write or read, matching zeph bench.
 func (r row) objects() int { return max(r.inFlight, min(1024, 64<<20/r.size)) }

@@ -136,7 +136,7 @@ func (r *report) medians() figures.Table {
 	return t
 }
 
-// base returns the system that the others are compared with: Ceph, or else the first build.
+// base returns the baseline system: Ceph, or else the first build.
 func (r *report) base() string {
 	systems := r.systems()
 	if slices.Contains(systems, cephName) {

@@ -2,8 +2,8 @@ package main
 
 // The targets for Zeph, compared with Ceph on the same machine in the same run.
 const (
-	p99Target    = 1.0 // fraction of Ceph's
-	cpuTarget    = 1.0 // fraction of Ceph's, for the OSDs and for the client
+	p99Target    = 1.0 // fraction of Ceph's p99 latency
+	cpuTarget    = 1.0 // fraction of Ceph's CPU time, for both the OSDs and the client
 	memoryTarget = 200 // peak RSS limit for any OSD over the whole run, in MiB
 )
 

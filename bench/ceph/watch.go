@@ -23,7 +23,7 @@ type sample struct {
 
 const sampleEvery = 20 * time.Millisecond
 
-// watch runs a command and samples its CPU time and the OSDs'.
+// watch runs a command while sampling the CPU time of both the command and the OSDs.
 func watch(cmd *exec.Cmd, osds []int) (*watched, error) {
 	w := &watched{}
 	if err := w.sample(osds, 0); err != nil {
@@ -41,7 +41,7 @@ func watch(cmd *exec.Cmd, osds []int) (*watched, error) {
 		case <-tick.C:
 			client, err := process.ProcessorTime(cmd.Process.Pid)
 			if err != nil {
-				continue // it has exited
+				continue // the process has exited
 			}
 			if err := w.sample(osds, client); err != nil {
 				return nil, errors.Join(err, cmd.Process.Kill(), <-ended)

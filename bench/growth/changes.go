@@ -57,7 +57,7 @@ func measureRecovery(ctx context.Context, b *bench) error {
 	})
 }
 
-// measureChange changes the cluster while clients work, and waits until all data has moved.
+// measureChange changes the cluster under client load, and waits until all data has moved.
 func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(context.Context) error) (values, error) {
 	was, err := c.pgs(ctx)
 	if err != nil {

@@ -18,7 +18,7 @@ func measureClients(ctx context.Context, b *bench) error {
 				return err
 			}
 			waited := time.Since(began)
-			l.inFlight = max(n, 10) // a single client would wait for each write before it starts the next
+			l.inFlight = max(n, 10) // with one op in flight, a lone client would serialize its writes
 			if err := sleep(ctx, b.each()); err != nil {
 				return err
 			}

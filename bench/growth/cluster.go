@@ -34,7 +34,7 @@ func start(ctx context.Context, o lab.Options) (*cluster, error) {
 	return c, nil
 }
 
-// with starts a lab, calls a function, and stops the lab.
+// with starts a lab, passes it to do, and then stops it.
 func with(ctx context.Context, o lab.Options, do func(*cluster) error) error {
 	c, err := start(ctx, o)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *cluster) shares(v values, do func() error) error {
 	return err
 }
 
-// most applies memory to each OSD process and returns the largest result, in MiB.
+// most calls memory for each OSD process and returns the maximum, in MiB.
 func (c *cluster) most(memory func(pid int) (int64, error)) (float64, error) {
 	daemons, err := c.List()
 	if err != nil {

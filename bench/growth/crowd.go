@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/world"
 )
 
-// crowd is a number of clients in this process, each with its own connections.
+// crowd is a group of in-process clients, each with its own connections.
 type crowd struct {
 	file    string // the cluster file
 	clients []*client.Client
 	pools   []client.Pool // by client
 }
 
-// grow connects more clients, all at once, until there are n.
+// grow connects additional clients concurrently until the crowd has n.
 func (c *crowd) grow(ctx context.Context, n int) error {
 	cluster, err := world.ReadCluster(c.file)
 	if err != nil {

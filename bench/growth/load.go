@@ -73,7 +73,7 @@ func figuresOf(r *loadgen.Result) values {
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// measure runs a load for some time and returns its results, along with an error if any operation failed.
+// measure runs a load for the given duration and returns its results, along with an error if any operation failed.
 func (c *crowd) measure(ctx context.Context, l load, duration time.Duration) (values, error) {
 	began := time.Now()
 	d := c.driven(l).Start(ctx)

@@ -52,8 +52,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return failed
 }
 
-// measureAll runs the measurements that the options select. The first error lists the measurements that failed. The
-// second is returned if no report could be produced at all.
+// measureAll runs the measurements that the options select. The first error lists the failed measurements; the second
+// means that no report could be produced.
 func measureAll(ctx context.Context, o options, args []string, stdout, stderr io.Writer) (*report, error, error) {
 	r := &report{runs: []header{{Command: commandLine(args), Machine: figures.Machine()}}}
 	save := func(any) error { return nil }

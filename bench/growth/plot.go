@@ -11,7 +11,7 @@ import (
 	"zeph/bench/internal/svg"
 )
 
-// panel is one plot of the picture.
+// panel is one plot in the image.
 type panel struct {
 	title  string
 	series string
@@ -79,7 +79,7 @@ func (r *report) plot(w io.Writer) error {
 type drawing struct {
 	panel
 	points [][]point // by curve
-	across []float64 // sizes for which there are points
+	across []float64 // x values that have data points
 	x, y   axis
 }
 

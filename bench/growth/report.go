@@ -150,7 +150,7 @@ func (s *series) table(readings []reading) figures.Table {
 	return t
 }
 
-// number formats a figure. Counts have no decimals.
+// number formats a measured value. Counts are printed without decimals.
 func number(n float64) string {
 	if n == math.Trunc(n) {
 		return strconv.FormatFloat(n, 'f', -1, 64)

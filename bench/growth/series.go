@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// series is a list of measurements in which one quantity grows.
+// series is a sequence of measurements over increasing values of one quantity.
 type series struct {
 	name    string
 	title   string
@@ -32,7 +32,7 @@ var all = []*series{
 	{"burst", "256 clients that write at once", "", []string{opsPerS, p50, p99, slowest, peak, failed, down}, measureBurst},
 }
 
-// Names of figures. CPU usage is in percent of one core.
+// Metric names. CPU usage is in percent of one core.
 const (
 	opsPerS    = "ops/s"
 	p50        = "p50 ms"
@@ -53,7 +53,7 @@ const (
 	created    = "created/s"
 	writes     = "writes/s"
 	reads      = "reads/s"
-	restarted  = "restart s" // time from the start of the OSD's process until it serves
+	restarted  = "restart s" // time from OSD process start until it serves requests
 	moved      = "MiB moved"
 	took       = "s"
 	rate       = "MiB/s"
@@ -94,7 +94,7 @@ type bench struct {
 	readings []reading
 }
 
-// values holds the figures of a reading, by name.
+// values holds a reading's metrics, keyed by name.
 type values map[string]float64
 
 // add records a reading. row names what was measured, and at is the current value of the growing quantity.

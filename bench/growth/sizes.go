@@ -53,7 +53,7 @@ func measurePGs(ctx context.Context, b *bench) error {
 	for _, n := range either(b, []int{16, 64, 256, 1024}, []int{16, 64}) {
 		o := three
 		o.Pool.PGs = n
-		o.Config = []lab.Setting{{Who: "mon", Name: "mon_max_pg_per_osd", Value: "2000"}} // the default allows 250
+		o.Config = []lab.Setting{{Who: "mon", Name: "mon_max_pg_per_osd", Value: "2000"}} // the default limit is 250
 		if err := b.measureSize(ctx, n, o); err != nil {
 			return err
 		}

@@ -53,7 +53,7 @@ func measureSplit(ctx context.Context, b *bench) error {
 	})
 }
 
-// resizePhase is a change to the pool that one command starts.
+// resizePhase is one phase of a pool resize, triggered by a single command.
 type resizePhase struct {
 	start  func() error
 	isDone func(*osdmap.Pool) bool
@@ -138,7 +138,7 @@ type listing struct {
 	err  error
 }
 
-// read takes up to n more objects from the listing.
+// read consumes up to n more objects from the listing.
 func (s *listing) read(n int) {
 	for range n {
 		info, err, ok := s.next()

@@ -13,7 +13,7 @@ import (
 // processes print the following lines:
 //
 //	server  listening ADDR; after each line of its input: usage JSON
-//	client  begin, when the measured time starts; sample JSON, when it is over
+//	client  begin, at the start of the measurement; sample JSON, at its end
 //
 // A child exits when, and only when, its stdin is closed, so it cannot outlive the parent process.
 const childArg = "end-of-a-measurement"
@@ -82,7 +82,7 @@ func clientEnd(v *variant, addr string, args []string, in io.Reader, out io.Writ
 	select {} // a server may stop when its client does, but must first report its usage
 }
 
-// writeLine prints a line in one write, so that lines do not mix.
+// writeLine prints a line with a single write, so that lines do not interleave.
 func writeLine(out io.Writer, word, rest string) { fmt.Fprintf(out, "%s %s\n", word, rest) }
 
 func toJSON(v any) string {

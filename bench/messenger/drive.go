@@ -9,7 +9,7 @@ import (
 	"zeph/internal/stats"
 )
 
-// sample is what the client has measured.
+// sample holds the client's measurements.
 type sample struct {
 	Ops   int64 `json:"ops"`
 	Time  int64 `json:"time"` // nanoseconds
@@ -18,10 +18,10 @@ type sample struct {
 	Usage usage `json:"usage"`
 }
 
-// answerTimeout is the longest time to wait for a reply.
+// answerTimeout is the reply timeout.
 const answerTimeout = 20 * time.Second
 
-// drive keeps the connection under load. It calls begin when the measured time starts.
+// drive keeps the connection under load. It calls begin at the start of the measurement period.
 func drive(dial dialer, addr string, l load, begin func()) (sample, error) {
 	d := &driver{
 		load: l, start: time.Now(), sent: make([]atomic.Int64, l.window),
@@ -100,8 +100,8 @@ func (d *driver) calls(c client, begin func()) (sample, error) {
 	return s, d.stop()
 }
 
-// measure waits for the measurement period, and until at least one call has completed. It returns the latencies and the
-// usage.
+// measure waits until the measurement period has elapsed and at least one call has completed. It returns the latencies
+// and the usage.
 func (d *driver) measure(begin func()) (sample, *stats.Histogram, error) {
 	measured := new(stats.Histogram)
 	before, t := usageNow(), time.Now()
@@ -116,7 +116,7 @@ func (d *driver) measure(begin func()) (sample, *stats.Histogram, error) {
 	return sample{Time: int64(elapsed), Usage: usageNow().since(before)}, measured, err
 }
 
-// wait waits for a time. It returns an error if the connection breaks.
+// wait blocks for the duration t, or returns an error if the connection breaks.
 func (d *driver) wait(t time.Duration) error {
 	select {
 	case err := <-d.broken:

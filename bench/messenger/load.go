@@ -21,7 +21,7 @@ type load struct {
 // maxBytes limits the payload bytes in flight: 16 messages of 4 MiB.
 const maxBytes = 64 << 20
 
-// capped returns the load with a window that does not exceed maxBytes.
+// capped returns the load with its window reduced so that at most maxBytes are in flight.
 func (l load) capped() load {
 	if l.size > 0 {
 		l.window = max(1, min(l.window, maxBytes/l.size))
@@ -29,7 +29,7 @@ func (l load) capped() load {
 	return l
 }
 
-// kind returns the name of what is measured.
+// kind returns the name of the measurement type.
 func (l load) kind() string {
 	if l.oneWay {
 		return "oneway"
@@ -61,7 +61,7 @@ func parseLoad(args []string) (load, error) {
 	return load{oneWay: args[0] == "oneway", size: n[0], window: n[1], warmUp: time.Duration(n[2]) * ms, measured: time.Duration(n[3]) * ms}, nil
 }
 
-// String returns the name of the load in tables.
+// String returns the load's label for tables.
 func (l load) String() string {
 	if l.oneWay {
 		return figures.Size(l.size) + " one way"

@@ -60,8 +60,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return errors.Join(show(stdout, r, o.format), failed)
 }
 
-// runAll runs the measurements that the options select. The first error lists the measurements that failed. The second
-// is returned if no report could be produced at all.
+// runAll runs the measurements that the options select. The first error lists the failed measurements; the second means
+// that no report could be produced.
 func runAll(ctx context.Context, o options, args []string, progress io.Writer) (*report, error, error) {
 	if o.profile != "" {
 		os.Setenv(profileEnv, o.profile) // read by both processes of a measurement
@@ -98,7 +98,7 @@ func (r *report) measureZeph(ctx context.Context, o options, progress io.Writer)
 	return failed
 }
 
-// show prints the report in a format.
+// show prints the report in the given format.
 func show(w io.Writer, r *report, format string) error {
 	if format == "json" {
 		enc := json.NewEncoder(w)

@@ -27,7 +27,7 @@ type options struct {
 	profile  string
 }
 
-// parts are the parts of a run. The last three measure only Zeph.
+// parts lists the benchmarks in a run. The last three measure only Zeph.
 var parts = []string{"call", "oneway", "heartbeat", "inproc", "recovery"}
 
 var formats = []string{"text", "json", "markdown"}
@@ -113,7 +113,7 @@ func parseList[T comparable](s string, parse func(string) (T, error)) ([]T, erro
 	return list, nil
 }
 
-// parseSize parses a size, which is at most 16 MiB.
+// parseSize parses a size of at most 16 MiB.
 func parseSize(s string) (int, error) {
 	n, err := units.ParseSize(s)
 	if err != nil || n > 16<<20 {
@@ -130,7 +130,7 @@ func parseWindow(s string) (int, error) {
 	return n, nil
 }
 
-// loads returns the loads of all rows of the table.
+// loads returns one load per table row.
 func (o *options) loads() []load {
 	var all []load
 	add := func(l load) {

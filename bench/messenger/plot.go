@@ -131,7 +131,7 @@ func (p *plotter) group(w io.Writer, bare result, left, width float64, y int) {
 	}
 }
 
-// level returns the vertical position of a share in the panel that starts at y.
+// level returns the vertical position for a fraction, in the panel that starts at y.
 func level(y int, share float64) float64 {
 	return float64(y+plotTop) + plotHeight*(1-share/ceiling)
 }

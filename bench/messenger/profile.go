@@ -10,7 +10,7 @@ import (
 	"zeph/bench/internal/figures"
 )
 
-// profileEnv is the environment variable with the directory for CPU profiles.
+// profileEnv names the environment variable that sets the directory for CPU profiles.
 const profileEnv = "BENCH_PROFILE"
 
 // profile starts a CPU profile of this process if profileEnv is set, and returns a function that stops it. The file is

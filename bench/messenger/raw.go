@@ -8,7 +8,7 @@ import (
 )
 
 // raw is bare TCP in plain Go, with 64 KiB buffers, reused memory and no unnecessary goroutines. It flushes its buffer
-// when nothing more has arrived.
+// when no more input is pending.
 var raw = &variant{
 	name:  "raw",
 	about: "bare Go TCP, bufio of 64 KiB, buffers reused",

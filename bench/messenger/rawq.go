@@ -5,8 +5,8 @@ import (
 	"net"
 )
 
-// rawQueued is bare TCP with a queue, which a messenger with several callers needs. Callers put messages into
-// the queue, and a goroutine of the connection writes them. It flushes its buffer when the queue is empty.
+// rawQueued is bare TCP with a queue, as any messenger with concurrent callers needs. Callers enqueue messages, and a
+// per-connection goroutine writes them. The goroutine flushes its buffer when the queue is empty.
 var rawQueued = &variant{
 	name:  "rawq",
 	about: "bare Go TCP, with a queue and a writing goroutine at each end",

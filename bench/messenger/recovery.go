@@ -128,8 +128,8 @@ func (p *recoveryClient) restart(ctx context.Context, dead time.Duration) (float
 	return first.since(listened)
 }
 
-// pause suspends the server until a call has timed out, and then resumes it. It returns the time in milliseconds from
-// the resume to the first successful call.
+// pause suspends the server until a call has timed out, and then resumes it. It returns the milliseconds from
+// resumption to the first successful call.
 func (p *recoveryClient) pause(ctx context.Context) (float64, error) {
 	if err := p.srv.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		return 0, err
@@ -152,7 +152,7 @@ func (p *recoveryClient) pause(ctx context.Context) (float64, error) {
 	return first.since(continued)
 }
 
-// firstAnswer receives the time of the first reply, or an error.
+// firstAnswer delivers the time of the first reply, or an error.
 type firstAnswer struct {
 	at  chan time.Time
 	err chan error

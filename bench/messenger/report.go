@@ -58,7 +58,7 @@ type heartbeat struct {
 // recovery holds the times until calls succeed again, in milliseconds.
 type recovery struct {
 	Restarts     int     `json:"restarts"`
-	RestartP50   float64 `json:"restart_median_ms"` // time from when the new server listens
+	RestartP50   float64 `json:"restart_median_ms"` // measured from when the new server starts listening
 	RestartWorst float64 `json:"restart_worst_ms"`
 	Stops        int     `json:"stops"`
 	ContP50      float64 `json:"cont_median_ms"` // time from SIGCONT
@@ -101,7 +101,7 @@ func newResult(name string, l load, rs []reading) result {
 	}
 }
 
-// find returns a result.
+// find looks up the result for a variant, kind, size and window.
 func (r *report) find(variant, kind string, size, window int) (result, bool) {
 	i := slices.IndexFunc(r.Results, func(c result) bool {
 		return c.Variant == variant && c.Kind == kind && c.Size == size && c.Window == window

@@ -90,7 +90,7 @@ func (r *recovery) grid() figures.Table {
 
 func allocs(n float64) string { return strconv.FormatFloat(n, 'f', 1, 64) }
 
-// megabytes returns the payload per second in millions of bytes.
+// megabytes formats the payload throughput in millions of bytes per second.
 func megabytes(c result) string {
 	if c.Size == 0 {
 		return "-"

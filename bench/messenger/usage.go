@@ -17,7 +17,7 @@ type usage struct {
 
 func usageNow() usage {
 	var ru syscall.Rusage
-	syscall.Getrusage(syscall.RUSAGE_SELF, &ru) // it cannot fail with RUSAGE_SELF
+	syscall.Getrusage(syscall.RUSAGE_SELF, &ru) // cannot fail with RUSAGE_SELF
 	var ms runtime.MemStats
 	runtime.ReadMemStats(&ms)
 	return usage{ru.Utime.Nano()/1000 + ru.Stime.Nano()/1000, int64(ms.Mallocs), peak()}

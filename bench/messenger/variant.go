@@ -1,6 +1,6 @@
 package main
 
-// variant is a way to send messages between two processes.
+// variant is one of the transports being compared.
 type variant struct {
 	name  string
 	about string
@@ -21,7 +21,7 @@ type client interface {
 	// send queues a message. It may wait for space, but not for a reply.
 	send(f flags, slot uint64) error
 
-	// flush sends any queued messages. It is called when no further message will follow soon, but never from answered.
+	// flush sends any queued messages. It is called when the sender is about to go idle, and never from answered.
 	flush() error
 }
 

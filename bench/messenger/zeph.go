@@ -109,7 +109,7 @@ func (s *zephServer) handle(m *messenger.Message) {
 	a.reply.Version.Seq++
 	a.body = wire.AppendBody(a.body[:0], &a.reply)
 	a.m.Header, a.m.Body = wire.Header{}, a.body
-	m.Reply(&a.m) // an error means that the session has closed, which the client notices, too
+	m.Reply(&a.m) // fails only if the session has closed, which the client also detects
 }
 
 func answerPing(m *messenger.Message) {
@@ -124,7 +124,7 @@ func answerPing(m *messenger.Message) {
 func dialZeph(party func(string) *messenger.Party) dialer {
 	return func(addr string, l load, answered func(uint64), failed func(error)) (client, error) {
 		cfg := messenger.Config{Transport: zmq.New(zmq.Settings{})}
-		if l.oneWay { // the queue is then a few megabytes, as with the other variants
+		if l.oneWay { // limits the queue to a few megabytes, as in the other variants
 			cfg.Limits.Class[wire.Data].Outbox = 16 << 20
 		}
 		to, err := zephPeer(addr)
@@ -147,7 +147,7 @@ func zephPeer(addr string) (messenger.Peer, error) {
 	return p, err
 }
 
-// zephClient has one request for each slot, which it reuses after the reply.
+// zephClient keeps one request per slot and reuses it once the reply arrives.
 type zephClient struct {
 	link    *messenger.Link
 	payload []byte
@@ -207,7 +207,7 @@ func (s *zephSlot) fill(payload []byte) {
 	s.m.Bulk = payload
 }
 
-// ready sets the fields that differ between messages, and returns the message.
+// ready fills in the per-message fields and returns the message.
 func (s *zephSlot) ready() *messenger.Message {
 	if s.empty {
 		s.m.Header, s.m.Body = wire.Header{Type: wire.TypeEcho}, emptyBody

@@ -20,7 +20,7 @@ const (
 	// minPGBytes is the size below which splitting a PG only adds overhead.
 	minPGBytes = 64 << 20
 
-	// urgentFactor is the factor by which a pool must be below its ideal pg_num before growing it is worth the data
+	// urgentFactor is how many times smaller than ideal a pool's pg_num must be before growth is worth the data
 	// movement.
 	urgentFactor = 4
 )
@@ -37,7 +37,7 @@ type Advice struct {
 	Name   string        `json:"name"`
 	Bytes  uint64        `json:"bytes"`        // total size of the pool's PGs, counting one replica or shard each
 	PGNum  uint32        `json:"pg_num"`       // the pool's pg_num, or its target while growing
-	Ideal  uint32        `json:"ideal_pg_num"` // may be below PGNum, although PGs cannot be merged
+	Ideal  uint32        `json:"ideal_pg_num"` // may be below PGNum, even though PGs cannot be merged
 	Urgent bool          `json:"urgent"`       // Ideal is at least four times PGNum, so the autoscaler warns or grows
 	Reason string        `json:"reason"`
 }

@@ -42,7 +42,7 @@ type osd struct {
 	fill     uint64
 	share    uint64
 	limit    uint64
-	incoming uint64 // bytes that are assigned to it but have not arrived
+	incoming uint64 // bytes assigned to the OSD that have not arrived yet
 }
 
 type pool struct {
@@ -64,7 +64,7 @@ type pg struct {
 	start  []osdmap.OSDID // the mapping before the plan, including OSDs that are down
 	osds   []osdmap.OSDID // the mapping after the moves so far; replaced, never modified
 	acting []osdmap.OSDID // the OSDs that have its data, including OSDs that are down
-	pinned bool           // upmap items cannot move it
+	pinned bool           // upmap items cannot move this PG
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
@@ -147,7 +147,7 @@ func (c *cluster) pg(id osdmap.PGID) *pg {
 	return &c.pools[at].pgs[id.Seed]
 }
 
-// account adds a PG to its OSDs if sign is +1, and removes it from them if sign is −1.
+// account adds a PG to its OSDs' totals if sign is +1, and subtracts it if sign is −1.
 func (c *cluster) account(p *pg, sign int64) {
 	for at, id := range p.osds {
 		o := c.osd(id)
@@ -182,7 +182,7 @@ func (o *osd) fillAt(load uint64) uint64 { return mulDiv(load, uint64(crush.One)
 // excess returns the load above the OSD's limit.
 func (o *osd) excess() uint64 { return above(o.load, o.limit) }
 
-// hasRoom reports whether an OSD stays below backfillfull_ratio when a PG arrives. Data that leaves the OSD does not
+// hasRoom reports whether an OSD stays below backfillfull_ratio after receiving a PG. Data that leaves the OSD does not
 // count, because it is only deleted after backfill.
 func (c *cluster) hasRoom(o *osd, p *pg) bool {
 	disk, known := c.in.Disks[o.id]

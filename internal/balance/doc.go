@@ -15,8 +15,8 @@
 // An OSD's fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only influence CRUSH's
 // choices and are not part of this weight.
 //
-// A group is a set of OSDs that the rules allow to reach the same fill, typically one device class. An OSD's share is
-// the load that it would have at the mean fill of its group, and its limit is the share plus the tolerance.
+// A group is a set of OSDs, typically one device class, whose fill can be equalized under the CRUSH rules. An OSD's
+// share is the load that it would have at the mean fill of its group, and its limit is the share plus the tolerance.
 //
 // # Guarantees
 //

@@ -41,8 +41,8 @@ func (g *group) name(m *crush.Map) string {
 // setShares divides the OSDs into groups, and gives each its share and limit.
 //
 // Roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. Neither
-// class could then reach a single mean fill computed over all connected OSDs. Instead, the root whose data fills its
-// OSDs the most becomes a group, and the process repeats with the remaining roots and OSDs.
+// class could then reach a single mean fill computed over all connected OSDs. Instead, the root that puts the highest
+// fill on its OSDs becomes a group, and the process repeats with the remaining roots and OSDs.
 func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	var taken big.Int
 	for roots := c.roots(); len(roots) > 0; {
@@ -69,8 +69,8 @@ func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	}
 }
 
-// groupOf returns a group of the OSDs in r that no group has taken yet. Its load is the data of all roots that have no
-// other OSDs left.
+// groupOf returns a group of r's OSDs that are not yet in any group. Its load includes every root whose remaining OSDs
+// all lie in the new group.
 func (c *cluster) groupOf(r *root, roots []*root, taken *big.Int) *group {
 	g := new(group)
 	g.osds.AndNot(&r.osds, taken)

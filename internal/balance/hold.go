@@ -35,8 +35,8 @@ type way struct {
 	to osdmap.OSDID
 }
 
-// returns lists the ways to bring a mapping closer to where the PG's data is, whether or not they are legal. Ways whose
-// OSD is under the correct root for its position come first.
+// returns lists the ways to bring a mapping closer to where the PG's data is, whether or not they are legal. Those that
+// put an OSD under the correct root for its position are listed first.
 func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 	var ways, foreign []way
 	for at, id := range mapping {
@@ -108,7 +108,7 @@ func (pl *planner) hold(p *pg) {
 	}
 }
 
-// only lists the OSDs that one mapping of the PG has and the other does not.
+// only lists the OSDs that are in mapping but not in other.
 func (p *pg) only(mapping, other []osdmap.OSDID) string {
 	var names []string
 	for at, id := range mapping {

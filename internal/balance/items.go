@@ -89,7 +89,7 @@ func (c *cluster) permits(p *pg, mapping []osdmap.OSDID) bool {
 	return ok
 }
 
-// objection returns the reason why permits rejects a mapping, or nil.
+// objection explains why permits rejects a mapping, or returns nil if the mapping is permitted.
 func (c *cluster) objection(p *pg, mapping []osdmap.OSDID) error {
 	if err := p.pool.rule.check(mapping); err != nil || c.permits(p, mapping) {
 		return err

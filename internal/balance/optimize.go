@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Optimize plans moves until no OSD is above its limit, no move helps any more, or the options stop it. Each move takes
-// one replica from the fullest OSD that can still be relieved.
+// Optimize plans moves until no OSD is above its limit, no further move helps, or a limit in the options is reached.
+// Each move takes one replica from the fullest OSD that can still be relieved.
 //
 // The greedy search can narrowly miss its goal when PGs are few and large. Planning is cheap in that case, so Optimize
 // repeats the search with different tie-breaks and returns the best plan.
@@ -124,9 +124,8 @@ const (
 	maxVariants   = 32
 	variantBudget = 16384
 
-	// maxSurplus is the most by which an OSD's PG count in any one pool should deviate from its share. Balancing by
-	// bytes alone can move all PGs of a small pool off an OSD, which concentrates that pool's requests on the other
-	// OSDs.
+	// maxSurplus limits how far an OSD's PG count in any one pool should deviate from its share. Balancing by bytes
+	// alone can move all PGs of a small pool off an OSD, which concentrates that pool's requests on the other OSDs.
 	maxSurplus = 2 * pgUnit
 
 	// allowanceDivisor limits the extra data that a plan moves to respect maxSurplus. The limit is the initial excess
@@ -143,7 +142,7 @@ const (
 	negligibleDivisor = 8
 )
 
-// search finds single moves.
+// search finds one move at a time.
 type search struct {
 	*planner
 	variant   uint32 // selects the tie-breaks; see rank
@@ -179,7 +178,7 @@ type candidate struct {
 	to     *osd
 	waste  uint64 // the part of the PG's load that does not reduce the total excess; up to twice the load
 	yield  int64  // excess removed for each byte moved, in fixed point; see perfect
-	saves  int    // 1 if the source has not received the data yet or the target still has it, 2 if both
+	saves  int    // 1 if the source has not yet received the data or the target still has it; 2 if both
 	rank   uint64 // breaks the remaining ties
 	undoes bool   // the target is CRUSH's choice
 }
@@ -303,7 +302,8 @@ func (s *search) canMove(p *pg, from, to *osd) bool {
 	return s.permits(p, mapping) && (len(r.Takes()) == 1 || r.Domains(mapping) >= r.Domains(p.osds))
 }
 
-// least computes Plan.Least. An OSD that stays above its limit does not raise the final fill of the others.
+// least computes Plan.Least. An OSD that stays above its limit does not raise the final fill assumed for the other
+// OSDs.
 func (s *search) least() uint64 {
 	final := make(map[*group]*osd) // the fullest OSD of each group
 	for _, o := range s.byFill {

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// DefaultTolerance is how far above its share an OSD may stay: 1 %.
+// DefaultTolerance allows an OSD to exceed its share by 1 %.
 const DefaultTolerance = osdmap.Whole / 100
 
 // Options restricts a plan. With the zero value, planning continues until no move is left.
@@ -97,12 +97,12 @@ func AddTo(c *osdmap.Change, moves []Move) {
 	}
 }
 
-// Stop is the reason why a plan ends.
+// Stop is the reason that planning stopped.
 type Stop string
 
 const (
 	Done      Stop = "done"       // the goal is reached
-	Blocked   Stop = "blocked"    // no move is left, and the obstacles say why
+	Blocked   Stop = "blocked"    // no move is possible; see Plan.Obstacles
 	MoveLimit Stop = "move_limit" // Options.MaxMoves is reached
 	ByteLimit Stop = "byte_limit" // the next move would exceed Options.MaxBytes
 )

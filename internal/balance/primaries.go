@@ -36,7 +36,7 @@ const primaryUnit = 720720
 // so there is always an assignment in which every OSD is within one primary of its share.
 type election struct {
 	seats []seat    // by PG
-	led   [][]*seat // by OSD: the PGs whose primary it is
+	led   [][]*seat // by OSD: the PGs for which it is primary
 	share []int64   // by OSD, in units of 1/primaryUnit
 }
 
@@ -83,8 +83,8 @@ func (c *cluster) newElection(p *pool) *election {
 	return e
 }
 
-// primaryOf returns the up primary that a PG would have with an entry in pg_upmap_primaries. Primary affinity is
-// applied after the entry, so an OSD with a lower affinity rejects a matching fraction of the PGs.
+// primaryOf returns the up primary that a PG would have given the specified pg_upmap_primaries entry. Primary affinity
+// is applied after the entry, so an OSD with a lower affinity rejects a matching fraction of the PGs.
 func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
 	primary, seed := osdmap.NoOSD, placement.Seed(&p.pool.Pool, p.id)
 	for _, id := range slices.DeleteFunc(withPrimary(p.osds, entry), c.osdmap.IsDown) {

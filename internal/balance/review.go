@@ -26,7 +26,7 @@ func HasUpmaps(m *osdmap.Map) bool {
 	return items+primaries > 0
 }
 
-// CountUpmaps returns the number of entries that move replicas, and the number that choose a primary.
+// CountUpmaps returns the number of entries that move replicas, and the number that select a primary.
 func CountUpmaps(m *osdmap.Map) (items, primaries int) {
 	for range m.AllUpmaps() {
 		items++

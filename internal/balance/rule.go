@@ -103,7 +103,8 @@ func (s *cephStep) allows(mapping []osdmap.OSDID) bool {
 	return s.leaf || len(used) <= s.n
 }
 
-// cephKeeps reports whether Ceph's monitors would keep an upmap that produces this mapping, which the rule must permit.
+// cephKeeps reports whether Ceph's monitors would keep an upmap that produces this mapping. The mapping must already be
+// permitted by the rule.
 func (r *rule) cephKeeps(mapping []osdmap.OSDID) bool {
 	if slices.Contains(mapping, osdmap.NoOSD) {
 		return false

@@ -21,8 +21,7 @@ import (
 // movesPerEpoch keeps a command and the resulting map change well below the message size limit.
 const movesPerEpoch = 4096
 
-// checkExecute rejects --execute in combination with flags that make the plan apply to something other than the running
-// cluster.
+// checkExecute rejects --execute if other flags make the plan target anything but the running cluster.
 func checkExecute(cmd *cobra.Command) error {
 	for _, name := range []string{"osdmap", "crush", "mark-up-in"} {
 		if cmd.Flags().Changed(name) {
@@ -33,7 +32,7 @@ func checkExecute(cmd *cobra.Command) error {
 	return nil
 }
 
-// execute applies a plan and prints it. The monitors reject it if the map has changed since it was computed.
+// execute applies a plan and prints it. The monitors reject the plan if the map has changed since planning.
 func (r *planResult) execute(a *app.App, cmd *cobra.Command, yes bool) error {
 	if r.incomplete {
 		return cmdline.WithAdvice(errors.New("the sizes of some PGs are not known yet, so nothing was changed"), "try again in a few seconds")
@@ -70,7 +69,7 @@ func (r *planResult) execute(a *app.App, cmd *cobra.Command, yes bool) error {
 	return err
 }
 
-// upmapArguments returns the arguments of "osd upmap" that have the same result as the moves.
+// upmapArguments converts moves to equivalent "osd upmap" arguments.
 func upmapArguments(moves []balance.Move) app.Arguments {
 	args := app.Arguments{}
 	for name, kind := range map[string]balance.Kind{"items": balance.SetItems, "primaries": balance.SetPrimary} {

@@ -54,7 +54,7 @@ type source struct {
 
 func (s *snapshot) source() source { return source{s.epoch, s.Bytes != nil, s.unknown} }
 
-// read returns the state of the cluster, and warns about what makes results less reliable.
+// read returns the cluster's state and warns about anything that makes the results less reliable.
 func (f *inputFlags) read(a *app.App, cmd *cobra.Command) (*snapshot, error) {
 	if cmd.Flags().Changed("pg-dump") && cmd.Flag("pg-dump").Value.String() == "" {
 		return nil, cmdline.Usagef(cmd, "--pg-dump is empty")
@@ -118,7 +118,7 @@ func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *
 	}
 	s.settings = config.Settings
 	if !slices.ContainsFunc(s.settings, func(set status.Setting) bool { return set.Name == "balancer_tolerance" }) {
-		return m, sizes, nil // monitors of an older release
+		return m, sizes, nil // the monitors run an older release
 	}
 	pools, err := app.Ask[status.Pools](ctx, c, "pool ls", nil)
 	if err == nil {

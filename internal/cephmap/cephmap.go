@@ -32,7 +32,8 @@ type PG struct {
 	PrimaryTemp []osdmap.OSDID // at most one
 }
 
-// Of converts a map, except for its primary_temps and pg_upmap_primaries. compiled is its CRUSH map in binary format.
+// Of converts a map, except for its primary_temps and pg_upmap_primaries. compiled is the map's CRUSH map in binary
+// format.
 func Of(m *osdmap.Map, compiled []byte) *Map {
 	cl := &Map{Crush: compiled}
 	for id := range osdmap.OSDID(m.MaxOSD()) {
@@ -182,7 +183,7 @@ func pgTable[T any](e *encoder, cl *Map, of func(PG) []T, value func([]T)) {
 	})
 }
 
-// pool writes a pool in version 7, with its id.
+// pool writes a pool's id and its version 7 encoding.
 func (e *encoder) pool(p osdmap.Pool) {
 	e.u64(uint64(p.ID))
 	e.versioned(7, 5, func() {
@@ -215,7 +216,7 @@ func (e *encoder) osdPart(cl *Map) {
 	each(e, cl.OSDs, func(OSD) {
 		e.versioned(2, 1, func() {
 			e.zeros(timeSize + 4 + 4) // down_stamp, laggy
-			e.u64(1<<64 - 1)          // features: all, because a monitor accepts upmaps only if every OSD knows them
+			e.u64(1<<64 - 1)          // features: all set, since monitors accept upmaps only if every OSD supports them
 		})
 	})
 	each(e, cl.OSDs, e.noAddrs) // heartbeat, front

@@ -50,8 +50,8 @@ type client struct {
 	at       time.Duration
 }
 
-// Note records the sender of a message if it is a client that is missing a client feature, and reports whether the
-// client is new.
+// Note records a message's sender if it is a client that is missing a client feature. It reports whether that client is
+// newly recorded.
 func (c *Clients) Note(m *core.Received, now time.Duration) bool {
 	if m.Lacks.Client() == 0 || m.From.Entity.Kind() != wire.Client {
 		return false

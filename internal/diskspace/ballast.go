@@ -20,8 +20,8 @@ const (
 	ballastAbove = 128 << 20 // files are only added while free space exceeds this
 )
 
-// Adjust removes or adds at most one file, given the disk's free space in bytes. Space is released in steps so that
-// some remains in reserve if the process that filled the disk consumes the first step too.
+// Adjust removes or adds at most one file, given the disk's free space in bytes. Space is released in steps so that a
+// reserve remains even if the process that filled the disk also consumes the first file's space.
 func (b Ballast) Adjust(free uint64) error {
 	if free >= ballastStep && free <= ballastAbove {
 		return nil

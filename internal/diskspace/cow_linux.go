@@ -13,7 +13,7 @@ const (
 	bcachefsMagic = 0xca451a4e
 )
 
-// CopyOnWrite returns the name of the file system if overwriting a file at path needs free space, and otherwise "".
+// CopyOnWrite returns the file system's name if overwriting a file at path requires free space, or "" if it does not.
 func CopyOnWrite(path string) string {
 	var st syscall.Statfs_t
 	if syscall.Statfs(path, &st) != nil {

@@ -4,6 +4,6 @@ package diskspace
 
 import "runtime"
 
-// CopyOnWrite returns the name of the file system if overwriting a file at path needs free space, and otherwise "".
+// CopyOnWrite returns the file system's name if overwriting a file at path requires free space, or "" if it does not.
 // Outside Linux, Zeph cannot preallocate, so every file system is treated as copy-on-write.
 func CopyOnWrite(string) string { return "this file system of " + runtime.GOOS }

@@ -22,7 +22,7 @@ type Provider struct {
 	t    testing.TB
 }
 
-// Issuer is one of its servers.
+// Issuer is one of the provider's token servers.
 type Issuer struct {
 	URL      string
 	Audience string // audience of the tokens that it issues

@@ -16,8 +16,8 @@ type Load struct {
 	// Op runs one operation. worker is the worker's index, and n is a sequence number shared by all workers. Both start
 	// at 0.
 	Op func(ctx context.Context, worker, n int) error
-	// Interval returns the minimum time between the starts of a worker's operations. It also delays each worker's first
-	// operation. If Interval is nil, workers do not pause.
+	// Interval returns the minimum time between the starts of a worker's consecutive operations. It also delays each
+	// worker's first operation. If Interval is nil, workers do not pause.
 	Interval func() time.Duration
 	// Trace records the time of every successful operation, which Driver.Between requires.
 	Trace bool

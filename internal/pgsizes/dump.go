@@ -44,13 +44,13 @@ func parsePGDump(text []byte) (map[osdmap.PGID]uint64, error) {
 	return bytes, nil
 }
 
-// cephPGSize returns the size of a PG in the output of "ceph pg dump", and its key.
+// cephPGSize extracts a PG's size from "ceph pg dump" output, and returns it with its JSON key.
 func cephPGSize(pg map[string]mapfile.Value) (size mapfile.Value, key string) {
 	sum, _ := pg["stat_sum"].Object()
 	return sum["num_bytes"], "stat_sum.num_bytes"
 }
 
-// zephPGSize returns the size of a PG in the output of "zeph pg dump", and its key.
+// zephPGSize extracts a PG's size from "zeph pg dump" output, and returns it with its JSON key.
 func zephPGSize(pg map[string]mapfile.Value) (size mapfile.Value, key string) {
 	return pg["bytes"], "bytes"
 }
@@ -100,7 +100,7 @@ func parsePoolSizes(text []byte) map[osdmap.PoolID]uint64 {
 	return sizes
 }
 
-// parseDataShards reads the number of data shards of erasure pools from their profiles in "ceph osd dump".
+// parseDataShards reads each erasure pool's data shard count from its profile in "ceph osd dump".
 func parseDataShards(text []byte) map[osdmap.PoolID]uint64 {
 	dump, _, _ := mapfile.Find(text, "pools", "erasure_code_profiles")
 	fields, _ := dump.Object()

@@ -59,7 +59,7 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 	if err != nil {
 		return Sizes{}, err
 	}
-	text, _ := mapfile.Text(osdmapFile) // it has been parsed as a map before
+	text, _ := mapfile.Text(osdmapFile) // already parsed successfully as a map
 	byPool, shards := parsePoolSizes(text), parseDataShards(text)
 	maps.Copy(byPool, givenPools)
 	maps.Copy(shards, givenShards)

@@ -12,7 +12,7 @@ import (
 // folder names the environment variable that holds the directory of the binaries built by "make test".
 const folder = "ZEPH_TEST_PROGRAMS"
 
-// Put places a binary at file. name is its main package: client, mon or osd. Outside "make test", Put builds it.
+// Put places a binary at file. name selects its main package: client, mon or osd. Outside "make test", Put builds it.
 func Put(name, file string) error {
 	if built := os.Getenv(folder); built != "" {
 		return link(filepath.Join(built, name), file)

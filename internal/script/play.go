@@ -17,7 +17,7 @@ var Update = flag.Bool("update", false, "update golden files with the current re
 // Machine executes the commands of one script, in order.
 type Machine func(command string) Result
 
-// Result is what a command did.
+// Result holds a command's output and exit code.
 type Result struct {
 	Output string // lines of text; the final newline is optional
 	Errors string // standard error, in the same form
@@ -123,7 +123,7 @@ func (s Step) difference(name string, got []string) string {
 	for first < min(len(want), len(got)) && want[first] == got[first] {
 		first++
 	}
-	last := 0 // the number of equal lines at the end
+	last := 0 // number of matching trailing lines
 	for first+last < min(len(want), len(got)) && want[len(want)-1-last] == got[len(got)-1-last] {
 		last++
 	}
@@ -132,7 +132,7 @@ func (s Step) difference(name string, got []string) string {
 	show := func(sign string, lines []string) {
 		for _, line := range lines {
 			if strings.TrimSpace(line) != line {
-				line = strconv.Quote(line) // white space at the end would be invisible
+				line = strconv.Quote(line) // trailing whitespace would be invisible
 			}
 			fmt.Fprintf(&b, "%s %s\n", sign, line)
 		}

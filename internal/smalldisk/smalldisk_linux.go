@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// smallTmpfsEnv is set in a process that may mount file systems, because it has its own mount namespace.
+// smallTmpfsEnv is set in the child process, which has its own mount namespace and so can mount file systems.
 const smallTmpfsEnv = "ZEPH_SMALL_TMPFS"
 
 // Run re-executes the test in a child process, with a small file system mounted at dir.

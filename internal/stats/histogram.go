@@ -16,7 +16,7 @@ type Histogram struct {
 	sum, max atomic.Int64 // nanoseconds
 }
 
-// The durations in a bucket share their highest bit and the bucketBits bits after it.
+// All durations in a bucket have the same highest set bit and the same bucketBits bits below it.
 const bucketBits = 6
 
 func bucketOf(d time.Duration) int {
@@ -49,7 +49,7 @@ func (h *Histogram) Count() uint64 {
 	return n
 }
 
-// Max returns the longest duration, exactly.
+// Max returns the exact longest duration.
 func (h *Histogram) Max() time.Duration { return time.Duration(h.max.Load()) }
 
 // Mean returns the average duration, or 0 for an empty histogram.
@@ -57,8 +57,8 @@ func (h *Histogram) Mean() time.Duration {
 	return time.Duration(h.sum.Load()) / time.Duration(max(h.Count(), 1))
 }
 
-// Percentile returns the duration that p percent of the values do not exceed (the nearest rank), or 0 for an empty
-// histogram. p is rounded to three decimals.
+// Percentile returns the p-th percentile by the nearest-rank method, or 0 for an empty histogram. p is rounded to three
+// decimals.
 func (h *Histogram) Percentile(p float64) time.Duration {
 	const whole = 100_000 // the rank is computed in integers, because 99.9 % of 1000 exceeds 999 in floating point
 	rank := max(1, (h.Count()*uint64(math.Round(p*whole/100))+whole-1)/whole)

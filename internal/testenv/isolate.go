@@ -21,7 +21,7 @@ var forTests = regexp.MustCompile(`^ZEPH_(TEST_.*|NO_UPLINK|VERSION)$`)
 func init() {
 	time.Local = time.UTC
 	benchmark := func(arg string) bool { return strings.HasPrefix(arg, "-test.bench=") }
-	if slices.ContainsFunc(os.Args, benchmark) { // a benchmark may be aimed at the user's cluster
+	if slices.ContainsFunc(os.Args, benchmark) { // a benchmark may target the user's cluster
 		return
 	}
 	if os.Getenv(Isolated) != "" {

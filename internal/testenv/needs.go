@@ -10,7 +10,7 @@ import (
 // ShortReason starts the message of each test that -short skips, so that a summary can omit those tests.
 const ShortReason = "not with -short: "
 
-// Long skips the test under -short. The reason says what makes it long, such as "compiles the simulator".
+// Long skips the test under -short. The reason says what makes the test slow, such as "compiles the simulator".
 func Long(t testing.TB, reason string) {
 	t.Helper()
 	if testing.Short() {

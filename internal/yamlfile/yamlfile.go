@@ -1,5 +1,5 @@
 // Package yamlfile parses configuration files in YAML. It accepts the encodings that editors and shells write, and
-// rejects what the YAML library would drop: further documents, repeated keys and unknown tags.
+// rejects what the YAML library would drop: additional documents, repeated keys and unknown tags.
 package yamlfile
 
 import (
@@ -111,7 +111,7 @@ func onlyDocument(all token.Tokens) (token.Tokens, error) {
 	return all[start:end], nil
 }
 
-// resolver replaces the aliases of a document.
+// resolver expands a document's aliases.
 type resolver struct {
 	anchors map[string]anchored
 	nodes   int // number of nodes so far, with aliases expanded

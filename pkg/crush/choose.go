@@ -33,8 +33,8 @@ func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 	return placed
 }
 
-// place finds the item for out[placed], and reports whether it found one. The attempt number starts at the value of
-// first and increases with each failure.
+// place finds the item for out[placed], and reports whether it found one. Attempt numbers start at first and increase
+// with each failure.
 //
 // The tunables determine where the next attempt starts. Legacy tunables first retry in the bucket where the failure
 // occurred, with another draw and then by permutation. After that, or immediately with current tunables, the descent
@@ -84,7 +84,7 @@ func (c *chooser) testFirstn(f finding, out, leaves []ItemID, placed int) Outcom
 	return c.testOut(f.item)
 }
 
-// leafAttempt returns the first attempt number of the search for a device below a bucket. With the vary_r tunable, the
+// leafAttempt returns the initial attempt number for the device search below a bucket. With the vary_r tunable, the
 // number depends on the outer attempt, so that the same failures do not repeat in another bucket. With the stable
 // tunable, it does not depend on the position, so that the failure of one device does not change the draws for later
 // positions.
@@ -105,7 +105,7 @@ func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
 // It works in rounds, with one attempt per open position in each round, so that the retries for one position cannot
 // take an item that another position finds on its first attempt.
 //
-// The argument named first is the position of out[0], and outer is the attempt number with which this bucket was found.
+// first is the position of out[0], and outer is the attempt number that selected this bucket.
 func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []ItemID) {
 	for i := range out {
 		out[i] = undefined

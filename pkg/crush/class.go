@@ -21,7 +21,8 @@ type shadowKey struct {
 // weights. As in Ceph, its ids are not derived from the original's.
 //
 // Apart from its shadows, the map must be valid. Like Ceph, RebuildShadows cannot shadow a non-empty uniform bucket and
-// leaves the trees incomplete in that case. If a rule takes a missing shadow, the resulting map is invalid.
+// leaves the trees incomplete in that case. If a rule's take step refers to a missing shadow, the resulting map is
+// invalid.
 func (m *Map) RebuildShadows() *Map { return m.rebuildShadows(m.usedClasses()) }
 
 // rebuildShadows returns a map with new shadow trees for the given classes.
@@ -83,9 +84,8 @@ func (m *Map) usedClasses() []string {
 // addShadows adds the shadow trees of the given classes to a map that has none. It starts with the root that has the
 // lowest id, and adds the classes in the given order, depth first.
 //
-// On entry, the known map holds the ids of the shadows that existed before; other shadows get the highest free ids. On
-// return, it holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the
-// map.
+// On entry, known holds the ids of previously existing shadows; new shadows get the highest free ids. On return, known
+// holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the map.
 func addShadows(m *Map, classes []string, known map[shadowKey]ItemID) error {
 	if len(classes) > maxClasses {
 		return fmt.Errorf("%d device classes: at most %d are allowed", len(classes), maxClasses)

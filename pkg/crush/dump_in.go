@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// dumpKeys are the keys by which the JSON of a CRUSH map is recognized.
+// dumpKeys are the keys that identify a JSON object as a CRUSH map.
 var dumpKeys = []string{"buckets", "rules"}
 
 // ParseDump reads the JSON that "crushtool --dump" and "ceph osd crush dump" print. It may be part of a "ceph report".
@@ -99,8 +99,8 @@ func readTunables(n node) Tunables {
 	return t
 }
 
-// readDevice reads a device. Ceph lists every id up to the largest one. It fills the gaps with entries whose names are
-// generated from the id. Such an entry is a device only if a bucket contains it.
+// readDevice reads a device. Ceph lists every id up to the largest, filling gaps with placeholders named after their
+// ids. A placeholder counts as a device only if a bucket contains it.
 func readDevice(n node, held []bool) (Device, bool) {
 	n.warnUnknownKeys("id", "name", "class")
 	d := Device{ID: ItemID(n.at("id").int(0, MaxDeviceID)), Name: n.at("name").name()}

@@ -26,8 +26,8 @@ func readSets(n node) []ChooseArgs {
 	return sets
 }
 
-// readArg reads the weights and ids that a set has for one bucket. It increments *rounded for each weight that had to
-// be rounded.
+// readArg reads one bucket's weights and ids from a weight set. It increments *rounded for each weight that had to be
+// rounded.
 func readArg(n node, rounded *int) ChooseArg {
 	n.warnUnknownKeys("bucket_id", "weight_set", "ids")
 	arg := ChooseArg{Bucket: ItemID(n.at("bucket_id").int(MinBucketID, -1))}

@@ -29,7 +29,7 @@ func readBucket(n node) Bucket {
 			Weight: readDumpWeight(it.at("weight")),
 		})
 	}
-	return b // the weight of the bucket is ignored: it is the sum of its items' weights
+	return b // the bucket's own weight is ignored, since it is the sum of its items
 }
 
 // readDumpWeight reads a weight. Ceph prints weights as signed numbers, so large ones are negative.

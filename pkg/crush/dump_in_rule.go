@@ -25,8 +25,8 @@ func readRule(n node, types map[string]TypeID) Rule {
 	return r
 }
 
-// readRules reads the rules. The text format, like pools before Ceph 12, refers to a rule by its ruleset, which can
-// differ from the rule's id. The ruleset is therefore used as the id, unless several rules share one.
+// readRules reads the rules. The text format and pools before Ceph 12 refer to a rule by its ruleset, which can differ
+// from the rule's id. The ruleset is therefore used as the id, unless several rules share one.
 func readRules(list []node, types map[string]TypeID) []Rule {
 	var rules []Rule
 	seen := make(map[RuleID]bool)

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// dumpReader collects the first error and the warnings of a dump. After an error, reading continues with zero values,
-// and the result is discarded at the end.
+// dumpReader records the first error and all warnings while reading a dump. After an error, reading continues with zero
+// values, and the result is discarded at the end.
 type dumpReader struct {
 	err      error
 	warnings []string
@@ -106,7 +106,7 @@ func (n node) list() []node {
 	return nodes
 }
 
-// element returns one of several values of the same kind.
+// element returns the node for one element of a collection; all elements share the same kind.
 func (n node) element(index string, value mapfile.Value) node {
 	return newNode(n.r, n.path+"["+index+"]", n.kind, value)
 }

@@ -81,7 +81,7 @@ type dumpRule struct {
 	Steps   []dumpStep `json:"steps"`
 }
 
-// dumpStep has the fields of all kinds of steps. Each kind uses some of them.
+// dumpStep is the union of the fields of all step kinds; each kind uses a subset.
 type dumpStep struct {
 	Op       string  `json:"op,omitempty"`
 	Item     *int32  `json:"item,omitempty"`

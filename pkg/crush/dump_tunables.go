@@ -66,7 +66,7 @@ func (m *Map) dumpTunables() dumpTunables {
 }
 
 // cephProfile returns the profile that Ceph reports. Unlike Profile, it compares the allowed algorithms, but not the
-// version of the straw lengths.
+// straw calculation version.
 func (t Tunables) cephProfile() string {
 	for _, p := range slices.Backward(profiles) {
 		t.StrawCalc = p.tunables.StrawCalc

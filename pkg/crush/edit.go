@@ -233,7 +233,7 @@ func (e *editor) findBucket(p Place) (id ItemID, made bool, err error) {
 	return id, true, nil
 }
 
-// contains reports whether its second argument is the first item itself or one of that item's descendants.
+// contains reports whether the subtree rooted at from includes the item to.
 func (e *editor) contains(from, to ItemID) bool {
 	if from == to {
 		return true
@@ -260,8 +260,8 @@ func (e *editor) removeFromParents(id ItemID) {
 	}
 }
 
-// setWeight sets the weight of an item in b, including in weight sets, and updates b's ancestors. As in Ceph, all items
-// of a uniform bucket get the new weight.
+// setWeight sets an item's weight in b and in the weight sets, and updates b's ancestors. As in Ceph, all items of a
+// uniform bucket get the new weight.
 func (e *editor) setWeight(b *Bucket, id ItemID, w Weight) {
 	i := b.index(id)
 	b.Items[i].Weight = w
@@ -290,8 +290,7 @@ func (e *editor) updateParents(b *Bucket) {
 	}
 }
 
-// updateParentSet updates one weight set, setting the weight of the parent's item i to the sum of the child's weights
-// in that set.
+// updateParentSet sets the parent's item i, within one weight set, to the sum of the child's weights in that set.
 func (e *editor) updateParentSet(set *ChooseArgs, parent *Bucket, i int, child *Bucket) {
 	a := set.arg(parent.ID)
 	if a == nil {

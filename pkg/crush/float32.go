@@ -27,8 +27,8 @@ func formatTextWeight(w Weight) (text string, exact bool) {
 	const most = 16 // a 16-bit fraction needs at most 16 decimal digits
 	for digits := 3; digits <= most; digits++ {
 		// Parsing rounds down, so every decimal from w to just below w+1 gives w. The decimal nearest to w is best, but
-		// may be below w. If any decimal with this number of digits falls in that range, then so does the one nearest
-		// to the middle of the range.
+		// may be below w. If any decimal of this precision lies in the range, the one nearest the range's midpoint does
+		// too.
 		for _, raw := range [...]float64{float64(w), float64(w) + 0.5} {
 			s := strconv.FormatFloat(raw/float64(One), 'f', digits, 64)
 			if back, err := parseTextWeight(s); err == nil && back == w {

@@ -29,11 +29,11 @@ func (b *bucket) permuted(x, r uint32, p *permutation) int {
 	return int(p.order[want])
 }
 
-// permutation is the known part of a bucket's permutation for input x.
+// permutation is the prefix computed so far of a bucket's permutation for input x.
 type permutation struct {
 	bucket *bucket
 	x      uint32
-	done   uint32 // number of known items
+	done   uint32 // number of items computed so far
 	order  []uint32
 }
 

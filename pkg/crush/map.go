@@ -5,10 +5,10 @@ import (
 	"sort"
 )
 
-// ItemID identifies a node of the hierarchy. Ids of devices are 0 or positive, ids of buckets are negative.
+// ItemID identifies a node in the hierarchy. Device ids are non-negative, and bucket ids are negative.
 type ItemID int32
 
-// None is the value of a position for which no item was found.
+// None marks a position for which no item was found.
 const None ItemID = 0x7fffffff
 
 // IsDevice reports whether the id identifies a device. None is neither a device nor a bucket.
@@ -40,14 +40,14 @@ const (
 const (
 	maxTries      = 100_000    // descents for one position
 	maxLocalTries = 1_000      // retries within one bucket
-	maxChoose     = 1_000      // items of one choose step
-	maxWork       = 10_000_000 // descents of a rule for one input
+	maxChoose     = 1_000      // items per choose step
+	maxWork       = 10_000_000 // descents per rule and input
 	defaultItems  = 10         // assumed number of items for a step that does not specify a count
 )
 
 // Map is a hierarchy of weighted buckets over devices, and the rules that choose from it. It is plain data. Do not
-// modify a map that is shared. NewMapper builds a Mapper from it. The shadow trees of device classes consist of
-// ordinary buckets, as in Ceph.
+// modify a shared map. Use NewMapper to build a Mapper from it. The shadow trees of device classes consist of ordinary
+// buckets, as in Ceph.
 type Map struct {
 	Tunables   Tunables
 	Devices    []Device     // ascending id
@@ -85,7 +85,7 @@ type Bucket struct {
 }
 
 // Item is an entry of a bucket. The bucket chooses it in proportion to its weight. If the item is itself a bucket, its
-// weight is usually, but not always, the sum of its own items' weights.
+// weight usually, but not always, equals the sum of its own items' weights.
 type Item struct {
 	ID     ItemID
 	Weight Weight

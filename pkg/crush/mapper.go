@@ -215,7 +215,7 @@ type run struct {
 	settings settings
 }
 
-// take makes id the only chosen item. If the map has no such item, the step is ignored.
+// take replaces the working set with id. If the map has no such item, the step is ignored.
 func (r *run) take(id ItemID) {
 	if r.mp.bucket(id) == nil && (id < 0 || int32(id) >= r.mp.maxDevices) {
 		return
@@ -256,8 +256,8 @@ func (r *run) choose(step Step) {
 	s.chosen, s.next = s.next, s.chosen
 }
 
-// chooser returns the chooser of a step. For chooseleaf it has a second chooser, which finds a device below each bucket
-// that the first one accepts.
+// chooser returns the chooser for a step. For chooseleaf, a nested chooser finds a device below each bucket that the
+// outer one accepts.
 func (r *run) chooser(step Step, n int) *chooser {
 	c, leaf := &r.s.chooser, &r.s.leaf
 	*c = chooser{

@@ -55,8 +55,8 @@ func readText(text []byte) (*Map, []string, error) {
 	return p.m, p.warnings, nil
 }
 
-// textParser reads the text from start to end. The err field holds the first error. Once that field is set, every token
-// reads as end of input, so that all loops stop, and the result is discarded.
+// textParser reads the text from start to end. Once err holds the first error, every token reads as end of input, so
+// that all loops stop, and the result is discarded.
 type textParser struct {
 	text     []byte
 	lex      lexer
@@ -68,7 +68,7 @@ type textParser struct {
 
 	types     map[string]TypeID
 	items     map[string]ItemID
-	sums      map[ItemID]Weight // weights of the buckets, for items without a weight
+	sums      map[ItemID]Weight // bucket weights, used for items that do not specify one
 	devices   map[ItemID]int    // index in m.Devices
 	typeAt    map[TypeID]int    // index in m.Types
 	classes   []string          // in order of appearance, which is how Ceph numbers them
@@ -179,7 +179,7 @@ func (p *textParser) class() token {
 	return name
 }
 
-// atEnd reports whether the rest of the text contains no more of the map.
+// atEnd reports whether the remaining text contains no more map declarations.
 func (p *textParser) atEnd() bool { return p.tok.text == "" || isOnlyOtherText(p.text, p.tok.at.line) }
 
 func (p *textParser) fail(format string, args ...any) { p.failAt(p.tok.at, format, args...) }

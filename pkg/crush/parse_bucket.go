@@ -118,8 +118,8 @@ func (p *textParser) itemDecl() itemDecl {
 	return it
 }
 
-// swapForwardReferences handles buckets that contain an item which is declared later: it swaps the two declarations.
-// Crushtool does the same. This resolves only simple cases. In other cases the item is still unknown when the bucket is
+// swapForwardReferences swaps a bucket's declaration with that of any item that it contains but that is declared later,
+// as crushtool does. This resolves only simple cases. In other cases the item is still unknown when the bucket is
 // built, which is an error.
 func swapForwardReferences(decls []*bucketDecl) error {
 	index := make(map[string]int) // each declaration's index in the text; as in crushtool, never updated
@@ -242,8 +242,7 @@ func checkUniform(d *bucketDecl, items []Item) error {
 	return nil
 }
 
-// bucketIDFor returns the id that the text gives for a bucket. If there is none, it returns the highest id that does
-// not appear in the text.
+// bucketIDFor returns a bucket's declared id, or else the highest id that does not appear in the text.
 func (p *textParser) bucketIDFor(d *bucketDecl) (ItemID, error) {
 	if d.id == 0 {
 		id, err := p.freeID()

@@ -14,8 +14,8 @@ const (
 	maxRuleSize    = 255
 )
 
-// rules reads all rules. Rules may take shadow trees, so it builds those trees first. Like crushtool, it builds no
-// shadow trees if there are no rules.
+// rules reads all rules. It builds the shadow trees first, because take steps may refer to them. Like crushtool, it
+// builds no shadow trees if there are no rules.
 func (p *textParser) rules() {
 	at := p.tok.at
 	if p.tok.text != "rule" {
@@ -84,7 +84,7 @@ func (p *textParser) ruleType() RuleType {
 	return 0
 }
 
-// step reads a step after the word "step".
+// step parses the remainder of a step, after the "step" keyword.
 func (p *textParser) step() Step {
 	word := p.next()
 	words := word.text

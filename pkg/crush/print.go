@@ -151,7 +151,8 @@ func (p *printer) bucket(id ItemID) {
 	p.line("}")
 }
 
-// algNote returns the text-format comment that warns which changes to a bucket would move more data than necessary.
+// algNote returns a comment for the text format, warning against bucket changes that would move more data than
+// necessary.
 func algNote(b *Bucket) string {
 	switch b.Alg {
 	case Uniform:

@@ -12,12 +12,12 @@ type Rule struct {
 	MinSize, MaxSize int
 }
 
-// RuleType is the type of the pools that the rule is for.
+// RuleType is the pool type that a rule applies to.
 type RuleType uint8
 
 const (
-	Replicated RuleType = 1 // a mapping is shorter if items are missing
-	Erasure    RuleType = 3 // a mapping has a hole for each missing item
+	Replicated RuleType = 1 // missing items shorten the mapping
+	Erasure    RuleType = 3 // missing items leave holes in the mapping
 )
 
 func (t RuleType) String() string {

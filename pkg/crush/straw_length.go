@@ -7,8 +7,8 @@ import (
 )
 
 // strawLengths returns the factors for the straws of a straw bucket, in 16.16 fixed point, chosen so that items win in
-// proportion to their weights. It goes through the items by ascending weight. Each increase in weight makes the straws
-// of all heavier items longer, by a root of a ratio of weights.
+// proportion to their weights. It goes through the items by ascending weight. At each step up in weight, the straws of
+// all heavier items are scaled up by a root of a weight ratio.
 //
 // Ceph stores the result in its binary map, but not in its text or JSON, so it is recomputed exactly as in Ceph, bugs
 // included. Version 0 miscounts the remaining items if weights are equal or zero. Both versions lose the upper bits if
@@ -78,7 +78,7 @@ func root(x float64, n int) float64 {
 	return p
 }
 
-// wide converts a number to a precision that is high enough to round results to a float64 correctly.
+// wide converts x to a big.Float with enough precision for results to round correctly to float64.
 func wide(x float64) *big.Float { return new(big.Float).SetPrec(160).SetFloat64(x) }
 
 // atanhSeries returns the sum 2·(z + z³/3 + z⁵/5 + …), which is ln((1+z)/(1−z)).

@@ -46,7 +46,7 @@ func (m *Map) crushtoolErrors() []string {
 	return loss
 }
 
-// differences lists the parts of m that are missing in another map, or are different there.
+// differences lists the parts of m that are missing or different in other.
 func (m *Map) differences(other *Map) []string {
 	var list []string
 	note := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }

@@ -10,7 +10,7 @@ type Tunables struct {
 	DescendOnce        int // chooseleaf: if there is no device below a bucket, start the whole descent again
 	VaryR              int // chooseleaf: the draws below a bucket depend on the outer attempt
 	Stable             int // chooseleaf: the draws below a bucket do not depend on the position
-	StrawCalc          int // version of the straw lengths; see strawLengths
+	StrawCalc          int // straw calculation version; see strawLengths
 	AllowedAlgs        int // bit set of the Algs that new buckets may have; informational only
 }
 

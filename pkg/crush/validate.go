@@ -41,7 +41,7 @@ type validator struct {
 }
 
 func (v *validator) fail(format string, args ...any) {
-	const enough = 20 // the first errors are enough to describe a badly broken map
+	const enough = 20 // the first few errors suffice to describe a badly broken map
 	if len(v.errs) < enough {
 		v.errs = append(v.errs, fmt.Errorf(format, args...))
 	}
@@ -174,7 +174,7 @@ func (v *validator) bucket(b *Bucket) {
 }
 
 // measureDepth returns the number of levels below an item, and reports cycles. Buckets may share items, but the number
-// of paths down is limited.
+// of downward paths is limited.
 func (v *validator) measureDepth(id ItemID, level int) int {
 	if id >= 0 || level > MaxDepth {
 		return 0

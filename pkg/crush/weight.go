@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Weight is a number in 16.16 fixed point: 0x10000 is 1.0. By convention a weight of 1.0 represents 1 TiB. Reweights of
-// OSDs and primary affinities have this type, too, and are at most 1.0.
+// Weight is a number in 16.16 fixed point: 0x10000 is 1.0. By convention a weight of 1.0 represents 1 TiB. OSD
+// reweights and primary affinities also use this type, and are at most 1.0.
 type Weight uint32
 
 // One is the weight 1.0.

@@ -10,7 +10,7 @@ import (
 // ErrNoJSON is returned by Find if the text has no JSON object.
 var ErrNoJSON = errors.New("the text has no JSON object")
 
-// Find searches a text for the JSON object that has all the given keys. The object may be a field of an outer object,
+// Find searches text for the JSON object that has all the given keys. The object may be a field of an outer object,
 // like the osdmap in the output of "ceph report". If no object has the keys, found is false, and Find returns the
 // largest outer object.
 func Find(text []byte, keys ...string) (v Value, found bool, err error) {
@@ -25,7 +25,7 @@ func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 		end, trouble := scan(text, start)
 		i = max(end, start+1)
 		object := Value{text: text, from: start, to: end}
-		if !found && problem == "" && end-start > longest { // an object that follows an invalid one may be a part of it
+		if !found && problem == "" && end-start > longest { // an object after an invalid one may be nested in it
 			longest, problem, v = end-start, trouble, object
 		}
 		if trouble != "" {
@@ -76,8 +76,8 @@ func (v Value) hasAll(keys []string) bool {
 
 const noKey = "no key in it"
 
-// scan returns the offset after the object that begins at the offset start. If the object is invalid, problem describes
-// why, and end is the position of the problem.
+// scan returns the offset just past the object that begins at start. If the object is invalid, problem describes why,
+// and end is the position of the problem.
 //
 // A brace that is not followed by a key does not start an object; it is unrelated text or part of a text CRUSH map. In
 // that case, end equals start.

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Value is a value in the JSON of a text. The zero Value represents a missing value, and is treated like null.
+// Value is a JSON value within a file's text. The zero Value represents a missing value, and is treated like null.
 type Value struct {
 	text     []byte // the whole file, for the positions in errors
 	from, to int
@@ -22,7 +22,7 @@ func (v Value) Errorf(format string, args ...any) error {
 
 func (v Value) raw() []byte { return v.text[v.from:v.to] }
 
-// starts reports whether the value starts with a character. The first character determines the type of a value.
+// starts reports whether the value starts with c. A value's first character determines its type.
 func (v Value) starts(c byte) bool { return v.from < v.to && v.text[v.from] == c }
 
 // IsNone reports whether the value is missing or null.
@@ -100,7 +100,7 @@ func (v Value) Text() (string, bool) {
 	return s, true
 }
 
-// Number returns the digits of a number, which may be in quotes.
+// Number returns the text of a number, which may be quoted.
 func (v Value) Number() (string, bool) {
 	word := string(v.raw())
 	if s, quoted := v.Text(); quoted {
@@ -146,7 +146,7 @@ func (v Value) skipComma(i int) int {
 	return i
 }
 
-// skipValue returns the offset after the value at i. The value must be valid, which scan has checked.
+// skipValue returns the offset after the value at i. The value must already have been validated by scan.
 func skipValue(text []byte, i int) int {
 	depth := 0
 	for {

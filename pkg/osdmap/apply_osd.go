@@ -40,7 +40,7 @@ func (m *Map) applyOSDs(c *Change) error {
 	return nil
 }
 
-// trimOSDs removes the ids after the last OSD that exists.
+// trimOSDs drops the trailing entries for OSDs that do not exist.
 func trimOSDs(osds []*OSD) []*OSD {
 	for len(osds) > 0 && osds[len(osds)-1] == nil {
 		osds = osds[:len(osds)-1]
@@ -131,7 +131,7 @@ func (c *OSDChange) check(old *OSD, epoch Epoch) error {
 	return c.checkDown(old)
 }
 
-// checkDown checks the changes that require an OSD to be up, or to be down afterwards.
+// checkDown validates changes that require the OSD to be up beforehand or down afterwards.
 func (c *OSDChange) checkDown(old *OSD) error {
 	if c.Down && !old.Up {
 		return invalid("down: the osd is not up")

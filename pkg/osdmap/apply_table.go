@@ -66,8 +66,8 @@ func isEmpty[T any](list []T) bool { return len(list) == 0 }
 
 func isNoOSD(id OSDID) bool { return id == NoOSD }
 
-// cloneLists copies the lists of a Change, so that the map does not share memory with it: the caller may modify the
-// Change later.
+// cloneLists copies a Change's lists so that the map does not alias them, because the caller may modify the Change
+// later.
 func cloneLists[T any](edits map[PGID][]T) map[PGID][]T {
 	own := make(map[PGID][]T, len(edits))
 	for pg, list := range edits {

@@ -17,7 +17,7 @@ type Change struct {
 	OSDs         map[OSDID]OSDChange
 
 	// If a pool's pg_num increases, each new PG inherits its parent's entries in these tables, unless the Change has an
-	// entry for the new PG. The inherited entries are the ones that the parent has after the Change.
+	// entry for the new PG. It inherits the parent's entries as they are after the Change.
 	Upmap       map[PGID][]OSDID // here and in the next two fields, an empty list removes the entry
 	UpmapItems  map[PGID][]UpmapItem
 	PGTemp      map[PGID][]OSDID
@@ -40,7 +40,7 @@ type OSDChange struct {
 	Destroy bool `cbor:"3,keyasint,omitzero"` // the OSD's store is gone; its id is kept for a new store
 	Lost    bool `cbor:"4,keyasint,omitzero"` // the OSD's data is declared lost, so PGs stop waiting for it
 	Down    bool `cbor:"5,keyasint,omitzero"`
-	Goodbye bool `cbor:"6,keyasint,omitzero"` // the OSD is down and had reported a graceful shutdown
+	Goodbye bool `cbor:"6,keyasint,omitzero"` // the OSD is marked down after announcing a graceful shutdown
 	AutoOut bool `cbor:"7,keyasint,omitzero"` // sets the weight to 0, saving the old one in OldWeight
 
 	Up              *Boot         `cbor:"8,keyasint,omitempty"`

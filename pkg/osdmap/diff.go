@@ -55,7 +55,7 @@ func Diff(before, after *Map) *Change {
 	return c
 }
 
-// sameCrush compares the content of two CRUSH maps, because maps that were decoded separately share no memory.
+// sameCrush compares two CRUSH maps by content, because separately decoded maps share no memory.
 func sameCrush(a, b *crush.Map) bool {
 	if a == b || a == nil || b == nil {
 		return a == b

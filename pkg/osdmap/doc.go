@@ -15,7 +15,7 @@
 // identical.
 //
 // Apply rejects a Change that was made for another epoch or cluster, refers to something that does not exist, or would
-// produce an invalid map. It reads no clock, because a Change carries its own timestamp. Epoch fields (up_from,
+// produce an invalid map. It reads no clock, because a Change carries its own timestamp. The epoch fields (up_from,
 // down_at, lost_at, last_change) are set to the epoch of the resulting map.
 //
 // # What a map contains

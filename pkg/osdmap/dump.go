@@ -16,8 +16,8 @@ import (
 // This JSON does not contain the CRUSH map, so the caller passes it; if it is nil, the rules of pools are not checked.
 //
 // ParseDump reads the dumps of all releases since Firefly. Fields that affect placement must be present and valid;
-// errors include the path of the field. Other fields are skipped if they cannot be read. The warnings list features
-// that affect placement and that a Map does not support, one line per kind.
+// errors include the path of the field. Other fields are skipped if they cannot be read. The warnings list unsupported
+// features that affect placement, one line per kind.
 //
 // The JSON's floating-point numbers are rounded to the nearest fixed-point value. Ceph prints enough digits for this to
 // recover exactly the value in its map.
@@ -131,7 +131,7 @@ func clusterFlags(o *dumpObject) Flags {
 	return flags
 }
 
-// readPGs reads a list of objects, each with the id of a PG and a value. idKey is the key of the id.
+// readPGs reads a list of objects that each pair a PG id with a value. idKey is the JSON key of the PG id.
 func readPGs[V any](o *dumpObject, key, idKey string, read func(*dumpObject) V) map[PGID]V {
 	table := make(map[PGID]V)
 	for _, e := range o.objects(key) {

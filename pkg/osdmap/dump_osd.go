@@ -21,7 +21,7 @@ func oldWeights(o *dumpObject) map[OSDID]crush.Weight {
 	return weights
 }
 
-// osds reads the OSDs. idKey is the key of their ids.
+// osds reads the OSDs. idKey is the JSON key of an OSD's id.
 func (r *dumpReader) osds(o *dumpObject, m *Map, idKey string, read func(*dumpObject) *OSD) {
 	o.required("osds")
 	for _, e := range o.objects("osds") {

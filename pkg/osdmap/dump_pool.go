@@ -69,8 +69,8 @@ func (e *dumpObject) readPool() Pool {
 	return p
 }
 
-// makeNamesUnique appends the id to the name of a pool if the name is empty or already used. People often remove names
-// before they share a map.
+// makeNamesUnique appends the pool id to any pool name that is empty or duplicated. People often redact names before
+// sharing a map.
 func (r *dumpReader) makeNamesUnique(pools []Pool) {
 	seen := make(map[string]bool)
 	renamed := 0

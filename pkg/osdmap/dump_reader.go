@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// dumpReader collects the first error and all warnings of a dump. After an error it continues with zero values, so that
-// the calling code needs no checks.
+// dumpReader records the first error and all warnings while reading a dump. After an error it continues with zero
+// values, so that the calling code needs no checks.
 type dumpReader struct {
 	err      error
 	warnings []string
@@ -125,8 +125,7 @@ func (o *dumpObject) weight(key string) crush.Weight {
 	return crush.Weight(n)
 }
 
-// parseFraction converts a JSON number from 0 to 1 to fixed point. The whole argument is the fixed-point value that
-// represents 1.
+// parseFraction converts a JSON number from 0 to 1 to fixed point. whole is the fixed-point value that represents 1.
 func parseFraction(value mapfile.Value, whole uint32) (uint32, bool) {
 	digits, ok := value.Number()
 	x, err := strconv.ParseFloat(digits, 64)

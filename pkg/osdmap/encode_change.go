@@ -50,8 +50,8 @@ func (c *Change) Encode() ([]byte, error) {
 	return encode(changeMagic, &w)
 }
 
-// DecodeChange decodes a Change that Encode encoded. For any other input it returns an error. It does not check whether
-// a map would accept the Change; Apply does.
+// DecodeChange decodes the output of Change.Encode and rejects any other input. It does not check whether a map would
+// accept the Change; Apply does.
 func DecodeChange(b []byte) (*Change, error) {
 	var w changeWire
 	if err := decode(changeMagic, b, &w); err != nil {

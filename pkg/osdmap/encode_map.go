@@ -89,7 +89,7 @@ func (w *mapWire) packOSD(id OSDID, o *OSD, lists map[string]uint32) osdWire {
 	return out
 }
 
-// DecodeMap decodes a map that Encode encoded. For any other input it returns an error.
+// DecodeMap decodes the output of Map.Encode and rejects any other input.
 func DecodeMap(b []byte) (*Map, error) {
 	var w mapWire
 	if err := decode(mapMagic, b, &w); err != nil {

@@ -78,7 +78,7 @@ func (f Features) Names() []string {
 // String returns the names of the features, separated by commas.
 func (f Features) String() string { return strings.Join(f.Names(), ", ") }
 
-// checkRequirable returns an error if the set contains a feature that a map of this release cannot require.
+// checkRequirable returns an error if the set contains a feature that a map cannot require in this release.
 func (f Features) checkRequirable() error {
 	if bad := f &^ SupportedFeatures().Client(); bad != 0 {
 		return fmt.Errorf("requires %v, which is not a client feature of this release", bad)

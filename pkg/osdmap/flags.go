@@ -54,7 +54,7 @@ func ParseFlag(name string) (Flags, error) {
 type PoolFlags uint64
 
 const (
-	PoolHashPSPool   PoolFlags = 1 << 0 // PGs with the same seed in different pools have different OSDs
+	PoolHashPSPool   PoolFlags = 1 << 0 // PGs with the same seed in different pools map to different OSDs
 	PoolFull         PoolFlags = 1 << 1
 	PoolECOverwrites PoolFlags = 1 << 2
 	PoolNoDelete     PoolFlags = 1 << 4 // this flag and the next two restrict operator commands

@@ -189,10 +189,10 @@ func (m *Map) UpmapItems(pg PGID) ([]UpmapItem, bool) { return m.upmapItems.get(
 // (pg_upmap_primaries).
 func (m *Map) UpmapPrimary(pg PGID) (OSDID, bool) { return m.upmapPrimary.get(pg) }
 
-// PGTemp returns the OSDs that serve the PG until the OSDs of its up set have the data.
+// PGTemp returns the OSDs that temporarily serve the PG until its up set has the data.
 func (m *Map) PGTemp(pg PGID) ([]OSDID, bool) { return m.pgTemp.get(pg) }
 
-// PrimaryTemp returns the OSD that is the primary of the PG until the usual one can take over.
+// PrimaryTemp returns the PG's temporary primary, which serves until the regular primary can take over.
 func (m *Map) PrimaryTemp(pg PGID) (OSDID, bool) { return m.primaryTemp.get(pg) }
 
 // AllUpmaps iterates over all upmaps, by ascending PG. The next four methods do the same for the other tables.

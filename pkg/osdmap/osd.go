@@ -10,7 +10,7 @@ import (
 // OSD is the state of an OSD in the map. Its position in the hierarchy is in the CRUSH map.
 type OSD struct {
 	Up        bool // the OSD is serving, as far as the monitors know
-	Goodbye   bool // the OSD shut down gracefully and is down, so its last incarnation no longer uses any lease
+	Goodbye   bool // the OSD is down after a graceful shutdown, so its last incarnation uses no leases
 	Destroyed bool // the OSD's store is gone, and its id is kept for a new store
 
 	// Weight is the in/out weight: 0 is out and crush.One is fully in. With a value in between, the OSD accepts only
@@ -25,7 +25,7 @@ type OSD struct {
 
 	UpFrom Epoch // epoch that last marked it up
 	// UpThru is the epoch through which the map proves that the OSD was up. A primary asks the monitors to set UpThru
-	// to the start of the primary's interval.
+	// to the start of its interval.
 	UpThru Epoch
 	DownAt Epoch // epoch that last marked it down
 	LostAt Epoch // epoch that last declared its data lost

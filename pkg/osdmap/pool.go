@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Pool is a namespace of objects that are stored in the same way.
+// Pool is a collection of objects that share the same storage settings.
 type Pool struct {
 	ID      PoolID   `cbor:"1,keyasint"`
 	Name    string   `cbor:"2,keyasint"`
@@ -44,11 +44,11 @@ const (
 )
 
 // LeaseMS returns the duration of the pool's read leases in milliseconds. Like size and min_size, it is constant within
-// an interval, so for a past interval's leases, use the value that the pool had during that interval.
+// an interval, so leases from a past interval must be evaluated with that interval's value.
 func (p *Pool) LeaseMS() uint32 { return cmp.Or(p.ReadLeaseMS, DefaultReadLeaseMS) }
 
-// CanShift reports whether a mapping becomes shorter if an OSD is missing. In erasure pools each position has its own
-// shard, so a missing OSD leaves a hole instead.
+// CanShift reports whether the remaining OSDs in a mapping shift to fill the gap left by a missing one. In erasure
+// pools each position holds a different shard, so a missing OSD leaves a hole instead.
 func (p *Pool) CanShift() bool { return p.Type == Replicated }
 
 // PoolType is how a pool protects its objects. The values are the same as in Ceph.
@@ -63,7 +63,7 @@ func (t PoolType) String() string { return t.ruleType().String() }
 
 func (t PoolType) valid() bool { return t == Replicated || t == Erasure }
 
-// ruleType returns the type of the CRUSH rules for such pools.
+// ruleType returns the CRUSH rule type for this pool type.
 func (t PoolType) ruleType() crush.RuleType { return crush.RuleType(t) }
 
 // ObjectHash is the function that hashes object names. The values are the same as in Ceph.

@@ -16,7 +16,7 @@ func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
 func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
 
 // PGOf returns the PG that contains a hash. A PG's seed is the lowest hash that it contains, so passing the seed of a
-// PG that a later split will create returns that PG's current ancestor.
+// future child PG returns its current ancestor.
 func (p *Pool) PGOf(hash uint32) PGID {
 	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
 	if hash&mask >= p.PGNum {
@@ -33,13 +33,13 @@ func SpanBits(seed, pgNum uint32) uint8 {
 	}
 	b := bits.Len32(pgNum - 1)
 	if half := uint32(1) << (b - 1); seed < half && uint64(seed)+uint64(half) >= uint64(pgNum) {
-		b-- // the other half would be a PG that the pool does not have yet
+		b-- // the PG for the other half does not exist yet
 	}
 	return uint8(b)
 }
 
-// checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. The old argument is the
-// pool's previous state, or nil if the pool is new.
+// checkResize checks a pool's pg_num and targets, and clears any target that has been reached. old is the pool's
+// previous state, or nil if the pool is new.
 func (m *Map) checkResize(old, p *Pool) error {
 	if p.PGNumTarget == p.PGNum {
 		p.PGNumTarget = 0
@@ -66,8 +66,8 @@ func (m *Map) checkResize(old, p *Pool) error {
 	return nil
 }
 
-// inherit gives the PGs that were split off since the previous map the upmaps and temporary mappings of their
-// ancestors, so that a split moves no data. If the Change has its own entry for a new PG, that entry takes precedence.
+// inherit copies ancestors' upmaps and temporary mappings to the PGs that were split off since the previous map, so
+// that a split moves no data. If the Change has its own entry for a new PG, that entry takes precedence.
 func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmap = withChildren(previous, m, m.upmap, c.Upmap)
 	m.upmapItems = withChildren(previous, m, m.upmapItems, c.UpmapItems)
@@ -76,15 +76,15 @@ func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmapPrimary = withChildren(previous, m, m.upmapPrimary, c.UpmapPrimary)
 }
 
-// withChildren returns t, a table of the newer map, extended with the entries that new PGs inherit. PGs listed in
-// edited inherit nothing.
+// withChildren extends t, a table from the newer map, with the entries that new PGs inherit. PGs listed in edited
+// inherit nothing.
 func withChildren[V any](before, after *Map, t pgTable[V], edited map[PGID]V) pgTable[V] {
 	children := inherited(before, after, t)
 	maps.DeleteFunc(children, func(pg PGID, _ V) bool { _, ok := edited[pg]; return ok })
 	return t.with(tableOf(children), func(V) bool { return false })
 }
 
-// inherited returns the PGs that were split off between two maps, each with its ancestor's entry in t, if there is one.
+// inherited returns, for each PG split off between the two maps, its ancestor's entry in t, if any.
 func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
 	if len(t) == 0 {
 		return nil

@@ -39,7 +39,7 @@ type validator struct {
 }
 
 func (v *validator) fail(format string, args ...any) {
-	const enough = 20 // the first errors are enough to describe a badly broken map
+	const enough = 20 // the first few errors suffice to describe a badly broken map
 	if len(v.errs) < enough {
 		v.errs = append(v.errs, fmt.Errorf(format, args...))
 	}

@@ -14,14 +14,14 @@ type Difference struct {
 	What   string `json:"what"`             // what differs, such as state or size
 	Before string `json:"before,omitempty"` // empty if the thing did not exist or had no value
 	After  string `json:"after,omitempty"`
-	// What happened, such as "went down". Empty if What, Before and After are enough.
+	// A description such as "went down". Empty if What, Before and After suffice.
 	Words string `json:"words,omitempty"`
 }
 
 // String returns the difference in words, such as "osd.3 went down" or "pool demo: size 2 → 3".
 func (d Difference) String() string { return d.of(d.Thing) }
 
-// of describes the difference in a sentence whose subject is the given text.
+// of describes the difference as a sentence with things as its subject.
 func (d *Difference) of(things string) string {
 	if d.Words != "" {
 		return things + " " + d.Words
@@ -36,9 +36,9 @@ func (d *Difference) of(things string) string {
 	return fmt.Sprintf("%s: %s %s → %s", things, d.What, before, after)
 }
 
-// Compare returns the differences between two maps of a cluster, with those that matter most to operators first. The
-// epochs need not be consecutive. Because it compares states, it misses changes that were undone in between, although
-// it does notice that an OSD was down in between.
+// Compare returns the differences between two maps of a cluster, ordered by importance to operators. The epochs need
+// not be consecutive. Because it compares states, it misses changes that were undone in between, although it does
+// notice that an OSD was down in between.
 func Compare(before, after *Map) []Difference {
 	w := &words{before: before, after: after}
 	w.osds()
@@ -97,7 +97,7 @@ func Summarize(all []Difference) []string {
 // sentence of their own.
 const manyThings, manyPGs = 8, 4
 
-// words collects the differences of two maps.
+// words collects the differences between two maps.
 type words struct {
 	before, after *Map
 	all           []Difference

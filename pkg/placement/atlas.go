@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Atlas caches decoded maps, changes, mappers and tables, so that the OSDs of one process compute each of them once and
-// share the result. All results are immutable. An Atlas only saves time and memory: cores with separate Atlases still
+// Atlas caches decoded maps, changes, mappers and tables, so that OSDs in the same process can share them instead of
+// recomputing them. All results are immutable. An Atlas only saves time and memory: cores with separate Atlases still
 // get equal maps and tables.
 //
 // It keeps the newest maps and recomputes anything that it has evicted. The zero value is ready for use. An Atlas is
@@ -141,8 +141,8 @@ func (a *Atlas) Table(m *osdmap.Map) (*Table, error) {
 	return a.table(m, func() (*Table, error) { return NewTable(m) })
 }
 
-// Next returns the table of m, the successor of the map that t was computed from. It computes only the mappings that
-// can differ from those in t.
+// Next returns the table for m, which must be the successor of t's map. It recomputes only the mappings that may have
+// changed.
 func (a *Atlas) Next(t *Table, m *osdmap.Map) (*Table, error) {
 	return a.table(m, func() (*Table, error) { return t.Next(m) })
 }

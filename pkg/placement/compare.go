@@ -16,8 +16,8 @@ type Node struct {
 	Domain crush.ItemID
 }
 
-// Algorithm is a way to distribute replicas over nodes. Place appends the n distinct nodes for input x to dst, or fewer
-// if there are not enough.
+// Algorithm distributes replicas over nodes. Place appends the n distinct nodes for input x to dst, or fewer if there
+// are not enough.
 type Algorithm interface {
 	Name() string
 	Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID
@@ -28,9 +28,9 @@ func AlgorithmNames() []string { return []string{"crush", "rendezvous", "jump", 
 
 // Algorithms returns CRUSH with a rule of the map, and four other algorithms over the same devices.
 //
-// The other four ignore failure domains, so they may put all replicas in the same one, which is what the comparison is
-// meant to show. Modulo, ring and jump hash have no notion of weights either; instead, heavier nodes appear more often
-// in their lists (see tickets).
+// The other four ignore failure domains, so they may put all replicas in the same one, a weakness that the comparison
+// is meant to show. Modulo, ring and jump hash have no notion of weights either; instead, heavier nodes appear more
+// often in their lists (see tickets).
 func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
 	mp, err := crush.NewMapper(m)
 	if err != nil {

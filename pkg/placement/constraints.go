@@ -28,7 +28,7 @@ type Take struct {
 	Count int          // the number of positions that it fills
 
 	levels  []level
-	devices []device // by OSD
+	devices []device // indexed by OSD id
 }
 
 // level is one choose step. A chooseleaf step has two levels: n buckets, then one device in each.
@@ -86,10 +86,11 @@ func (t *Take) addStep(step crush.Step, size int) {
 	}
 }
 
-// findDevices descends from the root as CRUSH does. An item with several parents keeps the first path that has weight.
+// findDevices descends from the root as CRUSH does. An item with several parents keeps the first path with nonzero
+// weight.
 func (t *Take) findDevices(m *osdmap.Map) {
 	t.devices = make([]device, m.MaxOSD())
-	weighted := make(map[crush.ItemID]bool) // by visited item: whether the path to it had weight
+	weighted := make(map[crush.ItemID]bool) // by visited item: whether its path had nonzero weight
 	var visit func(id crush.ItemID, d device)
 	visit = func(id crush.ItemID, d device) {
 		if had, seen := weighted[id]; seen && (had || d.weight == 0) {
@@ -195,7 +196,7 @@ func (c *Constraints) Check(mapping []osdmap.OSDID) error {
 }
 
 // Domains returns the number of distinct failure domains in a permitted mapping. The sequences of a rule are
-// independent, so two sequences may use the same host. This count shows whether that has happened.
+// independent, so two sequences may use the same host. This count reveals such overlaps.
 func (c *Constraints) Domains(mapping []osdmap.OSDID) int {
 	domains := make([]crush.ItemID, 0, 16)
 	for i := range c.takes {

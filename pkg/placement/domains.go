@@ -10,8 +10,8 @@ import (
 // domainLimits holds, for each bucket type, how many replicas of a PG may be in one bucket of that type.
 //
 // The limits follow from the steps of a rule. A step that chooses n items of a type distributes the replicas over n
-// buckets. Each of these buckets may hold as many replicas as the later steps choose in it. A bucket that the last step
-// chose may hold one.
+// buckets. Each of these buckets may hold as many replicas as the later steps choose in it. A bucket chosen by the last
+// step may hold only one replica.
 type domainLimits struct {
 	limits    []limit
 	ancestors map[crush.ItemID][]crush.ItemID // for each device, all of its ancestor buckets

@@ -10,7 +10,7 @@ import (
 // epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
 // then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
 //
-// Two such values need no field here, because they cannot change on their own from one epoch to the next:
+// Two more such values are omitted here, because neither can change on its own between consecutive epochs:
 //
 //   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
 //   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).
@@ -25,7 +25,7 @@ type Interval struct {
 	Bits          uint8  // number of bits in the PG's span (see osdmap.SpanBits); a split adds one
 }
 
-// IntervalOfPG returns the values of a PG's interval, from its pool and its mapping in one epoch.
+// IntervalOfPG returns the values that define a PG's interval, given its pool and mapping in one epoch.
 func IntervalOfPG(pool *osdmap.Pool, pg osdmap.PGID, m *Mapping) Interval {
 	iv := IntervalOf(pool, m)
 	iv.Bits = osdmap.SpanBits(pg.Seed, pool.PGNum)

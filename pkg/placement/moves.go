@@ -46,7 +46,7 @@ type Count struct {
 // Bytes returns the size of one replica of a PG. A nil Bytes means that the sizes are not known.
 type Bytes func(osdmap.PGID) uint64
 
-// CompareTables returns what moves from one table to the other, in the pools that both have.
+// CompareTables returns the data movement between two tables, for the pools that exist in both.
 func CompareTables(before, after *Table, bytes Bytes) *Moves {
 	c := &comparison{before: before, after: after, bytes: bytes, flows: make(map[[2]osdmap.OSDID]*Flow)}
 	for pool := range after.Map().Pools() {
@@ -113,7 +113,7 @@ func (c *comparison) pieceSizes(old, now *osdmap.Pool) []uint64 {
 	if c.bytes == nil {
 		return sizes
 	}
-	parts := make([]uint64, old.PGNum) // for each old PG, the sum of its parts
+	parts := make([]uint64, old.PGNum) // for each old PG, the sum of its children's hash shares
 	for seed := range pieces {
 		parts[stableMod(seed, old.PGNum)] += hashParts(seed, pieces)
 	}

@@ -91,7 +91,7 @@ func (d *difference) addCorrected(m *osdmap.Map) {
 	}
 }
 
-// sameCRUSHInput reports whether CRUSH gets the same input for a pool's PGs in both versions of the pool.
+// sameCRUSHInput reports whether two versions of a pool give CRUSH the same input for their PGs.
 func sameCRUSHInput(a, b *osdmap.Pool) bool {
 	const relevant = osdmap.PoolHashPSPool
 	return a.PGNum == b.PGNum && a.PGPNum == b.PGPNum && a.Size == b.Size &&

@@ -15,7 +15,7 @@ type Object struct {
 	Key       string // if set, hashed instead of Name, so that several objects can share a PG
 }
 
-// Hash returns 32 bits computed from the object's key and namespace. The PGs of a pool divide these values among them.
+// Hash returns a 32-bit hash of the object's key and namespace. A pool's PGs partition the hash space.
 func (o Object) Hash(pool *osdmap.Pool) uint32 {
 	key := o.Name
 	if o.Key != "" {
@@ -50,7 +50,7 @@ func stableMod(x, n uint32) uint32 {
 	return x & (mask >> 1)
 }
 
-// Seed returns the number that CRUSH computes a PG's mapping from (Ceph's pps).
+// Seed returns the CRUSH input for a PG (Ceph's pps).
 //
 // With the hashpspool flag, the pool id is hashed into the seed. Without the flag, PG s of pool p has the same OSDs as
 // PG s−1 of pool p+1, so clusters with many pools were badly balanced. A PG at or above pgp_num has the seed of a PG

@@ -61,8 +61,8 @@ func (mp *Mapper) Map(s *Scratch, pool *osdmap.Pool, pg osdmap.PGID) Mapping {
 	return mp.finish(pool, pg, mp.raw(nil, s, pool, Seed(pool, pg)))
 }
 
-// raw appends the OSDs that CRUSH chooses for a seed to dst. OSDs that are in the CRUSH map but not in the osdmap are
-// removed from the mapping of a replicated pool, and leave a hole in an erasure pool.
+// raw appends the OSDs that CRUSH chooses for a seed to dst. An OSD that is in the CRUSH map but not in the osdmap is
+// dropped in a replicated pool and leaves a hole in an erasure pool.
 func (mp *Mapper) raw(dst []osdmap.OSDID, s *Scratch, pool *osdmap.Pool, seed uint32) []osdmap.OSDID {
 	if mp.crush == nil {
 		return dst
@@ -148,7 +148,7 @@ func (mp *Mapper) applyUpmapPrimary(pg osdmap.PGID, mapping []osdmap.OSDID) []os
 	return swapped
 }
 
-// isOut reports whether an id is below max_osd and has weight 0.
+// isOut reports whether id is below max_osd and has weight 0.
 func (mp *Mapper) isOut(id osdmap.OSDID) bool {
 	return id >= 0 && int(id) < len(mp.weights) && mp.weights[id] == 0
 }
@@ -192,7 +192,7 @@ func (mp *Mapper) choosePrimary(pool *osdmap.Pool, seed uint32, up []osdmap.OSDI
 	return up, primary
 }
 
-// firstOSD returns the first OSD of a mapping that is not a hole. It is the default primary.
+// firstOSD returns the default primary: the first entry of a mapping that is not a hole.
 func firstOSD(mapping []osdmap.OSDID) osdmap.OSDID {
 	for _, id := range mapping {
 		if id != osdmap.NoOSD {

@@ -30,7 +30,7 @@ pool set POOL size|min_size|rule|pg_num VALUE`
 
 // Imagine returns the map as it would be after a plan. A plan is a list of edits, separated by semicolons, such as "osd
 // out 3; crush weight osd.5 2.0". Each edit is checked like a real change, except for pg_num, which takes effect at
-// once instead of in steps, and may also be lowered.
+// once instead of in steps, and may even be lowered.
 func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	edits := 0
 	for edit := range strings.SplitSeq(plan, ";") {
@@ -222,8 +222,7 @@ func addOSD(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	})
 }
 
-// addDevice returns a CRUSH map that also contains an OSD. The words are its weight, an optional device class, and its
-// location.
+// addDevice returns the CRUSH map with an OSD added. words holds the OSD's weight, optional device class and location.
 func addDevice(m *osdmap.Map, id osdmap.OSDID, words []string) (*crush.Map, error) {
 	if m.Crush() == nil {
 		return nil, errNoCrush

@@ -25,7 +25,7 @@ type Score struct {
 // Movement counts the replicas that a change moved.
 type Movement struct {
 	Moved int `json:"moved"`
-	// Replicas that devices gained: the minimum that any algorithm must move to fill them equally.
+	// Replicas gained by devices, which is the minimum that any algorithm must move to reach the same fill.
 	Least int `json:"least"`
 }
 
@@ -37,15 +37,15 @@ type Trial struct {
 	Inputs uint32   // the inputs are 0 to Inputs-1
 	Only   []string // names of the algorithms to run; empty means all
 
-	// Own, if set, creates an additional algorithm to compare, once for each of the three clusters. The nodes argument
-	// lists the devices that the rule can choose.
+	// Own, if set, creates an additional algorithm to compare, once for each of the three clusters. nodes lists the
+	// devices that the rule can choose.
 	Own func(m *crush.Map, nodes []Node) (Algorithm, error)
 }
 
 // Run places the inputs with every algorithm on three clusters: the given one, one with an additional device (a copy of
 // the first device, in the same bucket), and one without the device in the middle of the list.
 //
-// Before each algorithm, Run calls stopped and aborts if that returns an error.
+// Before each algorithm, Run calls stopped and aborts if it returns an error.
 func (t Trial) Run(stopped func() error) ([]Score, error) {
 	if t.Copies < 1 || t.Inputs < 1 {
 		return nil, fmt.Errorf("copies %d, inputs %d: expected at least 1 of each", t.Copies, t.Inputs)

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Table holds the mappings of all PGs of one map. It is immutable, and goroutines may share it.
+// Table holds every PG's mapping for one map. It is immutable, and goroutines may share it.
 type Table struct {
 	mapper *Mapper
 	pools  []poolTable // ascending pool id

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Explanation describes how the OSDs of an object were chosen.
+// Explanation describes how an object's OSDs were chosen.
 type Explanation struct {
 	Object  Object
 	Hash    uint32 // see Object.Hash
@@ -18,14 +18,13 @@ type Explanation struct {
 	Mapping Mapping
 }
 
-// ExplainedStep is one step of the rule, with the events in it.
+// ExplainedStep is one rule step and the events that it produced.
 type ExplainedStep struct {
 	Step   crush.Step
 	Events []Event
 }
 
-// Event is either a draw, or the decision about the item that the preceding draws chose. Whichever field does not apply
-// is nil.
+// Event is either a draw, or the decision about the item that the preceding draws chose. The unused field is nil.
 type Event struct {
 	Draw     *crush.Draw
 	Decision *crush.Decision
@@ -34,7 +33,7 @@ type Event struct {
 	Judgement *crush.Judgement
 }
 
-// Why explains how the OSDs of an object in a pool were chosen.
+// Why explains how an object's OSDs were chosen.
 func (mp *Mapper) Why(pool *osdmap.Pool, o Object) (*Explanation, error) {
 	if mp.crush == nil {
 		return nil, errNoCrush

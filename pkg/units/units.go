@@ -1,5 +1,5 @@
-// Package units parses sizes and durations, for the settings, flags and files of all commands, so that a format that
-// works in one place works everywhere.
+// Package units parses sizes and durations for all settings, flags and files, so that every command accepts the same
+// formats.
 package units
 
 import (
@@ -71,7 +71,7 @@ func parseDecimal(text string, unit uint64) (uint64, bool) {
 	return n, n < 1<<63
 }
 
-// durations lists the duration units. A name comes before any name that is a prefix of it: ms before m.
+// durations lists the duration units. A longer name precedes its prefixes, so ms comes before m.
 var durations = []struct {
 	name string
 	unit time.Duration
@@ -123,7 +123,7 @@ type Flag interface {
 	Type() string
 }
 
-// DurationFlag is a flag for a duration that accepts what ParseDuration does.
+// DurationFlag is a duration flag that accepts the same formats as ParseDuration.
 type DurationFlag struct{ Flag }
 
 // Set parses a duration.

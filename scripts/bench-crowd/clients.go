@@ -16,11 +16,11 @@ import (
 	"zeph/pkg/world"
 )
 
-// answers holds the results of one request to all clients of a process.
+// answers holds the results of a request sent to every client in a process.
 type answers struct {
 	After  []time.Duration // how long each successful client waited
 	Failed int             // number of clients that gave up
-	Cause  string          // the error of one of them
+	Cause  string          // one of their errors, as a sample
 }
 
 // member is one client of the crowd.

@@ -12,7 +12,7 @@ import (
 	"strconv"
 )
 
-// crowd is the processes that run the clients.
+// crowd is the set of processes that run the clients.
 type crowd struct{ processes []*process }
 
 type process struct {

@@ -58,7 +58,7 @@ func processorTime(pid int) time.Duration {
 	if len(fields) < 13 {
 		return 0
 	}
-	const tick = time.Second / 100 // Linux reports times to programs in this unit, whatever the kernel's own tick is
+	const tick = time.Second / 100 // USER_HZ, which is independent of the kernel's internal tick
 	user, _ := strconv.Atoi(fields[11])
 	system, _ := strconv.Atoi(fields[12])
 	return time.Duration(user+system) * tick

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// bench is a lab and a client that measures it.
+// bench is a lab together with the client that measures it.
 type bench struct {
 	lab    *lab.Lab
 	client *client.Client
@@ -28,8 +28,8 @@ type bench struct {
 const (
 	objects  = 256
 	osds     = 6
-	patience = time.Minute           // limit for each wait
-	look     = 10 * time.Millisecond // pause between two checks
+	patience = time.Minute           // timeout for each wait
+	look     = 10 * time.Millisecond // polling interval
 )
 
 // prepare connects the client and writes the objects.
@@ -204,7 +204,7 @@ func (b *bench) down(ctx context.Context, id osdmap.OSDID) error {
 	})
 }
 
-// measure runs several tasks in parallel. It returns each task's completion time, relative to began.
+// measure runs several tasks in parallel. It returns each task's completion time, measured from the time began.
 func measure(ctx context.Context, began time.Time, todo map[string]func(context.Context) error) (sample, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup

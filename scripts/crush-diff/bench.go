@@ -34,7 +34,7 @@ type bench struct {
 	ctx   context.Context
 	tools tools
 	dir   string
-	draws int // approximate budget of bucket draws for each implementation
+	draws int // approximate budget of bucket draws per implementation
 }
 
 // mismatch is an output line on which Ceph and Zeph differ.
@@ -87,7 +87,7 @@ func (b *bench) reread(c *testCase, text []byte) (*crush.Map, error) {
 	case 0:
 		return c.m, nil
 	case 1:
-		m, _, err := crush.ParseText(text) // the warnings are about weight sets without an effect
+		m, _, err := crush.ParseText(text) // warnings only concern ineffective weight sets
 		if err != nil {
 			return nil, fmt.Errorf("read the map back from our text: %w", err)
 		}
@@ -117,8 +117,8 @@ func (b *bench) dumped() (*crush.Map, error) {
 
 func (b *bench) path(name string) string { return filepath.Join(b.dir, name) }
 
-// run runs a tool in the directory of the trial and returns its output. The output goes through a file: the tools flush
-// every line, and through a pipe each line would wake the reader.
+// run runs a tool in the directory of the trial and returns its output. Output is redirected to a file because the
+// tools flush after every line, which with a pipe would wake the reader each time.
 func (b *bench) run(tool string, args ...string) ([]byte, error) {
 	out, err := os.Create(b.path("out"))
 	if err != nil {

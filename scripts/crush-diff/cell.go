@@ -25,7 +25,8 @@ const (
 	numShapes
 )
 
-// corner is a combination of bucket algorithm, tunables profile and feature, which determines a trial's kind of map.
+// corner is a combination of bucket algorithm, tunables profile and feature. It determines the kind of map that a trial
+// generates.
 type corner struct {
 	kind, profile, feature string
 }
@@ -73,7 +74,7 @@ func parseTrial(s string) (trialID, error) {
 		s, strings.Join(kinds, ", "), strings.Join(profiles, ", "), strings.Join(features, ", "))
 }
 
-// counts is the number of compared mappings, by shape of the rule.
+// counts holds the number of mappings compared for each rule shape.
 type counts [numShapes]int
 
 func (c *counts) add(o counts) {

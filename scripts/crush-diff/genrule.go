@@ -54,7 +54,7 @@ func (c *testCase) block(steps, choose []crush.Step) []crush.Step {
 	return append(steps, crush.Step{Op: crush.OpEmit})
 }
 
-// single returns one choose step. choose ends in devices, and chooseleaf may choose at any level.
+// single returns one choose step. A plain choose selects devices, while chooseleaf may select buckets at any level.
 func (c *testCase) single(shape int) []crush.Step {
 	switch shape {
 	case chooseFirstn:
@@ -91,7 +91,7 @@ func (c *testCase) levelBelow(level int) crush.TypeID {
 }
 
 func (c *testCase) choose(op crush.Op, t crush.TypeID) crush.Step {
-	n := 0 // as many as the rule should return
+	n := 0 // 0 means the rule's full count
 	switch {
 	case c.chance(30):
 		n = c.between(1, 6)
@@ -101,7 +101,7 @@ func (c *testCase) choose(op crush.Op, t crush.TypeID) crush.Step {
 	return crush.Step{Op: op, Arg1: int32(n), Arg2: int32(t)}
 }
 
-// take takes a root, or sometimes a bucket below. If there are device classes it may take a shadow.
+// take returns a take step for a root, or sometimes a lower bucket. With device classes, it may pick a shadow bucket.
 func (c *testCase) take() crush.Step {
 	level := len(c.types) - 1
 	if c.chance(10) {

@@ -47,8 +47,9 @@ func (c *testCase) itemWeight(id crush.ItemID) crush.Weight {
 	return c.sums[id]
 }
 
-// mendWeights fixes weights that Ceph does not allow or define. A uniform bucket needs equal weights above zero. In a
-// tree bucket whose weights are all zero, Ceph's walk may end outside the items, unless their number is a power of two.
+// mendWeights fixes weights that Ceph rejects or whose behavior is undefined. A uniform bucket needs equal weights
+// above zero. In a tree bucket whose weights are all zero, Ceph's walk may end outside the items, unless their number
+// is a power of two.
 func (c *testCase) mendWeights(b *crush.Bucket) {
 	switch b.Alg {
 	case crush.Uniform:
@@ -93,8 +94,8 @@ func (c *testCase) deviceWeights() []crush.Weight {
 	return weights
 }
 
-// weightSets generates one weight set that applies (the default or pool 0's) and one that does not. They have entries
-// for buckets of all algorithms, though only straw2 uses them.
+// weightSets generates one weight set that takes effect (the default set or pool 0's) and one that does not. They have
+// entries for buckets of all algorithms, though only straw2 uses them.
 func (c *testCase) weightSets() {
 	applies := []int64{crush.DefaultChooseArgs, 0}[c.rand.IntN(2)]
 	for _, id := range []int64{applies, int64(c.between(1, 9))} {

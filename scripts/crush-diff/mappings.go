@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// compareMappings maps a range of inputs by every rule, with crushtool and with our mapper, and compares the results.
+// compareMappings maps a range of inputs through every rule, using both crushtool and our mapper, and compares the
+// results.
 func (b *bench) compareMappings(c *testCase, m *crush.Map) (counts, error) {
 	mp, err := crush.NewMapper(m)
 	if err != nil {

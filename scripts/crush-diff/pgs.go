@@ -71,7 +71,7 @@ func (b *bench) readOSDMap(cl *cephmap.Map, m *crush.Map) (*osdmap.Map, error) {
 	return om, nil
 }
 
-// compareTable compares the mappings of all PGs. For the feature upmap, only PGs with an upmap count.
+// compareTable compares the mappings of all PGs. When testing upmaps, only PGs that have one are counted.
 func (b *bench) compareTable(c *testCase, cl *cephmap.Map, table *placement.Table) (counts, error) {
 	args := []string{"osdmap", "--test-map-pgs-dump-all"}
 	theirs, err := b.run(b.tools.osdmaptool, args...)
@@ -159,7 +159,7 @@ func (b *bench) compareObjects(c *testCase, cl *cephmap.Map, table *placement.Ta
 	return objects, nil
 }
 
-// object returns a random name of up to 60 bytes that a command line can contain.
+// object returns an object with a random name of up to 60 bytes that can be passed on a command line.
 func (c *testCase) object() placement.Object {
 	o := placement.Object{Name: "o" + c.word(60)}
 	if c.chance(30) {

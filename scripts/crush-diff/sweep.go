@@ -18,14 +18,14 @@ type sweep struct {
 	target   int // mappings wanted in each cell
 	limit    time.Duration
 	workers  int
-	draws    int // limit for each trial
+	draws    int // budget of bucket draws per trial
 	save     string
 	tools    tools
 	progress io.Writer
 	tally    *tally
 }
 
-// run works until every cell is full, time is up, or a trial fails.
+// run runs trials until every cell is full, time runs out, or a trial fails.
 func (s *sweep) run(ctx context.Context) error {
 	s.tally = newTally()
 	if s.limit > 0 {

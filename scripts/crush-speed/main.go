@@ -2,7 +2,7 @@
 
 // Command crush-speed measures how many mappings Zeph and Ceph's crushtool compute per CPU second, in one run, with the
 // same maps and inputs. Neither prints mappings; both count how many each device gets. The figures are medians of
-// several rounds in which the two take turns. They use the user CPU time, without crushtool's start-up.
+// several rounds in which the two take turns. They measure user CPU time, excluding crushtool's startup.
 package main
 
 import (

@@ -17,7 +17,7 @@ import (
 // outAfter is how long an OSD may be down before its data is copied elsewhere. The default setting is a minute.
 const outAfter = 8 * time.Second
 
-// moving limits how long data may take to move. A machine under other load moves only a few MiB a second.
+// moving returns the timeout for data movement. A loaded machine may move only a few MiB per second.
 func (s *story) moving() time.Duration { return time.Minute + time.Duration(s.big>>22)*time.Second }
 
 func (s *story) start(ctx context.Context, dir string) error {
@@ -185,7 +185,7 @@ func (s *story) drain(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	var moved time.Time // when all data had moved; after that only leftovers have to be removed
+	var moved time.Time // when all data finished moving; only cleanup remains after that
 	for {
 		if _, err := s.until(ctx, "it is empty", s.moving(), clean); err != nil {
 			return err

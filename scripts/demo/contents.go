@@ -105,7 +105,7 @@ func filesOf(folder string) ([]string, error) {
 // workers is how many objects are stored or read in parallel.
 const workers = 8
 
-// parallel calls a function for all names, until the first error.
+// parallel calls do for each name concurrently, stopping at the first error.
 func parallel(ctx context.Context, names []string, do func(context.Context, string) error) error {
 	return loadgen.Each(ctx, workers, len(names), func(ctx context.Context, i int) error {
 		if err := do(ctx, names[i]); err != nil {

@@ -30,7 +30,7 @@ func newStory(folder string, big int64) *story {
 	return &story{folder: folder, big: big, began: time.Now()}
 }
 
-// Write prints the lab's progress as lines of the story.
+// Write prints the lab's progress messages as part of the demo's output.
 func (s *story) Write(p []byte) (int, error) {
 	for line := range strings.Lines(string(p)) {
 		s.line("%s", strings.TrimRight(line, "\n"))

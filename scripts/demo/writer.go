@@ -44,7 +44,7 @@ func (s *story) startWriter(ctx context.Context) error {
 	return nil
 }
 
-// write writes object i. The client retries by itself until its timeout.
+// write writes object i. The client retries automatically until it times out.
 func (s *story) write(ctx context.Context, pool client.Pool, i int) error {
 	data := make([]byte, writeSize)
 	io.ReadFull(noise(uint64(i)), data) // it never fails

@@ -79,7 +79,7 @@ func run(from, to, name, arch, version, revision string) error {
 	return nil
 }
 
-// layer returns the image's file system as a tar file. The same binaries give the same bytes.
+// layer returns the image's file system as a tar file. The output is reproducible for the same binaries.
 func layer(from string) ([]byte, error) {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)

@@ -31,7 +31,7 @@ func main() {
 	}
 }
 
-// address matches module paths that "go get" can resolve. The first part is a host.
+// address matches module paths that "go get" can resolve. The first element must be a host name.
 var address = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)+(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)+$`)
 
 // copyModule writes the files of the last commit to a directory, with module as the module path.
@@ -83,7 +83,7 @@ var paths = []*regexp.Regexp{
 	regexp.MustCompile(`(")(zeph)/"`),                                                                   // the prefix of all packages, in tests
 }
 
-// rewrite replaces the module's path in a file. It returns files that are not text unchanged.
+// rewrite replaces the module's path in a file. Binary files are returned unchanged.
 func rewrite(name string, data []byte, module string) []byte {
 	if bytes.IndexByte(data, 0) >= 0 {
 		return data

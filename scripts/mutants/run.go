@@ -12,19 +12,19 @@ import (
 	"time"
 )
 
-// verdict is the result of trying a mutant.
+// verdict says whether a mutant was detected.
 type verdict string
 
 const (
 	caught   verdict = "caught"
 	survived verdict = "SURVIVED"
-	broken   verdict = "BROKEN" // it does not apply to the code, or does not compile
+	broken   verdict = "BROKEN" // the mutant does not apply or does not compile
 	harmless verdict = "harmless"
 	timedOut verdict = "TIMEOUT" // the script neither passed nor failed, which proves nothing
 	notTried verdict = "-"
 )
 
-// result is the result of trying a mutant with its script.
+// result holds the outcome of running a mutant's script.
 type result struct {
 	verdict verdict
 	took    time.Duration

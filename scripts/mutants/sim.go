@@ -108,8 +108,8 @@ type simulated struct {
 	err error
 }
 
-// simulate searches for a seed that exposes the mutant, or tries only the known one. If the known seed no longer
-// exposes it, the search restarts from seed 1.
+// simulate searches for a seed that exposes the mutant, or, if known is set, tries the recorded seed. If the known seed
+// no longer exposes it, the search restarts from seed 1.
 func (m *mutant) simulate(ctx context.Context, root string, known bool) (s simulated) {
 	dir, err := os.MkdirTemp("", "mutant")
 	if err != nil {

@@ -26,7 +26,7 @@ type outcome struct {
 }
 
 // run tries the chosen mutants, and prints a table. It first checks that their scripts pass on the unmodified code, and
-// it records the simulator's findings in the mutants.
+// afterwards stores the simulator's findings in each mutant.
 func (t *trial) run(ctx context.Context, chosen []mutant) error {
 	if !t.noScript {
 		if err := checkScripts(ctx, t.root, chosen); err != nil {

@@ -35,8 +35,8 @@ func withFolders(files []file) []file {
 	return all
 }
 
-// tarball returns a compressed tar file. The same files give the same bytes: all get the same timestamp and are owned
-// by root. Each name gets the prefix.
+// tarball returns a compressed tar file. The output is reproducible, because all entries have the same timestamp and
+// are owned by root. prefix is prepended to each name.
 func tarball(prefix string, files []file, at time.Time) ([]byte, error) {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
@@ -77,7 +77,7 @@ func gzipped(text []byte) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// zipped returns a zip file, for Windows. It has no links.
+// zipped returns a zip file, for Windows. It contains no symlinks.
 func zipped(prefix string, files []file, at time.Time) ([]byte, error) {
 	var buf bytes.Buffer
 	w := zip.NewWriter(&buf)

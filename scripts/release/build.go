@@ -60,7 +60,7 @@ func modulesOf(programs []*program) []debug.Module {
 				if m.Replace != nil {
 					m = m.Replace
 				}
-				if m.Sum != "" { // otherwise it is Zeph itself, which zeph-s3 takes from a local directory
+				if m.Sum != "" { // otherwise it is Zeph itself, which zeph-s3 uses from a local directory
 					all = append(all, debug.Module{Path: m.Path, Version: m.Version, Sum: m.Sum})
 				}
 			}

@@ -70,9 +70,9 @@ func (r *release) packDebian(p *program) error {
 		}
 		files = append(files, f)
 	}
-	for _, f := range r.pages { // not compressed, which would break the links
+	for _, f := range r.pages { // left uncompressed, because compression would break the links
 		if f.name == "LICENSE" {
-			f = file{name: f.name, link: "../../common-licenses/Apache-2.0"} // as Debian policy asks
+			f = file{name: f.name, link: "../../common-licenses/Apache-2.0"} // as Debian policy requires
 		}
 		f.name = "usr/share/doc/zeph/" + f.name
 		files = append(files, f)

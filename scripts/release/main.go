@@ -3,7 +3,8 @@
 //
 //	git tag v1.2.0 && make release    writes dist/release/
 //
-// The version and all file times come from git, so the same commit and Go version give the same bytes in any directory.
+// The version and all file times come from git, so the same commit and Go version produce identical artifacts in any
+// directory.
 package main
 
 import (
@@ -118,7 +119,7 @@ func (r *release) pack(p *program) error {
 	return r.packImage(p)
 }
 
-// top returns the common files at the top level.
+// top returns the common files that belong in the archive's top-level directory.
 func (r *release) top() (files []file) {
 	for _, f := range r.common {
 		if !strings.Contains(f.name, "/") {

@@ -112,7 +112,7 @@ func (p *page) flags(flags *pflag.FlagSet) {
 	})
 }
 
-// roff escapes a text for a manual page.
+// roff escapes text for a man page.
 func roff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`, "\n", " ").Replace(text)
 	if strings.HasPrefix(text, ".") || strings.HasPrefix(text, "'") {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// tagged matches the version of a commit that is tagged, such as 1.2.0-rc1.
+// tagged matches the version of a tagged commit, such as 1.2.0-rc1.
 var tagged = regexp.MustCompile(`^\d+\.\d+\.\d+(-[a-z][\w.]*)?$`)
 
 // checkModule returns an error if the version is not a valid module version.

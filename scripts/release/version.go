@@ -31,7 +31,7 @@ func (r *release) identify() error {
 	r.version = versionOf(strings.TrimSpace(string(tag)), revision, r.at)
 	changed, err := command(r.ctx, nil, "git", "status", "--porcelain")
 	if len(changed) > 0 {
-		r.version += "+dirty" // as Go writes it
+		r.version += "+dirty" // the same suffix that Go uses
 	}
 	return err
 }

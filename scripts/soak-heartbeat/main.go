@@ -4,9 +4,9 @@
 //	make soak-heartbeat                     ten minutes
 //	make soak-heartbeat ARGS='-for 1m'
 //
-// Writers and readers keep all OSDs busy, and a busy loop runs on every core. A false failure report shows in the
-// cluster log, or as an OSD that was marked down and came up again. The exit code is 1 if there was one, or if an
-// operation failed.
+// Writers and readers keep all OSDs busy, and a busy loop runs on every core. A false failure report shows up in the
+// cluster log, or as an OSD that was marked down and came up again. The exit code is 1 if there was a false report or
+// an operation failed.
 package main
 
 import (

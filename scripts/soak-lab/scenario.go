@@ -18,7 +18,7 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		Name: "soak-lab", Mons: 3, OSDs: osds, Hosts: 3, Racks: 2, PGs: pgs, DownOut: 5 * time.Second, Heal: int(healTime / time.Second),
 		Workload: scenario.Workload{
 			Writers: 4, Readers: 4, Lanes: 4, Objects: 40, Think: 300 * time.Millisecond,
-			Append: 10, // only 0.1 %, since each read of such an object records all appends so far
+			Append: 10, // only 0.1 %, since every read of such an object records all earlier appends
 		},
 	}
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -40,7 +40,7 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 	return s
 }
 
-// drawFault returns a step that breaks all daemons, one monitor, or one or two OSDs.
+// drawFault returns a step that injects a fault into all daemons, one monitor, or one or two OSDs.
 func drawFault(r *rand.Rand) scenario.Step {
 	var on scenario.Selectors
 	switch r.IntN(10) {

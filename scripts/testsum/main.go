@@ -1,6 +1,6 @@
 // Testsum runs tests and checks, and counts them. Its arguments are a list of jobs, each introduced by "--". A job is
-// the arguments of "go test", or a command that starts with "make" and counts as one test. The flag -j sets how many
-// jobs run at a time. A job of tests that starts with "nice" runs beside them, at low priority.
+// either the arguments for "go test" or a "make" command, which counts as one test. The flag -j sets how many jobs run
+// at a time. A test job prefixed with "nice" runs alongside the others at low priority.
 //
 //	go run ./scripts/testsum -- -race ./pkg/osd -- -C gateway/s3 ./... -- make python-test
 //
@@ -9,8 +9,8 @@
 //
 //	412 passed, 0 failed, 3 skipped
 //
-// A test with subtests is not counted, only its subtests are. A package that fails without a failed test counts as one
-// failure: it does not compile, crashes, or runs out of time. The exit code is 0 if nothing failed.
+// Subtests are counted instead of their parent test. A package that fails without a failing test (a build error, crash
+// or timeout) counts as one failure. The exit code is 0 if nothing failed.
 package main
 
 import (
@@ -104,7 +104,7 @@ func (s *summary) goTest(args []string) error {
 		cmd = exec.Command("nice", append([]string{"-n", "10", "go"}, command(args[1:])...)...)
 	}
 	cmd.Stderr = os.Stderr
-	if slices.Contains(args, "-race") { // the race detector needs cgo, which the other jobs do without
+	if slices.Contains(args, "-race") { // the race detector needs cgo; other jobs run without it
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
 	}
 	events, err := cmd.StdoutPipe()

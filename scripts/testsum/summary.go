@@ -24,7 +24,7 @@ type event struct {
 // shortReason starts the message of a test that -short skips; see internal/testenv.
 const shortReason = "not with -short: "
 
-// tally is the count of one job, or of all.
+// tally holds the test counts for one job or for all jobs.
 type tally struct {
 	passed, failed, skipped int
 	long                    int      // tests skipped by -short, which make test-all runs
@@ -138,8 +138,8 @@ func (s *summary) settle(e event, t *test) {
 	s.notes = append(s.notes, fmt.Sprintf("skipped: %s %s: %s", e.Package, e.Test, reason))
 }
 
-// fail counts a failure, unless a failed subtest was counted already, and prints the output. In a package that fails,
-// some tests may not have ended: their output shows where the package stopped.
+// fail counts a failure, unless a failed subtest was counted already, and prints the output. A failed package may leave
+// tests unfinished; their output shows how far it got.
 func (s *summary) fail(e event, t *test) {
 	if !t.hasFailed {
 		s.failed++

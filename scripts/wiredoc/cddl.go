@@ -104,7 +104,7 @@ func basic(t reflect.Type) string {
 	panic("wiredoc: no CDDL for " + t.String())
 }
 
-// fieldDoc returns the field's name and comment. The comment of an embedded field is the embedded type's.
+// fieldDoc returns the field's name and comment. An embedded field uses its type's comment.
 func (c *cddlWriter) fieldDoc(t reflect.Type, f reflect.StructField) string {
 	if len(f.Index) > 1 {
 		t = t.Field(f.Index[0]).Type

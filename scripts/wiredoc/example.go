@@ -72,7 +72,7 @@ func hexOf(b []byte) string {
 	return fmt.Sprintf("%x", b)
 }
 
-// value returns the symbolic meaning of a header field's bytes, or "" if the raw value says it all.
+// value returns the symbolic meaning of a header field's bytes, or "" if the raw value is self-explanatory.
 func value(field string, b []byte) string {
 	switch field {
 	case "magic", "entity":

@@ -67,7 +67,7 @@ func (src *source) read(dir string) error {
 	return nil
 }
 
-// constants evaluates those of the package's constants that do not depend on other packages.
+// constants evaluates the package's constants, except those that depend on other packages.
 func constants(fset *token.FileSet, files []*ast.File) *types.Scope {
 	config := types.Config{Importer: noImporter{}, Error: func(error) {}, IgnoreFuncBodies: true}
 	pkg, _ := config.Check("wire", fset, files, nil)
@@ -83,7 +83,7 @@ func (src *source) declare(decl *ast.GenDecl, values *types.Scope) {
 		switch spec := spec.(type) {
 		case *ast.TypeSpec:
 			if _, taken := src.types[spec.Name.Name]; taken {
-				continue // package wire, which is read first, has a type of this name
+				continue // already defined by package wire, which is read first
 			}
 			doc := spec.Doc
 			if doc == nil {

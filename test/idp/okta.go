@@ -19,7 +19,7 @@ const (
 	oktaServer = "/oauth2/default"
 )
 
-// people are the users who can log in, by Okta id.
+// people holds the users who can log in, keyed by Okta id.
 var people = userStore{
 	"00u1alice": {ID: "00u1alice", Username: "alice@example.com", FirstName: "Alice", LastName: "Ames", Email: "alice@example.com", EmailVerified: true},
 	"00u2bob":   {ID: "00u2bob", Username: "bob@example.com", FirstName: "Bob", LastName: "Berg", Email: "bob@example.com", EmailVerified: true},
@@ -127,7 +127,7 @@ func okta(at string) (line string, h http.Handler, err error) {
 	return fmt.Sprintf("okta %s %s", issuer, clientID), mux, nil
 }
 
-// newProvider returns the server that speaks the protocol.
+// newProvider returns the OpenID Connect server.
 func newProvider(issuer string, store op.Storage, device op.DeviceAuthorizationConfig) (http.Handler, error) {
 	config := &op.Config{
 		DeviceAuthorization: device, SupportedScopes: []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "groups", oidc.ScopeOfflineAccess},

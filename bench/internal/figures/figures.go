@@ -1,4 +1,4 @@
-// Package figures formats measurements for people.
+// Package figures formats measurements for display.
 package figures
 
 import (
@@ -59,7 +59,7 @@ func (t Table) Markdown(w io.Writer) {
 	}
 }
 
-// PerSecond formats a rate with three digits: 12, 3.45 k, 678 k, 1.23 M.
+// PerSecond formats a rate with three significant digits: 12, 3.45 k, 678 k, 1.23 M.
 func PerSecond(n float64) string {
 	switch {
 	case n >= 999500:
@@ -70,7 +70,7 @@ func PerSecond(n float64) string {
 	return Number(n)
 }
 
-// Number formats a number with three digits, or with all digits before the decimal point.
+// Number formats a number with three significant digits, but never drops digits before the decimal point.
 func Number(n float64) string {
 	switch {
 	case n >= 99.95:
@@ -84,7 +84,7 @@ func Number(n float64) string {
 // Percent formats a fraction as a percentage: 0.5 becomes "50 %".
 func Percent(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) + " %" }
 
-// Size returns a number of bytes in the largest unit that divides it.
+// Size formats a byte count in the largest unit that divides it evenly.
 func Size(n int) string {
 	switch {
 	case n >= 1<<20 && n%(1<<20) == 0:

@@ -1,4 +1,4 @@
-// Package svg draws plots that can be read on light and dark pages.
+// Package svg draws plots that are legible on both light and dark backgrounds.
 package svg
 
 import (
@@ -44,7 +44,7 @@ func WriteFile(file string, draw func(io.Writer) error) error {
 	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
-// Begin starts a picture of the given size, with a title for screen readers.
+// Begin starts an image of the given size, with a title for screen readers.
 func Begin(w io.Writer, width, height int, title string) {
 	fmt.Fprintf(w, "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" role=\"img\" aria-labelledby=\"t\">\n", width, height)
 	fmt.Fprintf(w, "<title id=\"t\">%s</title>\n", html.EscapeString(title))
@@ -58,7 +58,7 @@ func End(w io.Writer) error {
 	return err
 }
 
-// Colour returns the class of the i-th colour.
+// Colour returns the CSS class for the i-th colour.
 func Colour(i int) string { return "c" + strconv.Itoa(i%6) }
 
 // Text draws the string s at (x, y). The anchor is start, middle or end.

@@ -93,7 +93,7 @@ func readEntities(ctx context.Context, c *client.Client) (map[string]entity, err
 }
 
 // entity returns an entity by its name, such as client.app. Before reporting that the entity does not exist, it reloads
-// the entities, unless the cached ones were loaded after the given time.
+// the entities, unless the cache was filled after the given time.
 func (a *access) entity(name string, after time.Time) (e entity, ok bool, err error) {
 	lately := time.Now().Add(-maxAge)
 	all, err := a.entities.get(lately)
@@ -143,7 +143,7 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	if key.Entity == "" {
 		return key.account(), nil
 	}
-	e, ok, err := a.entity(key.Entity, since) // the entity may be as new as the key
+	e, ok, err := a.entity(key.Entity, since) // the entity may have been created together with the key
 	if err != nil {
 		return auth.Account{}, apiError(err, subject{})
 	}
@@ -181,7 +181,7 @@ const (
 	denied // denied even if the bucket's policy or ACL allows it
 )
 
-// fill makes a matrix of decisions.
+// fill populates a decision matrix by calling at for each cell.
 func fill[D ~int](matrix *[][]D, rows, columns int, at func(row, column int) decision) {
 	*matrix = make([][]D, rows)
 	for r := range *matrix {
@@ -216,7 +216,7 @@ func (a *access) decider(account string) (func(action auth.Action, bucket, key s
 	}, nil
 }
 
-// decideUser returns what a gateway user may do, apart from bucket grants.
+// decideUser returns what a gateway user may do, ignoring bucket grants.
 func decideUser(role auth.Role, action auth.Action) decision {
 	if action == auth.ListAllMyBucketsAction || action == auth.CreateBucketAction && role == auth.RoleUserPlus {
 		return allowed
@@ -224,8 +224,9 @@ func decideUser(role auth.Role, action auth.Action) decision {
 	return undecided
 }
 
-// permits reports whether the caps of an entity permit an action. A bucket is a namespace, and a key is a name in it.
-// Caps restricted to a prefix are enough to read and write objects; every other action needs caps for the whole bucket.
+// permits reports whether an entity's caps permit an action. A bucket maps to a namespace, and a key to an object name
+// in that namespace. Caps restricted to a prefix are enough to read and write objects; every other action needs caps
+// for the whole bucket.
 func permits(c *caps.Caps, pool string, action auth.Action, bucket, key string) bool {
 	perm := caps.Write
 	verb := strings.TrimPrefix(string(action), "s3:")
@@ -238,7 +239,7 @@ func permits(c *caps.Caps, pool string, action auth.Action, bucket, key string) 
 	return c.AllowsOSD(perm, &caps.Scope{Pool: pool, Namespace: bucket, Object: key, Everything: key == ""})
 }
 
-// owns reports whether an account has created a bucket.
+// owns reports whether the account created the named bucket.
 func (a *access) owns(account, name string) bool {
 	b, err := a.store.Bucket(context.Background(), name)
 	return err == nil && b.Owner == account
@@ -247,7 +248,7 @@ func (a *access) owns(account, name string) bool {
 // isEntity reports whether an account belongs to a cluster entity.
 func isEntity(account string) bool { return strings.HasPrefix(account, "client.") }
 
-// ResolveAccounts returns the accounts that do not exist, among those that a policy or ACL names.
+// ResolveAccounts takes the accounts named in a policy or ACL and returns those that do not exist.
 func (a *access) ResolveAccounts(accounts []string) ([]string, error) {
 	missing := []string{}
 	for _, name := range accounts {

@@ -8,8 +8,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// permitted wraps the backend to list buckets according to the caller's caps. versitygw would list the buckets that the
-// caller created.
+// permitted wraps the backend to list buckets according to the caller's caps. By default, versitygw lists the buckets
+// that the caller created.
 type permitted struct {
 	*s3Backend
 	access *access

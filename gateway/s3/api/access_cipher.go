@@ -28,7 +28,7 @@ type poolKeys struct {
 	pool client.Pool
 
 	mu      sync.Mutex
-	current string                 // ID of the key that encrypts; empty before the first fetch
+	current string                 // ID of the current encryption key; empty before the first fetch
 	ciphers map[string]cipher.AEAD // by ID
 	missing map[string]time.Time   // by ID: when the monitors last reported that the key is missing
 }
@@ -37,8 +37,8 @@ type poolKeys struct {
 // audit record, and anyone who knows an access key can trigger a fetch.
 const missingTime = 10 * time.Minute
 
-// fetch asks the monitors for the keys. Unless force is set, the request fails with ErrDenied while any monitor runs
-// too old a release.
+// fetch asks the monitors for the keys. Unless force is set, the request fails with ErrDenied while any monitor runs a
+// release that is too old.
 func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	name := p.pool.Name()
 	args := client.Args{"pool": name, "force": strconv.FormatBool(force)}
@@ -88,7 +88,7 @@ func (p *poolKeys) currentID() string {
 	return p.current
 }
 
-// encrypt encrypts the secret of a key. The keys must have been loaded.
+// encrypt encrypts an access key's secret. The pool's keys must have been loaded.
 func (p *poolKeys) encrypt(key *Key) *encryptedSecret {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -60,9 +60,9 @@ func requiresAuth(ctx context.Context, c *client.Client) (bool, error) {
 	return id.Auth == "all", nil
 }
 
-// Encrypt encrypts the secret keys that are stored in plaintext or under an earlier key of the pool, and returns how
-// many it encrypted. It does nothing in a cluster that has never required authentication. While gateways or monitors of
-// an older release may be running, it returns an error that says so. Servers call it periodically.
+// Encrypt encrypts the secret keys that are stored in plaintext or under an earlier pool key, and returns how many it
+// encrypted. It does nothing in a cluster that has never required authentication. While gateways or monitors of an
+// older release may be running, it returns an error that says so. Servers call it periodically.
 func (k Keys) Encrypt(ctx context.Context) (int, error) {
 	if encrypts, err := k.encrypts(ctx); !encrypts || err != nil {
 		return 0, err
@@ -95,11 +95,11 @@ func (k Keys) encryptAll(ctx context.Context) (n int, err error) {
 
 const (
 	encryptEvery = 5 * time.Second // interval between checks for keys to encrypt
-	encryptFirst = 3 * time.Second // the longest that the first check may delay server startup
+	encryptFirst = 3 * time.Second // maximum time that the first check may delay server startup
 )
 
-// encrypter keeps the keys of a server's pool encrypted. It also catches keys stored by "zeph-s3 key add" from an older
-// release.
+// encrypter ensures that the secret keys in a server's pool stay encrypted. It also catches keys stored by "zeph-s3 key
+// add" from an older release.
 type encrypter struct {
 	keys Keys
 	log  *slog.Logger

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// Errors of Keys that callers branch on.
+// Sentinel errors returned by Keys.
 var (
 	ErrKeyExists = errors.New("the access key exists")
 	ErrNoKey     = errors.New("the access key does not exist")
@@ -76,7 +76,7 @@ type keyEntry struct {
 // encryptedKey is the encoding of an entry with an encrypted secret. A plaintext entry is encoded as a Key.
 type encryptedKey struct {
 	// Release 0.2 must fail to parse the entry, because it would otherwise accept requests signed with an empty secret.
-	// That release expects a time in this field, and quotes the value in its error.
+	// It expects a timestamp in this field and quotes the invalid value in its error message.
 	Notice string `json:"created"`
 
 	Key    *Key             `json:"key"`
@@ -103,7 +103,7 @@ func parseKey(row client.Row) (*keyEntry, error) {
 	return e, nil
 }
 
-// seal returns the entry for a key, whose secret is encrypted if the pool requires that.
+// seal converts a key to its stored entry, encrypting the secret if the pool requires it.
 func (k Keys) seal(ctx context.Context, key Key) (*keyEntry, error) {
 	encrypts, err := k.encrypts(ctx)
 	if err != nil && !errors.Is(err, errPostponed) {
@@ -116,7 +116,7 @@ func (k Keys) seal(ctx context.Context, key Key) (*keyEntry, error) {
 	return e, nil
 }
 
-// open returns the key in an entry, with its secret.
+// open converts a stored entry to a key, including its secret.
 func (k Keys) open(ctx context.Context, e *keyEntry) (*Key, error) {
 	key := e.Key
 	var err error
@@ -240,8 +240,8 @@ func (k Keys) entries(ctx context.Context) ([]*keyEntry, error) {
 	return all, nil
 }
 
-// change replaces a key with f's result, or removes it if that is nil. It may call f several times, because other
-// processes may change keys concurrently.
+// change replaces a key with f's result, or removes the key if f returns nil. It may call f several times, because
+// other processes may change keys concurrently.
 func (k Keys) change(ctx context.Context, accessKey string, f func(old *keyEntry) (*keyEntry, error)) error {
 	for {
 		info, err := k.pool.Stat(ctx, keysObject)

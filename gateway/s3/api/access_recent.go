@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// recent caches a value read from the cluster, so that not every request has to read it. While the value is
-// unavailable, such as during a monitor election, the last known one is served for a limited time.
+// recent caches a value read from the cluster, to avoid a read on every request. While the value is unavailable, such
+// as during a monitor election, the last known value is served for a limited time.
 type recent[T any] struct {
 	read func(context.Context) (T, error)
 
@@ -67,7 +67,7 @@ func (r *recent[T]) wait(done chan struct{}) bool {
 // usable reports whether there is a value that is not too old.
 func (r *recent[T]) usable() bool { return !r.at.IsZero() && time.Since(r.at) < maxOld }
 
-// renew reads the value. The client's timeout limits how long that takes.
+// renew refreshes the value. The read is bounded by the client's timeout.
 func (r *recent[T]) renew(done chan struct{}) {
 	began := time.Now()
 	value, err := r.read(context.Background())

@@ -40,7 +40,7 @@ func (b *s3Backend) String() string { return "Zeph" }
 // The store may still be using a key after a request is aborted, so the backend passes it a separate context and copies
 // of the strings.
 
-// text returns a copy of a string, and an empty one for nil.
+// text returns a copy of *s, or "" if s is nil.
 func text[T ~string](s *T) string {
 	if s == nil {
 		return ""
@@ -48,7 +48,7 @@ func text[T ~string](s *T) string {
 	return strings.Clone(string(*s))
 }
 
-// texts returns a copy of a map and its strings.
+// texts returns a deep copy of a string map.
 func texts(m map[string]string) map[string]string {
 	if len(m) == 0 {
 		return nil
@@ -66,7 +66,7 @@ func caller(ctx context.Context) string {
 	return strings.Clone(account.Access)
 }
 
-// query returns a parameter of a request's URL that versitygw does not pass on.
+// query returns a URL query parameter. It is used for parameters that versitygw does not pass on.
 func query(ctx context.Context, name string) string {
 	if r, ok := ctx.(*fasthttp.RequestCtx); ok {
 		return string(r.QueryArgs().Peek(name))
@@ -74,8 +74,8 @@ func query(ctx context.Context, name string) string {
 	return ""
 }
 
-// header returns a copy of a request's header that versitygw does not pass on. For a form upload, it returns the field
-// of that name.
+// header returns a copy of a request header, or of the form field with that name for a form upload. It is used for
+// headers that versitygw does not pass on.
 func header(ctx context.Context, name string) string {
 	r := requestOf(ctx)
 	if r == nil {

@@ -81,7 +81,7 @@ func (b *s3Backend) bucket(name string) (*bucket.Bucket, error) {
 	return found, apiError(err, subject{bucket: name})
 }
 
-// CreateBucket creates a bucket for the owner that versitygw has determined.
+// CreateBucket creates a bucket owned by the account that versitygw supplies.
 func (b *s3Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, acl []byte) error {
 	owner, _ := ctx.Value("bucket-owner").(auth.Account)
 	n := bucket.Bucket{Name: text(in.Bucket), Owner: strings.Clone(owner.Access), Settings: map[string][]byte{}}
@@ -134,7 +134,7 @@ func (b *s3Backend) DeleteBucket(_ context.Context, name string) error {
 	return apiError(err, subject{bucket: name})
 }
 
-// ChangeBucketOwner transfers a bucket to another owner, who is then the only one with access.
+// ChangeBucketOwner transfers a bucket to a new owner, leaving no one else with access.
 func (b *s3Backend) ChangeBucketOwner(ctx context.Context, name, owner string) error {
 	return auth.UpdateBucketACLOwner(ctx, b, name, strings.Clone(owner))
 }
@@ -150,7 +150,7 @@ func (b *s3Backend) PutBucketVersioning(_ context.Context, name string, status t
 	})
 }
 
-// GetBucketVersioning returns whether a bucket keeps versions.
+// GetBucketVersioning returns a bucket's versioning status.
 func (b *s3Backend) GetBucketVersioning(_ context.Context, name string) (s3response.GetBucketVersioningOutput, error) {
 	e, err := b.bucket(strings.Clone(name))
 	if err != nil || e.Versioning == "" {

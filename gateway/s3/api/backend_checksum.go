@@ -19,7 +19,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// checksumType is the key in Object.Checksums that holds a types.ChecksumType. The other key is the algorithm's name.
+// checksumType is the key in Object.Checksums that holds a types.ChecksumType. The map's other key is the algorithm's
+// name.
 const checksumType = "Type"
 
 // defaultAlgorithm is used when the client does not choose a checksum algorithm, as on AWS.
@@ -89,7 +90,7 @@ type body struct {
 // newBody returns the body of a request. It uses the algorithm of the checksum in the request or the body's trailer,
 // and falls back to the given algorithm.
 func newBody(r io.Reader, request any, algorithm string) (*body, error) {
-	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // it checks the sum itself
+	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // self-verifying reader
 		return &body{r, strings.ToUpper(trailer.Algorithm()), true, trailer.Checksum}, nil
 	}
 	given, sum, _ := givenChecksum(request)
@@ -176,7 +177,7 @@ func combined(algorithm string, kind types.ChecksumType, sums []string, sizes []
 	return stored, nil
 }
 
-// checkLength rejects a truncated body. A client's connection may break at any byte, which versitygw mistakes for the
+// checkLength rejects a truncated body. A client's connection may break at any point, which versitygw mistakes for the
 // end of the body.
 func checkLength(got int64, announced *int64) error {
 	if announced != nil && got != *announced {

@@ -36,8 +36,8 @@ func writeError(err error, of subject, c bucket.Conditions) error {
 	return apiError(err, of)
 }
 
-// dateHeader returns the date in a header of a request, or nil. It is needed because versitygw drops a date that is in
-// the future.
+// dateHeader parses a date from a request header, or returns nil. It is needed because versitygw drops dates in the
+// future.
 func dateHeader(ctx context.Context, name string) *time.Time { return parseDate(header(ctx, name)) }
 
 // sourceConditions returns the preconditions that a copy places on its source.
@@ -50,7 +50,7 @@ func sourceConditions(ctx context.Context, match, noneMatch *string) backend.Pre
 }
 
 // checkRead returns an error if an object does not meet the conditions of a read. Dates are compared with the
-// Last-Modified header, which has whole seconds.
+// Last-Modified header, which has one-second resolution.
 func checkRead(o *bucket.Object, c backend.PreConditions) error {
 	if c.IfUnmodeSince != nil { // versitygw treats an equal time as a modification
 		c.IfUnmodeSince = new(c.IfUnmodeSince.Add(time.Nanosecond))
@@ -60,7 +60,7 @@ func checkRead(o *bucket.Object, c backend.PreConditions) error {
 }
 
 // pickETag reduces a list of ETags to etag if it is among them, because versitygw compares only single values. cutset
-// has the characters that may surround an ETag.
+// lists the characters that may surround an ETag.
 func pickETag(list *string, etag, cutset string) *string {
 	for candidate := range strings.SplitSeq(text(list), ",") {
 		if strings.Trim(candidate, cutset) == etag {

@@ -78,7 +78,7 @@ func (b *s3Backend) DeleteObject(ctx context.Context, in *s3.DeleteObjectInput) 
 	}))
 }
 
-// isMissing reports whether an error says that there is nothing to delete.
+// isMissing reports whether an error means that there is nothing to delete.
 func isMissing(err error) bool {
 	return errors.Is(err, bucket.ErrNoKey) || errors.Is(err, bucket.ErrNoVersion)
 }

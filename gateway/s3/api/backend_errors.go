@@ -29,7 +29,7 @@ func notImplemented(format string, args ...any) error {
 	}
 }
 
-// subject names what a request is about, for errors.
+// subject identifies the target of a request, for use in errors.
 type subject struct{ bucket, key, version, upload string }
 
 // apiError converts a store error to an S3 error. Clients retry after SlowDown and InternalError.

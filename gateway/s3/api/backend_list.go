@@ -28,8 +28,8 @@ func encoder(ctx context.Context) (types.EncodingType, func(string) *string) {
 // tokenPrefix marks encoded continuation tokens.
 const tokenPrefix = "base64:"
 
-// token returns a key as a continuation token. Clients return it verbatim, so it is only encoded if XML cannot contain
-// the key.
+// token converts a key to a continuation token. Clients return tokens verbatim, so the key is encoded only if XML
+// cannot represent it.
 func token(key string) string {
 	plain := utf8.ValidString(key) && !strings.HasPrefix(key, tokenPrefix) &&
 		!strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r == utf8.RuneError || r == 0xfffe || r == 0xffff })
@@ -39,7 +39,7 @@ func token(key string) string {
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString([]byte(key))
 }
 
-// untoken returns the key of a continuation token.
+// untoken converts a continuation token back to a key.
 func untoken(t string) string {
 	if encoded, ok := strings.CutPrefix(t, tokenPrefix); ok {
 		if key, err := base64.RawURLEncoding.DecodeString(encoded); err == nil {

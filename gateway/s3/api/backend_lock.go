@@ -22,7 +22,7 @@ const (
 	extraACL       = "acl"       // the client's canned ACL; none of the accepted values grants access to others
 )
 
-// extra returns the Extra of a new object.
+// extra builds the Extra map for a new object.
 func (b *s3Backend) extra(
 	ctx context.Context, name string, mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus,
 ) (map[string][]byte, error) {
@@ -106,7 +106,7 @@ func shownLocks(extra map[string][]byte) (mode types.ObjectLockMode, until *time
 	return mode, until, hold
 }
 
-// retentionOf returns the retention of an object, and nil if it has none.
+// retentionOf returns an object's retention, or nil if it has none.
 func retentionOf(extra map[string][]byte) *types.ObjectLockRetention {
 	var r types.ObjectLockRetention
 	if doc, ok := extra[extraRetention]; !ok || json.Unmarshal(doc, &r) != nil {
@@ -120,7 +120,7 @@ func isLocked(o bucket.Object, now time.Time, bypass bool) bool {
 	return string(o.Extra[extraHold]) == "1" || retains(retentionOf(o.Extra), now, bypass)
 }
 
-// retains reports whether a retention, which may be nil, is in force.
+// retains reports whether retention r is in force. r may be nil.
 func retains(r *types.ObjectLockRetention, now time.Time, bypass bool) bool {
 	return r != nil && r.RetainUntilDate != nil && now.Before(*r.RetainUntilDate) &&
 		(!bypass || r.Mode != types.ObjectLockRetentionModeGovernance)
@@ -181,7 +181,7 @@ func (b *s3Backend) lock(of subject, name string) ([]byte, error) {
 	return doc, nil
 }
 
-// version returns the subject of a request that concerns a version of an object.
+// version returns the subject for a request that targets an object version.
 func version(bucket, key, id string) subject {
 	return subject{bucket: strings.Clone(bucket), key: strings.Clone(key), version: strings.Clone(id)}
 }
@@ -233,7 +233,7 @@ func (b *s3Backend) DeleteObjectTagging(ctx context.Context, name, key, id strin
 	return b.PutObjectTagging(ctx, name, key, id, nil)
 }
 
-// tagCount returns the number of tags, and nil if there are none.
+// tagCount returns the number of tags, or nil if there are none.
 func tagCount(tags map[string]string) *int32 {
 	if len(tags) == 0 {
 		return nil

@@ -20,7 +20,7 @@ import (
 
 const (
 	maxParts     = 10000 // per upload
-	partsPerPage = 1000  // in a response, unless the request asks for fewer
+	partsPerPage = 1000  // per response, unless the request asks for fewer
 )
 
 // CreateMultipartUpload starts a multipart upload.

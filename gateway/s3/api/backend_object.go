@@ -73,7 +73,7 @@ func metadata(ctx context.Context, inHeaders map[string]string) (map[string]stri
 	return utils.ExtractMetadataFromFields(all)
 }
 
-// quoted returns an ETag as S3 shows it.
+// quoted returns an ETag in quotes, as S3 presents it.
 func quoted(etag string) *string {
 	return new(`"` + etag + `"`)
 }
@@ -143,7 +143,7 @@ func (b *s3Backend) versionID(name string, o bucket.Object) (*string, error) {
 // nullVersion is the version ID of objects stored while versioning was off.
 const nullVersion = "null"
 
-// selected is the part of an object that a request asks for.
+// selected is the portion of an object that a request asks for.
 type selected struct {
 	bucket.Object
 	version        *string // as versionID returns it
@@ -227,7 +227,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 	return s, nil
 }
 
-// optional returns a pointer to a stored value, and nil if there is none.
+// optional returns a pointer to m's value for name, or nil if there is none.
 func optional(m map[string]string, name string) *string {
 	if value, ok := m[name]; ok {
 		return &value
@@ -292,8 +292,8 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 	return out, nil
 }
 
-// GetObjectAttributes returns the ETag, size and checksum of an object. versitygw removes what the request did not ask
-// for.
+// GetObjectAttributes returns the ETag, size and checksum of an object. versitygw removes any attributes that the
+// request did not ask for.
 func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
 	var none s3response.GetObjectAttributesResponse
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
@@ -345,7 +345,7 @@ func (b *s3Backend) objectParts(of subject, o bucket.Object, marker string, limi
 	return page, nil
 }
 
-// optionalText returns a pointer to a string, and nil if that is empty.
+// optionalText returns a pointer to s, or nil if s is empty.
 func optionalText(s string) *string {
 	if s == "" {
 		return nil

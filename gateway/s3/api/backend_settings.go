@@ -31,7 +31,7 @@ const (
 	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
 )
 
-// packFrom is the length in bytes at which documents are compressed. All settings of a bucket share one 64 KiB omap
+// packFrom is the size threshold in bytes for compressing documents. All of a bucket's settings share one 64 KiB omap
 // entry, and some clients write long policies.
 const packFrom = 1 << 10
 
@@ -43,7 +43,7 @@ func pack(doc []byte) []byte {
 	}
 	var short bytes.Buffer
 	w := gzip.NewWriter(&short)
-	w.Write(doc) // a buffer returns no errors
+	w.Write(doc) // writes to a buffer cannot fail
 	w.Close()
 	return short.Bytes()
 }
@@ -66,7 +66,7 @@ func (b *s3Backend) change(name string, f func(*bucket.Bucket) error) error {
 	return apiError(b.store.Change(b.ctx, name, f), subject{bucket: name})
 }
 
-// set stores a document in the settings of a bucket. It removes the document if doc is nil.
+// set stores a document in a bucket's settings, or removes it if doc is nil.
 func (b *s3Backend) set(name, setting string, doc []byte) error {
 	return b.change(name, func(e *bucket.Bucket) error {
 		setSetting(e, setting, doc)
@@ -74,7 +74,7 @@ func (b *s3Backend) set(name, setting string, doc []byte) error {
 	})
 }
 
-// setSetting stores a document in the settings of a bucket. It removes the document if doc is nil.
+// setSetting stores a document in a bucket's settings, or removes it if doc is nil.
 func setSetting(e *bucket.Bucket, setting string, doc []byte) {
 	if doc == nil {
 		e.Settings = without(e.Settings, setting)
@@ -114,7 +114,7 @@ func (b *s3Backend) PutBucketAcl(_ context.Context, name string, acl []byte) err
 	})
 }
 
-// GetBucketAcl returns the ACL of a bucket. A bucket without one belongs to its owner alone.
+// GetBucketAcl returns a bucket's ACL. A bucket without an ACL is private to its owner.
 func (b *s3Backend) GetBucketAcl(_ context.Context, in *s3.GetBucketAclInput) ([]byte, error) {
 	e, err := b.bucket(text(in.Bucket))
 	if err != nil {

@@ -8,8 +8,8 @@
 //
 //   - server*.go: the HTTP server, buckets created at startup, and support for any region
 //   - request*.go: the steps above; request_operations.go has the table of operations and their inputs
-//   - access*.go: access keys, the caps of the entities to which they belong, and gateway users
+//   - access*.go: access keys, their entities' caps, and gateway users
 //   - policy.go: the parts of bucket policies that versitygw would skip
 //   - backend*.go: executing requests that have been validated and authorized
-//   - lifecycle*.go: lifecycle rules, which versitygw does not have, and the removal of what has expired
+//   - lifecycle*.go: lifecycle rules, which versitygw does not implement, and expiration
 package api

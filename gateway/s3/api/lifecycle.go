@@ -13,7 +13,7 @@ import (
 
 const (
 	maxRules = 1000      // per bucket
-	maxDays  = 1<<31 - 1 // in a rule, as on AWS; far more would overflow into a date in the past
+	maxDays  = 1<<31 - 1 // per rule, as on AWS; much larger values would overflow into the past
 )
 
 // lifecycleName is the name of a lifecycle document's root element.
@@ -64,7 +64,7 @@ type expiration struct {
 	Markers *bool `xml:"ExpiredObjectDeleteMarker"` // removes delete markers that have no older versions
 }
 
-// date is midnight UTC of a day. Some clients send only the date, without a time.
+// date is a calendar day, represented as midnight UTC. Some clients send only the date, without a time.
 type date struct{ time.Time }
 
 // UnmarshalText parses 2026-12-31T00:00:00Z or 2026-12-31.
@@ -86,7 +86,7 @@ type abort struct {
 	Days *int `xml:"DaysAfterInitiation"`
 }
 
-// parseLifecycle returns the lifecycle that a client has sent, with an ID for each rule.
+// parseLifecycle parses a client's lifecycle document and ensures that every rule has an ID.
 func parseLifecycle(doc []byte) (*lifecycle, error) {
 	var l lifecycle
 	if err := xml.Unmarshal(doc, &l); err != nil || l.XMLName.Local != lifecycleName.Local || len(l.Rules) == 0 || len(l.Rules) > maxRules {

@@ -16,7 +16,7 @@ import (
 // to run one pass a day and one after each change to the rules.
 const (
 	passCheck = 5 * time.Minute // interval between checks for buckets that need a pass
-	passLease = time.Hour       // how long a gateway that starts a pass has it to itself
+	passLease = time.Hour       // how long a gateway keeps exclusive ownership of a pass
 	passPage  = 1000            // versions read per request
 )
 
@@ -41,7 +41,7 @@ func (b *s3Backend) runLifecycles(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// expire makes a pass through each bucket that needs one.
+// expire runs a lifecycle pass on each bucket that is due for one.
 func (b *s3Backend) expire(ctx context.Context, now time.Time, log *slog.Logger) error {
 	for after := ""; ; {
 		page, err := b.store.Buckets(ctx, "", after, bucketsPerPage)
@@ -145,8 +145,8 @@ func (p *pass) versions(ctx context.Context) error {
 	}
 	var (
 		batch  []removal
-		marker *bucket.Object // a current delete marker, until it is known whether it has older versions
-		last   bucket.Object  // the version before this one in the list, which is newer
+		marker *bucket.Object // a current delete marker, held until it is known whether older versions follow
+		last   bucket.Object  // the previously listed version, which is newer
 		older  int            // number of noncurrent versions of the key seen so far
 		errs   []error
 	)
@@ -223,7 +223,7 @@ func (p *pass) list(ctx context.Context, prefix string) iter.Seq2[bucket.Object,
 	}
 }
 
-// remove removes versions, several at a time. It returns the errors.
+// remove deletes a batch of versions concurrently and returns any errors.
 func (p *pass) remove(ctx context.Context, batch []removal) []error {
 	results := make([]error, len(batch))
 	inParallel(len(batch), deletesAtOnce, func(i int) {

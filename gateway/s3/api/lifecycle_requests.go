@@ -74,7 +74,7 @@ func (b *s3Backend) setLifecycle(name string, doc, minimumSize []byte) error {
 	})
 }
 
-// lifecycleOf returns the lifecycle in the settings of a bucket, and nil if there is none.
+// lifecycleOf returns a bucket's lifecycle configuration, or nil if it has none.
 func lifecycleOf(e *bucket.Bucket) (*lifecycle, error) {
 	stored, ok := e.Settings[settingLifecycle]
 	if !ok {

@@ -15,8 +15,8 @@ import (
 	"github.com/versity/versitygw/auth"
 )
 
-// versitygw evaluates bucket policies, but skips the parts that it does not know. This file finds those parts, so that
-// a new policy is enforced entirely or rejected, and a stored one never allows more than its author intended.
+// versitygw evaluates bucket policies, but skips any parts that it does not recognize. This file finds those parts, so
+// that a new policy is either fully enforced or rejected, and a stored one never allows more than its author intended.
 
 // member is a member of a JSON object.
 type member struct {
@@ -125,7 +125,7 @@ func checkResources(statement []member, bucket string) error {
 	return nil
 }
 
-// only returns the value of a member, and nil if it is missing, null or repeated.
+// only returns the named member's value, or nil if the member is missing, null or repeated.
 func only(all []member, name string) (value json.RawMessage) {
 	for _, m := range all {
 		if m.is(name) && (value != nil || string(m.value) == "null") {
@@ -224,9 +224,8 @@ func isOperand(operator, value string) bool {
 	return true
 }
 
-// enforceable returns the policy to enforce in place of a stored policy, which an earlier release may have accepted
-// even though checkPolicy rejects it. An Allow statement with an unsupported part is dropped, and a Deny statement with
-// one is widened.
+// enforceable returns the version of a stored policy to enforce. An earlier release may have accepted a policy that
+// checkPolicy rejects, so Allow statements with unsupported parts are dropped, and such Deny statements are widened.
 func enforceable(doc []byte, bucket string) ([]byte, error) {
 	p := parsePolicy(doc)
 	flawed := func(s []member) bool { return p.checkStatement(s) != nil }

@@ -77,8 +77,8 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 	}, "", &controllers.Services{})
 }
 
-// serve takes a request through its steps. A signature covers the request as it was sent, so only the steps after
-// authenticate may rewrite it.
+// serve runs a request through the processing steps. A signature covers the request as it was sent, so only the steps
+// after authenticate may rewrite it.
 func (r *request) serve() (*response, error) {
 	for _, step := range []func() error{
 		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.loadACL,
@@ -91,7 +91,7 @@ func (r *request) serve() (*response, error) {
 	return r.op.serve(r)
 }
 
-// resolve finds the bucket and the key in the host and the path.
+// resolve extracts the bucket and key from the request's host and path.
 func (r *request) resolve() error {
 	if middlewares.DecodeURL(r.Ctx) != nil {
 		return s3err.GetAPIError(s3err.ErrInvalidURI)
@@ -160,5 +160,5 @@ func (r *request) account() auth.Account {
 	return account
 }
 
-// reads reports whether the request changes nothing.
+// reads reports whether the request is read-only.
 func (r *request) reads() bool { return r.Method() == http.MethodGet || r.Method() == http.MethodHead }

@@ -27,14 +27,14 @@ var versionActions = map[auth.Action]auth.Action{
 	auth.DeleteObjectTaggingAction: auth.DeleteObjectVersionTaggingAction,
 }
 
-// headerActions maps a header of a new object to the action that it needs in addition to s3:PutObject.
+// headerActions maps each upload header to the action that it requires in addition to s3:PutObject.
 var headerActions = map[string]auth.Action{
 	"x-amz-tagging":                auth.PutObjectTaggingAction,
 	"x-amz-object-lock-legal-hold": auth.PutObjectLegalHoldAction,
 	"x-amz-object-lock-mode":       auth.PutObjectRetentionAction,
 }
 
-// subject returns what the URL of the request names.
+// subject returns the target named by the request's URL.
 func (r *request) subject() subject {
 	return subject{bucket: r.bucket, key: r.key, version: r.Query("versionId")}
 }
@@ -54,7 +54,7 @@ func (r *request) actions() []auth.Action {
 	return all
 }
 
-// permission returns what the ACL of a bucket must grant for an action on its objects.
+// permission returns the permission that a bucket's ACL must grant for an action on its objects.
 func permission(action auth.Action) auth.Permission {
 	switch {
 	case action == auth.GetObjectAclAction:
@@ -65,7 +65,7 @@ func permission(action auth.Action) auth.Permission {
 	return auth.PermissionWrite
 }
 
-// anonymous reports whether a request that has passed authenticate has no valid signature.
+// anonymous reports whether the request is missing a valid signature. It is meaningful only after authenticate.
 func (r *request) anonymous() bool { return !utils.ContextKeyAuthenticated.IsSet(r) }
 
 // admitAnonymous authorizes an anonymous request. The controllers authorize only signed ones.
@@ -99,8 +99,9 @@ func (r *request) checkStar() error {
 	return r.authorize(r.backend, r.subject(), r.actions()...)
 }
 
-// checkStarInConditions rejects an asterisk in a value that the bucket's policy matches against a pattern, because
-// StringLike has the flaw described at literalStar, and the gateway cannot substitute its inputs.
+// checkStarInConditions rejects the request if the bucket's policy matches a pattern against a value that contains an
+// asterisk. StringLike has the flaw described at literalStar, and the gateway cannot substitute the asterisks in its
+// inputs.
 func (r *request) checkStarInConditions() error {
 	for _, in := range [][2]string{
 		{"aws:Referer", r.Get(fiber.HeaderReferer)}, {"aws:UserAgent", r.Get(fiber.HeaderUserAgent)},
@@ -152,7 +153,7 @@ func (r *request) authorize(be backend.Backend, of subject, actions ...auth.Acti
 	})
 }
 
-// versionQuery supplies the condition key s3:VersionId for a version that the request's URL does not name.
+// versionQuery supplies the condition key s3:VersionId when the version is not named in the request's URL.
 type versionQuery struct {
 	fiber.Ctx
 	version string
@@ -179,8 +180,8 @@ func (r *request) authorized(controller func(ctl, fiber.Ctx) (*response, error))
 	return controller(r.controller, r)
 }
 
-// copying returns the function that serves a copy request. On its own, versitygw would treat all of "KEY?versionId=ID"
-// as the source key.
+// copying wraps a controller to serve copy requests. On its own, versitygw would treat all of "KEY?versionId=ID" as the
+// source key.
 func copying(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
 	return func(r *request) (*response, error) {
 		path := strings.TrimPrefix(r.Get(copySource), "/")

@@ -16,8 +16,8 @@ func (r *request) createBucket() (*response, error) {
 	return r.controller.CreateBucket(r)
 }
 
-// listBuckets lists buckets, adding support for filtering by region. Every bucket counts as being in the region that
-// the request is served for.
+// listBuckets lists buckets, adding support for filtering by region. All buckets are considered to be in the region
+// that serves the request.
 func (r *request) listBuckets() (*response, error) {
 	res, err := r.controller.ListBuckets(r)
 	if list, ok := res.Data.(s3response.ListAllMyBucketsResult); ok && r.Query("bucket-region", r.region) != r.region {
@@ -35,7 +35,8 @@ func (r *request) putVersioning() (*response, error) {
 	return r.controller.PutBucketVersioning(r)
 }
 
-// getPolicy returns the policy as it was sent. The backend's GetBucketPolicy returns what is enforced.
+// getPolicy returns the policy as the client sent it, whereas the backend's GetBucketPolicy returns the enforced
+// policy.
 func (r *request) getPolicy() (*response, error) {
 	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
 		return nil, err

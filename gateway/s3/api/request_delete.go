@@ -14,7 +14,7 @@ import (
 // maxDeletes is the largest number of entries in a DeleteObjects request.
 const maxDeletes = 1000
 
-// parseDeletes parses the document of DeleteObjects. versitygw drops Quiet and cannot parse the dates that SDKs send.
+// parseDeletes parses a DeleteObjects request body. versitygw drops Quiet and cannot parse the dates that SDKs send.
 func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err error) {
 	var parsed struct {
 		Quiet  bool

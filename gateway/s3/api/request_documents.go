@@ -76,7 +76,8 @@ func partSchema() schema {
 	return s
 }
 
-// checkBody verifies the checksums of a request's body, and that a document contains only what the gateway acts on.
+// checkBody verifies the request body's checksums, and checks that an XML body contains only elements that the gateway
+// honors.
 func (r *request) checkBody() error {
 	var err error
 	switch kind := r.op.body; kind {
@@ -110,7 +111,7 @@ func (s schema) checkContent(d *xml.Decoder, parent string) error {
 	seen := map[string]bool{}
 	for {
 		token, err := d.Token()
-		if err == io.EOF && len(seen) > 0 { // within an element, the end of the input is a syntax error
+		if err == io.EOF && len(seen) > 0 { // inside an element, EOF is a syntax error
 			return nil
 		}
 		if err != nil {

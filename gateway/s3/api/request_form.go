@@ -24,8 +24,8 @@ const (
 		"x-amz-checksum-* x-amz-website-redirect-location"
 )
 
-// authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. From then on the
-// key of the request is the one in the form.
+// authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. It also sets the
+// request's key from the form.
 func (r *request) authenticateForm() error {
 	if err := r.checkQuery(); err != nil { // other operations also POST to a bucket
 		return err
@@ -60,7 +60,7 @@ func (r *request) authenticateForm() error {
 	return nil
 }
 
-// fields returns the fields of a form by lowercase name, and nil for any other request.
+// fields returns the form's fields by lowercase name, or nil if the request is not a form upload.
 func (r *request) fields() map[string]string {
 	form, _ := utils.ContextKeyObjectPostResult.Get(r).(middlewares.PostObjectResult)
 	return form.Fields
@@ -156,7 +156,8 @@ func openFormFile(form *multipart.Form) (*formFile, error) {
 	return &formFile{f, f, path[strings.LastIndexByte(path, '\\')+1:], files[0].Size}, nil
 }
 
-// postObject stores the file of a form. versitygw would authorize it for the bucket instead of the key.
+// postObject stores the file in an upload form. versitygw would authorize the upload against the bucket instead of the
+// key.
 func (r *request) postObject() (*response, error) {
 	actions := r.actions()
 	if r.fields()["tagging"] != "" {

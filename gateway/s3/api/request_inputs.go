@@ -36,9 +36,9 @@ const (
 const queryHeaders = "x-amz-* content-type content-encoding content-disposition content-language " +
 	"cache-control content-md5"
 
-// defaults lists, for headers of unimplemented features, the values that every operation accepts. These values request
-// what the gateway does anyway, with one exception: many clients send AES256 by default, so it is accepted although
-// nothing is encrypted.
+// defaults lists the header values that every operation accepts even though the corresponding feature is not
+// implemented. These values request what the gateway does anyway, with one exception: many clients send AES256 by
+// default, so it is accepted although nothing is encrypted.
 var defaults = map[string][]string{
 	"x-amz-acl":                    {"private", "bucket-owner-read", "bucket-owner-full-control"},
 	"x-amz-storage-class":          {"STANDARD"},
@@ -52,7 +52,7 @@ var defaults = map[string][]string{
 	"x-amz-request-payer":                     {"requester"},       // no bucket charges for requests
 }
 
-// syntax validates the inputs that versitygw would treat as absent if it cannot parse them.
+// syntax holds validators for inputs that versitygw silently ignores when it cannot parse them.
 var syntax = map[string]func(string) bool{
 	"if-match":                              isETag,
 	"if-none-match":                         isETag,
@@ -77,7 +77,7 @@ func isDate(s string) bool  { return parseDate(s) != nil }
 func isBool(s string) bool  { return strings.EqualFold(s, "true") || strings.EqualFold(s, "false") }
 func isCount(s string) bool { return parseCount(s) != nil }
 
-// parseCount parses a number that is not negative. It returns nil for anything else.
+// parseCount parses a non-negative number. It returns nil for anything else.
 func parseCount(s string) *int64 {
 	if n, err := strconv.ParseInt(s, 10, 64); err == nil && n >= 0 {
 		return &n
@@ -144,14 +144,14 @@ func (r *request) checkInput(kind, name, value string, taken bool) error {
 	case taken, slices.Contains(accepted, value):
 		return nil
 	case value == "" && (isDefault || lists("x-amz-grant-* x-amz-server-side-encryption-*", name)):
-		return nil // an option that the application has left empty
+		return nil // the application left this option empty
 	case isDefault:
 		return notImplemented("The %s %s is implemented only with the value %s.", kind, name, strings.Join(accepted, " or "))
 	}
 	return notImplemented("The %s %s is not implemented for %s %s. Nothing was changed.", kind, name, r.Method(), r.Path())
 }
 
-// inputSet detects an input that is given twice with different values, of which only one would be used.
+// inputSet detects inputs that are repeated with conflicting values, since only one value would be used.
 type inputSet map[string]string
 
 func (s inputSet) add(name, value string) error {
@@ -162,11 +162,11 @@ func (s inputSet) add(name, value string) error {
 	return nil
 }
 
-// placeholderChecksum is the CRC32 of no data. The JavaScript SDK puts it into each presigned upload URL, because it
-// does not have the body at that time.
+// placeholderChecksum is the CRC32 of an empty body. The JavaScript SDK puts it into each presigned upload URL, because
+// it does not have the body when it signs.
 const placeholderChecksum = "AAAAAA=="
 
-// checkQuery checks the query parameters, and turns those that stand for headers into headers.
+// checkQuery checks the query parameters, and converts any that represent headers into real headers.
 func (r *request) checkQuery() error {
 	placeholder := r.op.body == streamBody && r.Query("x-amz-checksum-crc32") == placeholderChecksum
 	seen := inputSet{}
@@ -188,7 +188,7 @@ func (r *request) checkQuery() error {
 	return nil
 }
 
-// checkParameter checks a query parameter that does not stand for a header.
+// checkParameter checks a query parameter that does not represent a header.
 func (r *request) checkParameter(name, value string) error {
 	taken := r.op.takes(name) && !lists(gatedOnWrite, name)
 	switch {
@@ -198,7 +198,7 @@ func (r *request) checkParameter(name, value string) error {
 		// Web pages link to public objects with a cache buster such as ?v=2. It cannot be mistaken for a subresource,
 		// which has neither a value nor a digit in its name.
 		return nil
-	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // it would delete the object
+	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // would delete the object
 		return invalid("InvalidArgument", "Version id cannot be the empty string")
 	case taken && name == "partNumber":
 		if _, err := strconv.ParseInt(value, 10, 32); err != nil { // versitygw would let it overflow
@@ -210,7 +210,7 @@ func (r *request) checkParameter(name, value string) error {
 
 // moveToHeader turns a query parameter, given by its lowercase name, into a header.
 func (r *request) moveToHeader(name, value string) error {
-	// The framing of the body is decided before the signature is verified, so it has to be in real headers.
+	// The body's framing is determined before the signature is verified, so framing headers cannot come from the query.
 	taken := (r.op.takes(name) || lists(commonHeaders, name)) && !lists("x-amz-trailer x-amz-decoded-content-length", name)
 	if err := r.checkInput("query parameter", name, value, taken); err != nil {
 		return err

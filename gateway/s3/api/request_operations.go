@@ -33,8 +33,8 @@ type bodyKind int
 
 const (
 	noBody       bodyKind = iota
-	optionalBody          // a document that may be missing
-	requiredBody          // a document
+	optionalBody          // an optional document
+	requiredBody          // a required document
 	summedBody            // a document with Content-MD5 or another checksum
 	partsBody             // a document whose x-amz-checksum-* headers describe the object, not the document
 	streamBody            // object data
@@ -44,7 +44,7 @@ const (
 // ctl is the type whose methods are versitygw's controllers.
 type ctl = controllers.S3ApiController
 
-// by returns the function that serves an operation with one of versitygw's controllers.
+// by adapts a versitygw controller into an operation handler.
 func by(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
 	return func(r *request) (*response, error) { return controller(r.controller, r) }
 }

@@ -36,7 +36,7 @@ type (
 	}
 )
 
-// listed returns the function that serves a listing with one of versitygw's controllers, with times in milliseconds.
+// listed wraps a versitygw listing controller so that its timestamps include milliseconds.
 func listed(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
 	return func(r *request) (*response, error) {
 		res, err := controller(r.controller, r)

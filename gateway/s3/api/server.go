@@ -129,8 +129,8 @@ func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fibe
 	return appOf(inner)
 }
 
-// closeAfterChunks closes the connection after a request whose body has no length. versitygw may leave the end of such
-// a body unread, which would be parsed as the next request. minio-go sends empty objects like that.
+// closeAfterChunks closes the connection after a request whose body has no declared length. versitygw may leave the end
+// of such a body unread, which would be parsed as the next request. minio-go sends empty objects this way.
 func closeAfterChunks(ctx fiber.Ctx) error {
 	err := ctx.Next()
 	if ctx.Request().Header.ContentLength() == -1 {

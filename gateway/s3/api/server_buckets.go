@@ -19,7 +19,7 @@ import (
 // BucketSpec describes a bucket to create at startup, in the syntax of MinIO's images: NAME or NAME:POLICY.
 type BucketSpec struct {
 	Name   string
-	Policy string // what anonymous clients may do; empty for nothing
+	Policy string // anonymous access policy; empty for no access
 }
 
 // publicActions are the actions that each policy of a BucketSpec grants to anonymous clients.
@@ -50,7 +50,7 @@ func ParseBuckets(list string) ([]BucketSpec, error) {
 	return all, nil
 }
 
-// CreateBucket creates a bucket that belongs to the root user. It leaves an existing one as it is.
+// CreateBucket creates a bucket that belongs to the root user. An existing bucket is left unchanged.
 func (s *Server) CreateBucket(ctx context.Context, b BucketSpec) error {
 	acl, err := json.Marshal(auth.ACL{Owner: s.root})
 	if err != nil {

@@ -131,7 +131,7 @@ func (o *oldPresigned) newURI(ctx fiber.Ctx, path string, query url.Values, acce
 	return path + "?" + parameters + "&X-Amz-Signature=" + hex.EncodeToString(key)
 }
 
-// escape replaces the plus signs that Go uses to encode spaces with %20.
+// escape replaces "+", which Go uses to encode spaces, with "%20".
 func escape(encoded string) string { return strings.ReplaceAll(encoded, "+", "%20") }
 
 func sign(h func() hash.Hash, key []byte, text string) []byte {
@@ -152,7 +152,7 @@ func amazonHeaders(ctx fiber.Ctx) []string {
 	return all
 }
 
-// oldStringToSign returns the string that a version 2 signature in a URL signs.
+// oldStringToSign returns the string to sign for a version 2 presigned URL.
 func oldStringToSign(ctx fiber.Ctx, path string, query url.Values) string {
 	var parameters []string
 	for _, name := range signedParameters {

@@ -18,7 +18,7 @@ type regions struct {
 	handlers map[string]fasthttp.RequestHandler // by region
 }
 
-// maxRegions limits the memory that requests with made-up regions can take.
+// maxRegions limits the memory that requests with made-up regions can consume.
 const maxRegions = 16
 
 // handle is a middleware that forwards a request for a non-default region to that region's server.

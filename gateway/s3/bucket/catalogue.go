@@ -61,7 +61,7 @@ func (c *catalogue) get(name string) (*Bucket, int) {
 	return nil, c.changes
 }
 
-// keep caches a bucket, unless there has been a change since it was read.
+// keep caches a bucket, unless the catalogue has changed since the bucket was read.
 func (c *catalogue) keep(b *Bucket, changes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -332,7 +332,7 @@ func (b *space) empty(ctx context.Context) error {
 	return b.sweep(ctx, func(*garbage) bool { return true })
 }
 
-// errSame aborts an edit that would change nothing.
+// errSame aborts an edit that would be a no-op.
 var errSame = errors.New("the bucket has this state")
 
 // setState sets the state of a bucket's record.
@@ -353,7 +353,7 @@ func (b *space) setState(ctx context.Context, state string) error {
 	return err
 }
 
-// creationTime is the longest that creating a bucket can take.
+// creationTime is an upper bound on the time needed to create a bucket.
 const creationTime = 10 * time.Minute
 
 // finish completes interrupted bucket removals and rolls back interrupted creations.

@@ -20,9 +20,9 @@ type garbage struct {
 	Data   string    `json:"data"`
 	Listed bool      `json:"listed,omitempty"` // Data is a part list, and the parts' data is removed too
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
-	Needed string    `json:"needed,omitempty"` // with Upload: names the list of parts to keep
+	Needed string    `json:"needed,omitempty"` // with Upload: name of the list of parts to keep
 	After  time.Time `json:"after"`
-	Run    string    `json:"run"` // the run responsible for removing it, as long as that run is alive
+	Run    string    `json:"run"` // the run that is responsible for removal while it is alive
 }
 
 // cleaner removes garbage, including the leftovers of dead runs.
@@ -45,7 +45,7 @@ func newCleaner(s *Store) *cleaner {
 	return &cleaner{store: s, wake: make(chan struct{}, 1), due: map[string]time.Time{}, alive: map[string]sighting{}}
 }
 
-// expect records that a bucket will have garbage to remove at the given time.
+// expect records that a bucket has garbage that becomes removable at the given time.
 func (c *cleaner) expect(bucket string, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -147,7 +147,7 @@ func maxTime(a, b time.Time) time.Time {
 	return b
 }
 
-// sweep removes the garbage of a bucket for which due returns true.
+// sweep removes each of the bucket's garbage entries for which due returns true.
 func (b *space) sweep(ctx context.Context, due func(*garbage) bool) error {
 	team := new(errgroup.Group)
 	team.SetLimit(cleanParallel)
@@ -174,7 +174,7 @@ func (c *cleaner) isAlive(id string) bool {
 	return ok
 }
 
-// remove removes garbage, and then its row.
+// remove deletes garbage data and then its index entry.
 func (b *space) remove(ctx context.Context, row index.Row, g *garbage) error {
 	if err := b.removeGarbage(ctx, g); err != nil {
 		return fmt.Errorf("remove the data %s of %s/%s: %w", g.Data, b.Name, row.Key, err)
@@ -217,7 +217,7 @@ func removeData(ctx context.Context, pool client.Pool, name string) error {
 	return nil
 }
 
-// removeUpload removes the object of a completed or aborted upload, and the data of its unused parts.
+// removeUpload deletes a completed or aborted upload's object, along with the data of its unused parts.
 func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	_, err := b.pool.Apply(ctx, g.Data, new(client.Write).Exists().SetXattr(attrState, []byte(uploadEnded)))
 	if errors.Is(err, client.ErrNotFound) {

@@ -31,7 +31,7 @@ func dataID(name string) string {
 // dropTimeout limits how long a failed request spends removing its data.
 const dropTimeout = 5 * time.Second
 
-// nameKeyBytes is the maximum number of bytes of a key that are included in the name of its data object.
+// nameKeyBytes limits how many bytes of a key appear in its data object's name.
 const nameKeyBytes = 100
 
 // newName returns a unique name for a key's data object. The name starts with this run's ID.
@@ -89,7 +89,7 @@ func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs
 	return d, nil
 }
 
-// dropData removes data that no index entry has ever referenced. If it fails, a later sweep removes the data.
+// dropData removes data that no index entry has ever referenced. If the removal fails, a later sweep removes the data.
 func (b *space) dropData(ctx context.Context, name string) {
 	if name == "" {
 		return
@@ -109,7 +109,7 @@ type bodyReader struct {
 	size   int64
 	err    error
 	first  [1]byte
-	peeked bool // the field first holds a byte that was read from r but not yet returned
+	peeked bool // first holds a byte that was read from r but not yet returned
 }
 
 // peek reads the first byte, to find out whether the body is empty.

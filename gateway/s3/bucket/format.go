@@ -19,7 +19,7 @@ const (
 // ErrOlderGateway is returned by EnableKeyEncryption while a gateway that cannot decrypt secret keys may be running.
 var ErrOlderGateway = errors.New("a gateway of an older release is running, or stopped less than 3 minutes ago")
 
-// readFormat returns the format of a pool, or "" for a new one. It returns an error for a format of a newer release.
+// readFormat returns a pool's format, or "" for a new pool. It returns an error if the format is from a newer release.
 func readFormat(ctx context.Context, pool client.Pool) (string, error) {
 	has, err := pool.GetXattr(ctx, runsObject, attrFormat)
 	switch {

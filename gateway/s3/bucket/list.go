@@ -12,7 +12,7 @@ import (
 )
 
 // commonPrefix returns the part of a key that ends with the first delimiter after the prefix. It returns "" if there is
-// none, so the listing shows the key itself.
+// no such delimiter, in which case the listing shows the key itself.
 func (o *ListOptions) commonPrefix(key string) string {
 	if o.Delimiter == "" || !strings.HasPrefix(key, o.Prefix) {
 		return ""
@@ -24,8 +24,8 @@ func (o *ListOptions) commonPrefix(key string) string {
 	return key[:len(o.Prefix)+i+len(o.Delimiter)]
 }
 
-// start returns the position after which the listing starts. An After within a common prefix skips all keys with that
-// prefix, because an earlier page has already returned it.
+// start returns the position after which the listing starts. If After falls within a common prefix, all keys with that
+// prefix are skipped, because an earlier page already returned the prefix.
 func (o *ListOptions) start() index.Position {
 	if common := o.commonPrefix(o.After); common != "" {
 		return index.Position{Key: common, PastAll: true}
@@ -64,7 +64,7 @@ func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	return false, false
 }
 
-// listError converts an error that occurred during a listing into the error for the caller.
+// listError translates a listing error for the caller.
 func listError(bucket string, err error) error {
 	if errors.Is(err, index.ErrRemoved) {
 		return ErrNoBucket
@@ -143,7 +143,7 @@ func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions
 // placeOf returns a version's sort position, or "" if it sorts before all noncurrent versions of the key.
 func (b *space) placeOf(ctx context.Context, key, version string) (string, error) {
 	if version != nullVersion {
-		return version, nil // it may have been removed since the last page
+		return version, nil // the version may have been removed since the previous page
 	}
 	now, err := b.current(ctx, key)
 	if err != nil || now == nil || now.Version == "" {

@@ -50,8 +50,8 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	return o, nil
 }
 
-// dropUnnamed removes data after the index update that should have referenced it has failed. It keeps the data if the
-// update may have been applied.
+// dropUnnamed removes data that is unreferenced because its index update failed. It keeps the data if the update may
+// have been applied.
 func (b *space) dropUnnamed(ctx context.Context, name string, err error) {
 	if errors.Is(err, client.ErrUnknown) {
 		b.store.run.leave()
@@ -68,7 +68,7 @@ func checkKey(key string) error {
 	return index.CheckKey(key)
 }
 
-// checkNow returns an error if the current version of an object currently fails the conditions.
+// checkNow returns an error if the object's current version does not meet the conditions at this moment.
 func (b *space) checkNow(ctx context.Context, key string, c Conditions) error {
 	now, err := b.current(ctx, key)
 	if err != nil {
@@ -186,7 +186,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 }
 
 // Delete removes an object. In a versioned bucket it adds a delete marker, or removes the given version. It returns the
-// marker that it has added or removed, or the removed version. If there is nothing to remove, it returns a zero Object.
+// marker or version that was added or removed. If there is nothing to remove, it returns a zero Object.
 func (s *Store) Delete(ctx context.Context, bucket, key, version string, c Conditions) (Object, error) {
 	return s.remove(ctx, bucket, key, version, func(v *versions) error {
 		if c == (Conditions{}) {

@@ -78,7 +78,7 @@ type partLists struct {
 	parts int               // number of parts in all lists
 }
 
-// keptParts is how many parts are cached, in lists of up to 10,000. Each part takes a few hundred bytes.
+// keptParts limits the total number of cached parts. A list has up to 10,000 parts, each taking a few hundred bytes.
 const keptParts = 50_000
 
 func (l *partLists) get(name string) []Part {
@@ -87,7 +87,7 @@ func (l *partLists) get(name string) []Part {
 	return l.lists[name]
 }
 
-// keep caches a list, evicting all others if there are too many parts.
+// keep caches a list, evicting all others if the cache would hold too many parts.
 func (l *partLists) keep(name string, parts []Part) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,8 +100,8 @@ func (l *partLists) keep(name string, parts []Part) {
 	l.lists[name] = parts
 }
 
-// PartOf returns the offset and the length of a part of an object, counted from 1, and its checksums. It returns
-// ErrPart if the object has fewer parts. An object that was not a multipart upload has one.
+// PartOf returns the offset, length and checksums of an object's part. Parts are numbered from 1, and an object that
+// was not uploaded in parts has exactly one. It returns ErrPart if there is no such part.
 func (s *Store) PartOf(ctx context.Context, bucket string, o Object, number int) (offset int64, p Part, err error) {
 	if o.Parts == 0 {
 		if number != 1 {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// A reader prefetches chunks, so that the cluster keeps working while the client receives. Every reader is always
+// A reader prefetches chunks, so that cluster reads overlap with sending data to the client. Every reader is always
 // allowed to request its first chunk. Further chunks count against a shared limit, because thousands of readers would
 // otherwise exhaust memory.
 const (
@@ -37,7 +37,7 @@ type reader struct {
 	left    []byte   // unread bytes of now
 }
 
-// chunk is a part of an extent that was requested.
+// chunk is a piece of an extent for which a read has been issued.
 type chunk struct {
 	data   []byte
 	done   chan struct{} // closed when the data has arrived or err is set

@@ -15,8 +15,8 @@ import (
 )
 
 // runsObject is the object, in the default namespace, that registers gateway runs. Its omap has an entry run/ID for
-// each run that is alive or has left something behind, and an entry wrote/ID/BUCKET for each bucket that the run has
-// written to.
+// each run that is alive or still needs cleanup, and an entry wrote/ID/BUCKET for each bucket that the run has written
+// to.
 const (
 	runsObject = "runs"
 	rowRun     = "run/"
@@ -33,7 +33,7 @@ type run struct {
 	pool  client.Pool // the default namespace
 	times times
 	names atomic.Uint64 // number of names generated
-	left  atomic.Bool   // this run may have left old unreferenced data
+	left  atomic.Bool   // this run may have left behind old unreferenced data
 
 	mu      sync.Mutex
 	id      string
@@ -77,7 +77,7 @@ func newRun(pool client.Pool, t times) *run {
 	return &run{pool: pool, times: t, id: randomText(10), buckets: map[string]*touched{}}
 }
 
-// now returns the run's ID and start time.
+// now returns the run's current ID and start time.
 func (r *run) now() (id string, begun time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,7 +148,7 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether the data is certainly still this run's, meaning that no other run can have treated it as
+// owns reports whether this run is guaranteed to still own the data, meaning that no other run can have treated it as
 // abandoned. It measures the time since the last heartbeat on both the monotonic and the wall clock, because the
 // monotonic clock may stop during suspend and the wall clock may be stepped.
 func (r *run) owns(data string) bool {
@@ -194,7 +194,7 @@ func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	return forgetRun(ctx, r.pool, id, garbage)
 }
 
-// rowsAtOnce is how many rows one request removes.
+// rowsAtOnce is the number of entries removed per request.
 const rowsAtOnce = 500
 
 // forgetRun removes a run's entries. If keep lists any buckets, their entries and the run's own entry are retained.

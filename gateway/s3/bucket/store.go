@@ -81,7 +81,8 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 // closeTimeout limits how long Close takes.
 const closeTimeout = 10 * time.Second
 
-// Close stops the background work. Another Store, either already open or opened later, takes over any unfinished work.
+// Close stops the background work. Any unfinished work is taken over by another Store, whether it is already open or
+// opened later.
 func (s *Store) Close() error {
 	s.stop()
 	s.work.Wait()
@@ -107,8 +108,7 @@ func (s *Store) space(ctx context.Context, name string) (*space, error) {
 	return s.spaceOf(b)
 }
 
-// spaceOf returns the namespace and the index of a bucket. All callers share one index, so that it can batch their
-// changes.
+// spaceOf returns a bucket's namespace and index. All callers share one Index, so that their changes can be batched.
 func (s *Store) spaceOf(b *Bucket) (*space, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

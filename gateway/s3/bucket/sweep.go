@@ -91,11 +91,11 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 }
 
 // unnamedFor bounds the age of a dead run's unreferenced data, measured back from the run's last heartbeat. The bound
-// does not apply if the run recorded that it left older data. It exceeds both the duration of any index request and any
-// clock skew.
+// does not apply if the run recorded that it left older data. It is longer than both the duration of any index request
+// and any clock skew.
 const unnamedFor = time.Hour
 
-// findData marks a dead run's unreferenced data as garbage.
+// findData finds a dead run's unreferenced data and marks it as garbage.
 func (s *Store) findData(ctx context.Context, id string, row runRow) error {
 	team, ctx := errgroup.WithContext(ctx)
 	team.SetLimit(cleanParallel)

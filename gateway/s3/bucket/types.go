@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The errors that callers branch on.
+// Sentinel errors returned by this package.
 var (
 	ErrNoBucket     = errors.New("the bucket does not exist")
 	ErrBucketExists = errors.New("the bucket exists")
@@ -48,8 +48,8 @@ type Bucket struct {
 type Object struct {
 	Key      string            `json:"-"`
 	Version  string            `json:"version,omitempty"` // empty: the null version
-	Latest   bool              `json:"-"`                 // it is the current version
-	Marker   bool              `json:"marker,omitempty"`  // it is a delete marker
+	Latest   bool              `json:"-"`                 // whether this is the current version
+	Marker   bool              `json:"marker,omitempty"`  // whether this is a delete marker
 	Size     int64             `json:"size"`
 	ETag     string            `json:"etag,omitempty"` // without quotes
 	Modified time.Time         `json:"modified"`
@@ -90,7 +90,7 @@ type Part struct {
 	Data      string            `json:"data"` // the Zeph object with the data
 }
 
-// ListOptions select a part of a listing.
+// ListOptions selects the range of a listing.
 type ListOptions struct {
 	Prefix    string
 	Delimiter string

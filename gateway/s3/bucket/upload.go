@@ -21,14 +21,14 @@ import (
 // When the upload is completed or aborted, its index entry is deleted, and the cleaner removes the object and the
 // unused parts.
 
-// attrState is the attribute of an upload's object. Parts can be added while it is uploadOpen.
+// attrState is the xattr that holds an upload's state. Parts can be added only while its value is uploadOpen.
 const (
 	attrState   = "s3.state"
 	uploadOpen  = "open"
 	uploadEnded = "ended"
 )
 
-// The limits of S3.
+// Limits defined by S3.
 const (
 	maxParts    = 10_000
 	minPartSize = 5 << 20 // applies to all parts but the last
@@ -148,8 +148,8 @@ func (b *space) addPart(ctx context.Context, u *Upload, p *Part) error {
 	return err
 }
 
-// partsAfter returns a limited number of an upload's parts, starting after the given omap key. If a part number occurs
-// several times, only the newest part with that number is returned.
+// partsAfter returns up to limit of an upload's parts, starting after the given part number. If a part was uploaded
+// several times, only the newest copy is returned.
 func (b *space) partsAfter(ctx context.Context, u *Upload, after, limit int) ([]Part, error) {
 	var parts []Part
 	for row, err := range b.pool.Omap(ctx, u.Data, fmt.Sprintf("%05d~", after)) {
@@ -278,8 +278,8 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 	return o, nil
 }
 
-// choose returns the stored parts that a completion request lists. Both lists are sorted by part number. All parts but
-// the last must be at least the minimum size.
+// choose returns the stored parts that match those named in a completion request. Both lists are sorted by part number.
+// All parts but the last must be at least the minimum size.
 func choose(named, stored []Part, size int64) ([]Part, error) {
 	if len(named) == 0 {
 		return nil, fmt.Errorf("%w: the request names no parts", ErrPart)

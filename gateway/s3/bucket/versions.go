@@ -19,7 +19,7 @@ type versions struct {
 	b       *space
 	rows    *index.Rows
 	key     string
-	current *current  // nil: there is no version of any kind
+	current *current  // nil if the key has no versions at all
 	due     time.Time // when the first data discarded by this change can be removed; zero if there is none
 	now     []garbage // discarded data that is removed immediately
 }
@@ -88,7 +88,7 @@ func parseCurrent(key string, value []byte) (*current, error) {
 	return c, nil
 }
 
-// object returns the current version, and nil if there is none or if it is a delete marker.
+// object returns the current version, or nil if there is none or it is a delete marker.
 func (v *versions) object() *Object {
 	if v.current == nil || v.current.Marker {
 		return nil
@@ -96,7 +96,7 @@ func (v *versions) object() *Object {
 	return &v.current.Object
 }
 
-// set sets a row to the JSON of a value.
+// set stores a value in a row as JSON.
 func (v *versions) set(kind byte, sub string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
@@ -109,7 +109,7 @@ func (v *versions) set(kind byte, sub string, value any) error {
 	return nil
 }
 
-// name makes o the current version, unless its data may be gone.
+// name makes o the current version, after confirming that its data still exists.
 func (v *versions) name(ctx context.Context, o *Object) error {
 	if err := v.confirm(ctx, o.Data); err != nil {
 		return err
@@ -196,7 +196,7 @@ func (v *versions) discard(o *Object) error {
 }
 
 // discardData schedules data for removal. A full cluster cannot store the garbage entry, so in that case the data is
-// removed immediately: readers in progress get an error, but space is freed.
+// removed immediately: in-flight reads fail, but space is freed.
 func (v *versions) discardData(g garbage) error {
 	if v.rows.Full() {
 		v.now = append(v.now, g)

@@ -21,7 +21,7 @@ const (
 	maxRanges     = 200     // maximum number of rows read per request
 )
 
-// batch is a group of changes to one shard that are written together.
+// batch is a group of changes that are written to one shard in a single request.
 type batch struct {
 	shard   *shard
 	changes []*change
@@ -32,7 +32,7 @@ type batch struct {
 	mark    string                // the mark of a removal in progress
 	writers map[string][]byte     // shard attributes that record each Index's last write
 
-	many   bool                         // the shard has rejected a write because it has too many rows
+	many   bool                         // the shard is at its row limit and has rejected a write
 	full   bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
 	unread map[string]bool              // omap keys whose following row still has to be read
 	writes map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
@@ -150,7 +150,7 @@ func (b *batch) fetch(ctx context.Context) error {
 	return b.shard.callOff(ctx, b.mark)
 }
 
-// setAttrs sets the fields that come from attributes.
+// setAttrs updates the batch's fields from the shard's xattrs.
 func (b *batch) setAttrs(attrs map[string][]byte) {
 	b.mark, b.writers = string(attrs[attrMark]), map[string][]byte{}
 	for name, value := range attrs {
@@ -213,7 +213,7 @@ func (b *batch) write(ctx context.Context) (done bool, err error) {
 	return true, err
 }
 
-// isConflict reports whether nothing was written because a condition was not met.
+// isConflict reports whether a write was rejected because its precondition failed.
 func isConflict(err error) bool {
 	return !errors.Is(err, client.ErrUnknown) &&
 		(errors.Is(err, client.ErrMismatch) || errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrExists))

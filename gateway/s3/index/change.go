@@ -20,7 +20,7 @@ type shard struct {
 	waiting []*change
 	running bool // a writer goroutine is running
 
-	// The other fields belong to that goroutine.
+	// The remaining fields are owned by the writer goroutine.
 	version client.Version // the object's version after this Index's last write; zero if unknown
 	writes  uint64         // number of writes started
 }
@@ -96,7 +96,7 @@ func (s *shard) leave(ctx context.Context, c *change) error {
 	return fmt.Errorf("change the index: %w: %w", client.ErrUnknown, ctx.Err())
 }
 
-// run writes the waiting changes.
+// run writes the queued changes.
 func (s *shard) run() {
 	for {
 		s.mu.Lock()
@@ -110,7 +110,7 @@ func (s *shard) run() {
 		s.waiting = slices.Delete(s.waiting, 0, n)
 		s.mu.Unlock()
 
-		err := b.run(context.Background()) // each request to the cluster has a time limit
+		err := b.run(context.Background()) // each cluster request has its own timeout
 		if len(b.rest) > 0 {
 			s.mu.Lock()
 			s.waiting = slices.Concat(b.rest, s.waiting)

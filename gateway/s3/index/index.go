@@ -37,7 +37,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// The errors of this package that callers branch on.
+// Sentinel errors returned by this package.
 var (
 	ErrNotEmpty = errors.New("the index has rows")
 	ErrRemoved  = errors.New("the index does not exist")
@@ -50,8 +50,8 @@ type Index struct {
 	shards []*shard
 }
 
-// shardName returns the name of the object of a shard. It contains the number of shards, because that number determines
-// which rows the shard holds.
+// shardName returns a shard's object name. The name includes the shard count, which determines which rows the shard
+// holds.
 func shardName(i, shards int) string { return fmt.Sprintf("index.%dof%d", i, shards) }
 
 // pool is the subset of client.Pool that an Index uses, so that tests can inject faults.
@@ -79,7 +79,7 @@ type Row struct {
 	Value []byte
 }
 
-// shard returns the shard with the rows of a key.
+// shard returns the shard that holds a key's rows.
 func (x *Index) shard(key string) *shard { return x.shards[shardOf(key, len(x.shards))] }
 
 // each calls f for all elements concurrently and returns the first error.
@@ -99,7 +99,7 @@ func (x *Index) Create(ctx context.Context) error {
 	})
 }
 
-// Get returns the value of a row, and nil if there is none.
+// Get returns a row's value, or nil if the row does not exist.
 func (x *Index) Get(ctx context.Context, kind byte, key, sub string) ([]byte, error) {
 	if err := CheckKey(key); err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// The limits of a row, in bytes.
+// Row size limits, in bytes.
 const (
 	MaxKey   = 1000
 	MaxSub   = store.MaxRowKey - MaxKey - 3 // 3 bytes for the kind and the zero bytes after key and sub
@@ -31,7 +31,7 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// rowKey returns the key of a row in the omap of its shard. Keys in an omap must be UTF-8.
+// rowKey returns a row's omap key within its shard. Omap keys must be UTF-8.
 //
 // The result ends with a zero byte, which cannot occur in key or sub. Dropping that byte gives the string that sorts
 // immediately before the row's key, so a read of the rows after that string starts with this row.
@@ -43,7 +43,7 @@ func rowKey(kind byte, key, sub string) string {
 	return k
 }
 
-// parseRow returns the row that an omap has under a key.
+// parseRow converts an omap entry to a Row.
 func parseRow(omapKey string, value []byte) (Row, error) {
 	key, sub, ok := strings.Cut(omapKey, "\x00")
 	if !ok || key == "" || sub != "" && !strings.HasSuffix(sub, "\x00") {
@@ -52,8 +52,8 @@ func parseRow(omapKey string, value []byte) (Row, error) {
 	return Row{Kind: key[0], Key: key[1:], Sub: strings.TrimSuffix(sub, "\x00"), Value: value}, nil
 }
 
-// shardOf returns the shard with the rows of a key. The result must never change, because it determines where rows are
-// stored.
+// shardOf returns the index of the shard that holds a key's rows. The result must never change, because it determines
+// where rows are stored.
 func shardOf(key string, shards int) int {
 	h := fnv.New64a()
 	h.Write([]byte(key))
@@ -87,7 +87,8 @@ func possible(text string) string {
 	return text
 }
 
-// afterPrefix returns the lowest string that sorts after all strings with a prefix. The prefix starts with a kind.
+// afterPrefix returns the lowest string that sorts after all strings with the given prefix, which must start with a
+// kind byte.
 func afterPrefix(prefix string) string {
 	for {
 		last, n := utf8.DecodeLastRuneInString(prefix)

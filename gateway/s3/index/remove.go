@@ -27,7 +27,7 @@ func (s *shard) state(ctx context.Context, ranges ...client.OmapRange) (*client.
 	return now, err
 }
 
-// stateIfEmpty reads the attributes of a shard. It returns ErrNotEmpty if there are rows of the given kinds.
+// stateIfEmpty reads a shard's attributes. It returns ErrNotEmpty if there are rows of the given kinds.
 func (s *shard) stateIfEmpty(ctx context.Context, kinds []byte) (*client.State, error) {
 	var ranges []client.OmapRange
 	for _, kind := range kinds {

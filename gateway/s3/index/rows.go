@@ -18,11 +18,11 @@ type Rows struct {
 	// earlier holds the entries written by earlier changes in the batch, by omap key. A nil value means removed.
 	earlier  map[string][]byte
 	mine     map[string][]byte // like earlier, but for the entries written by this change
-	unread   bool              // a row was requested that was not read yet
-	borrowed bool              // a row was requested that an earlier change writes
+	unread   bool              // the change requested a row that has not been read yet
+	borrowed bool              // the change requested a row that an earlier change writes
 }
 
-// Get returns the value of a row, and nil if there is none.
+// Get returns a row's value, or nil if the row does not exist.
 func (r *Rows) Get(kind byte, sub string) ([]byte, error) {
 	k := rowKey(kind, r.key, sub)
 	if value, ok := r.written(k); ok {
@@ -65,13 +65,13 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 	return parseRow(row.Key, row.Value)
 }
 
-// Full reports whether space has run out, so that a change can succeed only if it does nothing but remove rows.
+// Full reports whether space has run out, in which case only changes that purely remove rows can succeed.
 func (r *Rows) Full() bool { return r.batch.full }
 
 // Set sets a row. A nil value removes it.
 func (r *Rows) Set(kind byte, sub string, value []byte) { r.mine[rowKey(kind, r.key, sub)] = value }
 
-// written returns a row that this change or an earlier one writes.
+// written returns the pending value of a row written by this change or an earlier one in the batch.
 func (r *Rows) written(omapKey string) (value []byte, ok bool) {
 	if value, ok = r.mine[omapKey]; ok {
 		return value, true

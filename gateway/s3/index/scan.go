@@ -17,8 +17,7 @@ type Position struct {
 	PastAll  bool   // after all keys with the prefix Key
 }
 
-// The sizes of the pages in which a scan reads a shard. Pages grow while all of their rows are used, and shrink when
-// the scan skips rows.
+// Page sizes for scanning a shard. Pages grow while all of their rows are used, and shrink when the scan skips rows.
 const (
 	firstPage = 100
 	maxPage   = 1000
@@ -64,7 +63,7 @@ func (s *Scan) Expect(rows int) *Scan {
 	return s
 }
 
-// SkipTo moves the scan forward to a position, from within a loop over Rows.
+// SkipTo advances the scan to a position. It is meant to be called from a loop over Rows.
 func (s *Scan) SkipTo(p Position) {
 	s.from = max(s.from, p.from(s.kind))
 	s.skips++

@@ -30,15 +30,15 @@ type Server struct {
 	SecretKey string
 	Region    string
 
-	// Cluster is the cluster with the buckets. It has one monitor and the OSDs osd.0, osd.1 and osd.2: Cluster.Kill
-	// stops one, and Cluster.Restart starts it again.
+	// Cluster is the cluster that stores the buckets. It has one monitor and the OSDs osd.0, osd.1 and osd.2:
+	// Cluster.Kill stops one, and Cluster.Restart starts it again.
 	Cluster *zephtest.Cluster
 
 	t    testing.TB
 	keys api.Keys
 }
 
-// Pool is the name of the pool with the buckets.
+// Pool is the name of the pool that holds the buckets.
 const Pool = "s3"
 
 // Option changes how Start starts the server.
@@ -98,8 +98,8 @@ func (s *Server) Environ() []string {
 	}
 }
 
-// User creates an entity of the cluster, such as client.app, and returns an access key for it. osd gives the entity's
-// OSD caps, such as "allow rw pool=s3 namespace=photos" for the bucket photos.
+// User creates a cluster entity, such as client.app, and returns an access key for it. osd gives the entity's OSD caps,
+// such as "allow rw pool=s3 namespace=photos" for the bucket photos.
 func (s *Server) User(entity, osd string) api.Credentials {
 	s.t.Helper()
 	s.Cluster.Command(nil, "auth get-or-create", client.Args{"name": entity, "key": auth.NewKey().Text(), "mon": "allow r", "osd": osd})

@@ -55,8 +55,8 @@ func variablesOf(f *pflag.Flag) []string {
 	return append([]string{"ZEPH_S3_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))}, ofMinIO[f.Name]...)
 }
 
-// unknownVariables returns the names of the variables that look like settings but set no flag. They are not treated as
-// errors, because compose files and Kubernetes services define variables with these prefixes, too.
+// unknownVariables returns the names of the variables that look like settings but set no flag. Such variables are not
+// errors, because compose files and Kubernetes services define variables with the same prefixes.
 func unknownVariables(flags *pflag.FlagSet, environ []string) []string {
 	var known, unknown []string
 	flags.VisitAll(func(f *pflag.Flag) { known = append(known, variablesOf(f)...) })
@@ -70,8 +70,8 @@ func unknownVariables(flags *pflag.FlagSet, environ []string) []string {
 	return unknown
 }
 
-// variable returns the value of the environment variable NAME, or the line in the file named by NAME_FILE, or "" if
-// neither is set.
+// variable returns the value of the environment variable NAME, or the line read from the file named by NAME_FILE, or ""
+// if neither is set.
 func variable(name string) (string, error) {
 	if value := os.Getenv(name); value != "" {
 		return value, nil

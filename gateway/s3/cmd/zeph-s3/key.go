@@ -171,8 +171,8 @@ func oneArg(name string) cobra.PositionalArgs {
 	}
 }
 
-// withKeys returns the run function for a command that works on the access keys in the pool that find returns. arg is
-// the command's argument.
+// withKeys returns the run function for a command that operates on access keys. find supplies the pool that holds the
+// keys, and arg is the command's argument.
 func (c *cluster) withKeys(find func(context.Context, *client.Client) (client.Pool, error),
 	f func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, arg string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
@@ -194,7 +194,7 @@ func (c *cluster) withKeys(find func(context.Context, *client.Client) (client.Po
 	}
 }
 
-// existingPool returns the pool with the buckets.
+// existingPool returns the pool that holds the buckets.
 func (c *cluster) existingPool(ctx context.Context, cl *client.Client) (client.Pool, error) {
 	pool, err := cl.Pool(ctx, c.pool)
 	if errors.Is(err, client.ErrNoPool) {

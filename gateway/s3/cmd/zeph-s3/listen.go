@@ -36,10 +36,10 @@ type certificate struct {
 
 	mu     sync.Mutex
 	loaded *tls.Certificate
-	at     time.Time // the later modification time of the two loaded files
+	at     time.Time // the newer of the two files' modification times when loaded
 }
 
-// listener returns l with TLS, or l itself if there is no certificate.
+// listener wraps l in TLS, or returns l unchanged if there is no certificate.
 func (c *certificate) listener(l net.Listener) (net.Listener, error) {
 	if c.cert == "" && c.key == "" {
 		return l, nil
@@ -54,7 +54,7 @@ func (c *certificate) listener(l net.Listener) (net.Listener, error) {
 }
 
 // get returns the certificate. If the new files cannot be used, perhaps because only one has been replaced so far, it
-// returns the old one.
+// returns the old certificate.
 func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -24,7 +24,7 @@ func command() *cobra.Command {
 	return root
 }
 
-// cluster selects a cluster, and the pool with the buckets.
+// cluster selects a cluster and the pool that holds the buckets.
 type cluster struct {
 	file, name, keyring string
 	pool                string

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// settings are the settings of a server.
+// settings holds the server's configuration.
 type settings struct {
 	cluster
 	listen  string
@@ -147,8 +147,8 @@ func (s *settings) checkNames() error {
 	return nil
 }
 
-// endTimeout limits how long the server waits for its requests at shutdown, and then for its store. The two together
-// fit within the grace period that a process gets to exit.
+// endTimeout limits each of the two shutdown waits: first for in-flight requests, then for the store. Together they fit
+// within a process's shutdown grace period.
 const endTimeout = 2 * time.Second
 
 // closeStore stops the store's background work. If the cluster does not respond, that work is left to other servers.
@@ -178,7 +178,7 @@ func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Poo
 	return err
 }
 
-// findPool returns the pool with the buckets. It creates the pool if it is missing.
+// findPool returns the pool that holds the buckets, creating it if necessary.
 func (c *cluster) findPool(ctx context.Context, cl *client.Client) (client.Pool, error) {
 	pool, err := cl.Pool(ctx, c.pool)
 	if !errors.Is(err, client.ErrNoPool) {
