@@ -13,7 +13,7 @@ type Core interface {
 	Step(now Time, ev Event) []Effect
 }
 
-// Event is something that happened. This package defines the common kinds; each core adds its own.
+// Event is an input to a core. This package defines the common kinds; each core adds its own.
 type Event any
 
 // Effect is an action that a core asks its world to execute.
@@ -25,7 +25,7 @@ type Time struct {
 	Wall osdmap.UnixMilli // wall clock; for display and timestamps only, because it may jump
 }
 
-// After reports whether t is at or past a monotonic instant.
+// After reports whether t is at or after the given monotonic time.
 func (t Time) After(at time.Duration) bool { return t.Mono >= at }
 
 // Next returns when periodic work with the given interval is next due. The result is a multiple of the interval,
@@ -61,7 +61,7 @@ type SetTimer struct {
 	At  time.Duration // monotonic
 }
 
-// Fired reports that a timer has expired, possibly long ago.
+// Fired reports that a timer has expired. It may be delivered long after the expiry.
 type Fired struct {
 	Key any
 }
@@ -76,12 +76,12 @@ type Log struct {
 // Level is the severity of a log line. The values are the same as in log/slog.
 type Level int
 
-// The levels.
+// Log levels.
 const (
-	Debug Level = -4 // each message
-	Info  Level = 0  // a change of state
-	Warn  Level = 4  // a fault that the daemon has handled
-	Error Level = 8  // a fault that an operator must handle
+	Debug Level = -4 // per-message detail
+	Info  Level = 0  // state changes
+	Warn  Level = 4  // faults that the daemon has handled
+	Error Level = 8  // faults that need an operator
 )
 
 // Exit terminates the daemon. A nil Err means success.

@@ -6,7 +6,7 @@ import "zeph/pkg/wire"
 // peers, and then returns Exit. The world waits only a limited time for that Exit.
 type Stop struct{}
 
-// Ready reports that the daemon is now serving. Cores return it once.
+// Ready reports that the daemon has started serving. A core emits it only once.
 type Ready struct{}
 
 // Rename gives the daemon a new gid, so that its peers treat it as a new incarnation. The addresses stay the same.
@@ -15,7 +15,7 @@ type Ready struct{}
 // calls fail with ErrReset. The core must still complete the requests that arrived over old sessions, but the replies
 // are not sent. Messages to the old gid that have not arrived yet are discarded.
 //
-// Before its first Rename a daemon has the gid that its world chose. An OSD stores a new gid, then renames itself, and
+// Until its first Rename, a daemon uses the gid chosen by its world. An OSD stores a new gid, then renames itself, and
 // then boots (protocol 1.1 to 1.4).
 type Rename struct {
 	GID wire.GID

@@ -6,7 +6,7 @@ import "zeph/pkg/wire"
 // messages of one session wait in the same lane, and so does that session's SessionReset.
 type Lane uint8
 
-// The lanes, most urgent first.
+// Lanes, in order of decreasing urgency.
 const (
 	Urgent      Lane = iota // maps, peering, leases, acks, commits, timers
 	Replication             // writes to replicas
@@ -15,7 +15,7 @@ const (
 	lanes
 )
 
-// LaneOf returns the lane that an event waits in.
+// LaneOf returns the lane in which an event is queued.
 func LaneOf(ev Event) Lane {
 	switch ev := ev.(type) {
 	case Received:
@@ -46,13 +46,13 @@ var share = [lanes]int{Urgent: 64, Replication: 32, Clients: 32, Background: 8}
 // MaxTurn is the maximum number of events in one turn.
 const MaxTurn = 64
 
-// Inbox holds the events that wait for a core. It is not safe for concurrent use.
+// Inbox queues events for a core. It is not safe for concurrent use.
 type Inbox struct {
 	waiting [lanes]waiting
 	n       int
 }
 
-// waiting is the queue of one lane. It reuses its memory, but releases it when a long queue has become empty.
+// waiting is one lane's queue. It reuses its buffer, but frees it once a long queue has drained.
 type waiting struct {
 	all  []Event
 	next int
@@ -87,8 +87,8 @@ func (in *Inbox) Put(ev Event) {
 // Len returns the number of waiting events.
 func (in *Inbox) Len() int { return in.n }
 
-// Take appends the events of the next turn to dst. A few events of each turn are reserved for the less urgent lanes, so
-// that many urgent events do not starve them.
+// Take appends the events of the next turn to dst. Each turn reserves a few slots for the less urgent lanes, so that a
+// flood of urgent events cannot starve them.
 func (in *Inbox) Take(dst []Event) []Event {
 	left := MaxTurn
 	for l := Urgent; l < lanes; l++ {

@@ -2,14 +2,14 @@ package core
 
 import "zeph/pkg/wire"
 
-// Machine is a state machine that computes a state from the commands of a replicated log. The state is a pure function
-// of those commands. A State is never modified, so callers may retain it.
+// Machine is a state machine driven by a replicated log. Its state is a pure function of the log's commands. A State is
+// never modified, so callers may retain it.
 type Machine interface {
-	// New returns the state before the first command.
+	// New returns the initial state, before any command has been applied.
 	New() State
 
-	// Apply returns the state after one more command, and the result for the proposer. It must not fail: an invalid
-	// command changes nothing, and the result gives the reason.
+	// Apply applies one command and returns the new state along with the result for the proposer. It must not fail: an
+	// invalid command changes nothing, and the result gives the reason.
 	Apply(s State, index uint64, command []byte) (State, any)
 
 	// Encode and Decode convert a state to and from the bytes of a snapshot.
@@ -20,7 +20,7 @@ type Machine interface {
 // State is a state of a Machine. It may also implement Excluder.
 type State any
 
-// Excluder is a State that permanently excludes members, because the log was recovered without them.
+// Excluder is a State that can permanently exclude members, namely those left out when the log was recovered.
 type Excluder interface {
 	Excludes(member string) bool
 }
@@ -44,13 +44,13 @@ type Proposed struct {
 	Outcome Outcome
 	Index   uint64 // position of the command in the log
 	Result  any    // result of Machine.Apply, if committed
-	Err     error  // the reason, if not committed
+	Err     error  // why the proposal was not committed
 }
 
 // Outcome is the result of a proposal.
 type Outcome uint8
 
-// The outcomes.
+// Proposal outcomes.
 const (
 	Committed Outcome = iota + 1 // the command is committed, and its Applied event has been delivered locally
 	// Refused means that the command will never be applied, because this member is not the leader or its queue is full.
@@ -69,8 +69,8 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// Leading reports which member is the leader, as far as this member knows. The event may arrive late, cover several
-// changes, or be lost.
+// Leading reports this member's view of who the leader is. The event may be delayed or lost, and may coalesce several
+// changes.
 type Leading struct {
 	Term   uint64
 	Me     bool        // this member is the leader, so it may propose
@@ -84,16 +84,16 @@ type Applied struct {
 	State    State
 }
 
-// Members lists the members of the log. It is delivered at startup and after each change.
+// Members lists the members of the consensus group. It is delivered at startup and after each change.
 type Members struct {
 	Members []Member
 }
 
-// Member is a member of the log.
+// Member is a member of the consensus group that replicates the log.
 type Member struct {
 	Name  string // name of the monitor, such as "a"
 	ID    string // name and store UUID, so a monitor that loses its data directory returns as a different member
-	Addr  string // endpoint of its control class
+	Addr  string // the member's control-class endpoint
 	Voter bool
 }
 
@@ -118,7 +118,7 @@ type ChangeMembers struct {
 // MemberAction selects what ChangeMembers does.
 type MemberAction uint8
 
-// The actions.
+// Membership actions.
 const (
 	AddMember MemberAction = iota + 1
 	RemoveMember

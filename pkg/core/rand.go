@@ -21,7 +21,7 @@ func RandFor(seed uint64, name string) *Rand {
 	return r
 }
 
-// Uint64 returns the next number.
+// Uint64 returns the next pseudorandom number.
 func (r *Rand) Uint64() uint64 {
 	const mulHi, mulLo = 2549297995355413924, 4865540595714422341
 	const incHi, incLo = 6364136223846793005, 1442695040888963407
@@ -33,7 +33,7 @@ func (r *Rand) Uint64() uint64 {
 	return bits.RotateLeft64(hi^lo, -int(hi>>58))
 }
 
-// IntN returns a number from 0 to n-1, each with the same probability. It panics if n is not positive.
+// IntN returns a uniformly distributed number in [0, n). It panics if n is not positive.
 func (r *Rand) IntN(n int) int {
 	if n <= 0 {
 		panic("core: IntN: n must be positive")
@@ -42,5 +42,5 @@ func (r *Rand) IntN(n int) int {
 	return int(hi)
 }
 
-// Chance returns true with a probability of perMillion in a million.
+// Chance returns true with probability perMillion/1,000,000.
 func (r *Rand) Chance(perMillion int) bool { return r.IntN(1_000_000) < perMillion }

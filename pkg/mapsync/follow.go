@@ -12,11 +12,11 @@ import (
 // epoch. The zero value is ready for use.
 type Follower struct {
 	mentioned osdmap.Epoch // newest epoch that any message mentioned
-	misses    int          // consecutive replies from monitors that do not have that epoch
+	misses    int          // consecutive monitor replies that lacked the mentioned epoch
 
 	whole bool         // a whole map is being fetched
-	epoch osdmap.Epoch // epoch of the whole map; 0 (the newest) until the first part has arrived
-	parts []byte       // the parts of the whole map that have arrived
+	epoch osdmap.Epoch // epoch of the full map; 0 (meaning the newest) until the first part arrives
+	parts []byte       // parts of the full map received so far
 }
 
 // Mentioned returns the newest epoch that any message has mentioned.
@@ -53,18 +53,18 @@ func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 // requester needs a whole map.
 func Trimmed(r *wire.GetMapsReply, has osdmap.Epoch) bool { return r.Oldest > has+1 }
 
-// BeginWhole starts fetching the whole map of an epoch, or the newest map if e is 0.
+// BeginWhole starts fetching the full map for epoch e, or the newest map if e is 0.
 func (f *Follower) BeginWhole(e osdmap.Epoch) { f.whole, f.epoch, f.parts = true, e, nil }
 
-// EndWhole drops the parts of a whole map, so that changes are requested again.
+// EndWhole abandons a full-map fetch and discards its parts, so that changes are requested again.
 func (f *Follower) EndWhole() { f.whole, f.epoch, f.parts = false, 0, nil }
 
-// FetchesWhole reports whether a whole map is being fetched.
+// FetchesWhole reports whether a full map is being fetched.
 func (f *Follower) FetchesWhole() bool { return f.whole }
 
-// AddPart adds the reply to a request for a whole map. It returns the encoded map if it is now complete, and nil if
-// more parts are needed. It returns an error if the part is inconsistent with the map being fetched. The fetch ends
-// when AddPart returns either the map or an error.
+// AddPart adds the part from a reply to the full map being assembled. It returns the encoded map if it is now complete,
+// and nil if more parts are needed. It returns an error if the part is inconsistent with the map being fetched. The
+// fetch ends when AddPart returns either the map or an error.
 func (f *Follower) AddPart(r *wire.GetMapsReply, part []byte) ([]byte, error) {
 	if f.epoch == 0 {
 		f.epoch = r.Epoch

@@ -12,7 +12,7 @@ import (
 type History struct {
 	atlas   *placement.Atlas // computes the maps
 	base    *osdmap.Map      // the oldest map
-	changes [][]byte         // encoded changes to the epochs after base, in order
+	changes [][]byte         // encoded changes for the epochs after base, in order
 	marks   []*osdmap.Map    // checkpoints for Each: the map of every 32nd epoch after base
 }
 
@@ -21,7 +21,7 @@ const markEvery = 32
 // NewHistory returns a history that contains only the given map.
 func NewHistory(a *placement.Atlas, base *osdmap.Map) *History { return &History{atlas: a, base: base} }
 
-// DecodeHistory returns the history of an encoded map and the changes that follow it.
+// DecodeHistory builds a history from an encoded base map and the changes that follow it.
 func DecodeHistory(a *placement.Atlas, base []byte, changes [][]byte) (*History, error) {
 	m, err := a.Decode(base)
 	if err != nil {
@@ -40,13 +40,13 @@ func DecodeHistory(a *placement.Atlas, base []byte, changes [][]byte) (*History,
 // Base returns the oldest map.
 func (h *History) Base() *osdmap.Map { return h.base }
 
-// Oldest returns the oldest epoch whose change is kept, which is Base's epoch plus one.
+// Oldest returns the oldest epoch whose change is retained, which is Base's epoch plus one.
 func (h *History) Oldest() osdmap.Epoch { return h.base.Epoch() + 1 }
 
 // Epoch returns the newest epoch.
 func (h *History) Epoch() osdmap.Epoch { return h.base.Epoch() + osdmap.Epoch(len(h.changes)) }
 
-// Add adds the next epoch.
+// Add appends the next epoch to the history.
 func (h *History) Add(s Step) {
 	h.changes = append(h.changes, s.Change)
 	if len(h.changes)%markEvery == 0 {
@@ -54,7 +54,7 @@ func (h *History) Add(s Step) {
 	}
 }
 
-// Change returns the change that led to an epoch, if it is kept.
+// Change returns the encoded change that produced an epoch, if it is retained.
 func (h *History) Change(e osdmap.Epoch) ([]byte, bool) {
 	if e < h.Oldest() || e > h.Epoch() {
 		return nil, false
@@ -62,7 +62,7 @@ func (h *History) Change(e osdmap.Epoch) ([]byte, bool) {
 	return h.changes[e-h.Oldest()], true
 }
 
-// MadeAt returns when the monitors created the map of an epoch, or 0 if it is not kept.
+// MadeAt returns when the monitors created an epoch's map, or 0 if the map is not retained.
 func (h *History) MadeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	if e == h.base.Epoch() {
 		return h.base.Modified()
@@ -73,7 +73,7 @@ func (h *History) MadeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	}
 	c, err := h.atlas.Change(b)
 	if err != nil {
-		return 0 // cannot happen: the change was applied before
+		return 0 // cannot happen: the change has already been applied once
 	}
 	return c.Modified
 }
@@ -99,7 +99,7 @@ func (h *History) Each(from osdmap.Epoch, yield func(*osdmap.Map) bool) error {
 	}
 }
 
-// MapAt returns the map of an epoch, if it is kept.
+// MapAt returns the map for an epoch, if it is retained.
 func (h *History) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 	if e < h.base.Epoch() || e > h.Epoch() {
 		return nil, false

@@ -5,8 +5,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MaxBytes limits the total size of the changes, or of the part of a whole map, in one message. A single change may
-// exceed it.
+// MaxBytes limits the payload of one message, whether changes or part of a full map. A single change may exceed it.
 const MaxBytes = 512 << 10
 
 // changeOverhead is an upper bound on the encoding overhead of each change in a message, in bytes.
@@ -14,24 +13,23 @@ const changeOverhead = 8
 
 // Source provides the maps that a daemon serves to its peers. It always holds at least one map.
 type Source interface {
-	Oldest() osdmap.Epoch                   // the oldest epoch whose change is kept
+	Oldest() osdmap.Epoch                   // the oldest epoch whose change is retained
 	Epoch() osdmap.Epoch                    // the newest epoch
-	Change(osdmap.Epoch) ([]byte, bool)     // the encoded change that led to an epoch, if it is kept
-	MapAt(osdmap.Epoch) (*osdmap.Map, bool) // the map of an epoch, if it is kept
-	MadeAt(osdmap.Epoch) osdmap.UnixMilli   // when the map of an epoch was created; 0 if unknown
+	Change(osdmap.Epoch) ([]byte, bool)     // the encoded change that produced an epoch, if retained
+	MapAt(osdmap.Epoch) (*osdmap.Map, bool) // the map for an epoch, if retained
+	MadeAt(osdmap.Epoch) osdmap.UnixMilli   // creation time of an epoch's map; 0 if unknown
 }
 
 // Server serves requests for maps. The zero value is ready for use.
 type Server struct {
 	MaxChanges int // maximum number of changes in one message; if 0, only MaxBytes applies
 
-	// These fields cache the whole map that was requested last. The map is kept in encoded form because it is requested
-	// in parts.
+	// These fields cache the most recently requested full map. It is kept encoded because it is fetched in parts.
 	epoch   osdmap.Epoch
 	encoded []byte
 }
 
-// Answer returns the body and the bulk of the reply to a request. A monitor adds its monmap to the body.
+// Answer builds the reply to a map request and returns its body and bulk. Monitors add their monmap to the body.
 func (s *Server) Answer(src Source, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	r := &wire.GetMapsReply{Oldest: src.Oldest(), Newest: src.Epoch()}
 	if !ask.Whole {
@@ -49,8 +47,8 @@ func (s *Server) Answer(src Source, ask *wire.GetMaps) (*wire.GetMapsReply, []by
 	return r, s.encoded[from:min(from+MaxBytes, r.Size)], nil
 }
 
-// Push returns an unsolicited message with changes for a peer that has an older epoch. It returns nil if the peer is
-// not missing any, or if they were trimmed, in which case the peer has to request a whole map.
+// Push builds an unsolicited message with the changes that a lagging peer is missing. It returns nil if the peer is up
+// to date, or if the changes were trimmed, in which case the peer must request a full map.
 func (s *Server) Push(src Source, has osdmap.Epoch) *wire.Maps {
 	changes := s.changesAfter(src, has)
 	if len(changes) == 0 {
@@ -75,7 +73,7 @@ func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	return changes
 }
 
-// encode caches the encoded map of an epoch in s, unless it is there already.
+// encode encodes an epoch's map and caches it in s, unless it is already cached.
 func (s *Server) encode(src Source, e osdmap.Epoch) *wire.Error {
 	if s.epoch == e {
 		return nil

@@ -33,7 +33,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	op := c.op
 	o.noteVersion(op, ev.Body)
 	if op.ended {
-		return // Done was already emitted, so only the reply's version was needed
+		return // the operation is already done; the reply only supplied a version
 	}
 	op.calledPeers = slices.DeleteFunc(op.calledPeers, func(p core.Peer) bool { return p == c.to.Peer })
 	o.settle(op, c, ev)
@@ -83,20 +83,20 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	op.loggedOut = failed.Code == wire.LogInAgain
 	outcome := failed.Code.Outcome()
 	if failed.Code == wire.Expired || failed.Code == wire.Forgotten && op.kind == write {
-		outcome = wire.Retry // the error only covers this attempt, not earlier ones
+		outcome = wire.Retry // the error applies only to this attempt, not to earlier ones
 	}
 	if outcome != wire.Ambiguous {
 		op.openSends--
 	}
 	if failed.Code == wire.Expired && op.kind == write && c.n == op.lastCall && op.onlyPeer == c.to.Peer {
-		op.openSends = 0 // "expired" also covers all earlier attempts that this OSD received: none was executed
+		op.openSends = 0 // "expired" means that this OSD executed none of the attempts that it received
 	}
 	switch {
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
 	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):
-		// An earlier attempt will never get a reply, so the outcome is unknown. If every attempt were answered, the
-		// replies would show whether the write was executed (protocol 9.3).
+		// The outcome is unknown because an earlier attempt will never be answered. Only replies to all attempts would
+		// show whether the write was executed (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
 	case failed.Code == wire.Expired && op.openSends == 0:
 		o.giveUp(op, ErrTimeout)
@@ -107,8 +107,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	}
 }
 
-// continued adjusts a listing page so that, if it is the last page of its PG's span, its cursor points to the start of
-// the next PG (protocol 13.5).
+// continued returns a listing page, with its cursor advanced to the start of the next PG if the page is the last one in
+// its PG's span (protocol 13.5).
 func continued(page wire.ListReply, span store.Span) *wire.ListReply {
 	if _, end := span.Bounds(); !page.More && end.Pool == span.PG.Pool {
 		page.More, page.Next = true, wire.Cursor{Hash: end.Hash}
@@ -186,7 +186,7 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 	case op.kind.forMons():
 		if op.openSends == 0 {
 			o.lastID++
-			op.id = o.lastID // a monitor repeats its reply for a known id, so the retry needs a new one
+			op.id = o.lastID // retry with a new id, because monitors replay their reply to a known one
 		}
 		o.chooseMon(op)
 		o.pause(op)
@@ -227,7 +227,7 @@ func (o *Objecter) unanswered(op *op, err error) {
 // leader.
 func (o *Objecter) chooseMon(op *op) {
 	if op.sentTo.Entity.String() == o.maps.leader && o.now.Mono-o.maps.hintedAt > oldHint {
-		o.maps.leader = "" // so that later commands do not wait for this monitor too
+		o.maps.leader = "" // keep later commands from also waiting for this monitor
 	}
 	if o.maps.leader != op.leaderThen && o.maps.leader != "" {
 		op.mon, op.leaderThen = o.maps.commandMon(o), o.maps.leader

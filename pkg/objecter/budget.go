@@ -27,7 +27,7 @@ func (o *Objecter) admit(op *op) bool {
 	return true
 }
 
-// fitsBudget reports whether the budget has enough left for an operation. A single operation always fits.
+// fitsBudget reports whether an operation fits in the remaining budget. It always fits if nothing else is in flight.
 func (o *Objecter) fitsBudget(op *op) bool {
 	b := &o.budget
 	return b.ops == 0 || b.ops < o.cfg.MaxOps && b.bytes+op.cost() <= o.cfg.MaxBytes

@@ -30,10 +30,10 @@ type path struct {
 }
 
 const (
-	slowAfter   = 1500 * time.Millisecond // the OSD is pinged after this long without a reply
+	slowAfter   = 1500 * time.Millisecond // how long to wait for a reply before pinging the OSD
 	checkEvery  = time.Second
 	pingWait    = time.Second     // ping timeout
-	reportAfter = 3 * time.Second // pings must be lost for this long before the monitors are told
+	reportAfter = 3 * time.Second // how long pings must be lost before the OSD is reported
 	reportEvery = 5 * time.Second
 	maxPaths    = 64 // maximum number of OSDs that are pinged at once
 	dataOfOSDs  = "public.data"
@@ -96,7 +96,8 @@ func (o *Objecter) pingPath(to core.Dest) {
 		switch {
 		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // inconclusive
 		case !errors.Is(ev.Err, core.ErrTimeout) && !errors.Is(ev.Err, core.ErrDown):
-			// Not cut off: the OSD replied, is reading slowly, or is too old to accept such pings.
+			// The OSD is not partitioned: it replied, is reading slowly, or runs a release that does not accept these
+			// pings.
 			delete(o.paths.to, to.Peer)
 			return
 		case p.lostSince == 0:
@@ -118,10 +119,10 @@ func (o *Objecter) reportCutOff(osd core.Peer, p *path) {
 	o.ask(core.Send{To: mon, Class: wire.Control, Type: wire.TypeCutOff, Body: report}, mapTimeout, func(core.Answered) {})
 }
 
-// ownRequest is the token bit that marks requests that belong to no operation.
+// ownRequest is a token bit that marks the objecter's internal requests, which are not tied to any operation.
 const ownRequest = 1 << 63
 
-// ask sends a request that belongs to no operation, and passes the reply to the callback.
+// ask sends an internal request, one not tied to any operation, and passes the reply to the callback.
 func (o *Objecter) ask(s core.Send, timeout time.Duration, then func(core.Answered)) {
 	o.lastAsk++
 	t := core.Token{N: o.lastAsk | ownRequest}

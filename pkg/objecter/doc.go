@@ -25,7 +25,7 @@
 // result can have. The floor is chosen at the first attempt, and chosen again if every attempt so far is known to have
 // had no effect.
 //
-// The error in Done states exactly what is known about the outcome:
+// The error in Done says exactly what is known about the outcome:
 //
 //	Err is nil         the write is durable on all acting replicas
 //	Err is ErrUnknown  it may have happened, or may still happen

@@ -12,12 +12,12 @@ import (
 // Errors that an operation can fail with. It can also fail with a *wire.Error from an OSD or monitor.
 var (
 	ErrUnknown  = errors.New("outcome unknown: it may have happened, or may still happen")
-	ErrTimeout  = errors.New("timed out") // nothing was changed
-	ErrCanceled = errors.New("canceled")  // nothing was changed
+	ErrTimeout  = errors.New("timed out") // the operation had no effect
+	ErrCanceled = errors.New("canceled")  // the operation had no effect
 )
 
 // Pool identifies a pool by id, or by name if the id is 0. A name is resolved only once, so an operation never ends up
-// in a different pool that later gets the same name.
+// in a different pool that later reuses the name.
 type Pool struct {
 	ID   osdmap.PoolID
 	Name string
@@ -33,11 +33,11 @@ type Object struct {
 
 // Write modifies one object atomically: either all of its steps succeed or none does.
 type Write struct {
-	Token   core.Token // unique token chosen by the caller; Done carries the same one
+	Token   core.Token // unique token chosen by the caller; echoed in Done
 	Object  Object
 	Steps   []wire.Step
 	Bulk    []byte        // data of the steps, in order; the caller must not modify it afterwards
-	Timeout time.Duration // if 0, Config.Timeout applies
+	Timeout time.Duration // 0 selects Config.Timeout
 }
 
 // Read reads from one object.
@@ -83,8 +83,7 @@ type MonCommand struct {
 	Timeout time.Duration
 }
 
-// OSDCommand sends a command to the primary of the PG named in the PG field. If that field is zero, the command goes to
-// the OSD named in the OSD field.
+// OSDCommand sends a command to a PG's primary or, if the PG field is zero, to the OSD given by the OSD field.
 type OSDCommand struct {
 	Token   core.Token
 	PG      osdmap.PGID
@@ -105,7 +104,7 @@ type LookUp struct {
 type GetMap struct {
 	Token   core.Token
 	AtLeast osdmap.Epoch
-	Fresh   bool // the map must be at least as new as a monitor's map at the start of the operation
+	Fresh   bool // require a map at least as new as a monitor's when the operation started
 	Timeout time.Duration
 }
 

@@ -22,7 +22,7 @@ type maps struct {
 	scratch  placement.Scratch
 	mappings map[osdmap.PGID]placement.Mapping // cache of PG mappings in m
 
-	follower mapsync.Follower // the newest epoch mentioned, and the parts of a full map
+	follower mapsync.Follower // tracks the newest known epoch and assembles full maps
 	leader   string           // the leader named in the last hint
 	hintedAt time.Duration    // when that hint arrived
 	answered wire.Entity      // the monitor that executed the last command; zero if none
@@ -37,13 +37,13 @@ type maps struct {
 	askAgain    bool                  // send another request once the current call and any backoff have ended
 	pauseEnd    time.Duration         // end of the backoff after failures
 	failures    int                   // number of failed requests since the last success
-	timeouts    int                   // number of these failures that were timeouts
+	timeouts    int                   // how many of those failures were timeouts
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
 	polls       int                   // number of periodic requests since m arrived; see pollMaps
 	confirmedAt time.Duration         // when a monitor last confirmed that m is the newest map; -1 if never
 }
 
-// maxPart is the maximum number of bytes of JSON, or of a full map, in one reply on the control class.
+// maxPart is the maximum payload of one control-class reply (JSON or part of a full map), in bytes.
 const maxPart = wire.MaxControlFrame - 16<<10
 
 // mapTimeout is how long a monitor may take to reply before another one is asked. After the first timeout, subsequent
@@ -85,7 +85,7 @@ func (o *Objecter) learnEpochFrom(osd core.Dest, e osdmap.Epoch) {
 	}
 }
 
-// askMapsFor requests maps if a newer one might let an operation continue.
+// askMapsFor requests maps if a newer map might unblock an operation.
 func (o *Objecter) askMapsFor(op *op) {
 	if !o.maps.confirmedSince(op.begun) || op.needEpoch > o.epoch() {
 		o.askMaps()
@@ -219,7 +219,8 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 	o.review() // updates the wait reasons to say that no monitor is responding
 }
 
-// refusedMaps fails the operations that need an initial osdmap when the monitors deny it to this client.
+// refusedMaps fails the operations that are waiting for the first osdmap after the monitors have denied this client
+// access to it.
 func (o *Objecter) refusedMaps(why *wire.Error) {
 	for op := o.ops.first; op != nil; {
 		next := op.next
@@ -247,7 +248,7 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 		return nil
 	}
 	for op := o.ops.first; op != nil; op = op.next {
-		op.interval = pgInterval{} // some maps were skipped, and the PG may have had other intervals in them
+		op.interval = pgInterval{} // the PG's interval may have changed in the skipped maps
 	}
 	return o.install(m)
 }
@@ -268,7 +269,7 @@ func (o *Objecter) takeChanges(changes [][]byte) {
 	}
 }
 
-// install replaces the map and reviews all operations.
+// install makes m the current map and rechecks all operations against it.
 func (o *Objecter) install(m *osdmap.Map) error {
 	mapper, err := o.cfg.Atlas.Mapper(m)
 	if err != nil {
@@ -313,7 +314,7 @@ func (o *Objecter) reviewOp(op *op) {
 	o.sendNow(op)
 }
 
-// nextPoll returns when pollMaps has to be called next.
+// nextPoll returns when pollMaps is next due.
 func (ms *maps) nextPoll(o *Objecter) time.Duration {
 	switch {
 	case ms.call != 0:
@@ -345,7 +346,7 @@ func (o *Objecter) pollMaps() {
 // still replies, but does not have the newest map.
 const pollsPerMon = 3
 
-// commandMon returns the index of the monitor to which a command is sent first.
+// commandMon returns the index of the monitor to try first for a command.
 func (ms *maps) commandMon(o *Objecter) int {
 	for _, name := range []string{ms.leader, ms.answered.String()} {
 		if i := slices.IndexFunc(o.cfg.Mons, func(m core.Dest) bool { return m.Entity.String() == name }); i >= 0 {
@@ -355,8 +356,8 @@ func (ms *maps) commandMon(o *Objecter) int {
 	return ms.mon
 }
 
-// describeSearch returns a status text: either that the monitors are being asked for maps, or why none is responding.
-// Users see a new line whenever this text changes, so it does not name the monitor being asked and includes only one
+// describeSearch returns status text saying that the monitors are being asked for maps, or why none is responding. Each
+// change to the text prints a new line for the user, so it omits the monitor being asked and includes only one
 // monitor's error.
 func (ms *maps) describeSearch(o *Objecter) string {
 	if ms.failures < len(o.cfg.Mons) {

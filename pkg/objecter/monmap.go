@@ -17,7 +17,7 @@ func (o *Objecter) newMonmap(m *wire.Monmap) {
 	o.cfg.Mons, o.maps.monmap = dests, m.Version
 	o.maps.mon = max(0, slices.IndexFunc(dests, func(d core.Dest) bool { return d.Entity == asked }))
 	for op := o.ops.first; op != nil; op = op.next {
-		op.mon = -1 // the value was an index into the old list
+		op.mon = -1 // the index referred to the old monitor list
 	}
 	o.emit(core.NewMonmap{Monmap: *m})
 }

@@ -18,7 +18,7 @@ type Config struct {
 	FSID osdmap.UUID // cluster id; if zero, any cluster is accepted
 	Seed uint64      // seeds the choice of the first monitor
 
-	Timeout time.Duration // for operations without their own timeout; default 30 s
+	Timeout time.Duration // default timeout for operations; 30 s if unset
 	Silence time.Duration // how long to wait for a reply before resending; default 5 s
 	Poll    time.Duration // interval between map polls while an operation is pending; default 1 s
 
@@ -30,7 +30,7 @@ type Config struct {
 	MaxBytes int // maximum bytes in flight, counting requests and expected replies; default 64 MiB
 	MaxQueue int // maximum number of waiting operations; default 16384
 
-	// Atlas caches decoded maps. Clients on the same goroutine can share one. If it is nil, the client gets its own,
+	// Atlas caches decoded maps. Clients on the same goroutine can share one. If it is nil, the client creates its own,
 	// which keeps only two maps.
 	Atlas *placement.Atlas
 }
@@ -62,11 +62,11 @@ type Objecter struct {
 	ops     opList
 	byToken map[core.Token]*op             // pending operations
 	calls   map[uint64]*call               // calls in flight, keyed by Token.N
-	asks    map[uint64]func(core.Answered) // requests that belong to no operation, keyed by Token.N
+	asks    map[uint64]func(core.Answered) // internal requests in flight, keyed by Token.N
 
-	lastCall uint64 // number of the newest entry in calls
-	lastAsk  uint64 // number of the newest entry in asks
-	lastID   uint64 // newest request id
+	lastCall uint64 // last number assigned to a call
+	lastAsk  uint64 // last number assigned to an internal request
+	lastID   uint64 // last request id assigned
 	wakes    wakes
 	armed    time.Duration // when the earliest timer fires
 	budget   budget
@@ -128,7 +128,7 @@ func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 	case core.Stop:
 		o.stop()
 	case core.SessionReset, core.Unreachable:
-		// Affected calls fail with their own events, and the map shows which OSDs are down.
+		// Nothing to do: each affected call fails with its own event, and the map shows which OSDs are down.
 	default:
 		panic(fmt.Sprintf("objecter: Step: unknown event %T", ev))
 	}

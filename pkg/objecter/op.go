@@ -18,11 +18,11 @@ type op struct {
 	token core.Token
 	kind  kind
 	trace uint32 // see Traced; 0 if not traced
-	what  string // name of the operation in messages
+	what  string // operation name, for messages
 
-	pool  Pool // its pool; the id is set once it is known
+	pool  Pool // target pool; the id is filled in once resolved
 	obj   placement.Object
-	pg    osdmap.PGID // set once it is known
+	pg    osdmap.PGID // target PG; filled in once resolved
 	osd   osdmap.OSDID
 	steps []wire.Step
 	body  any // request body; reads and writes build a new one for each attempt
@@ -36,7 +36,7 @@ type op struct {
 	notBefore time.Duration // earliest time of the next attempt; 0 means now
 	tries     int           // consecutive failed attempts, which lengthen the backoff
 	needEpoch osdmap.Epoch  // the next attempt waits until the client has this epoch
-	atLeast   osdmap.Epoch  // see GetMap
+	atLeast   osdmap.Epoch  // minimum epoch; see GetMap.AtLeast
 	fresh     bool
 
 	id          uint64
@@ -48,9 +48,9 @@ type op struct {
 	sentTo      core.Dest
 	mon         int         // index of the monitor for a command's next attempt; -1 if not chosen yet
 	leaderThen  string      // the leader when mon was chosen
-	calledPeers []core.Peer // incarnations with a request for this operation in flight
+	calledPeers []core.Peer // OSD or monitor incarnations with an attempt in flight
 	openSends   int         // attempts that may have been executed: unanswered, or with an ambiguous reply
-	onlyPeer    core.Peer   // the incarnation that received all attempts in openSends; zero if several did
+	onlyPeer    core.Peer   // sole recipient of the attempts in openSends; zero if there were several
 	sends       int
 
 	why         string
@@ -150,7 +150,7 @@ func (o Object) placed() placement.Object {
 	return placement.Object{Name: o.Name, Namespace: o.Namespace, Key: o.Key}
 }
 
-// check rejects an operation that every OSD would reject.
+// check returns an error for an operation that any OSD would reject.
 func (op *op) check() error {
 	switch op.kind {
 	case write:
@@ -183,7 +183,7 @@ func expect(steps []wire.Step) int {
 		case s.Op == wire.StepGetXattr || s.Op == wire.StepGetOmap:
 			n += value
 		case s.Op == wire.StepListXattrs:
-			n += value + value/4 // with the lengths of names and values
+			n += value + value/4 // allow for the encoded name and value lengths
 		case s.Op.Uses()&wire.GetsBulk != 0:
 			n += page + value
 		}
@@ -200,13 +200,13 @@ func (op *op) grows() bool {
 		case wire.StepWrite, wire.StepWriteFull, wire.StepAppend, wire.StepSetOmap:
 			return true
 		case wire.StepCreate, wire.StepSetXattr:
-			return !removes // removing an object frees more space than its attributes take
+			return !removes // the removal frees more space than the attributes consume
 		}
 		return false
 	})
 }
 
-// cost returns how much of the budget the operation needs.
+// cost returns the number of bytes that the operation charges to the budget.
 func (op *op) cost() int { return len(op.bulk) + op.reply }
 
 // finish completes an operation.

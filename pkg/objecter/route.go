@@ -29,7 +29,7 @@ func (iv *pgInterval) equal(other *pgInterval) bool {
 type route struct {
 	to       core.Dest
 	interval pgInterval
-	waitsFor string    // what the operation has to wait for
+	waitsFor string    // why the operation must wait
 	code     wire.Code // error code for waitsFor, if there is one
 	err      error     // why the operation can never be sent
 }
@@ -37,7 +37,8 @@ type route struct {
 // waiting returns the route for an operation that has to wait.
 func waiting(format string, args ...any) route { return route{waitsFor: fmt.Sprintf(format, args...)} }
 
-// resolve fills in an operation's pool id and PG if the current map allows it. A pool's name is resolved only once.
+// resolve fills in an operation's pool id and PG if they can be determined from the current map. A pool's name is
+// resolved only once.
 func (o *Objecter) resolve(op *op) {
 	if op.pool == (Pool{}) || o.maps.m == nil || op.needEpoch > o.epoch() {
 		return
@@ -58,7 +59,7 @@ func (o *Objecter) resolve(op *op) {
 	}
 }
 
-// route returns where the current map says to send an operation. The caller must have called resolve.
+// route computes an operation's destination from the current map. The caller must have called resolve.
 func (o *Objecter) route(op *op) route {
 	m := o.maps.m
 	switch {
@@ -114,7 +115,7 @@ func (o *Objecter) routeToOSD(id osdmap.OSDID) route {
 }
 
 // findPool returns an operation's pool. The caller must have called resolve. If the pool is not in the map, findPool
-// returns a route with an error, or with a reason to wait if the pool may be in a newer map.
+// returns a route instead, which holds a reason to wait if a newer map may contain the pool, and an error otherwise.
 func (o *Objecter) findPool(op *op) (*osdmap.Pool, *route) {
 	if op.needEpoch > o.epoch() {
 		return nil, ptr(waiting("osdmap e%d is needed, the client has e%d: %s", op.needEpoch, o.epoch(), o.maps.describeSearch(o)))

@@ -136,7 +136,7 @@ func (o *Objecter) answerTimeout(op *op) time.Duration {
 	return o.cfg.Silence
 }
 
-// newFloor returns the lowest version that a result of a new write to this PG can have.
+// newFloor returns the lowest version that the PG could assign to a new write.
 func (o *Objecter) newFloor(pg osdmap.PGID) wire.PGVersion {
 	floor := wire.PGVersion{Epoch: o.epoch()}
 	if seen := o.newestVersions[pg]; seen.Compare(floor) > 0 {
@@ -165,8 +165,8 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	return wire.Control, wire.TypeCommand, op.body
 }
 
-// margin is the amount by which an OSD's deadline for an operation precedes the client's, so that the OSD's reply,
-// which explains the delay, arrives in time.
+// margin is how much earlier the OSD's deadline for an operation is than the client's. It gives the OSD's reply, which
+// explains the delay, time to arrive.
 const margin = 250 * time.Millisecond
 
 func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Millisecond)) }
@@ -174,7 +174,7 @@ func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Mill
 // call sends a request and returns its number.
 func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.Duration) uint64 {
 	patience := time.Duration(0)
-	if op != nil && !op.kind.forMons() { // keep waiting for a busy OSD; a slow monitor can be replaced by another
+	if op != nil && !op.kind.forMons() { // wait for a busy OSD, but fail over from a slow monitor
 		patience = op.deadline - o.now.Mono
 	}
 	o.lastCall++

@@ -11,7 +11,7 @@ import (
 // wakes is a heap of all operations, ordered by when each must next be checked, so that one timer serves them all.
 type wakes struct{ ops []*op }
 
-// checkAt returns when an operation has to be checked next.
+// checkAt returns when the operation next needs attention.
 func (op *op) checkAt() time.Duration {
 	if op.notBefore > 0 {
 		return min(op.notBefore, op.deadline)
@@ -23,7 +23,7 @@ func (w *wakes) add(op *op)    { heap.Push(w, op) }
 func (w *wakes) set(op *op)    { heap.Fix(w, op.heapIndex) }
 func (w *wakes) remove(op *op) { heap.Remove(w, op.heapIndex) }
 
-// due returns an operation that has to be checked now, or nil.
+// due returns an operation that needs attention now, or nil if there is none.
 func (w *wakes) due(now core.Time) *op {
 	if len(w.ops) > 0 && now.After(w.ops[0].checkAt()) {
 		return w.ops[0]
@@ -67,7 +67,7 @@ type Timer struct{}
 // String formats the key for traces.
 func (Timer) String() string { return "objecter" }
 
-// never is later than every timer.
+// never is a time later than any timer.
 const never = time.Duration(math.MaxInt64)
 
 // arm sets a timer for the earliest pending deadline, retry or poll, unless an earlier timer is already set.

@@ -49,8 +49,8 @@ func (g *gate) admit(m *core.Received) bool {
 	return false
 }
 
-// checkFeatures returns an error if the sender lacks a feature that the osdmap requires (protocol 20.4). Otherwise, if
-// the sender is a client that would be locked out by enabling a feature later, it records that client.
+// checkFeatures returns an error if the sender lacks a feature that the osdmap requires (protocol 20.4). It also
+// records admitted clients that would be locked out if another feature were enabled later.
 func (g *gate) checkFeatures(m *core.Received) *wire.Error {
 	err := compat.Check(m.From.Entity, m.Lacks, g.cur.Map().Requires())
 	if err == nil {
@@ -126,8 +126,8 @@ func needsOf(body any) (osdmap.PGID, caps.Perm, caps.Scope) {
 	panic(fmt.Sprintf("osd: needsOf: %T", body))
 }
 
-// scopeOf returns the object that an operation needs permissions for. For a chunk, that is the large object it belongs
-// to.
+// scopeOf returns the scope against which an operation's permissions are checked. A chunk is checked as the large
+// object that it belongs to.
 func scopeOf(t *wire.Target) caps.Scope {
 	if p, ok := wire.PieceOf(t.Namespace, t.Object); ok {
 		return caps.Scope{Namespace: p.Namespace, Object: p.Object}

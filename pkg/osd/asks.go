@@ -26,10 +26,10 @@ func (q *asks) send() {
 	q.askTemps()
 }
 
-// fall drops the requests that were pending when the OSD was marked down.
+// fall drops the pending requests when the OSD is marked down.
 func (q *asks) fall() { q.upThru.want, q.temps.asks = 0, nil }
 
-// upThru is the state of requests for a higher up_thru in the osdmap. One request serves all PGs (protocol 4.3).
+// upThru tracks requests to raise this OSD's up_thru in the osdmap. One request covers all PGs (protocol 4.3).
 type upThru struct {
 	want  osdmap.Epoch // highest up_thru that PGs need; 0 if none
 	asked osdmap.Epoch // value in the request that is in flight; 0 if none
@@ -49,7 +49,7 @@ func (q *asks) askUpThru() {
 	ask := &wire.UpThru{OSD: q.cfg.ID, GID: q.gid, Want: u.asked}
 	q.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
 		if u.want <= u.asked {
-			u.want = 0 // the PGs ask again if the next osdmap does not include it
+			u.want = 0 // the PGs ask again if the next osdmap does not raise up_thru
 		}
 		u.asked = 0
 		q.fetch.noteDone(a)

@@ -34,7 +34,7 @@ type beacons struct {
 	turn int // index in pgSet.order at which the next beacon starts
 }
 
-// sentStat holds the statistics of a PG that a leader last acknowledged.
+// sentStat holds a PG's statistics as last acknowledged by a leader.
 type sentStat struct {
 	stat wire.PGStat
 	term uint64 // term of that leader
@@ -59,7 +59,7 @@ func (b *beacons) fall() {
 	clear(b.sent)
 }
 
-// forget discards the record of the statistics that were sent for a removed PG.
+// forget discards the last-sent statistics of a removed PG.
 func (b *beacons) forget(id osdmap.PGID) { delete(b.sent, id) }
 
 // hurry sends the next beacon early, after a change that users will want to see promptly.
@@ -107,7 +107,7 @@ func (b *beacons) send() {
 	})
 }
 
-// confirmed records that the leader of the given term has received stats.
+// confirmed records that the leader in the given term has acknowledged stats.
 func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 	if term != b.term {
 		b.term = term
@@ -118,8 +118,8 @@ func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 	}
 }
 
-// nextStats returns the statistics for the next beacon: PGs that the leader does not know, PGs that have changed, and a
-// few others in rotation. complete means that the leader will know all PGs after this beacon.
+// nextStats returns the statistics for the next beacon: PGs that are new to the leader, PGs that have changed, and a
+// few others in rotation. complete means that the leader will have statistics for all PGs after this beacon.
 func (b *beacons) nextStats() (stats []wire.PGStat, complete bool) {
 	complete = true
 	var others []*wire.PGStat

@@ -18,14 +18,14 @@ type heartbeats struct {
 	mons     *monitors
 	fetch    *fetcher
 	pgs      *pgSet
-	onAnswer func() // called after a peer's reply that may change the result of whyUnreached
+	onAnswer func() // called when a peer's reply may have changed the result of whyUnreached
 
 	rand   *core.Rand    // jitters the first ping to each peer
 	peers  []*peer       // OSDs that this one pings, sorted by id
 	gather time.Duration // when to recompute the peers; see gatherPeers
 	near   struct {
 		of   *osdmap.Map
-		osds []osdmap.OSDID // neighbors in that osdmap
+		osds []osdmap.OSDID // neighbors computed from that osdmap
 	}
 	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
 	cutOff bool             // traffic to most peers is being lost; see isCutOff
@@ -38,7 +38,7 @@ type peer struct {
 	id  osdmap.OSDID
 	gid wire.GID
 
-	next      time.Duration // when to send the next ping
+	next      time.Duration // when the next ping is due
 	out       int           // number of pings in flight
 	heard     time.Duration // time of the peer's last reply, or when this OSD started pinging it
 	answered  bool          // the peer has replied at least once
@@ -61,7 +61,7 @@ type peer struct {
 
 	// These fields are used while this OSD is waiting to boot again; see askReach.
 	reaches  bool          // the peer has reached this OSD's ports
-	asked    bool          // a request to probe this OSD's ports is in flight
+	asked    bool          // a port probe request is in flight
 	askAgain time.Duration // earliest time of the next probe request
 }
 
@@ -75,7 +75,7 @@ type fault struct {
 const (
 	maxPings = 8 // maximum number of unanswered pings to one peer
 	// fullEvery is the number of heartbeat intervals between pings that are padded to a full packet. Every ping is
-	// padded until one of them gets a reply.
+	// padded until a padded ping is answered.
 	fullEvery = 4
 )
 
@@ -91,7 +91,7 @@ func (h *heartbeats) fall() { h.peers, h.graces, h.turn, h.fell = nil, nil, 0, t
 // listens reports whether the OSD is pinging peers while down, to find out whether it can boot again.
 func (h *heartbeats) listens() bool { return h.phase == booting && h.fell }
 
-// listen sends the first pings of an incarnation that is booting after the OSD was marked down.
+// listen starts pinging peers when the OSD is booting again after being marked down.
 func (h *heartbeats) listen() {
 	if h.listens() {
 		h.gatherPeers()
@@ -213,7 +213,7 @@ func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	h.onAnswer()
 }
 
-// unreachable handles a failed connection. If the peer's machine refuses connections on two ports, the daemon must have
+// unreachable handles a failed connection. If connections to two of the peer's ports are refused, the daemon must have
 // exited, so the peer is reported without waiting for the grace period.
 func (h *heartbeats) unreachable(ev core.Unreachable) {
 	id, ok := osdOf(ev.To.Entity)

@@ -20,8 +20,8 @@ import (
 // An OSD whose store was moved stays in the joining phase until the earlier incarnation can no longer serve (see
 // moved).
 //
-// An OSD persists each gid before using it, and keeps all of its gids since the last one that appeared in an osdmap.
-// The leader uses this list to distinguish a restarted store from a copy of that store (protocol 1.3).
+// An OSD persists each gid before using it, and remembers every gid that it has picked since the last one to appear in
+// an osdmap. The leader uses this list to distinguish a restarted store from a copy of that store (protocol 1.3).
 
 // lifecycle takes the OSD through its phases, from joining to graceful shutdown.
 type lifecycle struct {
@@ -36,7 +36,7 @@ type lifecycle struct {
 	bootWhy   string        // the last logged reason for a failed Boot
 	falls     falls
 	moved     *moved // nil if the store was not moved, or once the OSD has been marked up
-	ready     bool   // core.Ready was emitted
+	ready     bool   // core.Ready has been emitted
 }
 
 func newLifecycle(e *env, mons *monitors, fetch *fetcher, beats *heartbeats) *lifecycle {

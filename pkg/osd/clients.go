@@ -14,7 +14,7 @@ import (
 // operations that exceed the limits.
 func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, bytes uint64) {
 	if m.Request == 0 {
-		return // sent as a one-way message, so no reply could complete the operation
+		return // a one-way message cannot be answered, so ignore the operation
 	}
 	if what := c.gate.beyondCaps(&m); what != "" {
 		c.gate.noAccess(&m, what)

@@ -124,8 +124,8 @@ func (c *commands) answer(to core.Request, cmd *wire.Command, v any) {
 	}
 }
 
-// offset returns a command's "offset" argument, or 0 if there is none. If the argument is invalid, it replies with an
-// error and returns false.
+// offset returns a command's "offset" argument, which defaults to 0. If the argument is invalid, it fails the command
+// and returns false.
 func (c *commands) offset(to core.Request, cmd *wire.Command) (int, bool) {
 	s, ok := cmd.Arg("offset")
 	if !ok {

@@ -7,23 +7,24 @@ import (
 	"zeph/pkg/store"
 )
 
-// commits measures the store's commit latency. A "proof" is a small probe write that the OSD submits for this purpose.
+// commits measures the store's commit latency. It does so with small probe writes, which identifiers in this file call
+// "proofs".
 type commits struct {
 	*env
 	last  time.Duration // when any transaction last became durable
-	idle  bool          // the last durable transaction was a proof
-	asked bool          // the last proof is not durable yet
+	idle  bool          // the last durable transaction was a probe write
+	asked bool          // a probe write is in flight
 
-	proved time.Duration   // when the last proof was submitted
-	took   []time.Duration // latencies of the most recent proofs, oldest first
+	proved time.Duration   // when the last probe write was submitted
+	took   []time.Duration // latencies of the most recent probe writes, oldest first
 }
 
 const (
-	proofAfter  = 500 * time.Millisecond // time between the last write and a proof
-	proofEvery  = time.Second            // interval between proofs while there are other writes
-	proofRest   = 2 * time.Second        // interval between proofs while the store is idle
-	keptCommits = 9                      // capacity of took; the result of typical follows a change within seven proofs
-	crowded     = 2 << 20                // with this many bytes queued, a proof measures the queue and not the disk
+	proofAfter  = 500 * time.Millisecond // delay between the last write and a probe
+	proofEvery  = time.Second            // probe interval while the store has other writes
+	proofRest   = 2 * time.Second        // probe interval while the store is idle
+	keptCommits = 9                      // latency samples kept; typical reflects a change within seven probes
+	crowded     = 2 << 20                // queued bytes at which a probe measures queueing, not the disk
 )
 
 var proofKey = store.Key{Name: "proof"}
@@ -31,8 +32,8 @@ var proofKey = store.Key{Name: "proof"}
 // noteDurable records that a transaction from the OSD or a PG has completed.
 func (d *commits) noteDurable() { d.last, d.idle = d.now.Mono, false }
 
-// proveDisk submits a proof if no write has become durable for a while, and once a second under load. Every pong
-// reports how long the current commit has been running, so proofs let peers notice a hung disk even when the OSD is
+// proveDisk submits a probe write if no write has become durable for a while, and once a second under load. Every pong
+// reports how long the current commit has been running, so probes let peers notice a hung disk even when the OSD is
 // idle (protocol 15.1).
 func (d *commits) proveDisk() {
 	if !d.now.After(d.proofDue()) {
@@ -50,7 +51,7 @@ func (d *commits) proveDisk() {
 	})
 }
 
-// proofDue returns when to submit the next proof. While the store is idle, proofs are timed to coincide with the OSD's
+// proofDue returns when to submit the next probe write. While the store is idle, probes are aligned with the OSD's
 // other periodic work.
 func (d *commits) proofDue() time.Duration {
 	if d.asked {
@@ -65,7 +66,7 @@ func (d *commits) proofDue() time.Duration {
 	return min(withOthers, d.last+after, d.proved+every)
 }
 
-// note records how long a proof took.
+// note records the latency of a probe write.
 func (d *commits) note(took time.Duration) {
 	if len(d.took) == keptCommits {
 		d.took = d.took[1:]
@@ -88,6 +89,6 @@ func (d *commits) typical() time.Duration {
 // stops requesting leases until the disk recovers. As a result, its last lease expires at about the time the OSD is
 // marked down, so the next primary has little or no wait (protocol 6.5).
 func (d *commits) diskHangs() bool {
-	since := max(d.last, d.proved-proofAfter) // an idle store goes longer between writes
+	since := max(d.last, d.proved-proofAfter) // allow for the longer gap between writes on an idle store
 	return d.asked && d.now.Mono-since > d.set.HeartbeatGrace*3/4
 }

@@ -31,7 +31,7 @@ func (s *clusterSettings) apply(r *wire.BeaconReply) bool {
 	return true
 }
 
-// keep persists the cluster's settings if a beacon reply has new ones.
+// keep persists the cluster-wide settings from a beacon reply if they have changed.
 func (s *clusterSettings) keep(r *wire.BeaconReply) {
 	if r.All.Version != r.Config {
 		return // no settings in the reply: they are unchanged, or the monitor runs an older release
@@ -52,7 +52,7 @@ type Shown struct {
 	Started  []ShownSetting `json:"started,omitempty"` // startup settings; changing them requires a restart
 }
 
-// ShownSetting is one setting.
+// ShownSetting is one setting as displayed by "config show".
 type ShownSetting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`

@@ -11,7 +11,7 @@ import (
 type Core struct {
 	*env
 
-	// These fields are the parts (see the package comment). Each part only points to parts listed before it, and
+	// These fields hold the OSD's parts (see the package comment). Each part only points to parts listed before it, and
 	// reaches Core or a later part only through a callback that New provides.
 	mons         *monitors
 	pgs          *pgSet
@@ -89,7 +89,7 @@ func (c *Core) handle(ev core.Event) {
 	case core.Received:
 		c.received(ev)
 	case core.SessionReset:
-		c.waiting.dropSession(ev.Session) // PGs need no event, because their calls fail
+		c.waiting.dropSession(ev.Session) // the PGs need no notification, because their calls on the session fail
 	case core.Unreachable:
 		c.beats.unreachable(ev)
 	case core.Answered:

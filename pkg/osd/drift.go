@@ -8,13 +8,13 @@ import "time"
 type drift struct {
 	mine, theirs time.Duration // local (estimated) and peer clock readings at the first pong
 	doubt        time.Duration // maximum error of the estimated local reading
-	parts        int32         // lower bound on the drift in ppm; 0 if no drift is certain
+	parts        int32         // lower bound on the drift in ppm; 0 if within measurement error
 }
 
 const (
 	driftAfter  = 10 * time.Second // minimum time between the two pongs
 	driftWindow = 5 * time.Minute  // the measurement restarts after this long
-	driftLeast  = 1000             // drift below this many ppm counts as 0
+	driftLeast  = 1000             // drift below this many ppm is treated as 0
 )
 
 // sample adds a pong. sent is when the ping was sent, and clock is the peer's clock in microseconds, or 0 if the peer

@@ -21,14 +21,14 @@ type env struct {
 	phase phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
 	gid   wire.GID         // this incarnation's gid, used in messages after Rename; changed by lifecycle
 	cur   *placement.Table // the current osdmap, nil until the store is read; changed by maps
-	super superblock       // maps changes the epochs in it, and lifecycle changes the gids
+	super superblock       // maps updates its epochs, and lifecycle updates its gids
 	stats store.Stats      // latest statistics from the store
 	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
 
 	out []core.Effect // the effects of the current step
 
 	// Callbacks for the results of effects that do not belong to a PG.
-	tokens   uint64 // number of the last token
+	tokens   uint64 // last token issued
 	answers  map[core.Token]func(core.Answered)
 	durables map[core.Token]func(error)
 	reads    map[core.Token]func(any)
@@ -93,7 +93,7 @@ func (e *env) sender(from core.Peer) core.Dest {
 	return core.Dest{Peer: from}
 }
 
-// present reports whether the osdmap shows this incarnation of an OSD as up. Messages from other incarnations are
+// present reports whether the osdmap shows the OSD as up with the given gid. Messages from other incarnations are
 // ignored (protocol 1.5).
 func (e *env) present(id osdmap.OSDID, gid wire.GID) bool {
 	o, ok := e.cur.Map().OSD(id)
@@ -146,7 +146,7 @@ func (e *env) drop(to core.Request) {
 	}
 }
 
-// token returns a new token that belongs to no PG. PGs generate their own.
+// token returns a new token for the OSD's own use. PGs generate their own tokens.
 func (e *env) token() core.Token {
 	e.tokens++
 	return core.Token{N: e.tokens}
@@ -181,7 +181,7 @@ func (e *env) submit(t *store.Txn, then func()) {
 	e.emit(core.Submit{Token: tok, Txn: t})
 }
 
-// read runs the function do against the store and passes its result to the callback.
+// read runs do against the store and passes the result to the callback.
 func (e *env) read(do func(store.Reader) any, then func(any)) {
 	t := e.token()
 	e.reads[t] = then

@@ -12,7 +12,7 @@ import (
 // enforce activates the received osdmaps one at a time, up to the given epoch. The maps must already be durable.
 func (c *Core) enforce(upTo osdmap.Epoch) {
 	if c.phase == stopping {
-		return // its PGs have stopped
+		return // the PGs have already stopped
 	}
 	for before := c.cur; c.phase != gone && c.maps.advance(upTo); before = c.cur {
 		c.enter(before, c.cur)
@@ -46,8 +46,8 @@ func (c *Core) enter(before, t *placement.Table) {
 }
 
 // fall handles the OSD being marked down while it is running. Each PG processes the new epochs and so enters an
-// interval in which this OSD is not a member. The PGs then get the next incarnation's gid, and the parts drop the old
-// incarnation's state.
+// interval in which this OSD is not a member. The PGs then receive the next incarnation's gid, and the parts drop the
+// old incarnation's state.
 func (c *Core) fall() {
 	c.catchUpAll()
 	c.waiting.dropAll()
@@ -85,9 +85,9 @@ func has(m placement.Mapping, id osdmap.OSDID) bool {
 	return slices.Contains(m.Up, id) || slices.Contains(m.Acting, id)
 }
 
-// create creates PGs. Each one receives its mapping in every stored osdmap since its pool was created, from which it
-// computes the past intervals that may have accepted writes. damaged is set if the PGs are in the store but their
-// records are corrupt.
+// create instantiates the given PGs. Each one receives its mapping in every stored osdmap since its pool was created,
+// from which it computes the past intervals that may have accepted writes. damaged is set if the PGs are in the store
+// but their records are corrupt.
 func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 	if len(ids) == 0 {
 		return

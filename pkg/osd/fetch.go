@@ -24,20 +24,20 @@ type fetcher struct {
 	from     *core.Dest    // peer that mentioned a newer epoch; if nil, ask a monitor
 	again    time.Duration // earliest time to retry after a failure
 	polled   time.Duration // when poll last asked a monitor
-	asked    bool          // a monitor has reported its newest epoch since the OSD started joining
+	asked    bool          // a monitor has reported its newest epoch since joining began
 	outdated outdated
 
 	takeNewest bool // the request for the oldest full map was rejected, so fetch the newest
 	refused    bool // the monitors' rejection of this OSD has been logged
 }
 
-// maxMisses is the number of consecutive monitor replies without a mentioned epoch after which the OSD assumes that the
-// epoch does not exist.
+// maxMisses is how many consecutive monitor replies may lack an epoch that a message mentioned before the OSD concludes
+// that the epoch does not exist.
 const maxMisses = 20
 
 const (
 	fetchTimeout = 2 * time.Second
-	fetchPause   = 100 * time.Millisecond // delay after a request that brought no newer osdmap
+	fetchPause   = 100 * time.Millisecond // delay after a request that returned no newer osdmap
 	pollEvery    = 500 * time.Millisecond // polling interval for osdmaps while the OSD is not up
 )
 
@@ -108,7 +108,7 @@ func (f *fetcher) pushed(from core.Peer, b *wire.Maps) {
 	f.noteEpochOf(from, b.Newest)
 }
 
-// poll requests osdmaps from time to time, even if no newer epoch was mentioned.
+// poll requests osdmaps periodically, even if no peer has mentioned a newer epoch.
 func (f *fetcher) poll() {
 	if f.now.Mono-f.polled >= pollEvery {
 		f.polled = f.now.Mono
@@ -124,7 +124,7 @@ func (f *fetcher) askIfBehind() {
 	f.ask()
 }
 
-// ask requests the osdmaps after the newest local one, even if no newer epoch was mentioned.
+// ask requests any osdmaps newer than the latest local one, whether or not a peer has mentioned them.
 func (f *fetcher) ask() {
 	if f.busy {
 		return
@@ -140,8 +140,8 @@ func (f *fetcher) ask() {
 	f.call(core.Send{To: *f.from, Class: wire.Control, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, then)
 }
 
-// answered handles the reply to a request sent by ask. ours is the creation time of the newest local osdmap at the time
-// of the request.
+// answered handles the reply to a request sent by ask. The ours argument is the timestamp of the osdmap that was newest
+// locally when the request was sent.
 func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 	r, ok := a.Body.(*wire.GetMapsReply)
 	if !ok {
@@ -199,7 +199,7 @@ func (f *fetcher) failed(a core.Answered) {
 	f.from, f.again = nil, f.now.Mono+fetchPause
 }
 
-// addPart adds a part of a full map, and uses the map once it is complete.
+// addPart adds a received part to the full map being assembled, and installs the map once it is complete.
 func (f *fetcher) addPart(r *wire.GetMapsReply, part []byte) {
 	whole, err := f.follower.AddPart(r, part)
 	if err != nil { // the next request starts over

@@ -15,13 +15,13 @@ import (
 // repeated falls it also backs off (a Ceph OSD exits after five falls in ten minutes).
 type falls struct {
 	at   []time.Duration // times of the falls within fallWindow, oldest first
-	sent time.Duration   // when the monitors were last told of the wait; 0 if not since the last fall
+	sent time.Duration   // when the wait was last reported to the monitors; reset to 0 by each fall
 	why  string          // the logged reason for waiting after this fall; empty if none yet
 }
 
 const (
 	fallWindow = 10 * time.Minute
-	freeFalls  = 2                // number of falls in fallWindow that cause no delay
+	freeFalls  = 2                // number of falls allowed within fallWindow before backoff starts
 	maxDelay   = 30 * time.Second // maximum backoff after repeated falls
 	// unreachedWait limits how long the OSD waits for peers to reply after the first fall. The limit is needed because
 	// every OSD that the osdmap shows as up may in fact have exited.
@@ -49,7 +49,7 @@ func (f *falls) delay() time.Duration {
 	return min(time.Second<<min(n-1, 10), maxDelay)
 }
 
-// maxWait returns the maximum time after the last fall that the OSD waits for enough peers to reply.
+// maxWait returns how long after the last fall the OSD keeps waiting for enough peers to reply.
 func (f *falls) maxWait() time.Duration { return unreachedWait << min(len(f.at)-1, maxDoublings) }
 
 // reportWait logs why the OSD is waiting to boot again, and sends the reason to the monitors.

@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// keys holds what the monitors have reported about keys and tickets, and is updated by every beacon reply. It stays
-// unchanged while there is no leader, so clients continue to be served (protocol 19.2).
+// keys holds the key and ticket state reported by the monitors, and is updated by every beacon reply. The state is
+// retained while there is no leader, so clients continue to be served (protocol 19.2).
 type keys struct {
 	inUse   bool        // the cluster has an auth database; assumed at startup if this OSD has a key
 	awaited bool        // this OSD has a key and has not heard from a monitor yet
@@ -43,7 +43,7 @@ func (k *keys) demands(kind wire.Kind) bool {
 func (k *keys) check(who *core.Who) *wire.Error {
 	t := &who.Claims
 	switch {
-	case t.Version == 0: // issued with the cluster key
+	case t.Version == 0: // the ticket was issued with the cluster key
 		return nil
 	case t.Until != 0 && t.Until <= k.time:
 		return wire.LogInAgain.Errorf("the ticket of %s has expired", t.Entity)

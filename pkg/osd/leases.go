@@ -29,20 +29,20 @@ func (l *leases) add(e pg.SendLease) {
 	l.to[i].list = append(l.to[i].list, e.Lease)
 }
 
-// addReceiver adds an empty list of leases for an OSD, unless it already has one.
+// addReceiver adds an empty lease list for an OSD if there is none yet.
 func (l *leases) addReceiver(to core.Dest) {
 	if l.find(to) < 0 {
 		l.to = append(l.to, leasesTo{dest: to})
 	}
 }
 
-// find returns the index of the leases for an OSD, or -1.
+// find returns the index of an OSD's lease list, or -1 if there is none.
 func (l *leases) find(to core.Dest) int {
 	return slices.IndexFunc(l.to, func(other leasesTo) bool { return other.dest.Peer == to.Peer })
 }
 
 const (
-	spaceEvery  = time.Second     // how often to report a changing store usage when there are no leases to send
+	spaceEvery  = time.Second     // how often to report changes in store usage when there are no leases to send
 	repeatSpace = 4 * time.Second // extra delay before resending an unchanged usage, in case a message was lost
 )
 

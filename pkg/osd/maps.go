@@ -27,11 +27,11 @@ type maps struct {
 
 	hist   *mapsync.History   // all maps up to tip
 	tip    *placement.Table   // newest received map
-	coming []*placement.Table // maps after cur up to tip, which are not durable yet
+	coming []*placement.Table // maps newer than cur, through tip; not durable yet
 	recent []*placement.Table // maps that some PG has not processed yet; the last one is cur
 
 	needed   osdmap.Epoch // oldest epoch that some OSD may still need, according to the leader
-	trimming bool         // trim's last transaction is in flight
+	trimming bool         // a trim transaction is in flight
 }
 
 // newest returns the newest received map. It may not be active yet.
@@ -62,7 +62,7 @@ func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 	return cmp.Or(walk, err)
 }
 
-const maxTakenOps = 256 // maximum number of store operations that take puts in a transaction
+const maxTakenOps = 256 // maximum number of store operations per transaction in take
 
 // take applies received changes to the newest osdmap and persists them. It skips changes that it already has and stops
 // at a gap, after which the missing changes are fetched.
@@ -94,7 +94,7 @@ func (ms *maps) take(changes [][]byte, who core.Peer) {
 // data.
 func (ms *maps) badChange(who core.Peer, err error) {
 	switch {
-	case errors.Is(err, osdmap.ErrEpochGap): // the missing changes are fetched
+	case errors.Is(err, osdmap.ErrEpochGap): // not a problem: the missing changes will be fetched
 	case errors.Is(err, mapsync.ErrUnreadable):
 		ms.log(core.Warn, "bad map", "peer", who.Entity, "err", err)
 	default:
@@ -148,13 +148,15 @@ func (ms *maps) advance(upTo osdmap.Epoch) bool {
 	return true
 }
 
-// since returns the osdmaps from epoch e up to the current one, limited to those that some PG has yet to process.
+// since returns the osdmaps from epoch e through the current epoch. Only maps that some PG has yet to process are
+// available.
 func (ms *maps) since(e osdmap.Epoch) []*placement.Table {
 	i, _ := slices.BinarySearchFunc(ms.recent, e, func(t *placement.Table, e osdmap.Epoch) int { return cmp.Compare(t.Map().Epoch(), e) })
 	return ms.recent[i:]
 }
 
-// dropProcessed drops the tables of older osdmaps from memory. All PGs must have processed the current one.
+// dropProcessed frees the placement tables of all osdmaps but the current one, which every PG must already have
+// processed.
 func (ms *maps) dropProcessed() { ms.recent = ms.recent[max(0, len(ms.recent)-1):] }
 
 // views returns the mappings of several PGs in every osdmap up to t. It computes each osdmap only once for all of them.

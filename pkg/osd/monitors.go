@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monitors holds the list of monitors and selects the one that gets the next request. Any monitor accepts requests, but
-// the leader is preferred because the others forward to it.
+// monitors holds the list of monitors and selects which one receives the next request. Any monitor accepts requests,
+// but the leader is preferred because the others forward to it.
 type monitors struct {
 	*env
 	all []core.Dest
@@ -18,7 +18,7 @@ type monitors struct {
 	version uint64 // version of the monmap that the list was taken from; 0 if unknown
 }
 
-// update replaces the list of monitors if a monmap is newer.
+// update replaces the monitor list if the given monmap is newer.
 func (m *monitors) update(monmap *wire.Monmap) {
 	dests := core.MonDests(monmap)
 	if monmap.Version <= m.version || len(dests) == 0 {
@@ -43,15 +43,15 @@ func (m *monitors) prefer(name string) {
 	}
 }
 
-// failed selects the next monitor after a request to one has failed, unless the selection has already changed.
+// failed switches to the next monitor after a failed request, unless a different monitor is already selected.
 func (m *monitors) failed(who core.Dest) {
 	if m.selected().Entity == who.Entity {
 		m.at = (m.at + 1) % len(m.all)
 	}
 }
 
-// ask sends a request to the selected monitor. If it gets no reply or a retryable error, the next request goes to
-// another monitor.
+// ask sends a request to the selected monitor. If the request goes unanswered or fails with a retryable error, the next
+// request goes to another monitor.
 func (m *monitors) ask(typ wire.Type, body any, timeout time.Duration, then func(core.Answered)) {
 	m.send(core.Send{Type: typ, Body: body}, timeout, then)
 }

@@ -27,10 +27,10 @@ type moved struct {
 	mons        *monitors
 	onConfirmed func() // called when another OSD confirms that the earlier incarnation is down
 
-	run   wire.GID      // the earlier incarnation
+	run   wire.GID      // gid of the earlier incarnation
 	up    bool          // the osdmap shows the earlier incarnation as up
 	since time.Duration // when the up field last changed; 0 if it has not been set
-	lease time.Duration // longest lease of any pool, in all osdmaps since the store was last used
+	lease time.Duration // longest pool lease in any osdmap since the store was last used
 
 	informed  []wire.GID    // gids of the OSDs that know the earlier incarnation is down
 	confirmed time.Duration // time of the last such confirmation
@@ -42,8 +42,8 @@ type moved struct {
 var ErrElsewhere = errors.New("is up elsewhere")
 
 const (
-	// elsewhereFor is how long to wait for the earlier incarnation to be marked down. If it is dead, that happens
-	// sooner (see mon_osd_report_timeout).
+	// elsewhereFor is how long to wait for the earlier incarnation to be marked down. A dead incarnation is marked down
+	// within this time (see mon_osd_report_timeout).
 	elsewhereFor = 15 * time.Second
 	informEvery  = 500 * time.Millisecond
 )
@@ -61,14 +61,14 @@ func (w *moved) isNews(run wire.GID, up bool) bool {
 	return w.run != run || w.up != up || w.since == 0
 }
 
-// restart starts a new wait for an earlier incarnation that the osdmap shows as up or down.
+// restart starts the wait over after the earlier incarnation's gid or up state has changed.
 func (w *moved) restart(run wire.GID, up bool, now time.Duration) {
 	w.run, w.up, w.since = run, up, max(now, 1)
 	w.informed, w.confirmed, w.asked = nil, 0, 0
 }
 
-// endEarlierRun works toward ensuring that a moved store's earlier incarnation can no longer serve. It is called
-// repeatedly until mayServeElsewhere returns false.
+// endEarlierRun takes the next step toward fencing a moved store's earlier incarnation. It is called repeatedly until
+// mayServeElsewhere returns false.
 func (w *moved) endEarlierRun() {
 	o, known := w.cur.Map().OSD(w.cfg.ID)
 	run := wire.GID(o.GID)

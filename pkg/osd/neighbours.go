@@ -80,14 +80,14 @@ func neighbours(m *osdmap.Map, id osdmap.OSDID) []osdmap.OSDID {
 	return others(id, found...)
 }
 
-// others returns list without duplicates and without id.
+// others returns list, sorted and deduplicated, with id removed.
 func others(id osdmap.OSDID, list ...osdmap.OSDID) []osdmap.OSDID {
 	slices.Sort(list)
 	return slices.DeleteFunc(slices.Compact(list), func(o osdmap.OSDID) bool { return o == id })
 }
 
-// ringOf groups by host the OSDs that are up, always including the OSD with the given id. mine is the index of that
-// OSD's group, or -1.
+// ringOf groups the up OSDs by host. The OSD with the given id is included even if it is down, and mine is the index of
+// its group, or -1.
 func ringOf(m *osdmap.Map, id osdmap.OSDID) (ring [][]osdmap.OSDID, mine int) {
 	hosts := hostsOf(m.Crush())
 	at := map[crush.ItemID]int{}

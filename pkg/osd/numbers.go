@@ -16,7 +16,7 @@ type Numbers struct {
 	PGs     int          `json:"pgs"`
 	Leads   int          `json:"primary_pgs"`
 	Ops     uint64       `json:"ops"`          // client operations in progress
-	Bytes   uint64       `json:"op_bytes"`     // bytes that these operations write
+	Bytes   uint64       `json:"op_bytes"`     // bytes being written by those operations
 	Done    uint64       `json:"ops_done"`     // client operations completed since startup
 	Refused uint64       `json:"ops_refused"`  // operations rejected since startup because too many were in progress
 	Slow    uint32       `json:"slow_ops"`     // number of slow operations

@@ -17,7 +17,7 @@ type op struct {
 	from   core.Peer
 	typ    wire.Type
 	on     *wire.Target // the target object; nil if the request has none
-	bytes  uint64       // bytes that it writes
+	bytes  uint64       // size of the data to write, in bytes
 	client bool         // sent by a client, as opposed to an OSD or an operator
 }
 
@@ -28,8 +28,8 @@ type ops struct {
 	pgs *pgSet
 
 	running map[core.Request]op
-	clients uint64 // number of client operations in running
-	bytes   uint64 // bytes that these operations write
+	clients uint64 // number of entries in running that are client operations
+	bytes   uint64 // bytes being written by those operations
 	done    uint64 // client operations completed since startup
 	refused uint64 // client operations rejected because too many were in progress
 	served  served
@@ -54,8 +54,7 @@ func (o *ops) has(r core.Request) bool {
 	return ok
 }
 
-// checkLimits returns an error if one more client operation, writing the given number of bytes, would exceed the
-// limits.
+// checkLimits returns an error if admitting another client operation with the given write size would exceed the limits.
 func (o *ops) checkLimits(bytes uint64) *wire.Error {
 	if o.clients >= o.set.ClientOps || o.clients > 0 && o.bytes+bytes > o.set.ClientBytes {
 		return wire.Busy.Errorf("osd.%d has %s with %s in progress", int32(o.cfg.ID),
@@ -87,7 +86,7 @@ func (o *ops) end(r core.Request) op {
 	return op
 }
 
-// replied removes a request that completed successfully, and counts its data.
+// replied removes a successfully completed request and adds its bytes to the statistics.
 func (o *ops) replied(answer core.Reply) { o.served.answered(o.end(answer.To), answer) }
 
 // endAll aborts all requests in progress. Clients resend them, and the next primary determines whether each write was
@@ -122,8 +121,8 @@ func (o *ops) countSlow() uint32 {
 	return n
 }
 
-// update records once a second whether clients are active, and logs slow operations. It calls onBusy if busy has
-// changed.
+// update runs once a second to record whether clients are active and to log slow operations. It calls onBusy when the
+// busy state changes.
 func (o *ops) update(onBusy func()) {
 	if !o.now.After(o.look) {
 		return

@@ -14,10 +14,10 @@ import (
 // happens when the monitors' directories are restored from a backup, or rebuilt without the newest osdmaps. The OSD
 // keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
 type outdated struct {
-	// since is when an outdated monitor first replied, or 0 if the last monitor to reply was consistent with the local
-	// maps.
+	// since is when an outdated monitor first replied. It is 0 if the latest monitor reply was consistent with the
+	// local maps.
 	since  time.Duration
-	other  bool          // the last outdated monitor has a different map for an epoch that this OSD has
+	other  bool          // the last outdated monitor's map differs from this OSD's for some epoch
 	why    string        // what is wrong with that monitor's osdmaps
 	sent   time.Duration // when the monitors were last told that the OSD is waiting; 0 if never
 	logged bool          // reportOutdated has logged the problem
@@ -27,8 +27,8 @@ type outdated struct {
 // has just started or was partitioned needs some time to catch up.
 const outdatedAfter = 2 * time.Second
 
-// follows reports whether a monitor's reply shows that its osdmaps extend the local ones. ours is the creation time of
-// the newest local osdmap at the time of the request.
+// follows reports whether a monitor's reply shows that its osdmaps extend the local ones. The ours argument is the
+// timestamp of the osdmap that was newest locally when the request was sent.
 func (f *fetcher) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
 	return r.Newest >= f.maps.newest().Epoch() && mapsync.SameHistory(r.Made, ours)
 }
@@ -42,7 +42,7 @@ func (f *fetcher) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.U
 		return
 	}
 	if r.Newest < f.maps.newest().Epoch() && !f.outdated.logged {
-		f.polled = min(f.polled, f.now.Mono-pollEvery+tickEvery) // ask soon: another monitor may have the maps
+		f.polled = min(f.polled, f.now.Mono-pollEvery+tickEvery) // poll again soon: another monitor may have the maps
 	}
 	f.noteOutdated(mon, r.Newest)
 }

@@ -23,12 +23,12 @@ type path struct {
 const (
 	pathUsed  = 10 * time.Second // a class counts as in use for this long after the last message
 	pathEvery = 4                // heartbeat intervals between pings on a working path
-	pathRest  = 8                // like pathEvery, for the control class when no other class is in use
-	maxUnread = 10 * time.Second // how long a peer may stop reading because it is short of memory or its disk is slow
+	pathRest  = 8                // replaces pathEvery for the control class when no other class is in use
+	maxUnread = 10 * time.Second // how long a peer may stall reads due to low memory or a slow disk
 )
 
-// watched lists the classes that are pinged while in use. The control class is always in use, because peers exchange
-// their store usage over it.
+// watched lists the connection classes that are pinged while in use. The control class is always in use, because peers
+// exchange their store usage over it.
 var watched = []wire.Class{wire.Control, wire.Data, wire.Bulk}
 
 // usePath records that this OSD is sending a message on a connection class.
@@ -128,8 +128,8 @@ func (h *heartbeats) isCutOff() bool {
 	return n > 1 && 2*n > len(h.peers)
 }
 
-// blocked returns a class on which pings to a peer have been failing for too long, and the time at which they started
-// to fail. The time is 0 if there is no such class.
+// blocked returns a connection class whose pings to a peer have been failing for too long, and when the failures
+// started. The time is 0 if no class is blocked.
 func (h *heartbeats) blocked(p *peer, grace time.Duration) (wire.Class, time.Duration) {
 	if h.cutOff {
 		grace *= 2

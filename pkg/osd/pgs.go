@@ -56,7 +56,7 @@ func view(t *placement.Table, id osdmap.PGID) pg.View {
 	return pg.View{Map: t.Map(), Mapping: m}
 }
 
-// slice is the number of PGs that a loop over all PGs handles before yielding to other events.
+// slice is the number of PGs to process before yielding to other events.
 const slice = 128
 
 // catchUpSome calls catchUp for some of the PGs that are behind, and defers the rest.

@@ -16,7 +16,7 @@ type localPG struct {
 
 	stats  wire.PGStat // cached result of stat
 	statOf uint64      // the PG's step count when stats was computed
-	given  uint64      // value of pgSet.given at the PG's newest event
+	given  uint64      // value of pgSet.given when the PG last handled an event
 }
 
 // stat returns the PG's statistics. The caller must not modify them.
@@ -32,15 +32,15 @@ func (s *localPG) primary() bool { return s.pg.IsPrimary() }
 // pgSet holds this OSD's PGs. Core adds and removes them and passes them events; other parts only read them.
 type pgSet struct {
 	order   []*localPG               // sorted by id
-	byID    map[osdmap.PGID]*localPG // the same PGs, for lookups only
+	byID    map[osdmap.PGID]*localPG // index of the same PGs by id; used only for lookups
 	given   uint64                   // number of events that PGs have handled since startup
 	dropped uint64                   // number of PGs removed since startup
 }
 
-// get returns a PG, or nil if it is not here.
+// get returns the PG with the given id, or nil if it is not on this OSD.
 func (p *pgSet) get(id osdmap.PGID) *localPG { return p.byID[id] }
 
-// find returns the index of a PG in order, or the index at which to insert it.
+// find returns a PG's index in p.order, or its insertion point if it is absent.
 func (p *pgSet) find(id osdmap.PGID) (int, bool) {
 	return slices.BinarySearchFunc(p.order, id, func(s *localPG, id osdmap.PGID) int { return s.id.Compare(id) })
 }

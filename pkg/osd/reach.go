@@ -91,7 +91,7 @@ func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) 
 		func(a core.Answered) { then(a.Err) })
 }
 
-const neededShare = 3 // at least one in this many peers must reply
+const neededShare = 3 // at least 1/neededShare of the peers must reply
 
 // whyUnreached explains why too few peers are in contact for this OSD to boot again. It returns "" if there are enough.
 func (h *heartbeats) whyUnreached() string {
@@ -117,7 +117,7 @@ func (h *heartbeats) whyUnreached() string {
 // wellReached reports whether data gets through in both directions between this OSD and a peer.
 func (p *peer) wellReached() bool { return p.reaches && p.paths[wire.Data].since == 0 }
 
-// names returns the first three OSDs of a list as text.
+// names formats up to the first three OSDs in a list.
 func names(list []osdmap.OSDID) string {
 	text := ""
 	for i, id := range list {

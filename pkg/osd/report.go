@@ -40,7 +40,7 @@ func (f fault) String() string {
 	return f.reason.String()
 }
 
-// isReported reports whether the peer is reported as unhealthy.
+// isReported reports whether a failure report is outstanding for the peer.
 func (p *peer) isReported() bool { return p.reported != 0 && p.fault.reason != 0 }
 
 // failure sends a failure report, or withdraws it.
@@ -114,7 +114,7 @@ type PeerState struct {
 	OSD     osdmap.OSDID `json:"osd"`
 	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last replied
 	RTTUS   uint64       `json:"rtt_us"`           // average round-trip time
-	GraceMS uint64       `json:"grace_ms"`         // the peer is reported as unhealthy after this much silence
+	GraceMS uint64       `json:"grace_ms"`         // silence after which the peer is reported as unhealthy
 	Drift   int32        `json:"drift_ppm"`        // how much faster the peer's clock runs; 0 if not measurable
 	Unwell  string       `json:"unwell,omitempty"` // reason in the failure report; empty if it is healthy
 }

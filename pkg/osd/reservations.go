@@ -11,9 +11,9 @@ import (
 // remote have separate limits, so two OSDs can never deadlock on each other (protocol 10.3, 12.3).
 type reservations struct {
 	*env
-	onGrant func(osdmap.PGID, pg.ReservationGranted) // called for each PG that gets a reservation
+	onGrant func(osdmap.PGID, pg.ReservationGranted) // called when a PG is granted a reservation
 
-	queues [len(reservationKinds)]reservationQueue // in the order of reservationKinds
+	queues [len(reservationKinds)]reservationQueue // indexed like reservationKinds
 }
 
 // reservationKind identifies the purpose of a reservation. The same value is delivered to the PG as the grant event.
@@ -23,8 +23,8 @@ var reservationKinds = [...]reservationKind{{}, {Remote: true}, {Scrub: true}, {
 
 // reservationQueue holds the PGs that have requested one kind of reservation.
 type reservationQueue struct {
-	held    []osdmap.PGID // PGs with a reservation
-	waiting []osdmap.PGID // PGs waiting for one, in arrival order
+	held    []osdmap.PGID // PGs that hold a reservation
+	waiting []osdmap.PGID // PGs waiting for a reservation, in arrival order
 }
 
 func (r *reservations) queue(kind reservationKind) *reservationQueue {
@@ -61,7 +61,7 @@ func (r *reservations) free(kind reservationKind, id osdmap.PGID) {
 	r.grant(kind)
 }
 
-// freeAll calls free for all kinds.
+// freeAll releases or cancels all of a PG's reservations.
 func (r *reservations) freeAll(id osdmap.PGID) {
 	for _, kind := range reservationKinds {
 		r.free(kind, id)
@@ -79,7 +79,7 @@ func (r *reservations) grant(kind reservationKind) {
 	}
 }
 
-// grantAll calls grant for all kinds. It is needed after the limits have changed.
+// grantAll hands out the free reservations of every kind. It must be called after the limits change.
 func (r *reservations) grantAll() {
 	for _, kind := range reservationKinds {
 		r.grant(kind)

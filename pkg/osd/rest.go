@@ -13,7 +13,7 @@ import (
 type rest struct {
 	tick   time.Duration // when the next tick is due
 	given  uint64        // value of pgSet.given after the last tick
-	pgsDue time.Duration // when some PG next needs a tick, unless it gets another event first
+	pgsDue time.Duration // earliest time at which any PG needs a tick, barring further events
 }
 
 // maxRest is the maximum time between ticks. An OSD detects that it was suspended when a tick arrives late (see
@@ -43,7 +43,7 @@ func (c *Core) ticked() {
 	}
 }
 
-// endRest reschedules the next tick for an earlier time if the current event has created work.
+// endRest moves the next tick earlier if the current event has created work.
 func (c *Core) endRest() {
 	if c.rest.tick <= c.now.Next(tickEvery) {
 		return // no tick is being skipped

@@ -49,7 +49,7 @@ func (s *mapServer) inform(who core.Peer, has osdmap.Epoch) {
 		return
 	}
 	if len(s.informed) > maxInformed {
-		clear(s.informed) // some peers will receive changes twice
+		clear(s.informed) // harmless: some peers will receive changes twice
 	}
 	s.informed[who] = sent + osdmap.Epoch(len(push.Changes))
 	s.emit(core.Send{To: s.sender(who), Class: wire.Control, Type: wire.TypeMaps, Epoch: s.epoch(), Reserved: true, Body: push})
@@ -64,10 +64,10 @@ func (f inForce) Epoch() osdmap.Epoch { return f.maps.epoch() }
 // Oldest returns the oldest epoch whose change is stored, capped at the current epoch.
 func (f inForce) Oldest() osdmap.Epoch { return min(f.maps.hist.Oldest(), f.Epoch()) }
 
-// MadeAt returns when the map of an epoch was made, or 0 if it is not stored.
+// MadeAt returns the creation time of an epoch's map, or 0 if the map is not stored.
 func (f inForce) MadeAt(e osdmap.Epoch) osdmap.UnixMilli { return f.maps.hist.MadeAt(e) }
 
-// Change returns the change that led to an epoch, if it is stored and active.
+// Change returns the incremental change that produced an epoch, if it is stored and active.
 func (f inForce) Change(e osdmap.Epoch) ([]byte, bool) {
 	if e > f.Epoch() {
 		return nil, false

@@ -33,7 +33,7 @@ func (s *served) ended(took time.Duration) {
 	s.sum += took
 }
 
-// answered counts the data of a successful operation.
+// answered adds a successful operation's bytes to the totals.
 func (s *served) answered(op op, answer core.Reply) {
 	if op.client {
 		s.read += uint64(len(answer.Bulk))
@@ -49,7 +49,7 @@ type Served struct {
 	// A latency histogram of completed operations.
 	UpTo  []uint64 `json:"up_to_us"`   // bucket upper bounds in microseconds, ascending
 	Ops   []uint64 `json:"ops"`        // count per bucket, plus a final overflow bucket
-	SumUS uint64   `json:"ops_sum_us"` // sum of the durations
+	SumUS uint64   `json:"ops_sum_us"` // total latency in microseconds
 }
 
 func (s *served) numbers() *Served {

@@ -15,9 +15,9 @@ import (
 // Settings can be changed while the OSD is running. A zero field selects the default.
 type Settings struct {
 	HeartbeatInterval time.Duration // time between pings to a peer; default 500ms
-	HeartbeatGrace    time.Duration // a peer that is silent for longer is reported; default 2s
+	HeartbeatGrace    time.Duration // silence after which a peer is reported; default 2s
 	BeaconInterval    time.Duration // time between beacons; default 1s
-	SlowOp            time.Duration // an operation that takes longer counts as slow; default 30s
+	SlowOp            time.Duration // latency above which an operation counts as slow; default 30s
 
 	ClientBytes uint64 // maximum bytes of client writes in progress; default 256 MiB
 	ClientOps   uint64 // maximum number of client operations in progress; default 4096
@@ -71,7 +71,7 @@ func (s Settings) filled() Settings {
 	s.PG.DeepScrub = cmp.Or(s.PG.DeepScrub, 7*24*time.Hour)
 	s.RecoveryBytes = cmp.Or(s.RecoveryBytes, 64<<20)
 	s.RecoveryOps = cmp.Or(s.RecoveryOps, 500)
-	s.PG.RecoveryBytes = int(min(s.RecoveryBytes/s.MaxBackfills+1, 1<<30)) // MaxBackfills PGs share the limit
+	s.PG.RecoveryBytes = int(min(s.RecoveryBytes/s.MaxBackfills+1, 1<<30)) // split among MaxBackfills PGs
 	s.PG.RecoveryRate = int(min(s.RecoveryOps/s.MaxBackfills+1, 1<<30))
 	return s
 }

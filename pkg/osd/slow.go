@@ -14,7 +14,7 @@ import (
 // This file describes in-progress requests for operators. Nothing is recorded while a request executes: the PG works
 // out what a request is waiting for on demand, when an operator asks or when the request is slow and a beacon is due.
 
-// targetOf returns the object of a request between OSDs, or nil.
+// targetOf returns the object targeted by a request from another OSD, or nil if there is none.
 func targetOf(body any) *wire.Target {
 	if w, ok := body.(*wire.SubWrite); ok {
 		return &w.Target
@@ -36,7 +36,7 @@ func (o *ops) oldest(n int, holds func(*op) bool) []core.Request {
 	return all[:min(n, len(all))]
 }
 
-// waitsFor returns what a request in progress waits for.
+// waitsFor returns what an in-progress request is waiting for.
 func (o *ops) waitsFor(r core.Request) pg.Waits {
 	if s := o.pgs.get(o.running[r].pg); s != nil {
 		return s.pg.WaitsFor(r, o.now)
@@ -80,7 +80,7 @@ type InProgress struct {
 	OSD      osdmap.OSDID `json:"osd"`
 	All      int          `json:"in_progress"` // number of requests in progress
 	Slow     uint32       `json:"slow"`        // number of slow client operations
-	Requests []Request    `json:"requests"`    // the oldest ones, at most 50
+	Requests []Request    `json:"requests"`    // the oldest requests, at most 50
 }
 
 // Request is a request in progress: a client operation, a command, or a message from another OSD.
@@ -95,7 +95,7 @@ type Request struct {
 	Slow      bool   `json:"slow"` // a client operation that has exceeded osd_op_complaint_time
 	// Waits says what the request is waiting for, as a phrase such as "for osd.5 to store it".
 	Waits   string         `json:"waits,omitempty"`
-	Blocked []osdmap.OSDID `json:"blocked_by,omitempty"` // the other OSDs that it waits for
+	Blocked []osdmap.OSDID `json:"blocked_by,omitempty"` // other OSDs that the request is waiting for
 }
 
 // maxRequests is the maximum number of requests in an "osd ops" reply, chosen so that the reply fits in one message

@@ -14,8 +14,8 @@ import (
 // reshape splits the PGs whose span is too wide for the given osdmap. Before splitting, each PG processes all earlier
 // maps, but not the given one.
 //
-// Unlike catchUp, splitting cannot be deferred until the PG's next event. Without a replica of the child PG, the OSD
-// would tell the child's primary that it has none of the objects, or would create an empty replica (protocol 21.1).
+// Unlike catchUp, splitting cannot be deferred until the PG's next event. Until it has a replica of the child PG, the
+// OSD would tell the child's primary that it has none of the objects, or would create an empty replica (protocol 21.1).
 func (c *Core) reshape(t *placement.Table) {
 	epoch := t.Map().Epoch()
 	for i := 0; i < len(c.pgs.order); i++ { // children are inserted after their parent, so the loop visits them too

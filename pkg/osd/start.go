@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// loaded is what the OSD reads from its store at startup, which is everything except the objects.
+// loaded holds the metadata that the OSD reads from its store at startup: everything except the objects.
 type loaded struct {
 	super superblock
 	maps  written

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	goodbyeFor   = 3500 * time.Millisecond // the OSD exits without a confirmation after this long
-	goodbyeAgain = 500 * time.Millisecond  // timeout of one goodbye request
+	goodbyeFor   = 3500 * time.Millisecond // how long to wait for confirmation before exiting anyway
+	goodbyeAgain = 500 * time.Millisecond  // timeout for each Goodbye request
 )
 
-// goodbyeTimeout is the key of the timer after which the OSD stops waiting for the monitors.
+// goodbyeTimeout is the key of the timer that ends the wait for the monitors' confirmation.
 type goodbyeTimeout struct{}
 
 // stop shuts the OSD down gracefully. It first stops serving: the PGs receive no more events, so they send no replies,

@@ -27,7 +27,7 @@ type superblock struct {
 	FSID   osdmap.UUID  `cbor:"1,keyasint"`
 	ID     osdmap.OSDID `cbor:"2,keyasint"`
 	Store  osdmap.UUID  `cbor:"3,keyasint"`           // identifies the store
-	GIDs   []wire.GID   `cbor:"4,keyasint,omitempty"` // the last gid that was seen in an osdmap, and all that were chosen since
+	GIDs   []wire.GID   `cbor:"4,keyasint,omitempty"` // last gid seen in an osdmap, and all gids picked since
 	Base   osdmap.Epoch `cbor:"5,keyasint,omitzero"`  // epoch of the full map
 	Newest osdmap.Epoch `cbor:"6,keyasint,omitzero"`  // epoch of the last change
 
@@ -66,11 +66,11 @@ func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	return t, nil
 }
 
-// Superblock format versions. The second version makes older releases report that the store is too new for them, rather
-// than that its osdmaps are malformed.
+// Superblock format versions. Version 2 exists so that older releases reject the store as too new instead of reporting
+// malformed osdmaps.
 const (
 	superVersion         = 1
-	superVersionFeatures = 2 // Requires is set
+	superVersionFeatures = 2 // used when Requires is set
 )
 
 func (s *superblock) put(t *store.Txn) {

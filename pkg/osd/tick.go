@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/pg"
 )
 
-// ticker is the key of the timer that calls tick. The timers of PGs have the key pg.TimerKey.
+// ticker is the key of the timer that calls tick. PG timers use pg.TimerKey instead.
 type ticker struct{}
 
 const (

@@ -41,9 +41,9 @@ type unproven struct {
 }
 
 const (
-	maxReported = 500       // maximum number of uses, and of rejections, per beacon
+	maxReported = 500       // per-beacon limit on uses and, separately, on rejections
 	maxUnproven = 10        // maximum number of unauthenticated clients per beacon
-	unprovenFor = time.Hour // how long such a client is still reported after its last request
+	unprovenFor = time.Hour // how long to keep reporting an unauthenticated client after its last request
 )
 
 // noteSender records the sender of an admitted message if it is an unauthenticated client.

@@ -15,13 +15,13 @@ type waiting struct {
 	*env
 	list     []held         // waiting messages, in arrival order
 	bytes    int            // approximate memory used by these messages
-	sessions map[uint64]int // number of these messages by session
+	sessions map[uint64]int // number of waiting messages per session
 }
 
 // held is a waiting message.
 type held struct {
 	core.Received
-	since time.Duration // when it arrived
+	since time.Duration // arrival time
 }
 
 const (
@@ -98,7 +98,7 @@ func (w *waiting) expire() {
 		return
 	}
 	list := w.takeAll()
-	first := map[wire.Asker]bool{} // operations whose first attempt has waited too long
+	first := map[wire.Asker]bool{} // operations whose first attempt has expired here
 	for _, m := range list {
 		if w.expired(m) && !m.isResend() {
 			first[m.asker()] = true

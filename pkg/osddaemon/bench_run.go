@@ -20,7 +20,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// benchResult is the result of all measurements.
+// benchResult holds all benchmark results.
 type benchResult struct {
 	Folder string     `json:"folder"`
 	Raw    benchRow   `json:"raw"`
@@ -42,13 +42,13 @@ type benchRow struct {
 
 // Limits on the space that a benchmark uses, in bytes.
 const (
-	benchFree   = 2 << 30    // free space that the command needs
-	benchStore  = 1536 << 20 // size of a store
-	benchNew    = 512 << 20  // total data of the new objects in a store
+	benchFree   = 2 << 30    // free space required to run the benchmark
+	benchStore  = 1536 << 20 // size of each test store
+	benchNew    = 512 << 20  // total size of the new objects written to each store
 	benchRawLen = 16 << 20   // size of the raw disk test file
 )
 
-// benchPlan says what to measure.
+// benchPlan specifies what to measure.
 type benchPlan struct {
 	sizes      []int // object sizes in bytes
 	submitters []int // concurrency levels
@@ -165,7 +165,7 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = os.RemoveAll(b.dir) // remove it first, because an interrupted process may exit before Close returns
+			_ = os.RemoveAll(b.dir) // remove the directory first: an interrupted process may exit before Close returns
 			_ = st.Close()
 			return
 		}
@@ -188,8 +188,8 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	return err
 }
 
-// measureWrites measures the raw disk and then writes to the store, issuing no more writes than the limit in most. The
-// object function maps a write's number to an object's number. measureWrites returns the number of writes issued.
+// measureWrites measures the raw disk and then the store, and returns the number of store writes issued, which is
+// capped by the most argument. The object function maps a write's sequence number to an object number.
 func (b *bench) measureWrites(what string, w *benchWriter, submitters, most int, object func(n uint64) uint64) (uint64, error) {
 	raw, err := b.measureRaw()
 	if err != nil {

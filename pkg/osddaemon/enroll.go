@@ -39,12 +39,12 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 	if err != nil {
 		return err
 	}
-	var giveUp time.Time // deadline for a cluster without keys to get them; zero until one is detected
+	var giveUp time.Time // deadline for a keyless cluster to acquire keys; zero until one is detected
 	for {
 		known, err := register(ctx, cluster, key)
 		switch {
 		case ctx.Err() != nil:
-			return nil // the caller is stopping too
+			return nil // the caller is also shutting down
 		case err == nil && known:
 			log.Info("the OSD has registered its key", "public", key.Public().String())
 			return durable.Rename(s.KeyringPath()+durable.Suffix, s.KeyringPath())
@@ -67,14 +67,14 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 	}
 }
 
-// registerFunc is settings.register, or a substitute in tests.
+// registerFunc is the type of settings.register, which tests can replace.
 type registerFunc func(context.Context, *world.Cluster, auth.Key) (known bool, err error)
 
 // enrollPause is the time between attempts to register a key.
 const enrollPause = time.Second
 
-// enrollWait is how long an OSD waits for a cluster that has no keys yet. The client only connects to monitors that
-// have the cluster key, so such a cluster will get its keys as soon as its last monitor has restarted.
+// enrollWait is how long an OSD waits for a keyless cluster to acquire keys. The client only connects to monitors that
+// have the cluster key, so such a cluster will have keys as soon as its last monitor has restarted.
 const enrollWait = 10 * time.Second
 
 // drawnKey returns the key in DATA/keyring.new, generating one and writing the file if necessary.
@@ -105,7 +105,7 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	if err == nil || !errors.Is(err, wire.Denied) {
 		return err == nil, err
 	}
-	// Monitors without keys also reject the command, so check whether that was the reason.
+	// The monitors also reject this command if the cluster has no keys, so check for that case.
 	answer, err2 := c.MonCommand(ctx, "auth whoami", nil)
 	if err2 != nil {
 		return false, err

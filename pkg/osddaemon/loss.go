@@ -43,9 +43,9 @@ func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() 
 		}
 		log.Warn("continuing without the lost writes, which peering recovers from the other replicas: check the disk")
 		st, err = disk.Open(dir, cfg)
-		if err == nil && !st.Moved() { // a copy of a running OSD's directory looks the same, and must not take over
+		if err == nil && !st.Moved() { // a copy of a live OSD's directory looks the same but must not take over
 			adopts = true
-			_ = durable.WriteFile(marker, fmt.Appendln(nil, loss.Journal), 0o640) // needed only if this start fails
+			_ = durable.WriteFile(marker, fmt.Appendln(nil, loss.Journal), 0o640) // needed only if this startup fails
 		}
 	}
 	if err != nil {

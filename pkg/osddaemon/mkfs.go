@@ -44,7 +44,7 @@ func mkfsCommand() *cobra.Command {
 }
 
 // mkfs creates the store and writes the OSD's identity into it. If an earlier mkfs was interrupted between these steps,
-// it finishes the job.
+// mkfs completes the remaining step.
 func (s *settings) mkfs() (disk.Identity, error) {
 	cluster, err := s.ReadCluster()
 	if err != nil {
@@ -78,7 +78,7 @@ func begin(st store.Store, id disk.Identity) (bool, error) {
 	return true, submit(st, osd.Mkfs(id.FSID, id.OSD, id.Store))
 }
 
-// unfinished returns the identity of an existing store if that identity matches what mkfs was asked to create.
+// unfinished returns an existing store's identity if it matches the one that mkfs was asked to create.
 func (s *settings) unfinished(fsid osdmap.UUID, exists error) (disk.Identity, error) {
 	id, err := disk.ReadSuper(s.Data)
 	if err != nil {

@@ -18,11 +18,10 @@ import (
 // its store.
 const preflightWait = 5 * time.Second
 
-// preflight detects configuration mistakes early. Without it, they would only stop a new OSD after its store and key
-// had been created.
+// preflight detects configuration mistakes early. Otherwise a new OSD would fail only after creating its store and key.
 func (s *settings) preflight(ctx context.Context) error {
 	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 {
-		// An OSD without an id contacts the monitors in chooseID.
+		// An OSD without an id contacts the monitors later, in chooseID.
 		return err
 	}
 	cluster, err := s.ReadCluster()
@@ -33,7 +32,7 @@ func (s *settings) preflight(ctx context.Context) error {
 	defer cancel()
 	c, err := s.connect(limited, cluster)
 	if err != nil {
-		return ctx.Err() // an OSD may start before the monitors, which repeat the checks when it boots
+		return ctx.Err() // the monitors may not be up yet; they repeat these checks at boot
 	}
 	defer c.Close()
 	return s.checkWithCluster(limited, c)

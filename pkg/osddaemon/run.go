@@ -143,7 +143,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	return s.Serve(ctx, w, machine)
 }
 
-// core returns the core of the OSD.
+// core builds the OSD's core.
 func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, w *world.World, st *disk.Store, hasKey bool) (*osd.Core, error) {
 	cfg := osd.Config{
 		ID: osdmap.OSDID(s.id), FSID: cluster.FSID, Seed: world.NewSeed(),
@@ -159,8 +159,8 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 
 // messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. The
 // budget is a third of that limit, because the Go runtime lets an equal amount of garbage accumulate. It is capped at
-// 256 MiB, because a larger budget does not make any disk faster. If the limit is unknown, messageMemory returns 0,
-// which selects the default.
+// 256 MiB, because no disk benefits from more. If the limit is unknown, messageMemory returns 0, which selects the
+// default.
 func messageMemory(memory int64) int64 {
 	if memory == 0 {
 		return 0

@@ -29,7 +29,7 @@ var crushName = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
 
 const crushNameText = "letters, digits, '-', '_' and '.'"
 
-// settings are the settings of an OSD.
+// settings holds an OSD's configuration.
 type settings struct {
 	daemon.Common
 	id                      int32
@@ -39,7 +39,7 @@ type settings struct {
 	location                string
 	weight, capacity, class string
 
-	overridden []string           // warnings about settings that other settings override
+	overridden []string           // warnings about settings overridden by other settings
 	started    []osd.ShownSetting // all settings and their origins, for operators
 }
 
@@ -149,7 +149,7 @@ func hostname() string {
 	return host
 }
 
-// endpoint returns the default endpoint of a listener: any port on the matching host.
+// endpoint returns a listener's default endpoint: any free port on the public or cluster host.
 func (s *settings) endpoint(name string) string {
 	host := s.publicAddr
 	if strings.HasPrefix(name, "cluster.") {
@@ -161,7 +161,7 @@ func (s *settings) endpoint(name string) string {
 	return "tcp://" + host + ":0"
 }
 
-// clusterHost returns the host at which other OSDs reach the OSD.
+// clusterHost returns the host that other OSDs use to reach this one.
 func (s *settings) clusterHost() string {
 	return cmp.Or(s.clusterAddr, s.publicAddr)
 }

@@ -119,7 +119,7 @@ func print(w io.Writer, output string, result any, text func(w io.Writer)) error
 	return b.Flush()
 }
 
-// columns writes a table. Cells end with a tab.
+// columns writes an aligned table. Each cell must end with a tab.
 func columns(w io.Writer, write func(w io.Writer)) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	write(t)

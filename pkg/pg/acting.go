@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// interval is a range of epochs in which the same OSDs serve the PG (4.1). Its methods report which OSDs these are.
+// interval is a range of epochs in which the same OSDs serve the PG (4.1). Its methods describe those OSDs.
 type interval wire.PGInterval
 
 func (iv *interval) isUp(id osdmap.OSDID) bool { return slices.Contains(iv.Up, id) }
@@ -52,7 +52,7 @@ func (iv *interval) isRemapped() bool {
 	return false
 }
 
-// leaseDuration returns the lease duration of this interval, which may differ from the pool's current setting (4.1).
+// leaseDuration returns this interval's lease duration, which may differ from the pool's current setting (4.1).
 func (iv *interval) leaseDuration() time.Duration { return time.Duration(iv.Lease) * time.Microsecond }
 
 func osdsOf(members []wire.PGMember) []osdmap.OSDID {
@@ -69,7 +69,8 @@ func isUpOnSameStore(m *osdmap.Map, member wire.PGMember) bool {
 	return ok && o.Up && o.Store == member.Store
 }
 
-// isLost reports whether a member no longer exists, or was marked lost after its interval started in epoch first.
+// isLost reports whether a member no longer exists or was marked lost after the given epoch, which is the start of its
+// interval.
 func isLost(m *osdmap.Map, member wire.PGMember, first osdmap.Epoch) bool {
 	o, ok := m.OSD(member.OSD)
 	return !ok || o.LostAt > first

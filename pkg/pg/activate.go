@@ -62,7 +62,7 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Dups = slices.Clone(p.own.results.trimmed)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
-		q.info = &info // the member's state after activation determines which parts of a write it gets
+		q.info = &info // post-activation info, which determines how much of each write the member applies
 	case p.own.log.has(last):
 		a.Since = last
 	default:

@@ -23,7 +23,7 @@ type backfill struct {
 	own      *localCopy
 	group    *group
 	clients  traffic
-	recovery *recovery // runs the transfers and owns the reservations and the rate limit
+	recovery *recovery // runs transfers; owns the reservations and rate limiter
 
 	batches map[osdmap.OSDID]*batch // keyed by target; created when its backfill starts
 }
@@ -37,8 +37,8 @@ type batch struct {
 	ownObjects    []store.Item
 	targetObjects []wire.PGScanObj
 	scanFrom      wire.Cursor   // where the next page of the target's listing starts
-	haveOwn       bool          // ownObjects is complete
-	haveTarget    bool          // targetObjects is complete
+	haveOwn       bool          // the local listing is complete
+	haveTarget    bool          // the target's listing is complete
 	queue         []*transfer   // objects to push or delete
 	pushes        int           // number of transfers in flight
 	pushed        uint64        // bytes that the target has stored in this batch
@@ -49,7 +49,7 @@ type batch struct {
 	objectsDone   uint64        // number of objects in completed batches
 }
 
-// backfillStep is the progress of a batch.
+// backfillStep is the stage that a batch has reached.
 type backfillStep uint8
 
 const (
@@ -139,7 +139,7 @@ func (f *backfill) isAllowed() bool {
 		!(f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized())
 }
 
-// stepBatch advances a batch.
+// stepBatch advances a batch to its next step if possible.
 func (f *backfill) stepBatch(b *batch) {
 	switch b.step {
 	case idle:
@@ -180,8 +180,8 @@ func (f *backfill) chooseBatch(b *batch) {
 	})
 }
 
-// batchBytes limits the size of a batch, because a batch blocks writes to its objects. A larger object gets a batch of
-// its own.
+// batchBytes caps the size of a batch, because writes to its objects are blocked while it runs. An object larger than
+// this forms a batch by itself.
 const batchBytes = 4 << 20
 
 // batchLength returns how many of the leading items fit in one batch.
@@ -195,7 +195,7 @@ func batchLength(items []store.Item) int {
 	return len(items)
 }
 
-// startScan lists the objects of the batch on both sides.
+// startScan lists the batch's objects on both the primary and the target.
 func (f *backfill) startScan(b *batch) {
 	b.step, b.began = scanning, f.now.Mono
 	b.number = f.group.newNumber()

@@ -46,7 +46,8 @@ func (rr *recoveryReplica) beginBatch(batch uint64) {
 	}
 }
 
-// handleCursor advances the backfill cursor. The primary sends this message only after the batch is stored here (H23).
+// handleCursor advances the backfill cursor. The primary sends this message only once this replica has stored the batch
+// (H23).
 func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 	if c.Batch != rr.batch {
 		return

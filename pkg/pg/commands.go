@@ -31,7 +31,7 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	}
 }
 
-// Command replies use the types in package status, which are stable across versions.
+// Command replies use the types in package status, which are stable across releases.
 
 // Explain returns the reply to "pg query". Its Detail field holds the full Query.
 func (pg *PG) Explain() status.Query {

@@ -23,7 +23,7 @@ type localCopy struct {
 	results   results
 	stats     store.PGStats // object and byte counts, as last read from the store
 	statsRead time.Duration // when stats were last requested
-	statsTxns uint64        // number of transactions that stats is known to reflect, plus one
+	statsTxns uint64        // one more than the number of transactions known to be reflected in stats
 }
 
 // load initializes the replica from its stored image.
@@ -44,9 +44,9 @@ func (c *localCopy) describe() wire.PGInfo {
 	return info
 }
 
-// putInfo adds the info to a transaction.
+// putInfo writes the replica's info as part of transaction t.
 func (c *localCopy) putInfo(t *store.Txn) {
-	c.info.Epoch = max(c.info.Epoch, c.Epoch()) // a PG whose maps were trimmed splits before it has a map
+	c.info.Epoch = max(c.info.Epoch, c.Epoch()) // a PG may split before it has any map, if its maps were trimmed
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
 
@@ -86,7 +86,7 @@ func isMisnamed(k store.Key, pool *osdmap.Pool) bool {
 	return placement.Object{Name: k.Name, Namespace: k.Namespace}.Hash(pool) != k.Hash
 }
 
-// nextVersion returns the version of the next write.
+// nextVersion returns the version to assign to the next write.
 func (c *localCopy) nextVersion() wire.PGVersion {
 	return wire.PGVersion{Epoch: c.Epoch(), Seq: c.info.LastUpdate.Seq + 1}
 }

@@ -61,11 +61,11 @@ func (ws *writer) removeMisplaced(keys []store.Key) {
 }
 
 const (
-	mostFlips     = 2   // maximum number of flipped bits that originalKey corrects
-	mostFlipBytes = 128 // originalKey tries every pair of bits only in names up to this length
+	mostFlips     = 2   // maximum number of bit flips that originalKey can correct
+	mostFlipBytes = 128 // longest name, in bytes, that originalKey searches for two-bit flips
 )
 
-// originalKey recovers the key that a corrupt record had. Because a key contains the hash of its name, a few flipped
+// originalKey reconstructs a corrupt record's original key. Because a key contains the hash of its name, a few flipped
 // bits can be found by brute force. If the search fails, it returns k.
 func originalKey(k store.Key, pool *osdmap.Pool) store.Key {
 	text := []byte(k.Namespace + k.Name)

@@ -7,10 +7,10 @@ import (
 
 // createDamaged initializes a PG whose record, log or key-value entries are unreadable (5.11).
 //
-// The replica no longer knows which writes it had, and it may be the only one that had an acknowledged write, so it
-// must not be mistaken for an empty replica. Until this replica has been backfilled from a complete one, peering waits
-// for another member of each past interval. The replica also assumes that every lease it might have granted is still
-// valid (6.4).
+// The replica has lost track of its writes, yet it may have been the only holder of an acknowledged write, so it must
+// not be mistaken for an empty replica. Until this replica has been backfilled from a complete one, peering waits for
+// another member of each past interval. The replica also assumes that every lease it might have granted is still valid
+// (6.4).
 //
 // The objects stay in the store: backfill keeps the correct ones, and they are all that is left if every other replica
 // is lost. A Ceph OSD fails to start with such a PG.

@@ -25,7 +25,7 @@ type dueCache struct {
 	due  time.Duration
 }
 
-// computeDue returns the result of Due for the current state.
+// computeDue computes the next tick time from the current state, bypassing the cache.
 func (pg *PG) computeDue() time.Duration {
 	switch {
 	case pg.removed || pg.m == nil:
@@ -50,5 +50,5 @@ func (pg *PG) SetBusy(now core.Time, busy bool) bool {
 	return true
 }
 
-// notDue is the result of Due if no tick is needed.
+// notDue is returned by Due when no tick is needed.
 const notDue = time.Duration(math.MaxInt64)

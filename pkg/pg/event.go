@@ -43,7 +43,7 @@ type View struct {
 	Mapping placement.Mapping // zero if the pool does not exist
 }
 
-// Tick arrives every 50 to 100 ms. A late tick only delays work.
+// Tick is a periodic event, delivered every 50 to 100 ms. A late tick only delays work.
 type Tick struct{}
 
 // LeaseReceived carries one lease from a wire.PGLeases message. The OSD has already checked that the sender and the
@@ -55,8 +55,8 @@ type LeaseReceived struct {
 
 // ReservationGranted is the response to a RequestReservation. It may arrive much later.
 type ReservationGranted struct {
-	Remote bool // same value as in the request
-	Scrub  bool // same value as in the request
+	Remote bool // echoes RequestReservation.Remote
+	Scrub  bool // echoes RequestReservation.Scrub
 }
 
 // NewGID changes the OSD's gid. It only arrives while the map shows the OSD as down.
@@ -95,7 +95,7 @@ type SendLease struct {
 // ReleaseReservation comes first. Duplicate requests have no effect.
 type RequestReservation struct {
 	PG     osdmap.PGID
-	Remote bool // true: another OSD is the primary and sends data here; false: this OSD is the primary
+	Remote bool // set if the primary is another OSD, which sends data to this one
 	Scrub  bool // scrub reservations are counted separately (12.3)
 }
 
@@ -123,7 +123,7 @@ type TimerKey struct {
 }
 
 // PGOf returns the PG that a message body is addressed to. It returns false for messages that the OSD handles itself,
-// such as Command and PGLeases, which covers many PGs.
+// such as Command, and PGLeases, which spans many PGs.
 func PGOf(body any) (osdmap.PGID, bool) {
 	switch b := body.(type) {
 	case interface{ Head() *wire.PGHead }:

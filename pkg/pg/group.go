@@ -16,7 +16,7 @@ type group struct {
 	own        *localCopy
 	round      uint64  // peering round within this interval, starting at 1
 	peers      []*peer // sorted by id; excludes this OSD
-	compared   bool    // a scrub has attempted repairs since a replica last became unsure (see unsure.go)
+	compared   bool    // a repair scrub has run since a replica last became unsure (see unsure.go)
 	lastNumber uint64  // last value returned by newNumber
 }
 
@@ -36,16 +36,16 @@ type peer struct {
 	activationSent time.Duration    // when the activation was last sent
 	activated      bool             // the peer has stored its activation
 	missing        missing          // objects that the peer is missing
-	complete       wire.PGVersion   // the peer is missing nothing up to this version
+	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored
 
-	// Only the writer changes these fields.
+	// The following fields are modified only by the writer.
 	lastSent      wire.PGVersion // newest sub-write sent in the current sendRound
 	sendRound     uint64         // incremented to resend sub-writes; failures from older rounds are ignored
 	stalled       bool           // a sub-write failed, and the next tick resends it
 	unackedGrowth uint64         // bytes by which unacknowledged writes may grow the store
 
-	// These fields belong to the history part.
+	// The following fields are owned by history.
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
 	historySent  time.Duration     // when the history was last sent
 }

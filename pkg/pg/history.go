@@ -77,7 +77,7 @@ func (hi *history) save() {
 // handleAck records the history that a member has stored.
 func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 	if q := hi.group.peerOf(id); q != nil {
-		if q.historyAcked != *a { // newer history may be pending, so skip the resend delay
+		if q.historyAcked != *a { // skip the resend delay, since newer history may be pending
 			q.historySent = never
 		}
 		q.historyAcked = *a

@@ -27,14 +27,14 @@ type host struct {
 
 	effects        []core.Effect                      // effects of the current step
 	tokens         uint64                             // last token issued
-	txns           uint64                             // number of transactions so far, plus one, so that the first step reads stats
+	txns           uint64                             // transaction count plus one, so the first step reads stats
 	submitted      []submission                       // transactions that are not durable yet, in order
 	durableWaiters []durableWaiter                    // callbacks waiting for earlier transactions to be durable
 	reads          map[uint64]callback[any]           // callbacks of in-flight reads, by token
 	calls          map[uint64]callback[core.Answered] // callbacks of in-flight calls, by token
 
 	counts      counts
-	measureNext bool        // time the next store effect, because its request is traced
+	measureNext bool        // whether to time the next store effect, for a traced request
 	took        wire.Micros // duration of the last completed effect; 0 if it was not timed
 	buggifyRand *core.Rand  // random source for buggify; created on first use
 }
@@ -42,7 +42,7 @@ type host struct {
 // counts holds statistics since the OSD started.
 type counts struct {
 	readOps, readBytes, writeOps, writeBytes uint64 // client operations
-	recovered                                uint64 // bytes that recovery and backfill copied
+	recovered                                uint64 // bytes copied by recovery and backfill
 	damaged                                  uint64 // number of times corruption was detected
 }
 
@@ -56,7 +56,7 @@ type submission struct {
 
 // durableWaiter is a callback that runs once earlier transactions are durable.
 type durableWaiter struct {
-	token uint64 // token of the last transaction that it waits for
+	token uint64 // token of the last transaction to wait for
 	then  func()
 }
 
@@ -66,7 +66,7 @@ type callback[T any] struct {
 	then        func(T)
 }
 
-// newHost returns a host for a PG whose current interval is stored at iv.
+// newHost returns a host for a PG. iv must point to the PG's current interval.
 func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
 		cfg.Space = NewSpaceTracker()
@@ -147,7 +147,8 @@ func (h *host) afterDurable(then func()) {
 	}})
 }
 
-// read runs the function do against the store and passes its result to the callback, unless the interval has changed.
+// read runs do against the store and passes the result to the callback, unless the interval has changed in the
+// meantime.
 func (h *host) read(do func(store.Reader) any, then func(any)) { h.readWith(core.Read{Do: do}, then) }
 
 // readWith is like read, but takes a core.Read so that the caller can set options.

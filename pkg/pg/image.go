@@ -11,13 +11,13 @@ import (
 // Image holds a PG's stored metadata, which is everything except its objects.
 type Image struct {
 	PG      osdmap.PGID
-	Span    store.Span // as the store reports it, even if Err is set
+	Span    store.Span // span reported by the store; valid even if Err is set
 	Info    wire.PGInfo
 	Log     []wire.PGEntry
 	Missing []wire.PGMissing
 	Dups    []wire.PGDup
 	Stats   store.PGStats
-	Unsure  bool  // objects may have been lost; see findUnsure
+	Unsure  bool  // the replica may have lost objects; see findUnsure
 	Err     error // set if the PG is unreadable; the other fields may then be incomplete
 }
 

@@ -17,7 +17,7 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		// This incarnation is not in the interval; the next map starts a new one.
+		// This incarnation is not a member of the stored interval; the next map starts a new one.
 		pg.rep = newReplica(&pg.own, &pg.bounds)
 	}
 	if pg.own.info.BeingRemoved {
@@ -119,7 +119,7 @@ func (pg *PG) intervalOf(v View) wire.PGInterval {
 		iv.Acting = append(iv.Acting, memberOf(v.Map, primary))
 	}
 	for _, id := range v.Mapping.Acting {
-		if id != primary && v.Map.IsUp(id) { // holes are not members (4.2)
+		if id != primary && v.Map.IsUp(id) { // skip holes in the acting set, which are not members (4.2)
 			iv.Acting = append(iv.Acting, memberOf(v.Map, id))
 		}
 	}
@@ -132,8 +132,9 @@ func memberOf(m *osdmap.Map, id osdmap.OSDID) wire.PGMember {
 	return wire.PGMember{OSD: id, Store: o.Store, GID: wire.GID(o.GID)}
 }
 
-// continues reports whether the current interval continues in pg.m. prev is the previous map, and next is the result of
-// intervalOf for pg.m. A split ends the interval for both resulting PGs, even if their members stay the same (4.1).
+// continues reports whether the current interval carries over into the new map, pg.m. prev is the previous map, and
+// next is the result of intervalOf for pg.m. A split ends the interval for both resulting PGs, even if their members
+// stay the same (4.1).
 func (pg *PG) continues(prev *osdmap.Map, next *wire.PGInterval) bool {
 	return sameInterval(&pg.own.info.Interval, next) && pg.spanIn(prev) == pg.spanIn(pg.m)
 }
@@ -144,7 +145,7 @@ func sameInterval(a, b *wire.PGInterval) bool {
 	return placementOf(a).Equal(placementOf(b)) && slices.Equal(a.Acting, b.Acting)
 }
 
-// placementOf returns the values that define an interval.
+// placementOf extracts the fields that define an interval.
 func placementOf(iv *wire.PGInterval) placement.Interval {
 	return placement.Interval{
 		Up: iv.Up, Acting: osdsOf(iv.Acting), Primary: iv.Primary, Size: iv.Size, MinSize: iv.MinSize,
@@ -158,7 +159,7 @@ func (pg *PG) closeInterval(last *osdmap.Map, next osdmap.Epoch) {
 	iv := pg.own.info.Interval
 	iv.Last = next - 1
 	iv.Wrote = pg.mayHaveWritten(&iv, last)
-	if iv.Wrote { // other intervals served no reads or writes, so they need not be remembered
+	if iv.Wrote { // only intervals that may have served reads or writes need to be remembered
 		pg.own.info.Past = append(slices.Clone(pg.own.info.Past), iv)
 	}
 }
@@ -225,8 +226,8 @@ func (pg *PG) continueInterval() {
 	}
 }
 
-// headFor returns a message's header and sender. It returns false unless the message comes from an OSD's current
-// incarnation and is addressed to this incarnation.
+// headFor returns a message's header and sender. It returns false unless the message was sent by a peer OSD's current
+// incarnation to this OSD's current incarnation.
 func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bool) {
 	body, ok := r.Body.(interface{ Head() *wire.PGHead })
 	if !ok || pg.m == nil {

@@ -10,7 +10,7 @@ import (
 type keyRange struct {
 	from  store.Key // exclusive lower bound, unless first is set
 	to    store.Key // inclusive upper bound, unless end is set
-	first bool      // the range starts at the start of the PG
+	first bool      // the range has no lower bound within the PG
 	end   bool      // the range extends to the end of the PG
 }
 
@@ -24,8 +24,8 @@ func (r *keyRange) holds(k store.Key) bool {
 	return (r.first || k.Compare(r.from) > 0) && (r.end || k.Compare(r.to) <= 0)
 }
 
-// bounds returns the range as a half-open key interval. The result is clamped to the PG's span, regardless of the
-// cursor that a peer has sent.
+// bounds returns the range as a half-open key interval. The result is clamped to the PG's span, whatever cursor a peer
+// may have sent.
 func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	from, to = span.Bounds()
 	if !r.first && r.from.Compare(from) >= 0 {
@@ -40,7 +40,7 @@ func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	return from, to
 }
 
-// rest returns the range from the start of r to the end of the PG.
+// rest returns r extended to the end of the PG.
 func (r keyRange) rest() keyRange {
 	r.end = true
 	return r

@@ -18,7 +18,7 @@ type lease struct {
 	sent      time.Duration    // when the newest round was sent
 	rounds    []leaseRound     // rounds that not all members have acknowledged, oldest first
 	until     time.Duration    // expiry of the lease; reads may be served before this time (6.1)
-	start     time.Duration    // monotonic time at which the round that granted this lease was sent
+	start     time.Duration    // monotonic send time of the round that granted this lease
 	startWall osdmap.UnixMilli // the same instant on the wall clock
 	everHeld  bool             // a lease has been held in this interval
 	lastUse   time.Duration    // when a client last sent an operation, or peering last advanced
@@ -35,10 +35,10 @@ func (ls *lease) isWanted(at time.Duration) bool {
 	return at < ls.lastUse+leaseIdleTimeout || ls.clients.isWaiting()
 }
 
-// noteUse keeps the lease wanted for another leaseIdleTimeout.
+// noteUse records activity, which keeps the lease renewing for another leaseIdleTimeout.
 func (ls *lease) noteUse() { ls.lastUse = ls.now.Mono }
 
-// isLaggy reports whether the lease has expired at the given time although clients need it. After an idle period, the
+// isLaggy reports whether the lease is expired at the given time even though clients need it. After an idle period, the
 // PG is only laggy if the new lease takes longer than usual to arrive.
 func (ls *lease) isLaggy(at time.Duration) bool {
 	return ls.everHeld && at >= ls.until && at >= ls.resumed+ls.renewEvery() && ls.isWanted(at)
@@ -89,7 +89,7 @@ func (ls *lease) renew() {
 	}
 }
 
-// handleAck records an acknowledgement, which counts only toward its own round (H5).
+// handleAck records a lease acknowledgement. It counts only toward the round that it acknowledges (H5).
 func (ls *lease) handleAck(id osdmap.OSDID, l wire.PGLease) {
 	if !ls.iv.isActing(id) || l.Round != ls.group.round {
 		return
@@ -122,7 +122,7 @@ func (ls *lease) update() {
 }
 
 // due returns the time of the next renewal or of the lease's expiry, whichever comes first. Expiry needs a tick because
-// it changes the PG's state. While clients are idle, due returns notDue.
+// it changes the PG's state. The result is notDue while clients are idle.
 func (ls *lease) due() time.Duration {
 	switch {
 	case !ls.isWanted(ls.now.Mono):
@@ -154,7 +154,7 @@ func (ls *lease) clockWasPaused() bool {
 }
 
 // left returns how much of the lease remains at the given time, or 0 if it has expired. Unlike isHeld, it is meant for
-// reporting on the PG from outside.
+// external observers.
 func (ls *lease) left(at time.Duration) time.Duration { return max(0, ls.until-at) }
 
 // silentMembers returns the acting OSDs that have not acknowledged the oldest outstanding lease round.

@@ -27,7 +27,7 @@ type bound struct {
 // add records a bound, keeping only the latest one for each holder.
 func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 	if holder.GID == lb.cfg.GID {
-		return // this incarnation knows its own leases
+		return // no bound is needed for this incarnation's own leases
 	}
 	for i := range lb.all {
 		if lb.all[i].holder.GID == holder.GID {
@@ -105,7 +105,7 @@ func (lb *leaseBounds) remaining() []wire.PGBound {
 	return left
 }
 
-// merge records the bounds that a message contains.
+// merge records the lease bounds received in a message.
 func (lb *leaseBounds) merge(bounds []wire.PGBound) {
 	for _, b := range bounds {
 		if b.Left < uint64(time.Hour/time.Microsecond) && !slices.Contains(lb.participants, b.Holder.GID) {

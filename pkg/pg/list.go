@@ -31,7 +31,7 @@ type listing struct {
 	expires   time.Duration   // deadline; the resulting error reports what the listing was waiting for
 }
 
-// listPatience is how long a listing waits if the client did not specify a timeout.
+// listPatience is the default timeout for listings whose client did not specify one.
 const listPatience = 30 * time.Second
 
 // add queues a listing until it can be served.
@@ -62,7 +62,7 @@ func (li *lister) serveLists() {
 	}
 }
 
-// endListing handles the result of reading a page.
+// endListing handles a page that the store has read for a listing.
 func (li *lister) endListing(l *listing, res any) {
 	if !slices.Contains(li.lists, l) {
 		return // the listing has expired
@@ -139,7 +139,7 @@ func (li *lister) failAll(err *wire.Error) {
 type listed struct {
 	reply   *wire.ListReply
 	damaged []store.Key // objects whose records do not match their checksums
-	hidden  *store.Key  // an object whose key is corrupt, which older clients might silently skip
+	hidden  *store.Key  // an object with a corrupt key, which older clients might silently skip
 }
 
 // listPage reads a page of a listing from the store. It runs outside the core.
@@ -184,7 +184,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			}
 		}
 		if !more {
-			if to.Pool == span.PG.Pool { // otherwise this is the last span
+			if to.Pool == span.PG.Pool { // the pool's last span has no next cursor
 				reply.Next = cursorAt(to)
 			}
 			return page

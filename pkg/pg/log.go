@@ -16,7 +16,7 @@ import (
 // version of each epoch always keeps an entry, even if it is just a marker, so the log still shows which versions
 // belong to its history (21.3).
 type pglog struct {
-	tail    wire.PGVersion // version of the newest entry that was trimmed
+	tail    wire.PGVersion // version of the newest trimmed entry
 	entries []wire.PGEntry
 }
 
@@ -84,7 +84,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	fresh := auth.entries[auth.after(at):]
 	if kept := (pglog{c.log.tail, c.log.entries[:c.log.after(at)]}); kept.head() != at {
 		c.sometimes("pg undoes entries up to a gap in its log")
-		// The common version now ends its epoch: add a marker.
+		// The common version lies in a gap and is now the last of its epoch, so it needs a marker entry.
 		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh)
 		at = kept.head()
 	}
@@ -150,7 +150,7 @@ func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dup
 	c.info.Incomplete, c.info.Cursor = true, wire.Cursor{}
 }
 
-// completeUpto returns the version up to which a replica is missing nothing (last_complete). head is the newest version
+// completeUpto returns the version up to which a replica has every object (last_complete). head is the newest version
 // that is durable on that replica.
 func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	low, any := m.lowestNeed()

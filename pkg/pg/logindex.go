@@ -7,13 +7,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// logIndex quickly detects that the log has no entry for an object, which is the case for most reads.
+// logIndex provides a fast negative lookup for objects that have no log entry, the common case for reads.
 type logIndex struct {
-	hashes map[uint32]struct{} // object hashes of all entries up to version upto, and of some trimmed entries
+	hashes map[uint32]struct{} // hashes of all objects logged through version upto; may include trimmed ones
 	upto   wire.PGVersion
 }
 
-// lastLogged returns the newest log entry of an object, or nil.
+// lastLogged returns an object's newest log entry, or nil if it has none.
 func (c *localCopy) lastLogged(k store.Key) *wire.PGEntry {
 	x, entries := &c.index, c.log.entries
 	if x.hashes == nil || !c.log.has(x.upto) || len(x.hashes) > 2*len(entries)+64 {
@@ -37,7 +37,7 @@ func (c *localCopy) lastLogged(k store.Key) *wire.PGEntry {
 	return nil
 }
 
-// versionAfter returns the version that an object has after a log entry, or zero if the entry deletes it.
+// versionAfter returns an object's version once a log entry is applied, or zero if the entry deletes the object.
 func versionAfter(e *wire.PGEntry) wire.PGVersion {
 	if e.Delete {
 		return wire.PGVersion{}
@@ -45,7 +45,7 @@ func versionAfter(e *wire.PGEntry) wire.PGVersion {
 	return e.Version
 }
 
-// checkAgainstLog returns an error if the local store is or may be wrong about an object: either the log has a
+// checkAgainstLog returns an error if the local store's view of an object cannot be trusted: either the log records a
 // different version, or the store reports "not found" but may have lost objects. Checksums cannot detect this, because
 // a corrupt key or a lost write leaves them valid (8.5). v is the version in the store, or zero if the object is not
 // there.

@@ -39,7 +39,7 @@ func (s *missing) remove(k store.Key) {
 	}
 }
 
-// list returns all objects, in order.
+// list returns the missing objects in key order.
 func (s *missing) list() []wire.PGMissing {
 	var all []wire.PGMissing
 	for _, k := range s.keys {
@@ -68,7 +68,7 @@ func missingRow(m wire.PGMissing) store.Row {
 	return store.Row{Key: missingPrefix + versionKey(m.Need), Value: wire.AppendBody(nil, &m)}
 }
 
-// keyOf returns the key of an object in the store.
+// keyOf returns an object's store key.
 func (h *host) keyOf(o wire.PGObject) store.Key { return keyIn(h.cfg.PG.Pool, o) }
 
 func keyIn(pool osdmap.PoolID, o wire.PGObject) store.Key {
@@ -126,7 +126,7 @@ func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMi
 	}
 }
 
-// putMissing replaces the stored missing set by the one in memory.
+// putMissing overwrites the stored missing set with the in-memory one.
 func (c *localCopy) putMissing(t *store.Txn) {
 	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	var rows []store.Row
@@ -136,7 +136,7 @@ func (c *localCopy) putMissing(t *store.Txn) {
 	c.setMissingRows(t, rows)
 }
 
-// setMissingRows adds rows of missing objects, in any order, to a transaction.
+// setMissingRows adds missing-set entries to a transaction. The entries need not be sorted.
 func (c *localCopy) setMissingRows(t *store.Txn, rows []store.Row) {
 	if len(rows) > 0 {
 		slices.SortFunc(rows, func(a, b store.Row) int { return compareStrings(a.Key, b.Key) })
@@ -174,7 +174,7 @@ func (c *localCopy) deleteMissingRow(t *store.Txn, k store.Key, v wire.PGVersion
 	t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
 }
 
-// removeMissing removes an object from the missing set if v is the version that was needed.
+// removeMissing removes an object from the missing set if its needed version is v.
 func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
 	if m, ok := c.missing.need[k]; ok && m.Need == v {
 		c.missing.remove(k)

@@ -43,7 +43,7 @@ type CopyState struct {
 	Active     bool         // this OSD is the primary, and the PG is active or peered
 	Incomplete bool         // backfill has not finished
 	Removing   bool
-	Tail, Head wire.PGVersion // oldest and newest versions in the log
+	Tail, Head wire.PGVersion // the log's oldest and newest versions
 }
 
 // Look returns the state of the local replica.
@@ -58,10 +58,10 @@ func (pg *PG) Look() CopyState {
 	}
 }
 
-// Steps returns a counter that increases with each step. The result of Look cannot change unless the counter does.
+// Steps returns a counter that increases with every step. As long as it is unchanged, so is the result of Look.
 func (pg *PG) Steps() uint64 { return pg.steps }
 
-// History returns what this replica knows about the PG's past. The caller must not modify it.
+// History returns this replica's record of the PG's history. The caller must not modify it.
 func (pg *PG) History() *wire.PGInfo { return &pg.own.info }
 
 // Knows reports whether the log contains v, or may have contained it before being trimmed.

@@ -18,7 +18,7 @@ type pace struct {
 
 const (
 	longSize   = 256 << 10 // while clients are active, recovery pauses after an object or batch of at least this size
-	restFactor = 4         // length of a pause as a multiple of the work that preceded it
+	restFactor = 4         // pause length, as a multiple of the preceding copy's duration
 )
 
 // idleFactor is how much faster recovery runs while clients are idle.
@@ -29,7 +29,7 @@ func (p *pace) hasBudget() bool {
 	return p.bytes > 0 && p.pushes > 0 && !(p.busy && p.now.Mono < p.rest)
 }
 
-// transfersAtOnce returns how many objects recovery copies at once.
+// transfersAtOnce returns the current limit on concurrent object transfers.
 func (p *pace) transfersAtOnce() int {
 	if p.busy && !p.short {
 		return 1
@@ -81,7 +81,7 @@ func (p *pace) refill() {
 	p.at, p.ops = p.now.Mono, ops
 }
 
-// isFull reports whether the budget has reached its limit.
+// isFull reports whether the budget is fully replenished.
 func (p *pace) isFull() bool {
 	return p.began && p.bytes >= int64(p.settings.RecoveryBytes) && p.pushes >= int64(p.settings.RecoveryRate)*1000
 }

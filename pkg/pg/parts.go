@@ -23,13 +23,13 @@ type firstLease interface {
 	noteUse()
 }
 
-// streams is peering's view of the writer.
+// streams is the interface through which peering accesses the writer.
 type streams interface {
 	addMember(*peer)    // the peer has stored its activation and can receive writes
 	clearUnacked(*peer) // the peer is gone and will acknowledge nothing
 }
 
-// search is peering's view of recovery.
+// search is the interface through which peering accesses recovery.
 type search interface {
 	clearUnfound() // a new replica has appeared and may have the unfound objects
 }
@@ -43,7 +43,7 @@ type leaseUsers interface {
 type readLease interface {
 	isHeld() bool                  // reads may be served now
 	noteUse()                      // a client has sent an operation
-	silentMembers() []osdmap.OSDID // members that have yet to acknowledge the next lease
+	silentMembers() []osdmap.OSDID // members whose lease acknowledgement is outstanding
 }
 
 // locker is a part that blocks writes to the objects it is working on.
@@ -51,16 +51,16 @@ type locker interface {
 	locks(store.Key) bool
 }
 
-// healing is the queue's view of recovery.
+// healing is the interface through which the queue accesses recovery.
 type healing interface {
 	locker
 	demand(store.Key)                   // a client is waiting for an object that some replica is missing
 	repairOwn(store.Key) bool           // the object is corrupt locally; reports whether a repair has started
 	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
-	isRepairingAny() bool               // isRepairing holds for at least one object
+	isRepairingAny() bool               // at least one object is under repair
 	isUnfound(store.Key) bool           // no reachable replica has the object
 	isDamagedEverywhere(store.Key) bool // the object has replicas, but none is intact
-	waitsFor(store.Key) (Waits, bool)   // what the object's recovery to this OSD is waiting for
+	waitsFor(store.Key) (Waits, bool)   // what is delaying the object's recovery to this OSD
 }
 
 // restarter is the writer's view of the PG.

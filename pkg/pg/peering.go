@@ -23,10 +23,10 @@ type peering struct {
 	phase    phase
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
 
-	blocked       []osdmap.OSDID // OSDs that the PG waits for
+	blocked       []osdmap.OSDID // OSDs that peering is waiting for
 	unconfirmed   []osdmap.OSDID // if the PG is down: members that replied with an unconfirmed log (5.12)
 	why           string         // human-readable reason for waiting
-	assumedLeases []osdmap.Epoch // intervals (by first epoch) with assumed leases; see assumeLeasesOfLost
+	assumedLeases []osdmap.Epoch // first epochs of intervals with assumed leases; see assumeLeasesOfLost
 
 	auth           authority      // the authoritative replica
 	wantActing     []osdmap.OSDID // desired acting set; nil if it is the current one
@@ -36,12 +36,12 @@ type peering struct {
 	waitsForLeases bool           // a timer is set for the expiry of older leases
 }
 
-// phase is the progress of a primary in its interval.
+// phase is the stage of peering that a primary has reached in its interval.
 type phase uint8
 
 const (
 	getInfo    phase = iota
-	down             // too few members of an interval that may have accepted writes can reply
+	down             // too few members are reachable from an interval that may have accepted writes
 	incomplete       // no replica is both complete and recent enough
 	waitActing       // waiting for a different acting set
 	getLog
@@ -52,7 +52,7 @@ const (
 
 var phaseNames = [...]string{"getinfo", "down", "incomplete", "wait acting", "getlog", "wait up_thru", "activating", "active"}
 
-// String returns the name that "pg query" shows.
+// String returns the phase's name as shown by "pg query".
 func (p phase) String() string { return phaseNames[p] }
 
 // authority is the replica with the authoritative log.
@@ -260,7 +260,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	}
 	p.bounds.merge(n.Bounds)
 	if q.isMember() {
-		return // a member's acknowledgements contain newer information
+		return // ignore it: the member's acknowledgements are more recent
 	}
 	if q.info == nil || q.hasNoCopy != n.None || q.info.LastUpdate != n.Info.LastUpdate {
 		p.recovery.clearUnfound()

@@ -22,7 +22,7 @@ type primary struct {
 	recovery recovery
 	scrub    scrubber
 
-	counted bool // the store's object count was read while no object was missing
+	counted bool // the object count was read from the store at a time when no object was missing
 }
 
 // newPrimary returns a fully wired primary that is ready to start a round of peering.
@@ -128,8 +128,8 @@ func (p *primary) isIdle() bool {
 	return true
 }
 
-// needsNothing reports whether an acting member has its activation, all objects and the latest history, so that there
-// is nothing to send it.
+// needsNothing reports whether an acting member is fully up to date, meaning that it is activated and has all objects
+// and the latest history.
 func (p *primary) needsNothing(q *peer) bool {
 	return q.activated && !q.target && !q.stalled && q.missing.len() == 0 && p.history.isKnownTo(q)
 }

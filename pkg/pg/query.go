@@ -51,7 +51,7 @@ type QueryInfo struct {
 	Bytes            uint64       `json:"bytes"`
 	ScrubMS          uint64       `json:"last_scrub_ms,omitempty"`
 	DeepMS           uint64       `json:"last_deep_scrub_ms,omitempty"`
-	Inconsistent     uint64       `json:"inconsistent,omitempty"` // number of objects found by the last scrub
+	Inconsistent     uint64       `json:"inconsistent,omitempty"` // inconsistent objects found by the last scrub
 	ResultsKept      int          `json:"results_kept,omitempty"`
 	ResultsForgotten string       `json:"results_forgotten_upto,omitempty"`
 }
@@ -71,7 +71,7 @@ type QueryInterval struct {
 type QueryPeer struct {
 	OSD       osdmap.OSDID `json:"osd"`
 	Role      string       `json:"role"`
-	Heard     bool         `json:"heard"` // it has replied in this interval
+	Heard     bool         `json:"heard"` // the peer has replied in this interval
 	Activated bool         `json:"activated"`
 	Acked     string       `json:"acked,omitempty"`
 	Missing   int          `json:"missing"`
@@ -108,7 +108,7 @@ func (pg *PG) Query() Query {
 	return q
 }
 
-// describe adds the information that only the primary has to the "pg query" reply.
+// describe adds primary-only information to the "pg query" reply.
 func (p *primary) describe(q *Query) {
 	p.peering.describe(q)
 	q.Lease = p.lease.left(p.now.Mono).Milliseconds()

@@ -46,9 +46,9 @@ type object struct {
 	queue   []*operation // operations that have not started
 	readers int          // active reads
 	writers int          // active writes
-	known   bool         // proj is set
+	known   bool         // proj is valid
 	loading bool         // proj is being read from the store
-	proj    projected    // state after all in-flight writes
+	proj    projected    // projected state once all in-flight writes are applied
 }
 
 // operation is a client read or write.
@@ -59,11 +59,11 @@ type operation struct {
 	bulk     []byte
 	asker    wire.Asker
 	requests []core.Request // more than one if the client has resent the operation
-	since    time.Duration  // when it arrived
+	since    time.Duration  // arrival time
 	deadline time.Duration  // 0 if there is none
-	asRead   bool           // a write that fails or changes nothing, whose reply reveals the object's state (8.2)
+	asRead   bool           // a failed or no-op write; its reply reveals the object's state, like a read (8.2)
 	started  bool
-	done     bool // all of its requests have been replied to
+	done     bool // every request in requests has been answered
 	traced   *traced
 }
 
@@ -264,7 +264,7 @@ func (qu *queue) invalidate(k store.Key) {
 // next tick.
 func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
 
-// afterEvent starts the operations that the event has unblocked, because the PG is now serving, holds its lease or has
+// afterEvent starts any operations unblocked by the event, which may have let the PG serve, granted the lease or freed
 // space.
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()

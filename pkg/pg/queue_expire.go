@@ -21,9 +21,9 @@ func (qu *queue) dropClients(err *wire.Error) {
 
 // expireWaiting fails operations whose deadline has passed, and large writes that have waited too long.
 //
-// The error is "expired" if the operation definitely was not executed. This is known when the first request to arrive
-// here was not a resend, because any later resends have been waiting in the same queue entry. Otherwise the error is
-// "interrupted", meaning that the operation may have been executed.
+// The error is "expired" if the operation definitely was not executed. That is certain if the first request received
+// was the original and not a resend, because any later resends were attached to the same queue entry. Otherwise the
+// error is "interrupted", meaning that the operation may have been executed.
 func (qu *queue) expireWaiting() {
 	for _, o := range qu.ops {
 		if qu.hasWaitedTooLong(o) {

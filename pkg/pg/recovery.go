@@ -31,7 +31,7 @@ type recovery struct {
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
 	pushRounds    uint64                      // last value assigned to transfer.round
-	tooFullUntil  time.Duration               // the local store is too full; nothing is pulled before this time
+	tooFullUntil  time.Duration               // no pulls start before this time, because the local store was too full
 	commands      []core.Request              // operator commands that are waiting for the store
 }
 
@@ -52,10 +52,10 @@ type transfer struct {
 	from         osdmap.OSDID   // source of the current part, when pulling
 	tried        []osdmap.OSDID // OSDs that do not have the object
 	damagedAt    []osdmap.OSDID // OSDs on which the current part is corrupt
-	keepOwn      bool           // the primary has the right version, so only its corrupt parts are replaced
+	keepOwn      bool           // the local object has the right version, so only its corrupt parts are replaced
 	round        uint64         // distinguishes this transfer from earlier ones with the same object and destination
 	current      part           // the part in flight
-	next         part           // the part after current
+	next         part           // the next part to transfer
 	bytes        uint64         // bytes sent so far
 	began        time.Duration  // when the transfer started
 	sent         time.Duration  // when the last message was sent
@@ -66,10 +66,10 @@ type transfer struct {
 	client       bool           // a client is waiting for the object
 }
 
-// part is the position of a part within an object.
+// part identifies a position within an object, which is transferred in parts.
 type part struct {
 	number uint64
-	offset uint64 // first byte of data
+	offset uint64 // offset of the part's first data byte
 	row    string // first omap key
 }
 
@@ -80,7 +80,7 @@ func (rec *recovery) demand(k store.Key) {
 	}
 }
 
-// proceed starts as many transfers as allowed.
+// proceed starts as many transfers as the limits allow.
 func (rec *recovery) proceed() {
 	if !rec.group.someMissing() && len(rec.wanted) == 0 && !rec.backfill.isNeeded() {
 		rec.reservations.release()
@@ -101,7 +101,7 @@ func (rec *recovery) proceed() {
 	rec.backfill.proceed()
 }
 
-// recoverOwn starts transfers to this OSD.
+// recoverOwn starts pulling the objects that this OSD is missing.
 func (rec *recovery) recoverOwn() {
 	for _, k := range rec.own.missing.keys {
 		if len(rec.active) >= rec.pace.transfersAtOnce() {
@@ -116,7 +116,7 @@ func (rec *recovery) recoverOwn() {
 	}
 }
 
-// recoverOthers starts transfers to the other members.
+// recoverOthers starts pushing objects to the members that are missing them.
 func (rec *recovery) recoverOthers() {
 	for _, q := range rec.group.members() {
 		for _, k := range q.missing.keys {

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// partRead is a part of an object, as read from a store.
+// partRead is the result of reading one part of an object from a store.
 type partRead struct {
 	absent    bool // the store does not have the object at the needed version
 	damaged   bool // the entire part is corrupt
@@ -64,7 +64,7 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = true // everything except the omap is intact
 		return got
 	default:
-		got.damaged = true // the store may also have failed, but then the OSD exits anyway
+		got.damaged = true // could also be a store failure, in which case the OSD exits anyway
 		return got
 	}
 	for _, row := range rows {
@@ -81,7 +81,7 @@ func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
 		*g = partRead{absent: true}
 	case err != nil:
-		*g = partRead{damaged: true} // the store may also have failed, but then the OSD exits anyway
+		*g = partRead{damaged: true} // could also be a store failure, in which case the OSD exits anyway
 	default:
 		g.size, g.modified = info.Size, info.Modified
 	}
@@ -134,10 +134,10 @@ func readRows(r store.Reader, k store.Key, from string) ([]store.Row, bool, erro
 	return rows, true, nil
 }
 
-// fewRows is the maximum number of omap entries that are read one at a time.
+// fewRows limits how many omap entries are read individually.
 const fewRows = 64
 
-// fill copies everything but the part's data into a message.
+// fill copies the part into a push message, except for its data.
 func (g *partRead) fill(p *wire.PGPush) {
 	p.Offset, p.Attrs, p.Rows, p.Last = g.offset, g.attrs, g.rows, g.last
 	p.Size, p.Modified, p.NextRow = g.size, g.modified, g.next.row

@@ -57,8 +57,8 @@ func (rec *recovery) pull(tr *transfer) {
 	}, nil)
 }
 
-// nextSource returns an OSD that may have the current part intact, preferring other OSDs to this one. It returns NoOSD
-// if there is none.
+// nextSource returns an OSD that may hold an intact copy of the current part, or NoOSD if there is none. Remote OSDs
+// are preferred over the local one.
 func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 	for _, id := range rec.sources(tr.key) {
 		if !slices.Contains(tr.tried, id) && !slices.Contains(tr.damagedAt, id) {
@@ -71,7 +71,7 @@ func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 	return osdmap.NoOSD
 }
 
-// readOwnPart reads a part from the local replica when no other replica has it intact.
+// readOwnPart reads a part from the local replica. It is the fallback when no other replica has an intact copy.
 func (rec *recovery) readOwnPart(tr *transfer) {
 	k, need, at, max := tr.key, tr.need, tr.current, rec.settings.PushBytes
 	rec.read(func(r store.Reader) any { return readPart(r, k, need, at, max) }, func(res any) {
@@ -118,7 +118,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pull(tr)
 		return
 	}
-	if id != rec.cfg.OSD && rec.isTooFullFor(len(bulk)) { // the parts already stored are replaced later
+	if id != rec.cfg.OSD && rec.isTooFullFor(len(bulk)) { // a later transfer will overwrite the parts stored so far
 		rec.endTransfer(tr)
 		rec.tooFullUntil = rec.now.Mono + rec.settings.RetryFull
 		return

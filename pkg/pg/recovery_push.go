@@ -38,8 +38,8 @@ func (rec *recovery) push(tr *transfer) {
 	})
 }
 
-// pushDelete tells a replica to delete an object that the local store did not list, after verifying that the local
-// store really does not have it.
+// pushDelete tells a replica to delete an object that was absent from the local listing, after confirming that the
+// object does not exist locally.
 func (rec *recovery) pushDelete(tr *transfer) {
 	k := tr.key
 	rec.read(func(r store.Reader) any {

@@ -24,7 +24,7 @@ type incoming struct {
 	done     bool   // all parts have arrived
 }
 
-// handlePull sends the primary a part of an object that it is missing.
+// handlePull replies to a pull with one part of an object that the primary is missing.
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	k := rr.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
@@ -99,7 +99,7 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	rr.own.deleteMissingRow(&t, k, p.Version)
 	rr.submitAcrossIntervals(&t, sendAck, func() {
 		rr.own.removeMissing(k, p.Version)
-		if rr.incoming[k] == in { // a later push of the same version has to be accepted
+		if rr.incoming[k] == in { // forget the transfer so that the same version can be pushed again
 			delete(rr.incoming, k)
 		}
 	})

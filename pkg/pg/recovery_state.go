@@ -40,7 +40,7 @@ func (rec *recovery) states() states {
 	return s
 }
 
-// countLacking returns how many object replicas are missing (degraded) and how many exist on the wrong OSD (misplaced).
+// countLacking counts the object replicas that are missing (degraded) or stored on the wrong OSD (misplaced).
 func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 	iv := rec.iv
 	degraded = uint64(rec.own.missing.len())
@@ -78,5 +78,5 @@ func (rec *recovery) waitsFor(k store.Key) (Waits, bool) {
 // locks reports whether writes to an object have to wait for backfill.
 func (rec *recovery) locks(k store.Key) bool { return rec.backfill.locks(k) }
 
-// reservationAt returns the state of a member's reservation, for "pg query".
+// reservationAt returns the state of the reservation on a member, for "pg query".
 func (rec *recovery) reservationAt(q *peer) string { return rec.reservations.describe(q) }

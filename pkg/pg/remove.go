@@ -11,7 +11,7 @@ import (
 // removal is the state of a replica that is being removed.
 type removal struct {
 	poolRemoved bool   // the pool no longer exists, so the removal cannot be cancelled
-	slice       uint32 // number of objects that the next transaction removes
+	slice       uint32 // number of objects to remove in the next transaction
 }
 
 // Removal proceeds in slices, one transaction each, and the number of objects per slice adapts to how long the previous
@@ -116,8 +116,8 @@ func (pg *PG) cancelRemoval(t *store.Txn) {
 }
 
 // isDiscarded reports whether this replica has been removed, or is being removed along with its pool. All messages
-// about such a replica are ignored. They can still arrive, because the OSD may have held them back until it got the map
-// that removes the pool.
+// about such a replica are ignored. They can still arrive, because the OSD may have held them back until it received
+// the map that removes the pool.
 func (pg *PG) isDiscarded() bool { return pg.removed || pg.removing != nil && pg.removing.poolRemoved }
 
 // poolRemoved fails all operations and removes the replica after its pool has been removed (11.4).

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// replica is this OSD's role for one interval in which it is not the primary: it is acting, a backfill target or a
-// stray. It handles peering messages itself and dispatches the rest to its parts.
+// replica is this OSD's role for one interval in which it is not the primary: it is an acting member, a backfill target
+// or a stray. It handles peering messages itself and dispatches the rest to its parts.
 type replica struct {
 	*host
 	own    *localCopy
@@ -178,7 +178,7 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.own.putInfo(&t)
 	rep.submit(&t, nil)
 	rep.activated, rep.round = true, a.Round
-	rep.lease = rep.bounds.grant(from, a.Lease) // the bound is recorded now and acknowledged with the activation
+	rep.lease = rep.bounds.grant(from, a.Lease) // record the bound now; the ack is sent with the activation reply
 	rep.ackActivation(a.Round)
 	rep.writer.activate(a.Round)
 }
@@ -195,7 +195,7 @@ func (rep *replica) ackActivation(round uint64) {
 	})
 }
 
-// handleHistory persists the PG's milestones and acknowledges them once they are durable.
+// handleHistory persists the PG history sent by the primary and acknowledges it once it is durable.
 func (rep *replica) handleHistory(h *wire.PGHistory) {
 	if !rep.activated {
 		return

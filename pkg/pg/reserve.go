@@ -16,8 +16,8 @@ import (
 type policy struct {
 	scrub       bool             // OSDs count scrub reservations separately, and messages are flagged
 	needs       func(*peer) bool // reports whether the work needs a reservation on this member
-	waitsForAll bool             // work starts once all reservations are granted, not just the local one
-	takesSpace  bool             // an OSD whose store is too full rejects the request
+	waitsForAll bool             // wait for all reservations before starting, not just the local one
+	takesSpace  bool             // the work consumes space, so an OSD that is too full rejects the request
 }
 
 var (
@@ -43,8 +43,8 @@ type reservations struct {
 	group  *group
 	policy *policy
 
-	local  reservation                  // on this OSD; must be granted before the remote ones are requested
-	remote map[osdmap.OSDID]reservation // on the members
+	local  reservation                  // reservation on this OSD; must be granted before remote ones are requested
+	remote map[osdmap.OSDID]reservation // reservations on the other members
 }
 
 // reservation is the primary's view of one reservation.
@@ -60,7 +60,7 @@ func newReservations(g *group, p *policy) reservations {
 	return reservations{host: g.host, group: g, policy: p}
 }
 
-// request requests the next reservation that is still needed, or resends that request.
+// request asks for the next reservation that is still needed, resending the request if it is unanswered.
 func (rs *reservations) request() {
 	if !rs.local.requested {
 		rs.local.requested = true
@@ -76,7 +76,7 @@ func (rs *reservations) request() {
 		if r := rs.remote[q.id]; !r.requested || rs.now.Mono >= r.sent+reservationRenew {
 			rs.ask(q)
 		}
-		return // one at a time, in ascending order
+		return // reserve one OSD at a time, in ascending id order
 	}
 }
 
@@ -161,7 +161,7 @@ func (rs *reservations) handleAnswer(from osdmap.OSDID, step wire.Reserving) boo
 	return false
 }
 
-// mayStart reports whether the work has the reservations that it needs to start.
+// mayStart reports whether enough reservations have been granted for the work to start.
 func (rs *reservations) mayStart() bool {
 	lacks := func(q *peer) bool { return rs.policy.needs(q) && !rs.isGrantedBy(q) }
 	return rs.local.granted && !(rs.policy.waitsForAll && slices.ContainsFunc(rs.group.members(), lacks))

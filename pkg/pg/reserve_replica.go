@@ -11,9 +11,9 @@ type grant struct {
 	*host
 	policy *policy
 
-	requested bool          // the primary has requested it
-	granted   bool          // this OSD has granted it
-	round     uint64        // round of the request
+	requested bool          // the primary has requested the reservation
+	granted   bool          // this OSD has granted the reservation
+	round     uint64        // peering round of the request
 	renewed   time.Duration // when the primary last requested or renewed it
 }
 

@@ -25,7 +25,7 @@ type result struct {
 
 func newResults() results { return results{byAsker: map[wire.Asker]result{}} }
 
-// addResults adds the results that log entries contain.
+// addResults records the request results carried by the given log entries.
 func (c *localCopy) addResults(entries []wire.PGEntry) {
 	for _, e := range entries {
 		if e.Asker.GID != 0 {
@@ -48,7 +48,7 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	var rows []store.Row
 	for _, e := range cut {
 		if n := len(c.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0 {
-			continue // no client request, or already trimmed: a log merge can bring back trimmed entries
+			continue // skip entries with no client request, and trimmed ones that a log merge brought back
 		}
 		d := wire.PGDup{Asker: e.Asker, Version: e.Version, Code: e.Code, Modified: e.Modified, Hash: e.Object.Hash}
 		c.results.trimmed = append(c.results.trimmed, d)

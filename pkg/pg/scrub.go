@@ -17,7 +17,7 @@ import (
 //	            the chunk   replicas     recovery replaces them
 //
 // A replica of an object is good if its checksums match and it has the authoritative version, which is the version in
-// the log or, failing that, the highest one. The primary's replica gets no special treatment (12.2, H29). If good
+// the log or, failing that, the highest one. The primary's replica is not given preference (12.2, H29). If good
 // replicas differ, an operator has to decide.
 type scrubber struct {
 	*host
@@ -30,7 +30,7 @@ type scrubber struct {
 	scrub        // the scrub that is running or requested
 	schedule     schedule
 	reservations reservations
-	last         []Inconsistency    // findings of the last complete scrub, plus earlier deep findings if it was light
+	last         []Inconsistency    // findings of the last complete scrub; a light scrub retains earlier deep findings
 	unrepairable map[store.Key]bool // objects that the last scrub could not repair, even by combining replicas
 }
 
@@ -41,7 +41,7 @@ type scrub struct {
 	scheduled bool // started by the schedule, not by an operator
 	urgent    bool // clients are waiting for it
 	step      scrubStep
-	chunk     uint64   // number of the chunk
+	chunk     uint64   // current chunk number
 	keys      keyRange // objects in the chunk
 	copies    []chunkCopy
 	orders    []*repairOrder
@@ -55,7 +55,7 @@ type scrubKind struct {
 	repair bool // replace bad replicas
 }
 
-// scrubStep is the progress of a chunk.
+// scrubStep is the stage that the current chunk has reached.
 type scrubStep uint8
 
 const (
@@ -69,7 +69,7 @@ const (
 // chunkCopy holds one acting OSD's listing of the chunk.
 type chunkCopy struct {
 	osd       osdmap.OSDID
-	received  bool          // objects is set
+	received  bool          // the listing has arrived in objects
 	requested time.Duration // when the objects were last requested
 	objects   map[store.Key]wire.PGScrubObj
 }
@@ -80,7 +80,7 @@ const (
 	scrubChunkDeep = 8
 )
 
-// states returns the PG states that a scrub contributes.
+// states returns the scrub-related PG states.
 func (s *scrubber) states() states {
 	if s.step == scrubIdle && (!s.requested || s.scheduled) {
 		return 0
@@ -104,7 +104,7 @@ func (s *scrubber) isIdle() bool {
 // replicas.
 func (s *scrubber) isUnrepairable(k store.Key) bool { return s.unrepairable[k] }
 
-// locks reports whether writes to an object have to wait for the chunk.
+// locks reports whether the chunk being scrubbed blocks writes to an object.
 func (s *scrubber) locks(k store.Key) bool {
 	return s.step >= scrubDraining && s.keys.holds(k)
 }
@@ -214,7 +214,7 @@ func (s *scrubber) drainChunk() {
 	s.requestChunk()
 }
 
-// requestChunk requests the objects of the chunk from the acting OSDs that have not replied.
+// requestChunk requests the chunk's listing from each acting OSD that has not yet replied.
 func (s *scrubber) requestChunk() {
 	from := wire.Cursor{}
 	if !s.keys.first {
@@ -286,7 +286,7 @@ func (s *scrubber) finish() {
 	s.last = s.found
 	left := uint64(0)
 	if again && !s.deep {
-		left = s.own.info.Inconsistent // found by an earlier primary; the next deep scrub will find them again
+		left = s.own.info.Inconsistent // keep an earlier primary's count until the next deep scrub
 	}
 	s.unrepairable = map[store.Key]bool{}
 	for _, in := range s.found {

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// handleCommand starts a scrub, or lists what the last one found.
+// handleCommand executes a scrub command: it either starts a scrub or lists the last scrub's findings.
 func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 	switch c.Name {
 	case "pg list-inconsistent":

@@ -17,7 +17,7 @@ type Inconsistency struct {
 	Wrong    []WrongCopy    `json:"wrong"`
 	Right    []osdmap.OSDID `json:"right"`
 	Repaired bool           `json:"repaired"`
-	Why      string         `json:"why,omitempty"` // reason why it cannot be repaired
+	Why      string         `json:"why,omitempty"` // why the object cannot be repaired
 	key      store.Key
 	lost     bool // cannot be reconstructed from any combination of replicas
 	deep     bool // found by a deep scrub
@@ -77,8 +77,9 @@ func (s *scrubber) compareCopies(k store.Key) {
 	s.found = append(s.found, in)
 }
 
-// removeLeftovers schedules the removal of objects whose local record is corrupt and that no replica lists any longer,
-// which means that they were deleted. The set all contains every object in the chunk that at least one replica lists.
+// removeLeftovers schedules the removal of deleted objects that left a corrupt local record behind. An object counts as
+// deleted if no replica lists it any longer. The all argument holds every object in the chunk that at least one replica
+// lists.
 func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 	if !s.repair || len(s.copies) < 2 {
 		return

@@ -14,7 +14,7 @@ type scrubReplica struct {
 	chunk   uint64             // number of the chunk that was last read
 	keys    keyRange           // objects in that chunk
 	written bool               // an object in the chunk was written after the read, so repair orders are stale
-	repairs map[store.Key]bool // the objects that the primary has found to be bad
+	repairs map[store.Key]bool // objects that the primary has identified as bad
 }
 
 // handleScrub sends the primary this replica's listing of a chunk.

@@ -14,8 +14,8 @@ import (
 type schedule struct {
 	known               bool          // lastLight, lastDeep, spread and repeatDeep have been initialized
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
-	spread              uint64        // random extension of the scrub intervals, in parts per million
-	nextCheck           time.Duration // earliest time of the next check
+	spread              uint64        // random lengthening of the scrub intervals, in parts per million
+	nextCheck           time.Duration // earliest time to check again whether a scrub is due
 	// repeatDeep is set if an earlier primary found inconsistent objects, which only a new deep scrub can identify.
 	repeatDeep bool
 	// damagedCopy is set if recovery found a second corrupt replica, so a deep scrub should repair all objects.
@@ -23,11 +23,11 @@ type schedule struct {
 }
 
 const (
-	scrubSpread     = 500_000     // largest value of spread, as in Ceph's osd_scrub_interval_randomize_ratio
-	scrubCheckEvery = time.Second // shortest time between checks
+	scrubSpread     = 500_000     // maximum spread; matches Ceph's osd_scrub_interval_randomize_ratio
+	scrubCheckEvery = time.Second // minimum time between checks for a due scrub
 )
 
-// request makes a scrub start on the next tick.
+// request schedules a scrub to start on the next tick.
 func (s *scrubber) request(kind scrubKind) {
 	s.requested, s.scheduled, s.scrubKind = true, false, kind
 }
@@ -95,17 +95,18 @@ func (s *scrubber) mayScrub(deep bool) bool {
 	return !s.m.Has(osdmap.FlagNoScrub) && s.pool.Flags&osdmap.PoolNoScrub == 0
 }
 
-// scrubIntervalPassed reports whether an interval has passed since a scrub.
+// scrubIntervalPassed reports whether the given interval, plus this PG's random delay, has elapsed since the last
+// scrub.
 func (s *scrubber) scrubIntervalPassed(last, interval time.Duration) bool {
 	return s.now.Mono >= s.nextScrub(last, interval)
 }
 
-// nextScrub returns the time one interval after the last scrub, plus this PG's random delay.
+// nextScrub returns when the next scrub is due: one interval after the last, plus this PG's random delay.
 func (s *scrubber) nextScrub(last, interval time.Duration) time.Duration {
 	return last + interval + interval/1_000_000*time.Duration(s.schedule.spread)
 }
 
-// learnSchedule initializes the schedule from the info, unless it is already known.
+// learnSchedule returns the schedule, initializing it from the PG's info if necessary.
 func (s *scrubber) learnSchedule() *schedule {
 	sch := &s.schedule
 	if !sch.known {

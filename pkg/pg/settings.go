@@ -40,8 +40,8 @@ type Settings struct {
 	DupAge      time.Duration // how long results beyond MinDups are kept; default 2m, four times the client timeout
 
 	PushBytes     int           // maximum data in one recovery message; default 4 MiB
-	RecoveryOps   int           // number of objects that recovery copies at once; default 4
-	RecoveryBytes int           // bytes that recovery copies per second while clients are active; default 64 MiB
+	RecoveryOps   int           // maximum number of objects recovered concurrently; default 4
+	RecoveryBytes int           // recovery limit in bytes per second while clients are active; default 64 MiB
 	RecoveryRate  int           // pushes per second while clients are active; default 500
 	Busy          bool          // clients are using a PG on this OSD, so recovery and scrubs yield on all its PGs
 	Batch         int           // objects per backfill batch; default 32
@@ -75,12 +75,12 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// plusDrift returns the most time that can elapse on another clock while d elapses on this one (6.2).
+// plusDrift returns the maximum time that can elapse on another clock while d elapses on this one (6.2).
 func (s *Settings) plusDrift(d time.Duration) time.Duration {
 	return d + d*time.Duration(s.Drift)/1_000_000 + 1
 }
 
-// minusDrift returns the least time that can elapse on another clock while d elapses on this one.
+// minusDrift returns the minimum time that can elapse on another clock while d elapses on this one.
 func (s *Settings) minusDrift(d time.Duration) time.Duration {
 	return d - d*time.Duration(s.Drift)/1_000_000
 }

@@ -18,16 +18,16 @@ import (
 //	on disk │ coming: received, but not in the statistics yet │ in flight: sent, not acknowledged │ from other OSDs
 //	        └───────────── both reported by the store ────────┘ known to this OSD                  └ estimated
 //
-// No OSD knows what other OSDs have in flight to a store, so each OSD uses only its own share: half of the store's free
+// An OSD cannot see other OSDs' in-flight writes to a store, so it limits itself to a share: half of the store's free
 // space, divided by the number of OSDs that may write to it. Writes only wait for each other when the store is nearly
 // full. Ceph has no such limit, because its full ratio leaves 5% of a large disk free.
 type SpaceTracker struct {
 	stats     store.Stats // state of this OSD's store, as last reported
 	firstTxn  uint64      // the store's transaction count when this incarnation started
-	known     bool        // stats has been reported
+	known     bool        // the store has reported its stats at least once
 	submitted uint64      // transactions submitted by this incarnation
 	coming    []growth    // transactions that stats may not include yet, oldest first
-	comingSum uint64      // bytes of the transactions in coming
+	comingSum uint64      // total bytes of the transactions in coming
 
 	stores []*peerSpace // sorted by id; the local OSD's entry only uses unacked
 	news   uint64       // incremented on every update, so that writes waiting for space are retried
@@ -36,20 +36,20 @@ type SpaceTracker struct {
 	writers uint64 // number of OSDs that are up in m, each of which may write to any store
 }
 
-// StoreSpace is the free space of a store, as its OSD reports it.
+// StoreSpace describes a store's space usage, as reported by its OSD.
 type StoreSpace struct {
 	Used, Size uint64 // bytes
-	Coming     uint64 // growth that Used does not include yet
-	At         uint64 // when it was measured, in microseconds on that OSD's clock
+	Coming     uint64 // pending growth not yet included in Used
+	At         uint64 // measurement time, in microseconds on the reporting OSD's clock
 }
 
 // growth is a transaction that increases the store's usage.
 type growth struct {
-	txn   uint64 // number of the transaction
+	txn   uint64 // transaction number
 	bytes uint64
 }
 
-// peerSpace is what this OSD knows about one store.
+// peerSpace is this OSD's record of one store's space usage.
 type peerSpace struct {
 	osd      osdmap.OSDID
 	gid      wire.GID
@@ -66,10 +66,10 @@ const (
 	noSpace             // there is no space until something is removed
 )
 
-// NewSpaceTracker returns an empty tracker. Stores that it knows nothing about are assumed to be empty.
+// NewSpaceTracker returns an empty tracker. Stores that have not reported yet are assumed to be empty.
 func NewSpaceTracker() *SpaceTracker { return &SpaceTracker{} }
 
-// SetOwn sets the statistics of this OSD's store.
+// SetOwn records the local store's latest statistics.
 func (r *SpaceTracker) SetOwn(st store.Stats) {
 	if !r.known {
 		r.known, r.firstTxn = true, st.Txns
@@ -112,7 +112,7 @@ func (r *SpaceTracker) SetPeer(id osdmap.OSDID, gid wire.GID, reported StoreSpac
 	r.news++
 }
 
-// findStore returns the position of a store's record in stores, and whether there is one.
+// findStore returns the index of an OSD's record in r.stores, and whether the record exists.
 func (r *SpaceTracker) findStore(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(r.stores, id, func(s *peerSpace, id osdmap.OSDID) int { return cmp.Compare(s.osd, id) })
 }
@@ -141,7 +141,7 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	if i, found := r.findStore(id); found {
 		s = *r.stores[i]
 	}
-	if id == self { // for this store, Coming includes the writes that are counted in unacked
+	if id == self { // avoid double counting: for the local store, Coming already includes unacked
 		s.reported = r.Own(0)
 		s.reported.Coming -= min(s.reported.Coming, s.unacked)
 	}
@@ -191,7 +191,7 @@ func (h *host) isMarkedFull() bool {
 	return h.m.Has(osdmap.FlagFull) || h.pool.Flags&(osdmap.PoolFull|osdmap.PoolFullQuota) != 0
 }
 
-// isTooFullFor reports whether this store is too full for recovery to add bytes (7.4).
+// isTooFullFor reports whether the local store is too full to accept the given number of bytes from recovery (7.4).
 func (h *host) isTooFullFor(bytes int) bool {
 	return h.space.exceeds(withOverhead(uint64(bytes)), h.m.Ratios().BackfillFull)
 }

@@ -20,7 +20,7 @@ type Split struct {
 	Child *PG // receives the second half of Span; must be a new PG that has not processed any event
 }
 
-// Span returns the part of the pool that this replica holds.
+// Span returns the portion of the pool's key space that this replica holds.
 func (pg *PG) Span() store.Span { return pg.own.span() }
 
 // split handles a Split event by moving the second half of the replica to child.

@@ -58,7 +58,7 @@ func (s states) String() string {
 // State returns the PG's state using Ceph's names, such as active+clean.
 func (pg *PG) State() string { return pg.states().String() }
 
-// states returns the state of the PG.
+// states returns the PG's current set of states.
 func (pg *PG) states() states {
 	switch {
 	case pg.removing != nil || pg.removed:
@@ -73,7 +73,7 @@ func (pg *PG) states() states {
 	return pg.pri.states()
 }
 
-// states returns the state of a PG on its primary.
+// states returns the PG's states as seen by its primary.
 func (p *primary) states() states {
 	s := p.peering.state()
 	if p.peering.isActive() {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Stat returns the PG's statistics for its primary's beacon.
+// Stat returns the PG statistics that the primary reports in its beacon.
 func (pg *PG) Stat() wire.PGStat {
 	s := wire.PGStat{
 		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.iv.First,
@@ -35,7 +35,7 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	if s.Degraded+s.Misplaced > 0 {
 		s.Cause = pg.cause
-		if s.Cause == "" { // this OSD got its replica in this interval and did not see the map change
+		if s.Cause == "" { // this replica was created in this interval, so it never saw the map change
 			s.Cause = fmt.Sprintf("epoch %d: up %v", s.Interval, s.Up)
 		}
 	}
@@ -61,7 +61,7 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 	return pg.own.info.Created
 }
 
-// statsInterval is the minimum time between two reads of the statistics.
+// statsInterval is the minimum time between reads of the PG's statistics.
 const statsInterval = time.Second
 
 // statsDue returns when stats should be reread, or notDue if nothing has been written since the last read.
@@ -72,7 +72,7 @@ func (p *primary) statsDue() time.Duration {
 	return p.own.statsRead + statsInterval
 }
 
-// readStats reads the statistics of the PG from the store, if they are due.
+// readStats rereads the PG's statistics from the store if a refresh is due.
 func (p *primary) readStats() {
 	if p.now.Mono < p.statsDue() {
 		return

@@ -18,11 +18,11 @@ type subWriter struct {
 	activated     bool                         // the activation was submitted, so sub-writes can be applied
 	round         uint64                       // peering round of the activation
 	early         []earlyWrite                 // sub-writes that arrived before the activation
-	earlyBytes    int                          // size of the sub-writes in early
+	earlyBytes    int                          // total bytes of the sub-writes in early
 	unanswered    []core.Request               // sub-write requests that are awaiting a reply
 	traced        map[core.Request]*traced     // timings of unanswered traced requests; allocated on first use
 	checkingPrior bool                         // a store read is in flight; see applyIfPriorMatches
-	queued        []earlyWrite                 // sub-writes that wait while checkingPrior is set
+	queued        []earlyWrite                 // sub-writes deferred while checkingPrior is set
 	unstored      map[store.Key]unstoredWrites // objects with writes that are not durable yet
 }
 
@@ -125,8 +125,9 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 }
 
 // readPrior compares the stored version with the write's prior version and passes the result to the callback. The
-// callback's newer argument is set if the primary is wrong rather than this replica: either the log has a different
-// version than the primary assumes, or the log has no entry for the object and the store has a newer version.
+// callback's newer argument is set if the mismatch is the primary's fault rather than this replica's: either the log
+// has a different version than the primary assumes, or the log has no entry for the object and the store has a newer
+// version.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion

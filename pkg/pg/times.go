@@ -26,7 +26,7 @@ func newTraced(t *core.Trace) *traced {
 // measure arranges for the next store effect to be timed if the request is traced.
 func (h *host) measure(t *traced) { h.measureNext = t != nil }
 
-// emitMeasured emits an effect that has a token. If measure requested timing, a core.Measure effect is emitted first.
+// emitMeasured emits an effect identified by tok, preceded by a core.Measure effect if measure has requested timing.
 func (h *host) emitMeasured(tok core.Token, e core.Effect) {
 	if h.measureNext {
 		h.measureNext = false
@@ -51,14 +51,15 @@ func (t *traced) waited(now core.Time) {
 	}
 }
 
-// hasRead adds the duration of a completed read that started after the last call to waited.
+// hasRead adds a completed read's duration to the trace. The read must have started after the last call to waited.
 func (h *host) hasRead(t *traced) {
 	if t != nil {
 		t.times.Read += cmp.Or(h.took, t.unexplained(h.now))
 	}
 }
 
-// hasCommitted records the duration of a completed commit that started after the last call to waited.
+// hasCommitted records a completed commit's duration in the trace. The commit must have started after the last call to
+// waited.
 func (h *host) hasCommitted(t *traced) {
 	if t != nil {
 		t.times.Commit = cmp.Or(h.took, t.unexplained(h.now))

@@ -17,7 +17,7 @@ type lostObject struct {
 	damaged bool // the object has replicas, but none is intact
 }
 
-// markUnfound records that no reachable OSD has an object. Operations on it wait (5.10).
+// markUnfound records that no reachable OSD has an object. Operations on the object block (5.10).
 func (rec *recovery) markUnfound(tr *transfer) {
 	rec.endTransfer(tr)
 	if rec.unfound == nil {
@@ -97,7 +97,7 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 	})
 }
 
-// applyToUnfound applies the given function to each object that is still unfound, and replies to the command.
+// applyToUnfound calls do for each object that is still unfound, and then replies to the command.
 func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.Key, do func(store.Key)) {
 	names := []string{}
 	for _, k := range keys {
@@ -140,8 +140,8 @@ func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	return ids
 }
 
-// deleteLost issues the deletion of an unfound object, after which no replica is missing it. A client cannot delete
-// such an object, because its write would wait for recovery.
+// deleteLost deletes an unfound object, which clears it from every replica's missing set. A client cannot delete such
+// an object, because its write would wait for recovery.
 func (rec *recovery) deleteLost(k store.Key) {
 	sub := rec.lostWrite(k)
 	sub.Steps = []wire.Step{{Op: wire.StepRemove}}

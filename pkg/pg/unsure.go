@@ -11,7 +11,7 @@ import "zeph/pkg/store"
 
 // findUnsure scans all object records and sets Unsure if any may have been lost.
 func (img *Image) findUnsure(r store.Reader) error {
-	if img.Info.Incomplete || img.Info.BeingRemoved { // backfill will compare all objects, or they are being removed
+	if img.Info.Incomplete || img.Info.BeingRemoved { // every object will be backfilled or removed anyway
 		return nil
 	}
 	count := uint64(0)

@@ -12,8 +12,8 @@ import (
 
 // Waits describes what a request is waiting for.
 type Waits struct {
-	Text string         // the end of a sentence, such as "for osd.5 to store it"
-	OSDs []osdmap.OSDID // the other OSDs that it waits for, if they are known
+	Text string         // phrase that completes a sentence, such as "for osd.5 to store it"
+	OSDs []osdmap.OSDID // other OSDs that the request is waiting for, if known
 }
 
 // WaitsFor returns what a pending request is waiting for. It scans all of the PG's operations, so it is meant for the
@@ -34,7 +34,7 @@ func (pg *PG) waitsFor(r core.Request) Waits {
 	return Waits{Text: fmt.Sprintf("for pg %v", pg.cfg.PG)}
 }
 
-// waitsFor returns what a sub-write waits for.
+// waitsFor returns what a sub-write is waiting for.
 func (sw *subWriter) waitsFor(r core.Request) Waits {
 	if slices.Contains(sw.unanswered, r) {
 		return ownDisk
@@ -42,7 +42,7 @@ func (sw *subWriter) waitsFor(r core.Request) Waits {
 	return Waits{Text: fmt.Sprintf("for the primary of pg %v to activate this replica", sw.cfg.PG)}
 }
 
-// waitsFor returns what a request to the primary waits for.
+// waitsFor returns what a request on the primary is waiting for.
 func (qu *queue) waitsFor(r core.Request) Waits {
 	for _, o := range qu.ops {
 		if !o.done && slices.Contains(o.requests, r) {
@@ -55,7 +55,7 @@ func (qu *queue) waitsFor(r core.Request) Waits {
 	return qu.lister.waitsFor(r)
 }
 
-// waitsFor returns what a listing waits for while the PG is serving.
+// waitsFor returns what a listing is waiting for while the PG is serving.
 func (li *lister) waitsFor(r core.Request) Waits {
 	for _, l := range li.lists {
 		switch {
@@ -143,8 +143,8 @@ func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
 	return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), qu.cfg.PG), silent}, true
 }
 
-// writeWaitsFor returns what an operation is waiting for if it is an in-flight write or a read blocked behind one. A
-// PG's writes complete in order.
+// writeWaitsFor returns what is delaying an in-flight write, or a read that is blocked behind one. A PG's writes
+// complete in order.
 func (ws *writer) writeWaitsFor(o *operation) Waits {
 	for _, w := range ws.inFlight {
 		if w.durableOnActing {

@@ -51,7 +51,7 @@ func (ws *writer) spaceFor(growth uint64) verdict {
 	return v
 }
 
-// addUnacked adds the growth of a write to the unacknowledged growth of all members and of this store.
+// addUnacked charges a write's growth as unacknowledged against the local store and every member's store.
 func (ws *writer) addUnacked(n uint64) {
 	ws.space.setUnacked(ws.cfg.OSD, ws.localGrowth, ws.localGrowth+n)
 	ws.localGrowth += n
@@ -64,7 +64,7 @@ func (ws *writer) addUnacked(n uint64) {
 // recountUnacked recomputes a member's unacknowledged growth after it has acknowledged writes.
 func (ws *writer) recountUnacked(q *peer) {
 	if ws.group.peerOf(q.id) != q {
-		return // no longer a peer, and its share has been cleared
+		return // q is no longer a peer, and its share was already cleared
 	}
 	var sum uint64
 	for _, w := range ws.inFlight {
@@ -82,7 +82,7 @@ func (ws *writer) subtractOwnUnacked(n uint64) {
 	ws.localGrowth -= n
 }
 
-// clearAllUnacked removes this PG's share of the unacknowledged growth of all stores at the end of the interval.
+// clearAllUnacked clears this PG's contribution to every store's unacknowledged growth when the interval ends.
 func (ws *writer) clearAllUnacked() {
 	ws.space.setUnacked(ws.cfg.OSD, ws.localGrowth, 0)
 	ws.localGrowth = 0
@@ -91,7 +91,7 @@ func (ws *writer) clearAllUnacked() {
 	}
 }
 
-// clearUnacked removes this PG's share of the unacknowledged growth of one member.
+// clearUnacked clears this PG's contribution to one member's unacknowledged growth.
 func (ws *writer) clearUnacked(q *peer) {
 	ws.space.setUnacked(q.id, q.unackedGrowth, 0)
 	q.unackedGrowth = 0

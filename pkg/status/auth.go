@@ -2,17 +2,17 @@ package status
 
 import "zeph/pkg/osdmap"
 
-// AuthEntity is an entity of the auth database: a client or daemon with its caps.
+// AuthEntity is an entry in the auth database: a client or daemon and its caps.
 type AuthEntity struct {
 	Entity   string            `json:"entity"`              // such as client.app
 	Key      string            `json:"key,omitempty"`       // secret; only in replies to commands that request it
 	Cluster  string            `json:"cluster,omitempty"`   // the cluster's public key; sent along with Key
 	Caps     map[string]string `json:"caps"`                // by service: mon, osd
 	HasKey   bool              `json:"has_key"`             // false for a login-only entity
-	Trust    []AuthRule        `json:"trust,omitempty"`     // who may log in as this entity
+	Trust    []AuthRule        `json:"trust,omitempty"`     // rules for logging in as this entity
 	Changed  int64             `json:"changed,omitempty"`   // time of the last change, in milliseconds since 1970
 	By       string            `json:"by,omitempty"`        // who made that change
-	LastUsed int64             `json:"last_used,omitempty"` // in milliseconds since 1970, to the hour; 0 if never
+	LastUsed int64             `json:"last_used,omitempty"` // milliseconds since 1970, to the hour; 0 if never used
 }
 
 // AuthRule is a login rule: anyone whose token has all of the rule's claims may log in as the entity.
@@ -26,10 +26,10 @@ type AuthList struct {
 	Entities []AuthEntity `json:"entities"`
 }
 
-// Identity is the reply to "auth whoami": who the sender has authenticated as.
+// Identity is the reply to "auth whoami". It describes the sender's authenticated identity.
 type Identity struct {
 	Entity string            `json:"entity"`
-	Proof  string            `json:"proof"`           // key, login, cluster key, none
+	Proof  string            `json:"proof"`           // authentication method: key, login, cluster key or none
 	Login  string            `json:"login,omitempty"` // person or role that logged in
 	Caps   map[string]string `json:"caps"`            // by service; the anonymous caps if Proof is none
 	Until  int64             `json:"until,omitempty"` // login expiry, in milliseconds since 1970; 0 if none
@@ -41,5 +41,5 @@ type Identity struct {
 type PoolKeys struct {
 	Pool osdmap.PoolID `json:"pool"`
 	Name string        `json:"name"` // pool name
-	Keys [][]byte      `json:"keys"` // secret, 32 bytes each; the first one is current, and the others only decrypt
+	Keys [][]byte      `json:"keys"` // secret 32-byte keys; the first is current, and the rest are only for decryption
 }

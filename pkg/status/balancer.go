@@ -6,13 +6,13 @@ import "zeph/pkg/osdmap"
 type Balancer struct {
 	Active    bool    `json:"active"`
 	Mode      string  `json:"mode"`            // upmap or upmap-read
-	Tolerance Decimal `json:"tolerance_share"` // how far above its share an OSD may remain
+	Tolerance Decimal `json:"tolerance_share"` // how far an OSD may exceed its fair share
 
 	State     string           `json:"state"`                // one of the constants below
-	Reason    string           `json:"reason,omitempty"`     // its last action, what it waits for, or why it is resting
+	Reason    string           `json:"reason,omitempty"`     // last action, or why it is waiting or resting
 	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"` // when this leader last looked for moves
 
-	Upmaps         int `json:"upmaps"`          // PGs with an upmap, no matter who set it
+	Upmaps         int `json:"upmaps"`          // PGs with an upmap, whether or not the balancer set it
 	UpmapPrimaries int `json:"upmap_primaries"` // PGs with an entry in pg_upmap_primaries
 }
 

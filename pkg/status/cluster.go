@@ -7,15 +7,15 @@ type Flags struct {
 	Flags []string `json:"flags"`
 }
 
-// Config lists settings of the cluster.
+// Config lists the cluster's settings.
 type Config struct {
 	Version  uint64    `json:"version"`
 	Settings []Setting `json:"settings"`
 }
 
-// Setting is one setting of the cluster.
+// Setting is one entry in the cluster's configuration.
 type Setting struct {
-	Who     string `json:"who"` // global, osd, osd.3 or mon; default if it was never set
+	Who     string `json:"who"` // scope: global, osd, osd.3 or mon; "default" if never set
 	Name    string `json:"name"`
 	Value   string `json:"value"`
 	Default string `json:"default"`
@@ -41,22 +41,22 @@ type MonList struct {
 	Mons    []Mon  `json:"mons"`
 }
 
-// Mon is one monitor.
+// Mon describes one monitor.
 type Mon struct {
-	Name    string            `json:"name"` // such as a
+	Name    string            `json:"name"` // such as "a"
 	Store   string            `json:"store"`
 	Addrs   map[string]string `json:"addrs"` // endpoints by name: control, bulk, hints
 	Voter   bool              `json:"voter"`
 	Leader  bool              `json:"leader"`
-	Heard   bool              `json:"heard"`         // the leader has heard from it in the last few seconds
-	Seconds int64             `json:"heard_seconds"` // time since the leader heard from it; -1 if never
-	Epoch   osdmap.Epoch      `json:"epoch"`         // epoch of its map
-	SkewMS  int64             `json:"skew_ms"`       // difference between its clock and the leader's
+	Heard   bool              `json:"heard"`         // the leader has heard from this monitor in the last few seconds
+	Seconds int64             `json:"heard_seconds"` // seconds since the leader last heard from it; -1 if never
+	Epoch   osdmap.Epoch      `json:"epoch"`         // epoch of the monitor's osdmap
+	SkewMS  int64             `json:"skew_ms"`       // clock offset from the leader, in milliseconds
 
 	Software string `json:"software,omitempty"` // binary name and version, if known
 }
 
-// LogLines lists lines of the cluster log, in order.
+// LogLines holds cluster log lines, in order.
 type LogLines struct {
 	Lines []LogLine `json:"lines"`
 }
@@ -74,8 +74,8 @@ type LogLine struct {
 	Epoch   osdmap.Epoch     `json:"epoch,omitempty"`
 	Head    string           `json:"head,omitempty"` // hex SHA-256 of the previous head and this line, excluding Head
 
-	// The head and time of the preceding line. They are zero in a chain's first line, and in lines written by release
-	// 0.2.
+	// Prev and PrevTimeMS are the preceding line's Head and timestamp. They are zero in a chain's first line, and in
+	// lines written by release 0.2.
 	Prev       string           `json:"prev,omitempty"`
 	PrevTimeMS osdmap.UnixMilli `json:"prev_time_ms,omitempty"`
 }
@@ -84,5 +84,5 @@ type LogLine struct {
 type MonOkToStop struct {
 	OK  bool   `json:"ok_to_stop"`
 	Mon string `json:"mon"`
-	Why string `json:"why,omitempty"` // why the monitor is needed
+	Why string `json:"why,omitempty"` // why the monitor cannot be stopped
 }

@@ -13,13 +13,13 @@ import (
 // give different digits on different machines.
 type Decimal int64
 
-// Unit is the number 1.
+// Unit is the Decimal representation of 1.
 const Unit Decimal = 1_000_000
 
-// OfWeight converts a weight, truncating it to six decimal places.
+// OfWeight converts a CRUSH weight to a Decimal, truncating it to six decimal places.
 func OfWeight(w crush.Weight) Decimal { return Decimal(uint64(w) * uint64(Unit) / uint64(crush.One)) }
 
-// OfRatio converts a ratio.
+// OfRatio converts a ratio to a Decimal.
 func OfRatio(r osdmap.Ratio) Decimal { return Decimal(r) }
 
 // Share returns part divided by whole, or 0 if whole is 0.
@@ -49,7 +49,7 @@ func (d Decimal) String() string {
 	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
 }
 
-// MarshalJSON returns the number as String does.
+// MarshalJSON encodes the number in the same form as String.
 func (d Decimal) MarshalJSON() ([]byte, error) { return []byte(d.String()), nil }
 
 // UnmarshalJSON parses a decimal, ignoring digits beyond the sixth decimal place.

@@ -13,7 +13,7 @@ type Features struct {
 	OldClients []Supporter `json:"old_clients"` // clients that lack a client feature and were seen within the last hour
 }
 
-// Feature is a capability that older releases do not have.
+// Feature describes a capability that older releases do not support.
 type Feature struct {
 	Name     string   `json:"name"`
 	Level    string   `json:"level"`    // "client" if clients and daemons need it; "daemon" if only daemons do
@@ -21,10 +21,10 @@ type Feature struct {
 	Lacking  []string `json:"lacking"`  // daemons and recent clients that are known not to support it
 }
 
-// Supporter is a daemon or client with the features that it supports.
+// Supporter describes a daemon or client and the features that it supports.
 type Supporter struct {
 	Name     string   `json:"name"`               // such as osd.3 or client.admin
-	Software string   `json:"software,omitempty"` // name and version, if it has reported them
+	Software string   `json:"software,omitempty"` // software name and version, if reported
 	Known    bool     `json:"known"`              // it has reported to this leader; if false, Features is empty
 	Features []string `json:"features"`
 	Seconds  int64    `json:"seen_seconds_ago,omitempty"` // clients only: time since the last request
@@ -38,10 +38,10 @@ type Resize struct {
 	PGNumTarget  uint32        `json:"pg_num_target"`
 	PGPNum       uint32        `json:"pgp_num"`
 	PGPNumTarget uint32        `json:"pgp_num_target"`
-	// What the resize waits for, such as "for 3 PGs to become active".
+	// Waits says what the resize is waiting for, such as "for 3 PGs to become active".
 	Waits   string `json:"waits,omitempty"`
 	Next    string `json:"next,omitempty"` // the command that resumes the resize, if an operator paused it
-	Seconds int64  `json:"seconds"`        // time since the last step, or since this leader was elected
+	Seconds int64  `json:"seconds"`        // time since the resize last advanced or this leader was elected
 }
 
 // Progress describes the progress of the resize, such as "growing to 128 PGs: 128 split, 71 placed".

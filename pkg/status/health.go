@@ -21,7 +21,7 @@ type Health struct {
 // Mute is a health check that an operator has muted. It does not affect the overall status.
 type Mute struct {
 	Code    string           `json:"code"`
-	Sticky  bool             `json:"sticky"`   // it stays muted even if the problem gets worse or clears
+	Sticky  bool             `json:"sticky"`   // stays muted even if the problem worsens or clears
 	UntilMS osdmap.UnixMilli `json:"until_ms"` // 0 for no time limit
 }
 
@@ -31,12 +31,12 @@ type Check struct {
 	Severity string           `json:"severity"` // HEALTH_WARN, HEALTH_ERR
 	Summary  string           `json:"summary"`
 	Detail   []string         `json:"detail"`
-	Why      string           `json:"why"`  // what the problem means and what it can lead to
-	Next     []string         `json:"next"` // what to do, in order
+	Why      string           `json:"why"`  // what the problem means and its possible consequences
+	Next     []string         `json:"next"` // recommended actions, in order
 	SinceMS  osdmap.UnixMilli `json:"since_ms"`
 	Seconds  int64            `json:"since_seconds"` // how long this leader has known of the problem
-	Count    int              `json:"count"`         // number of affected things, such as OSDs or PGs
-	Muted    bool             `json:"muted"`         // listed last, and does not affect the overall status
+	Count    int              `json:"count"`         // number of affected items, such as OSDs or PGs
+	Muted    bool             `json:"muted"`         // listed last; does not affect the overall status
 }
 
 // Codes lists all health check codes, sorted.

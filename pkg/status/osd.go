@@ -28,7 +28,7 @@ type OSDList struct {
 	OSDs []OSD `json:"osds"`
 }
 
-// OSD is one OSD.
+// OSD describes one OSD.
 type OSD struct {
 	ID        osdmap.OSDID      `json:"id"`
 	Up        bool              `json:"up"`
@@ -70,12 +70,12 @@ type OSDUse struct {
 	UsedBytes   uint64       `json:"used_bytes"`
 	AvailBytes  uint64       `json:"avail_bytes"`
 	Used        Decimal      `json:"used_share"`
-	PGs         int          `json:"pgs"`     // number of PGs that CRUSH maps to it
-	Primary     int          `json:"primary"` // number of PGs that it is primary for
+	PGs         int          `json:"pgs"`     // number of PGs that CRUSH maps to the OSD
+	Primary     int          `json:"primary"` // number of PGs for which the OSD is primary
 	Up          bool         `json:"up"`
-	Known       bool         `json:"known"` // it has reported to this leader
+	Known       bool         `json:"known"` // the OSD has reported to this leader
 
-	// Deviation is how far the total size of the OSD's PGs is from its share by weight: 0.2 means 20 % above its share.
+	// Deviation compares the total size of the OSD's PGs with its fair share by weight: 0.2 means 20 % above its share.
 	// It is nil if no pool can use the OSD, or if some OSDs have not reported yet.
 	Deviation *Decimal `json:"deviation_share,omitempty"`
 }
@@ -85,7 +85,7 @@ type OSDNew struct {
 	ID osdmap.OSDID `json:"id"`
 }
 
-// OkToStop says whether every PG would keep serving if some OSDs stopped.
+// OkToStop reports whether every PG would keep serving if the given OSDs stopped.
 type OkToStop struct {
 	OK       bool           `json:"ok_to_stop"`
 	OSDs     []osdmap.OSDID `json:"osds"`
@@ -95,13 +95,13 @@ type OkToStop struct {
 	Unknown  string         `json:"unknown,omitempty"`
 }
 
-// PGRisk is a PG that an action would harm.
+// PGRisk describes a PG that an action would put at risk.
 type PGRisk struct {
 	PG  string `json:"pg"`
 	Why string `json:"why"`
 }
 
-// SafeToDestroy says whether the data of some OSDs can be deleted without data loss.
+// SafeToDestroy reports whether the given OSDs can be destroyed without losing data.
 type SafeToDestroy struct {
 	Safe    bool           `json:"safe_to_destroy"`
 	OSDs    []osdmap.OSDID `json:"osds"`
@@ -126,14 +126,14 @@ type Heartbeat struct {
 	Heard       bool         `json:"heard"`
 	RoundTripUS uint32       `json:"round_trip_us"`      // smoothed, in microseconds
 	LastUS      uint32       `json:"last_round_trip_us"` // latest round-trip time, in microseconds
-	// Time since the last reply or, if Heard is false, since the failure.
+	// AgeMS is the time since the last reply or, if Heard is false, since the failure.
 	AgeMS  int64  `json:"age_ms"`
 	Reason string `json:"reason,omitempty"` // if Heard is false: silent, connection refused or no progress
 }
 
 // MonHeartbeat is the state of the pings from one monitor to another.
 type MonHeartbeat struct {
-	Mon         string `json:"mon"`  // the monitor that sends the pings, such as a
+	Mon         string `json:"mon"`  // the monitor that sends the pings, such as "a"
 	Peer        string `json:"peer"` // the monitor that replies
 	Heard       bool   `json:"heard"`
 	RoundTripUS uint32 `json:"round_trip_us"` // latest round-trip time, in microseconds; 0 if none

@@ -28,22 +28,22 @@ type PG struct {
 	Unfound   uint64           `json:"unfound_objects"`
 	Damaged   uint64           `json:"inconsistent_objects"`
 	ToRecover uint64           `json:"left_bytes"`
-	Recovered uint64           `json:"recovered_bytes"` // recovered by the primary's current incarnation
+	Recovered uint64           `json:"recovered_bytes"` // bytes recovered by the primary's current incarnation
 	Cause     string           `json:"cause,omitempty"` // why data is moving
 	Version   string           `json:"version"`
 	Log       uint64           `json:"log_entries"`
 	Interval  osdmap.Epoch     `json:"interval"` // first epoch of the interval
 	Clean     osdmap.Epoch     `json:"last_epoch_clean"`
 	Epoch     osdmap.Epoch     `json:"reported_epoch"`
-	Blocked   []osdmap.OSDID   `json:"blocked_by"` // OSDs that peering waits for
+	Blocked   []osdmap.OSDID   `json:"blocked_by"` // OSDs that peering is waiting for
 	ScrubMS   osdmap.UnixMilli `json:"last_scrub_ms"`
 	DeepMS    osdmap.UnixMilli `json:"last_deep_scrub_ms"`
-	Seconds   int64            `json:"state_seconds"` // how long it has been in this state, as far as the leader knows
+	Seconds   int64            `json:"state_seconds"` // time in this state, as observed by the leader
 
-	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up that an upmap has chosen instead of CRUSH
+	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
 }
 
-// PGMap shows where an object is.
+// PGMap shows the PG and OSDs that an object maps to.
 type PGMap struct {
 	Epoch       osdmap.Epoch      `json:"epoch"`
 	Pool        string            `json:"pool"`
@@ -56,7 +56,7 @@ type PGMap struct {
 	Up          []osdmap.OSDID    `json:"up"`
 	Acting      []osdmap.OSDID    `json:"acting"`
 	UpPrimary   osdmap.OSDID      `json:"up_primary"` // -1 if none
-	Primary     osdmap.OSDID      `json:"primary"`    // serves clients; -1 if none
+	Primary     osdmap.OSDID      `json:"primary"`    // the OSD that serves clients; -1 if none
 	PrimaryGID  string            `json:"primary_gid,omitempty"`
 	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
 	// PGNum is the pool's pg_num in this epoch. Monitors that cannot split PGs omit it.
@@ -89,7 +89,7 @@ type UnfoundOne struct {
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
 	Need      string `json:"need"`           // the version that is missing
-	Prior     string `json:"have,omitempty"` // the version that revert restores
+	Prior     string `json:"have,omitempty"` // the version that a revert would restore
 }
 
 // Inconsistent lists objects whose replicas differ.

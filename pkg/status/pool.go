@@ -57,7 +57,7 @@ type Pool struct {
 	Autoscale    string `json:"pg_autoscale_mode,omitempty"` // warn or on; empty for off
 }
 
-// ClusterMap is an osdmap in a form for display. Clients that compute placement use the map itself (wire.GetMaps).
+// ClusterMap is a display form of the osdmap. Clients that compute placement use the map itself (wire.GetMaps).
 type ClusterMap struct {
 	Epoch          osdmap.Epoch     `json:"epoch"`
 	FSID           string           `json:"fsid"`
@@ -96,7 +96,7 @@ type PGMoves struct {
 	Moves []Move `json:"moves"`
 }
 
-// Move replaces one OSD of a mapping with another.
+// Move replaces one OSD in a PG's mapping with another.
 type Move struct {
 	From osdmap.OSDID `json:"from"`
 	To   osdmap.OSDID `json:"to"`

@@ -18,15 +18,15 @@ type Status struct {
 	// Recovery is the average recovery throughput while data was moving, since this leader was elected. It is 0 if
 	// unknown.
 	Recovery uint64 `json:"recovery_bytes_per_second,omitempty"`
-	// Who must authenticate: none, daemons or all.
+	// Auth says who must authenticate: none, daemons or all.
 	Auth    string           `json:"auth"`
-	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was made
+	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was created
 	// Known is set once every OSD that is up has sent a complete report to this leader.
 	Known bool `json:"known"`
 	// Waiting lists the OSDs that are up and have not sent a complete report to this leader.
 	Waiting []osdmap.OSDID `json:"waiting"`
 
-	Resizing []Resize `json:"resizing,omitempty"` // pools whose PGs are being split or placed
+	Resizing []Resize `json:"resizing,omitempty"` // pools with a pg_num or pgp_num change in progress
 }
 
 // Mons is the state of the monitors.
@@ -38,7 +38,7 @@ type Mons struct {
 	Term    uint64   `json:"term"`
 }
 
-// OSDCounts counts OSDs.
+// OSDCounts counts OSDs by state.
 type OSDCounts struct {
 	Total int     `json:"total"`
 	Up    int     `json:"up"`
@@ -46,7 +46,8 @@ type OSDCounts struct {
 	Down  []Going `json:"down"`
 
 	HostsDown []string `json:"hosts_down,omitempty"` // hosts with several OSDs, all of which are down
-	// NoPlace is set if PGs are undersized and CRUSH could not fill them even if the down OSDs were marked out.
+	// NoPlace is set if PGs are undersized and CRUSH could not find enough OSDs for them even if the down OSDs were
+	// marked out.
 	NoPlace bool `json:"no_place,omitempty"`
 }
 
@@ -56,20 +57,20 @@ type Going struct {
 	Host       string       `json:"host,omitempty"`
 	In         bool         `json:"in"`
 	OutSeconds int64        `json:"out_seconds"`       // time until it is marked out; -1 if it stays in
-	Held       string       `json:"held,omitempty"`    // why it stays in
+	Held       string       `json:"held,omitempty"`    // why the OSD is not being marked out
 	Seconds    int64        `json:"down_seconds"`      // how long this leader has known that it is down
 	Why        string       `json:"reason,omitempty"`  // why it was marked down
-	Waits      string       `json:"waits,omitempty"`   // why it is running but not yet asking to be marked up
-	Goodbye    bool         `json:"goodbye,omitempty"` // it shut down gracefully
+	Waits      string       `json:"waits,omitempty"`   // why the OSD, though running, has not yet asked to be marked up
+	Goodbye    bool         `json:"goodbye,omitempty"` // the OSD shut down gracefully
 }
 
-// Data shows how much is stored, and how much space there is.
+// Data summarizes the cluster's stored data and capacity.
 type Data struct {
 	Pools       int    `json:"pools"`
 	Objects     uint64 `json:"objects"`
 	StoredBytes uint64 `json:"stored_bytes"` // size of the objects, each counted once
-	UsedBytes   uint64 `json:"used_bytes"`   // used space of all disks
-	SizeBytes   uint64 `json:"size_bytes"`   // size of all disks
+	UsedBytes   uint64 `json:"used_bytes"`   // total space used across all disks
+	SizeBytes   uint64 `json:"size_bytes"`   // total capacity of all disks
 	AvailBytes  uint64 `json:"avail_bytes"`
 }
 
@@ -103,7 +104,7 @@ type IO struct {
 type Moving struct {
 	Cause      string `json:"cause"`
 	PGs        int    `json:"pgs"`
-	DoneBytes  uint64 `json:"done_bytes"` // copied since this leader was elected
+	DoneBytes  uint64 `json:"done_bytes"` // bytes copied since this leader was elected
 	LeftBytes  uint64 `json:"left_bytes"`
 	Rate       uint64 `json:"bytes_per_second"`
 	ETASeconds int64  `json:"eta_seconds"` // -1 if unknown, as when nothing is moving

@@ -9,7 +9,7 @@ import (
 
 // The functions in this file format and parse values that several replies share.
 
-// IDs returns the ids for JSON. The result is never nil.
+// IDs converts OSD ids for JSON output. The result is never nil.
 func IDs(ids []osdmap.OSDID) []osdmap.OSDID {
 	out := make([]osdmap.OSDID, 0, len(ids))
 	for _, id := range ids {
@@ -18,7 +18,7 @@ func IDs(ids []osdmap.OSDID) []osdmap.OSDID {
 	return out
 }
 
-// ID returns an OSD's id for JSON, where an empty position is -1 rather than the less readable 2147483647.
+// ID converts an OSD id for JSON output, mapping an empty position to -1 rather than the less readable 2147483647.
 func ID(id osdmap.OSDID) osdmap.OSDID {
 	if id == osdmap.NoOSD {
 		return -1
@@ -34,7 +34,7 @@ func List(list string) []string {
 	return strings.Split(list, ",")
 }
 
-// HasState reports whether a state, such as active+clean, contains a word.
+// HasState reports whether a compound PG state, such as active+clean, includes the given word.
 func HasState(state, word string) bool {
 	for w := range strings.SplitSeq(state, "+") {
 		if w == word {
@@ -56,7 +56,7 @@ func OSDNames(ids []osdmap.OSDID) string {
 	return strings.Join(words, ", ")
 }
 
-// CopiesText returns a number of copies, such as "1 copy" or "2 copies".
+// CopiesText formats a replica count, such as "1 copy" or "2 copies".
 func CopiesText(n uint64) string {
 	if n == 1 {
 		return "1 copy"
