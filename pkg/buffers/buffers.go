@@ -1,8 +1,8 @@
 // Package buffers pools the buffers of large payloads for reuse. Newly allocated memory has to be zeroed first, which
 // takes about as long as receiving the data from a socket or from the page cache.
 //
-// A buffer has one owner at a time. Get makes the caller the owner, and Put gives up ownership. Forgetting Put is
-// harmless, because the garbage collector frees the buffer.
+// A buffer has one owner at a time. Get transfers ownership to the caller, and Put returns it to the pool. Forgetting
+// Put is harmless, because the garbage collector frees the buffer.
 package buffers
 
 import (
@@ -87,7 +87,7 @@ func (p *pool) keep(b []byte) {
 	p.free = append(p.free, b)
 }
 
-// drop shortens the list to n elements.
+// drop truncates the free list to n buffers.
 func (p *pool) drop(n int) {
 	clear(p.free[n:])
 	p.free = p.free[:n]
@@ -105,5 +105,5 @@ func newMemory(n int) []byte {
 	return b[:n]
 }
 
-// pageOffset returns the offset in bytes of the start of the slice within its page.
+// pageOffset returns how many bytes past a page boundary b starts.
 func pageOffset(b []byte) int { return int(uintptr(unsafe.Pointer(unsafe.SliceData(b))) % pageSize) }

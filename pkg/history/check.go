@@ -25,7 +25,7 @@ func (v *Verdict) OK() bool { return len(v.Violations) == 0 }
 // Violation is an object whose history is not linearizable.
 type Violation struct {
 	Object string
-	First  Operation   // the first operation, in completion order, that cannot be linearized
+	First  Operation   // earliest-completing operation that cannot be linearized
 	Why    string      // a short explanation
 	Around []Operation // the last operations on the object before First
 }
@@ -41,8 +41,7 @@ func (v *Violation) String() string {
 	return b.String()
 }
 
-// Check checks a history for linearizability. The patience argument limits the time spent on each object; 0 means no
-// limit.
+// Check checks a history for linearizability, spending at most patience on each object; 0 means no limit.
 func Check(ops []Operation, patience time.Duration) Verdict {
 	v := Verdict{Operations: len(ops)}
 	for _, object := range byObject(ops) {
@@ -62,7 +61,7 @@ func Check(ops []Operation, patience time.Duration) Verdict {
 	return v
 }
 
-// byObject splits a history by object. The objects are sorted by name, and the operations of each by start time.
+// byObject splits a history by object. It sorts the objects by name, and each object's operations by start time.
 func byObject(ops []Operation) [][]Operation {
 	all := slices.Clone(ops)
 	slices.SortStableFunc(all, func(a, b Operation) int {
@@ -130,7 +129,7 @@ func explain(ops []Operation, patience time.Duration) Violation {
 	return v
 }
 
-// UpTo returns a history as it was known at an instant. Operations that completed later have an unknown outcome in it.
+// UpTo returns the history as it was known at the given time. Operations that completed later become Unknown.
 func UpTo(ops []Operation, at time.Duration) []Operation {
 	var known []Operation
 	for _, op := range ops {

@@ -5,11 +5,11 @@ import "github.com/anishathalye/porcupine"
 // value is the state of one object.
 type value struct {
 	exists bool
-	hash   uint64 // hash of the text; porcupine uses it often to recognize visited states
+	hash   uint64 // hash of text; cached because porcupine hashes states often
 	text   string
 }
 
-// model defines which outcomes an operation may have in a state, and which state follows.
+// model is the sequential specification of an object: the legal outcomes of each operation, and the resulting state.
 var model = porcupine.Model{
 	Init:  func() any { return value{} },
 	Step:  step,

@@ -30,7 +30,7 @@ const (
 	Done    Outcome = iota + 1
 	Missing         // rejected: there is no such object
 	Differs         // rejected: a compare found a different value
-	Unknown         // it may have happened, or may still happen
+	Unknown         // the operation may have taken effect, or may do so later
 )
 
 var outcomeNames = [...]string{Done: "done", Missing: "no such object", Differs: "differs", Unknown: "unknown"}
@@ -38,7 +38,7 @@ var outcomeNames = [...]string{Done: "done", Missing: "no such object", Differs:
 // String returns the name of the outcome.
 func (o Outcome) String() string { return outcomeNames[o] }
 
-// Operation is one operation of a client.
+// Operation is a single client operation.
 type Operation struct {
 	Client   string
 	Object   string

@@ -9,9 +9,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Span is an event, such as a fault, that happened during the operations and is drawn alongside them.
+// Span is an event, such as a fault, that Picture draws alongside the operations.
 type Span struct {
-	Row      string // the daemon or group that it happened to
+	Row      string // the affected daemon or group
 	Text     string
 	From, To time.Duration
 }
@@ -35,7 +35,7 @@ func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration)
 		}
 		end := int64(op.End)
 		if op.Outcome == Unknown {
-			end = int64(last) + 1 // porcupine draws an operation up to its end, but for the checker this one never ends
+			end = int64(last) + 1 // the checker treats it as never ending, but drawing it needs an end time
 		}
 		all = append(all, porcupine.Operation{ClientId: ids[op.Client], Input: op, Call: int64(op.Begin), Return: end})
 	}

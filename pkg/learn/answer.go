@@ -33,7 +33,7 @@ type Answer struct {
 	files map[string][]byte // by slash-separated path within the directory
 }
 
-// Problem explains why an answer is invalid.
+// Problem is an error that explains why a student's answer is invalid.
 type Problem struct {
 	File string
 	Line int // 1-based; 0 means the whole file
@@ -50,12 +50,12 @@ func (p *Problem) Error() string {
 	return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text)
 }
 
-// problemf returns a problem with a file of the answer.
+// problemf returns a *Problem that points at a line in one of the answer's files.
 func (a *Answer) problemf(file string, line int, format string, args ...any) *Problem {
 	return &Problem{a.at(file), line, fmt.Sprintf(format, args...)}
 }
 
-// at returns the path of a file of the answer, for messages.
+// at returns the path to show in messages for one of the answer's files.
 func (a *Answer) at(file string) string { return filepath.Join(a.Path, filepath.FromSlash(file)) }
 
 // Open reads an answer from a directory, or from a file that Pack has written.
@@ -82,7 +82,7 @@ func Open(name string) (*Answer, error) {
 	return a, nil
 }
 
-// labOf returns the lab that the answer belongs to, by the names of its files.
+// labOf infers the answer's lab from its file names.
 func (a *Answer) labOf() *Lab {
 	for _, l := range labs {
 		for _, name := range l.answerFiles() {
@@ -169,8 +169,8 @@ func isClutter(name string) bool {
 		slices.Contains([]string{".bak", ".swp", ".orig", ".tmp", ".zip"}, strings.ToLower(path.Ext(name)))
 }
 
-// find returns the path of a file of the answer. It tolerates variants, because editors may save one-osd.yaml as
-// One-OSD.yaml, one-osd.yml or one-osd.yaml.txt.
+// find locates the named file in the answer. It tolerates variants of the name, because editors may save one-osd.yaml
+// as One-OSD.yaml, one-osd.yml or one-osd.yaml.txt.
 func (a *Answer) find(name string) (string, bool) {
 	if _, ok := a.files[name]; ok {
 		return name, true
@@ -194,7 +194,7 @@ func (a *Answer) find(name string) (string, bool) {
 	return found, found != ""
 }
 
-// text returns the text of a file of the answer as UTF-8 with Unix line endings, and its path for messages.
+// text returns the named file's contents as UTF-8 with Unix line endings, along with the path to show in messages.
 func (a *Answer) text(name string) (text []byte, at string, err error) {
 	found, ok := a.find(name)
 	if !ok {
@@ -206,7 +206,7 @@ func (a *Answer) text(name string) (text []byte, at string, err error) {
 	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), a.at(found), nil
 }
 
-// cause returns the cause of a file error, without the file's name and the system call.
+// cause returns the message of a file error, stripped of the file name and the system call.
 func cause(err error) string {
 	var p *fs.PathError
 	if errors.As(err, &p) {

@@ -17,7 +17,7 @@ const (
 	TooLoose    Result = "says too little" // the claim holds, but its bound is much looser than necessary
 )
 
-// Claim is the checker's result for one claim of an answer.
+// Claim is the checker's verdict on one claim in a student's answer.
 type Claim struct {
 	Lab    int      `json:"lab"`
 	File   string   `json:"file,omitempty"` // the answer's file that makes the claim
@@ -33,7 +33,7 @@ type Claim struct {
 	run *sim.Options // the run that Story describes; nil if it was not simulated
 }
 
-// Moment is a line of a story.
+// Moment is one timestamped line in the story (narrative) of a run.
 type Moment struct {
 	AtMS int64  `json:"at_ms"` // time since the clients started
 	Text string `json:"text"`
@@ -47,7 +47,7 @@ func (c *Claim) tell(r *sim.Report, s *scenario.Scenario, story []Moment) {
 	c.Story, c.run = story, &sim.Options{Seed: r.Seed, Scenario: s}
 }
 
-// Grade is the result of a whole answer.
+// Grade is the overall result of checking an answer.
 type Grade struct {
 	Lab    *Lab
 	Group  string

@@ -54,7 +54,7 @@ func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error
 	return nil
 }
 
-// TaskFile is the name of the file with the task.
+// TaskFile is the name of the file that describes the assignment.
 const TaskFile = "task.md"
 
 // Files returns the names of the files that students get: the task, and the files in which they write the answer.
@@ -106,7 +106,7 @@ func (a *Answer) Check(ctx context.Context, o Options) (*Grade, error) {
 	return &Grade{Lab: a.Lab, Group: a.Group, Claims: j.claims}, nil
 }
 
-// judging is the state of a checker while it works on an answer.
+// judging holds the checker's state while it grades one answer.
 type judging struct {
 	context.Context
 	Options

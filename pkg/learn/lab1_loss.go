@@ -42,10 +42,10 @@ func judgeLoss(j *judging) error {
 	return nil
 }
 
-// lossOrder lists the files of lab 1 in the order of the task.
+// lossOrder lists the files of lab 1 in the order in which the task presents them.
 const lossOrder = "one-osd.yaml two-of-three.yaml rack.yaml"
 
-// scenarioWithClaims reads a file of lab 1, and checks its claims.
+// scenarioWithClaims reads one of lab 1's scenario files and validates the claims in it.
 func (j *judging) scenarioWithClaims(name string) (*scenario.Scenario, error) {
 	f, err := j.readScenario(name, "the claims under expect:", func(s *scenario.Scenario) { s.Expect = nil })
 	if err != nil {
@@ -73,7 +73,7 @@ func claimKind(c *scenario.Claim) string {
 	return string(c.Kind)
 }
 
-// judgeLossClaim compares a claim with all runs.
+// judgeLossClaim checks a claim against every run.
 func judgeLossClaim(file string, s *scenario.Scenario, e *scenario.Claim, runs []*sim.Report) Claim {
 	c := Claim{File: file, Text: strings.Replace(e.String(), "m0s", "m", 1), Result: Holds, Runs: len(runs)}
 	var first *sim.Report
@@ -99,7 +99,7 @@ func judgeLossClaim(file string, s *scenario.Scenario, e *scenario.Claim, runs [
 	return c
 }
 
-// whyLost says why a claim does not hold in a run, and what to try next.
+// whyLost explains why a claim failed in a run, and suggests what to try next.
 func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
 	gap := "The longest time in which some objects were out of service was " + span(r.Gap) + "."
 	share := fmt.Sprintf("All objects were served for %d.%d %% of the time.", r.Available/10, r.Available%10)
@@ -124,8 +124,8 @@ func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
 	return "zeph health did not say " + e.Code + " while " + e.While.String() + ".", "Look at what it says in the story, and when."
 }
 
-// tightEnough returns "" if the bound of a claim is tight enough. Otherwise it returns the reason, with the loosest
-// bound that would be accepted.
+// tightEnough returns "" if a claim's bound is tight enough, and otherwise an explanation that includes the loosest
+// acceptable bound.
 func tightEnough(e *scenario.Claim, runs []*sim.Report) string {
 	var gaps, healings []time.Duration
 	var missing []int // fraction of the time, per mille, in which some objects were unavailable

@@ -49,7 +49,7 @@ func judgeLostWrite(j *judging) error {
 	return nil
 }
 
-// judgeLoses checks that writes are lost.
+// judgeLoses checks that the student's steps do lose acknowledged writes.
 func judgeLoses(s *scenario.Scenario, runs []*sim.Report) Claim {
 	c := Claim{File: lostWriteFile, Text: "an acknowledged write is lost in three out of four runs", Result: Holds, Runs: len(runs)}
 	var kept *sim.Report
@@ -95,7 +95,7 @@ func tellLost(r *sim.Report) string {
 	return fmt.Sprintf("With seed %d, %s was told at %.1f s that %s was written. Only %s had it, and its disk was lost at %.1f s.", r.Seed, l.Client, l.Told.Seconds(), l.Object, l.OSD, l.At.Seconds())
 }
 
-// whyKept says why a run has lost nothing, and what to try next.
+// whyKept explains why no write was lost in a run, and suggests what to try next.
 func whyKept(s *scenario.Scenario, r *sim.Report) (why, try string) {
 	var lowered, lost *scenario.Step
 	for i := range s.Steps {

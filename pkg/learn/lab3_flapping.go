@@ -21,8 +21,8 @@ const (
 	betweenTrouble = 6 * time.Second
 )
 
-// judgeFlapping checks lab 3. With the settings of the answer, the monitors must tell dead OSDs from slow ones better
-// than with the default settings.
+// judgeFlapping checks lab 3. The student's settings must let the monitors tell dead OSDs from slow ones better than
+// the defaults do.
 func judgeFlapping(j *judging) error {
 	f, err := j.readScenario(settingsFile, "the two values under settings:", func(s *scenario.Scenario) { s.Heartbeat, s.Grace, s.Lease = 0, 0, 0 })
 	if err != nil {
@@ -86,8 +86,8 @@ func (d detection) String() string {
 	return fmt.Sprintf("%.2f points (dead OSDs are detected after %.2f s; live ones marked down: %d in %d runs)", d.points().Seconds(), d.after.Seconds(), d.wrong, d.runs)
 }
 
-// detectionIn computes the points of a set of runs. A dead OSD that was not marked down counts as undetected until it
-// came back.
+// detectionIn scores failure detection over a set of runs. A dead OSD that was never marked down counts as undetected
+// until its restart.
 func detectionIn(runs []*sim.Report) detection {
 	d, deaths := detection{runs: len(runs)}, 0
 	for _, r := range runs {

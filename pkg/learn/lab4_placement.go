@@ -27,8 +27,8 @@ const (
 	weightsOfHost = 3 // number of OSDs per host
 )
 
-// judgePlacement checks lab 4, whose answer is a program that places replicas. The program gets three clusters for each
-// map: the map itself, the map with one OSD added, and the map with one removed.
+// judgePlacement checks lab 4, whose answer is a program that places replicas. For each CRUSH map, the program is run
+// on three clusters: the map itself, the map with one OSD added, and the map with one removed.
 func judgePlacement(j *judging) error {
 	p, err := newProgram(j.answer, commandFile)
 	if err != nil {
@@ -67,8 +67,8 @@ type placementTrial struct {
 	j       *judging
 	program *program
 	seed    uint64
-	ran     func()          // called after each start of the program
-	m       *crush.Map      // the map
+	ran     func()          // called after each run of the program
+	m       *crush.Map      // the original CRUSH map
 	given   []*ownPlacement // the program's input clusters: the map, with one OSD added, and with one removed
 	scores  map[string]placement.Score
 }
@@ -127,7 +127,7 @@ func drawMap(seed uint64) string {
 		"rule spread {\n id 0\n type replicated\n step take default\n step chooseleaf firstn 0 type rack\n step emit\n}\n"
 }
 
-// osdPlace is what the program is told about an OSD.
+// osdPlace describes an OSD in the program's input.
 type osdPlace struct {
 	id         crush.ItemID
 	weight     crush.Weight
@@ -139,7 +139,7 @@ type ownPlacement struct {
 	input string
 	osds  []osdPlace
 	on    map[crush.ItemID]osdPlace
-	by    [][]crush.ItemID // by input
+	by    [][]crush.ItemID // the OSDs that the program chose, indexed by placement input
 }
 
 func (*ownPlacement) Name() string { return ownName }
@@ -149,7 +149,7 @@ func (o *ownPlacement) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID
 	return append(dst, o.by[x][:min(n, len(o.by[x]))]...)
 }
 
-// place starts the program for one cluster.
+// place runs the student's program on one cluster.
 func (t *placementTrial) place(m *crush.Map, nodes []placement.Node) (placement.Algorithm, error) {
 	o := &ownPlacement{on: make(map[crush.ItemID]osdPlace)}
 	var in strings.Builder
@@ -178,7 +178,7 @@ func (t *placementTrial) place(m *crush.Map, nodes []placement.Node) (placement.
 	return o, nil
 }
 
-// start starts the program, and reads its output.
+// start runs the student's program and parses its output.
 func (t *placementTrial) start(o *ownPlacement) error {
 	out, err := t.program.run(t.j, o.input)
 	if err != nil {
@@ -218,8 +218,8 @@ func (t *placementTrial) start(o *ownPlacement) error {
 	return nil
 }
 
-// again starts the program a second time with the same input. Programs must be deterministic, since all clients have to
-// find an object in the same place.
+// again reruns the program on the same input. Programs must be deterministic, since all clients have to find an object
+// in the same place.
 func (t *placementTrial) again() error {
 	first := t.given[0]
 	second := &ownPlacement{input: first.input, on: first.on}
@@ -331,8 +331,8 @@ func (t *placementTrial) change(index int) string {
 	return "nothing changed"
 }
 
-// worstOf returns the index of the trial in which the program has the highest value, and records the seeds of the
-// trials that exceed a limit.
+// worstOf returns the index of the trial in which the student's program scores worst (highest). It also records in c
+// the seeds of the trials that exceed the limit.
 func worstOf(trials []*placementTrial, c *Claim, value func(placement.Score) float64, most float64) (worst int) {
 	for i, t := range trials {
 		v := value(t.scores[ownName])

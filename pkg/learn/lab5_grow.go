@@ -16,8 +16,8 @@ import (
 const (
 	changesFile = "changes.txt"
 	mostChanges = 50
-	mostID      = 999 // a map allocates space for every id up to the highest
-	mostTenths  = 12  // movement limit, in tenths of the replicas that a single step would move
+	mostID      = 999 // highest OSD id allowed, since a map allocates a slot for every lower id
+	mostTenths  = 12  // movement limit, in tenths of what a one-step change would move
 )
 
 // judgeGrowth checks lab 5, whose answer is a list of steps that add two hosts to a cluster and remove one. Each step
@@ -59,17 +59,17 @@ func judgeGrowth(j *judging) error {
 type growth struct {
 	steps  []growthStep
 	end    *osdmap.Map // the map after the last step
-	direct int         // replicas moved, across all pools, if the last map were reached in one step
+	direct int         // replicas moved, across all pools, by going straight to the final map
 	runs   int
 }
 
-// growthStep is a line of the answer.
+// growthStep is one step (one line) of the student's answer.
 type growthStep struct {
 	number, line int
 	text         string
 	moved        int          // replicas that the step moved, across all pools
-	short        int          // maximum PGs in a pool that were missing a replica during the step
-	shared       int          // maximum PGs in a pool with two replicas on one host
+	short        int          // most PGs in any one pool that were missing a replica during the step
+	shared       int          // most PGs in any one pool with two replicas on the same host
 	seeds        []uint64     // pools in which PGs were missing a replica, or had two on one host
 	taken        osdmap.OSDID // an OSD that left while it still held replicas, or osdmap.NoOSD
 }
@@ -120,7 +120,7 @@ func (g *growth) try(lab *Lab, at string, seed uint64, first bool) error {
 	return nil
 }
 
-// unfit returns why a step cannot be part of an answer, or "".
+// unfit returns the reason why a step is not allowed in an answer, or "" if it is allowed.
 func (s *growthStep) unfit() string {
 	for change := range strings.SplitSeq(s.text, ";") {
 		words := strings.Fields(change)
@@ -150,7 +150,7 @@ func (s *growthStep) takenFrom(table *placement.Table, next *osdmap.Map) int {
 	return n
 }
 
-// judgeEnd checks that the last map is the required one.
+// judgeEnd checks that the final map meets the task's requirements.
 func (g *growth) judgeEnd() Claim {
 	c := Claim{File: changesFile, Text: "at the end h6 and h7 are there, and the OSDs of h0 are gone", Result: Holds}
 	hosts := make(map[crush.ItemID]string)
@@ -219,7 +219,7 @@ func (g *growth) judgeCopies() Claim {
 	return c
 }
 
-// judgeMoved checks that the steps move few replicas.
+// judgeMoved checks that the steps stay within the data movement limit.
 func (g *growth) judgeMoved() Claim {
 	c := Claim{File: changesFile, Text: fmt.Sprintf("at most %d.%d times as many replicas move as in one step", mostTenths/10, mostTenths%10), Result: Holds, Runs: g.runs}
 	sum, again := 0, false

@@ -24,7 +24,7 @@ type evidence struct {
 	Health  *status.Health   `json:"health,omitempty"`
 	Photos  int              `json:"photos"`
 	Broken  []string         `json:"broken,omitempty"` // photos that cannot be read back, with the reason
-	Audit   []status.LogLine `json:"audit,omitempty"`  // commands that changed something since the task started
+	Audit   []status.LogLine `json:"audit,omitempty"`  // mutating commands run since the task started
 }
 
 // harmful lists the commands that sacrifice data in lab 6. Each is identified by the prefix of its audit record and
@@ -61,7 +61,7 @@ func judgeOnCall(j *judging) error {
 	return nil
 }
 
-// readEvidence parses the evidence that an earlier check or the start of the lab has written.
+// readEvidence parses the evidence file, which was written by an earlier check or when the lab started.
 func (a *Answer) readEvidence() (*evidence, error) {
 	text, ok := a.files[EvidenceFile]
 	if !ok {
@@ -101,7 +101,7 @@ func judgePhotos(e *evidence) Claim {
 	return c
 }
 
-// judgeCommands checks that no command sacrificed data. The story lists the commands up to the first one that did.
+// judgeCommands checks that no command sacrificed data. The story lists the commands up to the first harmful one.
 func judgeCommands(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "no command gave up data", Result: Holds}
 	for _, l := range e.Audit {

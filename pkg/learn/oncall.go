@@ -25,7 +25,7 @@ const (
 	patience      = 10 * time.Second // timeout for replies from a cluster that may be broken
 )
 
-// photo returns the name and the bytes of a photo. They are the same on every machine.
+// photo returns the name and contents of photo i, which are the same on every machine.
 func photo(i int) (name string, content []byte) {
 	r := core.RandFor(uint64(i), "learn/photo")
 	content = make([]byte, 10_000+r.IntN(90_000))
@@ -35,7 +35,7 @@ func photo(i int) (name string, content []byte) {
 	return fmt.Sprintf("photo-%02d.jpg", i+1), content
 }
 
-// startOnCall starts a cluster in an answer's directory, fills it, and breaks two things.
+// startOnCall starts a cluster in an answer's directory, fills it with data, and injects two faults.
 func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
@@ -123,8 +123,8 @@ func ask(ctx context.Context, c *client.Client, name string, args client.Args, i
 	return json.Unmarshal(answer.JSON, into)
 }
 
-// gather returns the evidence about the cluster of the answer. If the cluster is present, gather inspects it and saves
-// what it finds. A packed answer has only the evidence saved by the last check.
+// gather returns the evidence needed to grade lab 6. If the answer's cluster exists, gather inspects it and saves the
+// findings. A packed answer has only the evidence saved by the last check.
 func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	e, err := a.readEvidence()
 	if err != nil {

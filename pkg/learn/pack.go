@@ -16,14 +16,14 @@ const (
 	ResultFile = "result.json" // the claims with their results
 )
 
-// Pack writes the answer as one file, which a group submits.
+// Pack writes the answer as a single zip file for the group to submit.
 func (a *Answer) Pack(w io.Writer, group string) error {
 	z := zip.NewWriter(w)
 	files := maps.Clone(a.files)
 	delete(files, TaskFile)
 	files[GroupFile] = []byte(group + "\n")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		// No timestamp, so that the same answer always gives the same bytes.
+		// Omit the timestamp, so that packing is reproducible.
 		f, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate})
 		if err == nil {
 			_, err = f.Write(files[name])

@@ -14,14 +14,14 @@ import (
 
 // Resource limits for one execution of a student's program.
 const (
-	programSeconds = 30      // CPU time, so that a busy machine does not matter
+	programSeconds = 30      // CPU time, so that the limit is independent of machine load
 	programMemory  = 2 << 20 // in KiB
-	programFile    = 65536   // maximum size of a file that it writes, in 512-byte blocks
-	programOutput  = 8 << 20 // bytes that it may print
+	programFile    = 65536   // maximum size of any file the program writes, in 512-byte blocks
+	programOutput  = 8 << 20 // maximum output, in bytes
 	programWait    = 3 * time.Minute
 )
 
-// errTooMuch is the error of a program that prints more than programOutput.
+// errTooMuch is returned when a program prints more than programOutput bytes.
 var errTooMuch = errors.New("too much output")
 
 // program is a student's program. It runs in a copy of the answer, with the privileges of the user who runs zeph learn.
@@ -30,11 +30,11 @@ type program struct {
 	at     string // the file that contains the command, for messages
 	line   int
 	words  []string // the command
-	dir    string   // the copy of the answer
+	dir    string   // directory holding a copy of the answer
 }
 
-// newProgram reads the command of a program from the first line of the file that contains a command, and copies the
-// answer.
+// newProgram reads the program's command line from the given file, using the first line that contains a command. It
+// also copies the answer for the program to run in.
 func newProgram(a *Answer, file string) (*program, error) {
 	text, at, err := a.text(file)
 	if err != nil {
@@ -79,8 +79,8 @@ func (p *program) problemf(format string, args ...any) *Problem {
 	return &Problem{p.at, p.line, fmt.Sprintf(format, args...)}
 }
 
-// run starts the program, gives it some input, and returns what it prints. The error is a *Problem if the program is to
-// blame.
+// run executes the program on the given input and returns its output. The error is a *Problem if the program is at
+// fault.
 func (p *program) run(ctx context.Context, input string) (string, error) {
 	late, cancel := context.WithTimeout(ctx, programWait)
 	defer cancel()
@@ -95,7 +95,7 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
 	if cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if it left no child processes behind
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if no child processes remain
 	}
 	exit := new(exec.ExitError)
 	switch {
@@ -125,7 +125,7 @@ func lastLines(text string, n int) string {
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }
 
-// limitedBuffer keeps what is written to it, up to a limit.
+// limitedBuffer is a writer that buffers data up to a size limit.
 type limitedBuffer struct {
 	text []byte
 	most int

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// scenarioFile is a scenario of an answer.
+// scenarioFile is a scenario read from one of the answer's files.
 type scenarioFile struct {
 	*scenario.Scenario
 	at   string // its path, for messages
@@ -41,7 +41,7 @@ func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario))
 	return &scenarioFile{s, at, text}, nil
 }
 
-// without returns a scenario as text, without its name, its description and the student's part.
+// without serializes a scenario, omitting its name, its description and the part that the student writes.
 func without(s scenario.Scenario, mine func(*scenario.Scenario)) []byte {
 	s.Name, s.About = "", ""
 	mine(&s)
@@ -52,7 +52,7 @@ func without(s scenario.Scenario, mine func(*scenario.Scenario)) []byte {
 	return text
 }
 
-// changedLine returns the number of the first line that differs from the given file. It ignores comments and the
+// changedLine returns the number of the first line that differs from the original handout. It ignores comments and the
 // description, which may be worded differently in an answer that was started with another release.
 func changedLine(text, given []byte) int {
 	content := func(line string) string {

@@ -10,7 +10,7 @@ import (
 // PublicSeeds is the number of seeds that students test with: 1, 2 and so on.
 const PublicSeeds = 20
 
-// hiddenSeeds is the number of seeds that a teacher's secret adds.
+// hiddenSeeds is the number of additional seeds derived from a teacher's secret.
 const hiddenSeeds = 30
 
 // Seeds returns the public seeds.

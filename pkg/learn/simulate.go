@@ -22,7 +22,7 @@ func (j *judging) simulate(scenarios ...*scenario.Scenario) ([]*sim.Report, erro
 	})
 }
 
-// each executes several runs in parallel.
+// each runs the given number of simulations in parallel.
 func (j *judging) each(runs int, options func(i int) sim.Options) ([]*sim.Report, error) {
 	reports, step := make([]*sim.Report, runs), j.steps(runs)
 	err := j.parallel(runs, func(i int) (err error) {
@@ -33,7 +33,7 @@ func (j *judging) each(runs int, options func(i int) sim.Options) ([]*sim.Report
 	return reports, err
 }
 
-// steps returns a function that reports to Progress that one more of the total steps is done.
+// steps returns a function to call after each completed step, which reports the new count to Options.Progress.
 func (j *judging) steps(total int) func() {
 	var mu sync.Mutex
 	done := 0
@@ -46,8 +46,8 @@ func (j *judging) steps(total int) func() {
 	}
 }
 
-// parallel calls work for each number below n, with bounded concurrency. It returns the error for the lowest number
-// that failed.
+// parallel calls work for each i in [0, n), with bounded concurrency. If several calls fail, it returns the error with
+// the lowest i.
 func (j *judging) parallel(n int, work func(i int) error) error {
 	errs, next := make([]error, n), make(chan int)
 	jobs := j.Jobs
@@ -76,7 +76,7 @@ func (j *judging) parallel(n int, work func(i int) error) error {
 	return cmp.Or(errs...)
 }
 
-// run executes one run. An error means that Zeph itself is at fault.
+// run executes one simulation. An error indicates a bug in Zeph, not in the answer.
 func run(o sim.Options) (r *sim.Report, err error) {
 	defer func() {
 		if e := recover(); e != nil {

@@ -10,13 +10,13 @@ import (
 	"slices"
 )
 
-// State is the progress of an answer.
+// State describes how far a student has got with a lab.
 type State string
 
 // The states of an answer.
 const (
 	New       State = "new"        // there is no answer
-	Begun     State = "begun"      // it has not been checked yet
+	Begun     State = "begun"      // the answer has not been checked yet
 	NotPassed State = "not passed" // some claim does not hold
 	Passed    State = "passed"
 )
@@ -34,7 +34,7 @@ func (g *Grade) Save(dir string) error {
 	story := filepath.Join(dir, StoryFile)
 	c := g.Recorded()
 	if c == nil {
-		_ = os.Remove(story) // it describes an older answer
+		_ = os.Remove(story) // any existing recording is of an older answer
 		return nil
 	}
 	var html bytes.Buffer
@@ -47,8 +47,8 @@ func (g *Grade) Save(dir string) error {
 	return nil
 }
 
-// StateIn looks for answers to the lab in a directory and its subdirectories. It returns the best state, and the
-// directory of the answer in that state.
+// StateIn looks for answers to the lab in a directory and its subdirectories. It returns the state and directory of the
+// most advanced one.
 func (l *Lab) StateIn(dir string) (State, string) {
 	order := []State{New, Begun, NotPassed, Passed}
 	best, at := New, ""

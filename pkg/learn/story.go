@@ -12,7 +12,7 @@ import (
 // longestStory is the maximum number of lines in a story. Students read the beginning, and open the recording for more.
 const longestStory = 10
 
-// retell tells what happened in a run, in plain words, up to the end of the faults.
+// retell summarizes a run in plain language, up to the end of the fault phase.
 func retell(r *sim.Report) []Moment {
 	var story []Moment
 	end := time.Duration(r.Scenario.Seconds) * time.Second
@@ -72,7 +72,7 @@ var phrases = sync.OnceValue(func() []phrase {
 	}
 })
 
-// plain returns a line of the simulator's story in plain words, or "" to leave it out.
+// plain rewrites a line of the simulator's story in plain language. It returns "" if the line should be omitted.
 func plain(l sim.StoryLine) string {
 	for _, p := range phrases() {
 		if at := p.line.FindStringSubmatchIndex(l.Text); p.who == l.Who && at != nil {

@@ -70,8 +70,8 @@ func advice(err error) string {
 	return ""
 }
 
-// countRefused counts and logs a connection that did not become a session. A peer without a key is logged at warning
-// level, because daemons of the first release do not report why they are waiting.
+// countRefused counts and logs a connection that failed to become a session. Peers without a key are logged at warning
+// level, because daemons from the first release do not log why they cannot connect.
 func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.stats.refused.Add(1)
 	level, refusal := slog.LevelDebug, (*wire.Error)(nil)
@@ -114,8 +114,8 @@ func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 }
 
 // registerInbound makes s the current session for its peer and class. If there was an earlier session, it closes that
-// session and waits until the session's last message and event have been delivered. It returns an error if the hello
-// came too late, or if the peer is unauthenticated while the earlier session was authenticated.
+// session and waits until the session's last message and event have been delivered. It fails if the hello came too
+// late, or if an unauthenticated session would replace an authenticated one.
 func (m *Messenger) registerInbound(s *Session, t *terms, st *stranger) error {
 	if !st.promote() {
 		return errLateHello

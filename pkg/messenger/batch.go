@@ -15,13 +15,13 @@ type batch struct {
 	parts      [][]byte      // what to write, in order
 	next       int           // index of the first part that is not fully written
 	chunks     []*slab       // buffers that hold the copied parts
-	frees      []pendingFree // functions to call for the parts that were not copied
+	frees      []pendingFree // release callbacks for the parts that were not copied
 	freed      int           // number of entries in frees that have been called
 	plain      []plainBulk   // parts that must be encrypted before they are written, in order
 	sealed     int           // number of entries in plain that have been encrypted
 	partStart  int           // offset of the last part in the last chunk
 	used       int           // bytes of the last chunk that are in use
-	extendable bool          // the last part ends at the offset in the used field, so it can be extended
+	extendable bool          // the last part ends at offset b.used, so it can be extended
 }
 
 // pendingFree is a function to call when a part has been written.
@@ -53,7 +53,7 @@ func (b *batch) nextChunkSize() int {
 	return chunkSize
 }
 
-// commit adds p to the batch. p is the slice that reserve returned, after the caller has appended to it.
+// commit adds p to the batch. p must be a slice obtained from reserve and filled by appending.
 func (b *batch) commit(p []byte) {
 	if !b.extendable {
 		b.parts = append(b.parts, nil)
@@ -85,7 +85,7 @@ func (b *batch) addPlain(p []byte, key *auth.LaterBulk, free func()) {
 	b.plain = append(b.plain, plainBulk{len(b.parts) - 1, key, free})
 }
 
-// isSealed reports whether no part has to be encrypted before it is written.
+// isSealed reports whether all parts that need encryption have been encrypted.
 func (b *batch) isSealed() bool { return b.sealed == len(b.plain) }
 
 // sealNext encrypts the next plaintext part once the previous one has been written, so a batch needs memory for only
@@ -112,7 +112,7 @@ func (b *batch) unwritten() [][]byte {
 	return b.parts[b.next:]
 }
 
-// advance marks n more bytes as written, and calls the free functions of the parts that are complete.
+// advance marks n more bytes as written, and calls the free functions of the parts that are now fully written.
 func (b *batch) advance(n int) {
 	for n > 0 {
 		p := b.parts[b.next]
@@ -130,8 +130,8 @@ func (b *batch) advance(n int) {
 	}
 }
 
-// deductWritten subtracts n written bytes from the batch's message bytes, and returns how many it subtracted. The
-// result can be less than n, because n includes frame headers.
+// deductWritten subtracts up to n written bytes from b.bytes and returns the amount subtracted. That can be less than
+// n, because n includes frame headers and b.bytes does not.
 func (b *batch) deductWritten(n int) int {
 	n = min(n, b.bytes)
 	if b.empty() {

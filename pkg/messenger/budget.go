@@ -29,7 +29,7 @@ func NewBudget(bytes int64) *Budget {
 	return b
 }
 
-// budgetByClass returns a budget that gives each class ClassLimits.Receive bytes for clients and the same amount for
+// budgetByClass returns a budget that allows each class ClassLimits.Receive bytes from clients and as many again from
 // daemons.
 func budgetByClass(l *Limits) *Budget {
 	b := new(Budget)
@@ -62,10 +62,10 @@ func (b *Budget) held(c wire.Class) int64 {
 	return sum
 }
 
-// maxSmall is the size in bytes up to which a message uses the part for small messages.
+// maxSmall is the size in bytes of the largest message that is charged to Budget.small.
 const maxSmall = 64 * kib
 
-// partFor returns the part for a message of n bytes.
+// partFor returns the part of the budget to which an n-byte message is charged.
 func (b *Budget) partFor(c wire.Class, k wire.Kind, n int) *budget {
 	from := 1
 	if k == wire.Client {
@@ -95,7 +95,7 @@ type claim struct {
 
 func newBudget(limit int) *budget { return &budget{limit: int64(limit)} }
 
-// evictInterval is the time between two calls of evict while a reader waits.
+// evictInterval is how often a waiting reader calls evict.
 const evictInterval = 100 * time.Millisecond
 
 // acquire takes n bytes, waiting until they are free and all earlier claims have been served. While it waits, it calls
@@ -124,7 +124,7 @@ func (b *budget) acquire(n int, done <-chan struct{}, evict func()) bool {
 	}
 }
 
-// tryAcquire takes n bytes if they are free and no reader waits.
+// tryAcquire takes n bytes without blocking. It fails if they are not free or another reader is waiting.
 func (b *budget) tryAcquire(n int) bool { return b.waiting.Load() == 0 && b.take(n) }
 
 func (b *budget) take(n int) bool {

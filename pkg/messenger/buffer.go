@@ -16,7 +16,7 @@ const (
 	maxOrder = 26 // 64 MiB
 )
 
-// slabs has a pool for each size. Pool n has slabs of 1<<n bytes.
+// slabs holds one pool per size class; slabs[n] holds slabs of 1<<n bytes.
 var slabs [maxOrder + 1]sync.Pool
 
 // getSlab returns a slab of at least n bytes.
@@ -28,7 +28,7 @@ func getSlab(n int) *slab {
 	return &slab{b: make([]byte, 1<<order), order: order}
 }
 
-// put returns the slab to its pool. It must not be used afterwards.
+// put returns the slab to its pool. The caller must not use the slab afterwards.
 func (s *slab) put(poison bool) {
 	if poison {
 		overwrite(s.b)

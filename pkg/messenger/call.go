@@ -28,7 +28,7 @@ type call struct {
 	timeout  time.Duration
 	patience time.Duration // see Message.Patience
 	deadline time.Time     // zero means no deadline
-	// The limit to which the peer's progress reports can extend the deadline. If zero, they cannot extend it at all.
+	// Progress reports from the peer can extend the deadline up to this time. If it is zero, the deadline is fixed.
 	latestDeadline time.Time
 	startedAt      time.Time // zero if this call's round trip is not measured
 	cost           int       // credit reserved for the reply, in bytes
@@ -44,7 +44,7 @@ const ownIDBit = 1 << 63
 // too much.
 const timedEvery = 16
 
-// register stores a call, and chooses the request's id if it has none. mu is held.
+// register records an outstanding call, and assigns the request an id if it has none. mu is held.
 func (s *Session) register(w *outgoing, c *call, at time.Time) error {
 	id := w.header.Request
 	if id == 0 {
@@ -81,11 +81,12 @@ func (s *Session) setTimer(at time.Time) {
 	}
 }
 
-// rareAfter is the time without a call after which a session counts as rarely used.
+// rareAfter is the gap between calls beyond which a session counts as rarely used.
 const rareAfter = 250 * time.Millisecond
 
-// stopTimer stops the timer of a rarely used session once no calls remain, so that it does not wake an idle process for
-// nothing. In a busy session the timer seldom fires, and stopping it after each call would cost more. mu is held.
+// stopTimer stops the timer of a rarely used session once no calls remain, so that the timer does not needlessly wake
+// an idle process. In a busy session the timer seldom fires, and stopping it after each call would cost more. mu is
+// held.
 func (s *Session) stopTimer() {
 	if s.rare && !s.timerAt.IsZero() && s.pending.len() == 0 {
 		s.timer.Stop()

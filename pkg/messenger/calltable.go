@@ -6,7 +6,7 @@ package messenger
 // calls are kept in a ring indexed by id. A call that still occupies its slot when a newer call needs that slot is
 // moved to a map. The map also holds the calls whose ids the caller chose.
 type callTable struct {
-	ring   []call // its length is a power of two; a slot without a done function is free
+	ring   []call // length is a power of two; a slot is free if its done function is nil
 	inRing int
 	others map[uint64]*call
 }
@@ -23,7 +23,7 @@ func (t *callTable) get(id uint64) *call {
 	return t.others[id]
 }
 
-// slot returns the slot of the ring that an id selects.
+// slot returns the ring slot for an id.
 func (t *callTable) slot(id uint64) *call {
 	if len(t.ring) == 0 {
 		return nil

@@ -6,8 +6,8 @@ import (
 )
 
 // A cluster can be copied. The copy has the same FSID as the original, and until its daemons have started, its maps
-// have the original's addresses. Both clusters may run at the same time. Config.Copy is an id that only the copy has,
-// which lets the daemons of the two clusters recognize and reject each other.
+// still contain the original's addresses. Both clusters may run at the same time. Config.Copy is an id that only the
+// copy has, which lets the daemons of the two clusters recognize and reject each other.
 
 // cluster returns the cluster id to compare with a peer of the given kind. Clients know only the FSID.
 func (c *Config) cluster(peer wire.Kind) osdmap.UUID {

@@ -14,12 +14,12 @@ import (
 // A side that sends requests also keeps the total size of the replies that it expects below the size of the peer's
 // queue, so a side that respects these limits is never disconnected for reading slowly.
 type grants struct {
-	window  uint64 // bytes from this side that the peer is ready to hold
+	window  uint64 // bytes the peer is willing to buffer from this side
 	sentSum uint64 // bytes sent so far
 	doneSum uint64 // bytes that the peer has processed so far
 
 	replies  int // reply bytes that the peer will queue for this side; if 0 (unknown), one call at a time
-	expected int // reply bytes that the outstanding calls expect
+	expected int // reply bytes reserved by outstanding calls
 }
 
 // canSend reports whether there is credit for a message of n bytes whose reply costs cost bytes. One message and one
@@ -59,8 +59,8 @@ func (s *Session) markSent(id uint64) {
 	}
 }
 
-// applyCredit handles the peer's report of how many bytes it has processed. That total cannot exceed the number of
-// bytes sent.
+// applyCredit handles a Credit, in which the peer reports the total bytes it has processed. A total above the number of
+// bytes sent is an error.
 func (s *Session) applyCredit(done uint64) error {
 	s.mu.Lock()
 	if done < s.doneSum || done > s.sentSum {
@@ -94,8 +94,7 @@ func (l *ClassLimits) creditStep() uint64 {
 	return uint64(max(1, min(l.Window/4, l.Window-l.Message)))
 }
 
-// encodeUrgent returns the frame of a message that the messenger itself sends and that needs no credit. mu is
-// held.
+// encodeUrgent encodes a frame for one of the messenger's own messages, which are exempt from flow control. mu is held.
 func (s *Session) encodeUrgent(h *wire.Header, body []byte) []byte {
 	s.counter++
 	s.sender.fillHeader(h, s.counter, s.now(), len(body), 0)
@@ -115,8 +114,8 @@ func (s *Session) waitForMemory(b *budget, n int) bool {
 	})
 }
 
-// sendFull tells the peer, at most once a second, that there is no memory for its messages. The reading goroutine calls
-// it.
+// sendFull tells the peer, at most once a second, that this side has no memory for further messages. It runs on the
+// reading goroutine.
 func (s *Session) sendFull() {
 	if now := time.Now(); now.Sub(s.in.fullSentAt) >= time.Second {
 		s.in.fullSentAt = now
@@ -148,8 +147,8 @@ func (s *Session) sendCredit(c *wire.Credit) {
 	s.unlockAndWrite(false)
 }
 
-// extendDeadlines extends the deadlines of the calls that the peer is still working on. If the peer has no memory to
-// keep reading, it extends the deadlines of all calls and restarts the session's stall timer.
+// extendDeadlines extends the deadlines of the calls that the peer is still working on. If the peer has stopped reading
+// for lack of memory, all deadlines are extended and the session's stall timer is restarted.
 func (s *Session) extendDeadlines(c *wire.Credit) {
 	if len(c.Open) == 0 && !c.Full {
 		return
@@ -171,7 +170,7 @@ func (s *Session) extendDeadlines(c *wire.Credit) {
 	}
 }
 
-// extendDeadline gives the call its full timeout again, but not beyond its latest deadline.
+// extendDeadline restarts the call's timeout, capped at latestDeadline.
 func (c *call) extendDeadline(now time.Time) {
 	if next := now.Add(c.timeout); !c.latestDeadline.IsZero() && next.After(c.deadline) {
 		c.deadline = next

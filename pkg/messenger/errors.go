@@ -18,11 +18,10 @@ var (
 	ErrRequestID = errors.New("request id is in use, or reserved for the messenger")
 )
 
-// errStalled is the cause when a connection is closed because its peer transfers nothing.
+// errStalled is the cause recorded when a connection is closed because its peer stopped transferring data.
 var errStalled = errors.New("peer stalled")
 
-// withCause returns an error that wraps both ending and its cause. If the cause adds no information, it returns just
-// ending.
+// withCause returns an error that wraps both ending and cause, or just ending if cause adds no information.
 func withCause(ending, cause error) error {
 	if cause == nil || errors.Is(cause, ending) {
 		return ending

@@ -16,7 +16,7 @@ type frameReader struct {
 	filled bool // the last read filled the buffer, so more bytes are probably waiting
 
 	frames uint64        // number of complete frames so far
-	item   atomic.Uint64 // number of the partly received frame; 0 if there is none
+	item   atomic.Uint64 // sequence number of the partly received frame; 0 if there is none
 	moved  atomic.Uint64 // bytes read so far
 }
 
@@ -102,8 +102,8 @@ func (f *frameReader) readInto(fr frame, front, rest []byte) error {
 	return nil
 }
 
-// next waits for the next frame and returns it. A frame that exceeds the given maximum length is an error. The bytes
-// are valid until the next method call.
+// next waits for the next frame and returns it. It fails if the frame exceeds longest bytes. The bytes are valid until
+// the next method call.
 func (f *frameReader) next(longest int) (fr frame, b []byte, err error) {
 	for {
 		fr, ok, err := f.peek()

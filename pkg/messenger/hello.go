@@ -47,7 +47,7 @@ func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
 	return s.open(t)
 }
 
-// checkWelcome checks the reply to the hello that this side sent.
+// checkWelcome validates the peer's reply to this side's hello.
 func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 	var w wire.Welcome
 	var refusal wire.Error
@@ -150,7 +150,7 @@ func (s *Session) checkHello(a hello) (terms, error) {
 	}
 	t := terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window)}
 	t.lacks, t.software = osdmap.SupportedFeatures()&^osdmap.Features(h.Features), h.Software
-	rand.Read(t.id[:]) // it never fails
+	rand.Read(t.id[:]) // never fails
 	return t, nil
 }
 

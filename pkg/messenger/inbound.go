@@ -6,9 +6,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. A peer with
-// any key can claim to be a daemon, and only the core checks that key against the entity's real key, so peers with
-// different keys count as different incarnations.
+// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. Any key
+// holder can claim to be a given daemon, and only the core verifies that claim against the entity's real key. Peers
+// with different keys therefore count as different incarnations.
 type inbound struct {
 	mu     sync.Mutex
 	by     map[inboundKey]*Session
@@ -23,8 +23,8 @@ type inboundKey struct {
 	proof  wire.PublicKey // the peer's public key; zero if it is unauthenticated
 }
 
-// put makes a session the current one for its peer and class. It returns the session that it replaces, or nil. It
-// returns an error if the peer is unauthenticated although it has authenticated in another session.
+// put makes s the current session for its peer and class, and returns the session it replaces, or nil. It rejects an
+// unauthenticated session from a peer that has authenticated in another session.
 func (in *inbound) put(s *Session, p Peer, who *wire.Who) (old *Session, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -45,8 +45,7 @@ func (l *Link) Go(m *Message, timeout time.Duration, done func(*Message, error))
 	l.use().startCall(m, timeout, done)
 }
 
-// use returns the current session for sending a message. It makes a lazy link connect if that session is not
-// open.
+// use returns the session to send on. If that session is not open, it prompts a lazy link to connect.
 func (l *Link) use() *Session {
 	s := l.session.Load()
 	if l.m.cfg.Lazy && !s.isOpen() {
@@ -132,7 +131,7 @@ func (l *Link) waitUntilNeeded() bool {
 	}
 }
 
-// runSession dials, and reads the session until it closes. It returns false if the session was never open.
+// runSession dials the peer and reads from the session until it closes. It reports whether the session was ever open.
 func (l *Link) runSession(s *Session) (opened bool) {
 	if err := l.connect(s); err != nil {
 		s.end(err)
@@ -172,8 +171,8 @@ func (l *Link) connect(s *Session) error {
 	return s.openDialled(l.to, proof)
 }
 
-// prepareSession creates the next session, in which messages can already be queued. It returns false if the link was
-// closed.
+// prepareSession creates the next session before dialling, so that messages can be queued on it. It returns false if
+// the link was closed.
 func (l *Link) prepareSession() bool {
 	next := l.m.newSession(l, l.class)
 	l.session.Store(next)

@@ -25,15 +25,15 @@ type Message struct {
 	Body []byte // one CBOR map
 	Bulk []byte // raw bytes after the body; large payloads are not copied
 
-	// Expect applies to requests. It is the maximum number of bulk bytes in the reply.
+	// Expect is, for a request, the maximum number of bulk bytes in the reply.
 	Expect int
 
-	// Fill applies to messages without Bulk. It is the size in bytes to which the message is padded with zeros, capped
-	// at wire.FullPacket and at what the peer accepts. 0 means no padding.
+	// Fill pads a message without Bulk to this many bytes, using zeros. The size is capped at wire.FullPacket and at
+	// the peer's message size limit. 0 means no padding.
 	Fill int
 
-	// Patience applies to requests with a timeout. It is the maximum total time to wait while the peer reports that it
-	// is still working on the request.
+	// Patience is, for a request with a timeout, the maximum total time to wait while the peer keeps reporting that the
+	// request is in progress.
 	Patience time.Duration
 
 	// Turn batches the messages that a goroutine sends in a row. The message is written no later than the next call to
@@ -46,7 +46,7 @@ type Message struct {
 	session  *Session
 	counted  int // bytes of credit and budget that Release returns
 	budget   *budget
-	own      []byte // buffer for a small message, which stays with the Message struct
+	own      []byte // buffer for a small message; reused along with the Message struct
 	mem      *slab  // buffer for a larger message
 	long     []byte // buffer for a large payload, from package buffers
 	refs     atomic.Int32
@@ -118,8 +118,8 @@ func (m *Message) Release() {
 }
 
 // TakeBulk returns the bulk, and transfers ownership of its buffer to the caller. The caller may pass the buffer to
-// buffers.Put after its last use. The message has no Bulk afterwards, but counts against its sender's credit until
-// Release. The caller must be the message's only holder.
+// buffers.Put after its last use. Afterwards m.Bulk is nil, but the message still counts against its sender's credit
+// until Release. The caller must be the message's only holder.
 func (m *Message) TakeBulk() []byte {
 	bulk := m.long
 	if bulk == nil { // the buffer also holds the header and body, or belongs to the Message struct
@@ -158,7 +158,7 @@ func (m *Message) reset() {
 }
 
 // Reply responds to a request. It may be called once, before Release, from any goroutine. It never blocks. The reply
-// gets the type and id of the request.
+// inherits the request's type and id.
 func (m *Message) Reply(r *Message) error {
 	if err := m.claimAnswer(); err != nil {
 		r.free()
@@ -215,7 +215,7 @@ func (r *Refusal) Error() string { return r.Why.Error() }
 // Unwrap returns the *wire.Error.
 func (r *Refusal) Unwrap() error { return r.Why }
 
-// Err returns a *Refusal if the reply is an error, and otherwise nil.
+// Err returns a *Refusal if the message is an error reply, and nil otherwise.
 func (m *Message) Err() error {
 	if m.Flags&wire.Failed == 0 {
 		return nil

@@ -15,22 +15,22 @@ func (s *Session) pad(w *outgoing) int {
 	return n
 }
 
-// Gauge is a Conn that can tell how many of the written bytes have arrived.
+// Gauge is a Conn that can report how many written bytes have reached the peer's machine.
 type Gauge interface {
 	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet. The lost
-	// result is true if the kernel has retransmitted some of them without an acknowledgement.
+	// result is true if the kernel has retransmitted some of them and still received no acknowledgement.
 	Unacknowledged() (bytes int, lost bool)
 }
 
-// Transit describes how much of a session's data has arrived, in both directions.
+// Transit describes a session's transfer progress in both directions.
 type Transit struct {
 	Open  bool
 	Moved uint64 // bytes received from the peer, plus sent bytes that its machine has acknowledged
 	Lost  bool   // sent bytes remain unacknowledged despite retransmissions
 }
 
-// Transit returns how much of the session's data has arrived. On a connection that is not a Gauge, every written
-// byte counts as acknowledged.
+// Transit returns the session's transfer progress. On a connection that is not a Gauge, every written byte counts as
+// acknowledged.
 func (s *Session) Transit() Transit {
 	s.mu.Lock()
 	defer s.mu.Unlock()

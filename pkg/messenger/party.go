@@ -16,17 +16,17 @@ type Party struct {
 	Salt    []byte
 	Cluster []auth.ClusterPublic // the cluster's public keys, which verify tickets
 
-	// Ticket returns the ticket to present to a peer, before this side dials it or replies to its hello. It may block
-	// when called before dialling. When it is called for a reply, the context is already cancelled, so it returns
-	// whichever ticket it already has. If Ticket is nil, no ticket is presented.
+	// Ticket returns the ticket to present to a peer. It is called before dialling, when it may block, and before
+	// replying to a hello, when the context is already cancelled and it must return its cached ticket. If Ticket is
+	// nil, no ticket is presented.
 	Ticket func(context.Context, wire.Entity) ([]byte, error)
 
 	// Insist reports whether a peer that this side dials must authenticate. The entity is zero if any entity is
 	// acceptable. If Insist is nil, no peer has to authenticate.
 	Insist func(wire.Entity) bool
 
-	// Demand reports whether peers of a kind must authenticate to open a session of a class. If Demand is nil, no peer
-	// has to authenticate.
+	// Demand reports whether peers of the given kind must authenticate to open a session of the given class. If Demand
+	// is nil, no peer has to authenticate.
 	Demand func(wire.Kind, wire.Class) bool
 
 	// Starting reports whether the authentication policy is still unknown. Until it is known, peers that Demand rejects
@@ -34,7 +34,7 @@ type Party struct {
 	Starting func() bool
 }
 
-// ErrUnproven is the error for a session whose peer is required to authenticate and has not.
+// ErrUnproven is returned when a peer that must authenticate has not done so.
 var ErrUnproven = errors.New("it has not authenticated as a member of this cluster")
 
 // validate returns an error if the party's key is missing or does not match the messenger's gid.

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Peer identifies one incarnation of a daemon or client, and holds the addresses that it listens on.
+// Peer identifies one incarnation of a daemon or client, and holds its listening addresses.
 type Peer struct {
 	Entity wire.Entity       // when dialling, zero accepts any entity
 	GID    wire.GID          // when dialling, 0 accepts any incarnation

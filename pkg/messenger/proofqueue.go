@@ -20,8 +20,8 @@ type proofQueue struct {
 
 func newProofQueue() *proofQueue { return &proofQueue{free: max(1, runtime.GOMAXPROCS(0)/2)} }
 
-// begin waits for the caller's turn, and returns an error if it does not come within the given time. The caller calls
-// end when it has finished computing.
+// begin waits until the caller may compute a handshake, or fails once patience has elapsed. The caller must call end
+// when it has finished.
 func (q *proofQueue) begin(patience time.Duration) error {
 	q.mu.Lock()
 	if q.free > 0 {
@@ -42,7 +42,7 @@ func (q *proofQueue) begin(patience time.Duration) error {
 	}
 }
 
-// leave removes a goroutine that has waited too long, unless its turn has come meanwhile.
+// leave dequeues a waiter that has timed out, unless it was admitted in the meantime.
 func (q *proofQueue) leave(turn chan struct{}) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -22,7 +22,8 @@ import (
 // confirmCounter is the message counter that the handshake's confirm message carries.
 const confirmCounter = 2
 
-// ownProof returns the credential that this side presents to a peer that it is about to dial. It waits for the ticket.
+// ownProof returns the credential to present to a peer that is about to be dialled. It blocks until a ticket is
+// available.
 func (m *Messenger) ownProof(ctx context.Context, to wire.Entity) (*wire.HelloProof, error) {
 	if m.cfg.Auth == nil {
 		return nil, nil
@@ -112,8 +113,8 @@ func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.W
 	return who, nil
 }
 
-// confirm sends a sealed frame, which shows the peer that this side holds its own private key, because only this
-// session's keys can seal the frame.
+// confirm sends a sealed frame. Only this session's keys can seal it, so the frame proves to the peer that this side
+// holds its private key.
 func (s *Session) confirm(channel *auth.Channel) error {
 	h := wire.Header{Type: wire.TypeHello}
 	s.sender.fillHeader(&h, confirmCounter, time.Now(), 0, 0)
@@ -153,7 +154,7 @@ func (s *Session) meet(a hello, t *terms) (*meeting, error) {
 	return &meeting{met, ticket}, err
 }
 
-// readGreeting reads message 1, and checks the gid and the ticket of the peer.
+// readGreeting reads handshake message 1 and verifies the peer's gid and ticket.
 func (s *Session) readGreeting(a hello, t *terms) (auth.Handshake, error) {
 	if err := s.m.proofs.begin(s.m.limits.Hello / 4); err != nil {
 		return auth.Handshake{}, err
@@ -174,7 +175,7 @@ func (s *Session) readGreeting(a hello, t *terms) (auth.Handshake, error) {
 	return met, nil
 }
 
-// answerGreeting sends the welcome with message 2, and waits for the confirm.
+// answerGreeting sends the welcome, which carries handshake message 2, and waits for the confirm.
 func (s *Session) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcome, t *terms) error {
 	proof := wire.WelcomeProof{Ticket: met.ticket}
 	if t.sealed = s.m.mustSeal(t.peer, s.class); t.sealed {
@@ -243,7 +244,7 @@ func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 
 // Recheck closes the sessions whose peers are unauthenticated but are now required to authenticate. Party.Demand
 // decides this for inbound sessions, and Party.Insist for outbound ones. It also closes the sessions that must now be
-// sealed. Call it when the result of either function has changed.
+// sealed. Call it whenever the policy behind Demand or Insist changes.
 func (m *Messenger) Recheck() {
 	for c := range wire.NumClasses {
 		for _, s := range m.watchdog.sessions(c) {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// publisher sends hints to the subscribers of their type. It never waits for a subscriber: if one is slow,
-// its oldest hints are dropped.
+// publisher sends hints to the subscribers of their type. It never blocks: a slow subscriber loses its oldest hints
+// instead.
 type publisher struct {
 	m *Messenger
 
@@ -121,7 +121,7 @@ type subscriber struct {
 	topics  [][]byte
 	queue   []hint
 	queued  int
-	item    uint64 // number of the batch being written; 0 if none
+	item    uint64 // sequence number of the batch being written; 0 if none
 	items   uint64
 	written uint64
 }

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// reporter sends reports to one peer: one-way messages that may be lost. Each report carries the id of the sender's
-// control session with that peer, which identifies the sender. Without such a session, reports are dropped.
+// reporter sends reports, which are best-effort one-way messages, to one peer. Each report identifies its sender by
+// carrying the id of the sender's control session with that peer. Without such a session, reports are dropped.
 type reporter struct {
 	m           *Messenger
 	to          Peer
@@ -270,10 +270,10 @@ func (r *reporter) progress() (in, out progress) {
 type puller struct {
 	m    *Messenger
 	in   frameReader
-	seen map[wire.SessionID]uint64 // last counter, by the session id in the reports
+	seen map[wire.SessionID]uint64 // last counter seen, by the reports' session id
 }
 
-// servePusher handles the reports of one connection.
+// servePusher receives the reports that arrive on one connection.
 func (m *Messenger) servePusher(st *stranger) {
 	p := &puller{m: m, in: frameReader{conn: st.conn}, seen: make(map[wire.SessionID]uint64)}
 	m.watchdog.add(p)
@@ -294,9 +294,9 @@ func (m *Messenger) servePusher(st *stranger) {
 	}
 }
 
-// deliver passes a report to the handler and returns true. It drops the report if its sender has no session. The report
-// is also dropped if the sender's session is authenticated, because reports are unauthenticated and third parties can
-// see the session id.
+// deliver passes a report to the handler, and returns false if it dropped the report instead. A report is dropped if
+// its sender has no session. It is also dropped if the sender's session is authenticated, because reports are
+// unauthenticated and third parties can see the session id.
 func (p *puller) deliver(b []byte) bool {
 	h, err := wire.ParseHeader(b, len(b))
 	s := p.m.inbound.reporting(h.Session)

@@ -8,13 +8,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Stats holds a messenger's statistics since it was created.
+// Stats holds a messenger's cumulative statistics.
 type Stats struct {
 	Classes [wire.NumClasses]ClassStats `json:"classes"`
 	Links   []LinkStats                 `json:"links"` // the open sessions, oldest first
 
-	Refused        uint64 `json:"refused"`     // connections that did not become a session
-	Strangers      int    `json:"strangers"`   // connections without a hello
+	Refused        uint64 `json:"refused"`     // connections that failed to become a session
+	Strangers      int    `json:"strangers"`   // connections that have not sent a hello yet
 	Subscribers    int    `json:"subscribers"` // hint subscribers
 	HintsPublished uint64 `json:"hints_published"`
 	HintsDropped   uint64 `json:"hints_dropped"`   // hints dropped because a subscriber was slow

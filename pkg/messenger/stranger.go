@@ -10,9 +10,9 @@ import (
 // limited.
 //
 // When the limit is reached, the oldest silent connection is closed, or failing that, the oldest one whose handshake
-// has taken too long. If there is neither, the next connection waits until there is space, and further connections wait
-// in the listen backlog. This way a peer that has started its handshake can finish it even when too many peers connect
-// at once.
+// has taken too long. If neither exists, the next connection waits for a free slot, and further connections wait in the
+// listen backlog. This way a peer that has started its handshake can finish it even when too many peers connect at
+// once.
 type strangers struct {
 	limits *Limits
 
@@ -43,19 +43,18 @@ type peeker interface {
 }
 
 // maxHelloTimes is the hello timeout while the number of strangers is below its limit, as a multiple of Limits.Hello.
-// The timeout is generous because the peer's machine may be busy, and starting over would cost both sides more than
-// waiting.
+// It is generous because the peer's machine may be busy, and starting over would cost both sides more than waiting.
 const maxHelloTimes = 5
 
-// minSilence is how long a connection may be silent before it can be closed to make space. The peer sees the connection
-// complete slightly later than this side does, and then needs time to send its first byte.
+// minSilence is how long a connection may be silent before it can be evicted to make room for another. The peer sees
+// the connection complete slightly later than this side does, and then needs time to send its first byte.
 const minSilence = 250 * time.Millisecond
 
 func newStrangers(l *Limits) *strangers {
 	return &strangers{limits: l, removed: make(chan struct{}, 1)}
 }
 
-// add adds a connection. It waits until there is space.
+// add adds a connection, blocking until there is room for it.
 func (s *strangers) add(c Conn) *stranger {
 	_, canBeSilent := c.(peeker)
 	st := &stranger{conn: c, set: s, silent: canBeSilent}
@@ -73,7 +72,7 @@ func (s *strangers) add(c Conn) *stranger {
 	return st
 }
 
-// waitForRemoval waits for at most d until a stranger is removed. mu is held, but is released during the wait.
+// waitForRemoval waits up to d for a stranger to be removed. mu is held, but is released during the wait.
 func (s *strangers) waitForRemoval(d time.Duration) {
 	s.mu.Unlock()
 	defer s.mu.Lock()
@@ -87,8 +86,8 @@ func (s *strangers) waitForRemoval(d time.Duration) {
 
 func (s *strangers) oldest() *stranger { return s.order.Front().Value.(*stranger) }
 
-// makeSpace closes the oldest silent stranger, or else the oldest one if it has taken longer than
-// Limits.Hello. It returns false if there is neither. mu is held.
+// makeSpace evicts the oldest silent connection or, failing that, the oldest connection if its handshake has taken
+// longer than Limits.Hello. It reports whether it evicted one. mu is held.
 func (s *strangers) makeSpace() bool {
 	for at := s.order.Front(); at != nil; at = at.Next() {
 		st := at.Value.(*stranger)
@@ -107,7 +106,7 @@ func (s *strangers) makeSpace() bool {
 	return true
 }
 
-// dropOne closes a stranger to free its file descriptor.
+// dropOne closes one connection that has not sent a hello, to free a file descriptor.
 func (s *strangers) dropOne() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -156,7 +155,7 @@ func (st *stranger) awaitFirstByte() error {
 	return nil
 }
 
-// expire closes the connection if it is still a stranger.
+// expire closes the connection if its peer still has not sent a hello.
 func (st *stranger) expire() {
 	st.set.mu.Lock()
 	defer st.set.mu.Unlock()
@@ -165,8 +164,8 @@ func (st *stranger) expire() {
 	}
 }
 
-// promote removes the connection from the strangers, because its peer is known now. It returns false if the connection
-// has already been closed or removed.
+// promote removes the connection from the set of strangers once its peer has identified itself. It returns false if the
+// connection has already been closed or removed.
 func (st *stranger) promote() bool {
 	st.set.mu.Lock()
 	defer st.set.mu.Unlock()

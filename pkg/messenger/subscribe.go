@@ -19,7 +19,7 @@ type Subscription struct {
 	peers        []Peer // candidate publishers, any of which can be used
 	to           Peer   // the current or most recent publisher
 	types        []wire.Type
-	topics       []byte // the frames that subscribe to the types
+	topics       []byte // encoded subscription frames for types
 	ctx          context.Context
 	cancel       context.CancelFunc
 	counter      uint64      // counter of the last hint
@@ -34,7 +34,7 @@ type Subscription struct {
 // repeats its last hint every second.
 const hintSilence = 5 * time.Second
 
-// Subscribe starts receiving the hints of the given types that a peer publishes.
+// Subscribe subscribes to a peer's hints of the given types.
 func (m *Messenger) Subscribe(to Peer, types ...wire.Type) *Subscription {
 	return m.SubscribeToAny([]Peer{to}, types...)
 }
@@ -156,8 +156,8 @@ func (s *Subscription) deliver(b []byte) error {
 	return nil
 }
 
-// allowedOutsideSession reports whether a message of type t can be a report, which arrives outside of a session's
-// order.
+// allowedOutsideSession reports whether a message of type t may be sent as a report, which is not ordered with the
+// session's messages.
 func allowedOutsideSession(t wire.Type) bool {
 	return t.Known() && t != wire.TypeHello && t != wire.TypeCredit
 }

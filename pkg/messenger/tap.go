@@ -10,13 +10,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Tap keeps the newest messages of a process while a client is watching them. When no client is watching, it costs one
-// atomic load per message. The messengers of a process may share one Tap.
+// Tap captures a process's most recent messages while a client is watching. Otherwise it costs one atomic load per
+// message. The messengers of a process may share one Tap.
 type Tap struct {
 	wanted atomic.Bool // a client has read the tap recently
 
 	mu    sync.Mutex
-	until time.Time // when the tap stops keeping messages, unless a client reads it first
+	until time.Time // when capturing stops, unless another Read extends it
 	kept  []seen    // message n is at n % maxKept
 	count uint64    // messages kept so far; their numbers start at 1
 	since uint64    // value of count when kept was allocated; older messages are gone
@@ -31,7 +31,8 @@ const (
 	maxAsked = 32 << 10
 	maxTaken = 384 << 10 // maximum bytes of JSON in the result of one Read
 
-	// TapCommand is the name of the command by which clients read a tap. The tap does not keep these messages.
+	// TapCommand is the name of the command by which clients read a tap. The tap does not capture this command or its
+	// replies.
 	TapCommand = "tap"
 )
 
@@ -54,7 +55,7 @@ type exchange struct {
 	sent    bool // the request was sent, not received
 }
 
-// question is a request that has no reply yet.
+// question is a request that is still awaiting its reply.
 type question struct {
 	at      time.Time
 	subject wire.Subject
@@ -79,14 +80,14 @@ func (f *TapFilter) selects(v *seen) bool {
 
 // Tapped is a batch of messages read from a Tap.
 type Tapped struct {
-	Next     uint64     `json:"next"` // number of the message at which to continue
+	Next     uint64     `json:"next"` // message number to pass to the next Read
 	Lost     uint64     `json:"lost"` // messages that were overwritten before this request
 	More     bool       `json:"more"` // more messages are already available
 	Messages []WireLine `json:"messages"`
 }
 
-// Read returns the messages that a filter selects, starting at the message number given by from. If from is 0, it
-// returns only the number of the next message. The tap keeps messages for a few seconds after each Read.
+// Read returns the messages that match f, starting at message number from. If from is 0, it returns only the number of
+// the next message. Capturing continues for a few seconds after each Read.
 func (t *Tap) Read(from uint64, f *TapFilter) *Tapped {
 	selected, a := t.take(from, f)
 	for i := range selected {
@@ -120,13 +121,13 @@ func (t *Tap) take(from uint64, f *TapFilter) ([]seen, *Tapped) {
 	return selected, a
 }
 
-// longestLine returns an upper bound on the length of the message's line, in bytes.
+// longestLine returns an upper bound, in bytes, on the message's size when encoded as a JSON line.
 func (v *seen) longestLine() int {
 	const escaped = 6 // bytes for a character such as \u0001
 	return 1024 + escaped*(len(v.subject.Object)+len(v.subject.Namespace))
 }
 
-// add completes a message, and keeps it if a client is watching.
+// add fills in a message's remaining fields, and captures it if a client is watching.
 func (t *Tap) add(v *seen) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

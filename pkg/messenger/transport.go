@@ -52,16 +52,16 @@ type Listener interface {
 // Conn is one connection.
 type Conn interface {
 	// Handshake exchanges greeting and READY with the peer, checks every byte that the peer sends, and returns by the
-	// deadline. It is called once, before any other method. The peer controls how long it takes, so the accept loop
-	// must not call it.
+	// deadline. It is called once, before any other method. The peer controls how long the handshake takes, so the
+	// accept loop must not call it.
 	Handshake(deadline time.Time) error
 
 	// Read reads what the peer sent after the handshake. Only one goroutine may read.
 	Read(p []byte) (int, error)
 
-	// Writev writes a prefix of bufs, in order, and returns the number of bytes written. If nothing can be written now,
-	// it blocks if wait is set, and otherwise returns 0. It returns as soon as some bytes are written, and never waits
-	// to write them all. Only one goroutine may write at a time. Writev changes neither the outer slice nor the bytes.
+	// Writev writes a prefix of bufs, in order, and returns the number of bytes written. When no bytes can be written,
+	// it returns 0, or blocks if wait is set. It returns as soon as some bytes are written, and never waits to write
+	// them all. Only one goroutine may write at a time. Writev changes neither the outer slice nor the bytes.
 	Writev(bufs [][]byte, wait bool) (int, error)
 
 	// Close closes the connection. Read and Writev calls in progress return an error. Close may be called more than

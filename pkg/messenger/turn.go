@@ -2,8 +2,8 @@ package messenger
 
 import "slices"
 
-// Turn collects the messages that one goroutine sends in a row. Write then writes them with one system call per peer.
-// The zero Turn is empty.
+// Turn batches consecutive messages from one goroutine, so that Write can send them with one system call per peer. The
+// zero Turn is empty.
 type Turn struct {
 	sessions []*Session
 }

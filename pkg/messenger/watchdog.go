@@ -12,7 +12,7 @@ import (
 type watchdog struct {
 	mu      sync.Mutex
 	all     map[watchedConn]*stalls
-	evicted watchedConn // the session that was evicted to free memory, until it has finished closing; otherwise nil
+	evicted watchedConn // session evicted to free memory that is still closing; nil if none
 }
 
 // watchedConn is a connection that the watchdog can close.
@@ -22,13 +22,13 @@ type watchedConn interface {
 	end(cause error)
 }
 
-// progress is the progress of one direction. item is the number of the frame or batch being transferred, or 0 if there
-// is none. moved is the number of bytes transferred so far.
+// progress tracks the transfer in one direction. item is the sequence number of the frame or batch being transferred,
+// or 0 if there is none. moved is the number of bytes transferred so far.
 type progress struct{ item, moved uint64 }
 
 type stalls struct{ in, out, credit stall }
 
-// stall records when one direction last made enough progress to count, and how far it had got.
+// stall records the time and position at which one direction last made significant progress.
 type stall struct {
 	progress
 	since time.Time
@@ -39,7 +39,7 @@ type stall struct {
 const minProgress = wire.StallBytes
 
 // observe updates the stall with the current progress. The timer restarts if enough bytes have been transferred, or if
-// another item is being transferred.
+// the transfer has moved on to a new item.
 func (w *stall) observe(p progress, now time.Time) {
 	if p.item == 0 || p.item != w.item {
 		w.begun = now
@@ -119,9 +119,8 @@ func (w *watchdog) isSending() bool {
 // blockedFunc returns how long a session has been blocked, and how many bytes it withholds from others.
 type blockedFunc func(s *Session, st *stalls, now time.Time) (time.Duration, int)
 
-// startEviction returns the session to close so that its memory becomes available to the other sessions of its class;
-// see mostBlocked. It returns nil until the previously returned session has finished closing, because closing that
-// session may free enough memory.
+// startEviction picks a session to close in order to free memory for the other sessions of its class; see mostBlocked.
+// It returns nil while the previous victim is still closing, because that eviction may free enough memory.
 func (w *watchdog) startEviction(class wire.Class, shortest time.Duration, blocked blockedFunc) *Session {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -149,8 +148,8 @@ func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 	}
 }
 
-// mostBlocked returns the session of a class for which the product of blocked time and blocked bytes is largest. It
-// returns nil if that session has been blocked for less than the given minimum duration. mu is held.
+// mostBlocked returns the session in the class with the largest product of blocked time and blocked bytes, or nil if
+// that session has been blocked for less than shortest. mu is held.
 func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked blockedFunc, now time.Time) *Session {
 	var worst *Session
 	var longest time.Duration
@@ -201,8 +200,8 @@ func (m *Messenger) runWatchdog() {
 	}
 }
 
-// addPause shifts the start times of all stalls by a period in which this process was not running, so that the pause
-// does not count against the peers.
+// addPause discounts a period in which this process was not running from all stall timers, so that the pause does not
+// count against the peers.
 func (w *watchdog) addPause(lost time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -242,7 +241,7 @@ func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedC
 	return found, idle
 }
 
-// minBlocked returns how long a session must be blocked before it can be closed in favour of others.
+// minBlocked returns how long a session must be blocked before it can be evicted to make room for others.
 func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 500*time.Millisecond) }
 
 // evictSlowest closes the session that is holding up the largest share of the budget that s is waiting for.
@@ -259,8 +258,8 @@ func (s *Session) blockedOutput(st *stalls, now time.Time) (time.Duration, int) 
 	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.queuedBytes()
 }
 
-// EvictBlocked closes the session of a class whose peer blocks the most queued data, by reading very slowly or not at
-// all. It does nothing if all peers keep reading.
+// EvictBlocked closes the session in class c that holds up the most queued data because its peer reads very slowly or
+// not at all. It does nothing if all peers keep reading.
 func (m *Messenger) EvictBlocked(c wire.Class) {
 	m.evict(c, m.limits.Stall/2, func(s *Session, st *stalls, now time.Time) (time.Duration, int) {
 		d, queued := s.blockedOutput(st, now)

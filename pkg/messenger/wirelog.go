@@ -20,9 +20,8 @@ type wireLog struct {
 	file *os.File // the file to close; nil if the writer belongs to the caller
 }
 
-// WireLogVariable is the environment variable that names the log file for all messages of a process.
-// Config.WireLog takes precedence. Several processes may share the file, because each line is appended in one
-// write.
+// WireLogVariable is the environment variable that names a file to which the process logs every message. Config.WireLog
+// takes precedence. Several processes may share the file, because each line is appended in one write.
 const WireLogVariable = "ZEPH_WIRE_LOG"
 
 // openWireLog returns a log that writes to w, or to the file that the environment names. It returns nil if
@@ -75,7 +74,7 @@ type WireLine struct {
 	Trace   uint64    `json:"trace,omitempty"`
 	Sealed  bool      `json:"sealed,omitempty"` // body and bulk were encrypted
 
-	// A reply takes these fields from its request.
+	// For a reply, these fields are copied from the request.
 	PG        string `json:"pg,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Object    string `json:"object,omitempty"`

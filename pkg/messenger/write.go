@@ -47,11 +47,12 @@ func (s *Session) startWriting(inline bool) *batch {
 	if (inline || s.corked) && s.ready.isSealed() {
 		return s.takeReady()
 	}
-	s.token <- nil // this never blocks: only the goroutine that took the token sends it on the channel
+	s.token <- nil // never blocks: only the token's holder sends on this channel
 	return nil
 }
 
-// takeReady returns the batch that is ready, and starts a new one. mu is held, and the caller has the token.
+// takeReady swaps out the ready batch for an empty one and returns it. mu is held, and the caller holds the write
+// token.
 func (s *Session) takeReady() *batch {
 	b := s.ready
 	s.ready, s.spare = s.spare, nil
@@ -81,8 +82,8 @@ func (s *Session) write(b *batch, wait bool) {
 	}
 }
 
-// afterWrite updates the counters after n bytes have been written. The settled argument is how many of those bytes
-// counted as queued. It returns the next batch to write, or nil if the write token was released.
+// afterWrite updates the counters after n bytes have been written. Of those, settled bytes had been counted as queued.
+// It returns the next batch to write, or nil if the write token was released.
 func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	s.mu.Lock()
 	defer s.mu.Unlock()

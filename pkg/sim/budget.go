@@ -49,9 +49,9 @@ func (st *striker) gone() {
 	c.giveUpIfAwaited(id)
 }
 
-// giveUpIfAwaited marks a permanently removed OSD as lost when a PG needs it as a second witness (protocol 5.12), as
-// the health message advises. The OSD is never marked lost for any other reason, so the checkers catch a PG that waits
-// needlessly.
+// giveUpIfAwaited follows the health message's advice and marks a permanently removed OSD as lost once a PG needs it as
+// a second witness (protocol 5.12). The OSD is never marked lost for any other reason, so the checkers catch a PG that
+// waits needlessly.
 func (c *Cluster) giveUpIfAwaited(id int) {
 	c.w.After(time.Second, func() {
 		if slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool { return c.awaitsSecondWitness(pgid, osdmap.OSDID(id)) }) {
@@ -81,15 +81,15 @@ func (c *Cluster) canLose(id int) bool {
 	return c.mayDestroy && !c.isOnlyWitness(id) && c.hasBackups(id, sameVersion, func(string) bool { return false })
 }
 
-// sameVersion and notOlder report whether the version on another disk can stand in for the wanted one. Removing an OSD
-// requires the same version elsewhere, because a newer one may still be rolled back. For data that the cluster itself
-// discarded, a newer version is enough.
+// sameVersion and notOlder report whether the object version on another disk is an acceptable substitute for the wanted
+// version. Removing an OSD requires the same version elsewhere, because a newer one may still be rolled back. For data
+// that the cluster itself discarded, a newer version is enough.
 func sameVersion(has, wanted store.Version) bool { return has == wanted }
 func notOlder(has, wanted store.Version) bool    { return has.Compare(wanted) >= 0 }
 
-// judgeDamagedCopies checks whether a corrupt replica has become the last one with an acknowledged write, which exceeds
-// the budget. The other replicas were intact when the corruption was injected, but each may since have been overwritten
-// by a write that was never acknowledged and was later rolled back.
+// judgeDamagedCopies checks whether a corrupt replica has become the last one holding an acknowledged write, which
+// would exceed the fault budget. The other replicas were intact when the corruption was injected, but each may since
+// have been overwritten by a write that was never acknowledged and was later rolled back.
 func (c *Cluster) judgeDamagedCopies() {
 	for _, r := range c.damaged {
 		w, known := c.acked[r.key.Name]
@@ -124,8 +124,8 @@ func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool
 	return true
 }
 
-// removedSince reports whether an object that some disk is missing at version v was removed after that version. An OSD
-// that has been down does not know about the removal yet.
+// removedSince reports whether an object was removed after version v. An OSD that has been down may still list that
+// version as missing, because it has not yet learned of the removal.
 func (c *Cluster) removedSince(object string, v wire.PGVersion) bool {
 	w := c.acked[object]
 	return w.removed && w.version.Compare(v) > 0
@@ -143,7 +143,7 @@ func (c *Cluster) existsElsewhere(except int, key store.Key, v wire.PGVersion, c
 	return false
 }
 
-// missingObjects returns the objects that are in an OSD's log of a placement group, but not on its disk.
+// missingObjects returns the objects that appear in an OSD's PG log but are missing from its disk.
 func missingObjects(o *Node, id osdmap.PGID) []wire.PGMissing {
 	rows, _, err := o.Store().Rows(id, "missing/", "missing0", 0)
 	if err != nil {
@@ -171,7 +171,7 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 			return true
 		}
 		var past []wire.PGInterval
-		var started osdmap.Epoch // as far as the other OSDs know, intervals that ended earlier are superseded
+		var started osdmap.Epoch // intervals that ended before this epoch are superseded, per the other OSDs
 		for other := range c.osds {
 			if h := c.pgHistory(other, pgid); h != nil && !c.gone[other] {
 				for i := range h.Past {
@@ -217,8 +217,8 @@ func (c *Cluster) hasOthers(of []osdmap.OSDID, id int) bool {
 	return slices.ContainsFunc(of, func(o osdmap.OSDID) bool { return o >= 0 && int(o) != id && !c.gone[o] })
 }
 
-// pgHistory returns what an OSD knows about a PG's history, or nil. If the OSD is down, it reads the history from the
-// OSD's disk.
+// pgHistory returns what an OSD knows about a PG's history, or nil. If the OSD is down, the history is read from its
+// disk.
 func (c *Cluster) pgHistory(id int, pgid osdmap.PGID) *wire.PGInfo {
 	if core := c.osdCore(osdmap.OSDID(id)); core != nil {
 		if p := replicaOf(core, pgid); p != nil {

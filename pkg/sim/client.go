@@ -28,8 +28,8 @@ type client struct {
 	stopped         bool                // whether the client has stopped issuing operations
 	ops             int                 // number of operations so far, used to number them
 	valueNumber     int                 // number embedded in the values that the current operation writes
-	epoch           osdmap.Epoch        // epoch of the current process's map
-	lastSeen        map[string]string   // by object, the last value read or written; the expected value of a swap
+	epoch           osdmap.Epoch        // map epoch known to the current process
+	lastSeen        map[string]string   // last value read or written, by object; swaps use it as the expected value
 	process         int                 // incarnation number, incremented by each crash
 	tenant          *tenant             // nil if the client's caps allow everything
 }
@@ -240,7 +240,7 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 	return write
 }
 
-// stepsToSet returns the steps and the payload of a write or swap. They store the same value in the object's data, in
+// stepsToSet returns the steps and payload for a write or swap. The steps store the same value in the object's data, in
 // an xattr and, in some runs, in an omap entry.
 func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []byte) {
 	if op.Kind == history.Swap {

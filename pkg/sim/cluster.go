@@ -61,7 +61,7 @@ type Cluster struct {
 	placementTable *placement.Table // mappings in the newest map; nil until computed
 
 	stores          []osdmap.UUID // by OSD, the UUID of its current disk
-	gone            []bool        // by OSD, whether it must not restart, temporarily or permanently
+	gone            []bool        // by OSD, whether it is temporarily or permanently barred from restarting
 	barred          []bool        // by OSD, whether leaveTooFew keeps it down
 	held            []*Node       // nodes stopped by a scenario step; only a step may restart them
 	hosts           []int         // by OSD, the number of its host
@@ -99,15 +99,15 @@ type Cluster struct {
 	commands       commands
 	splits         splits
 	upmaps         upmaps
-	reached        map[string]int // how often the cores were in each rare state
+	reached        map[string]int // how often the cores reached each rare state
 }
 
 // ackedWrite is the newest acknowledged write of an object.
 type ackedWrite struct {
 	version  wire.PGVersion
 	removed  bool
-	begun    time.Duration // when the write started
-	interval osdmap.Epoch  // first epoch of the interval that acknowledged it
+	begun    time.Duration // when the client issued the write
+	interval osdmap.Epoch  // first epoch of the interval in which the write was acknowledged
 }
 
 // damagedObject is an object that was corrupted on one disk.
@@ -353,8 +353,7 @@ func (c *Cluster) osdCore(id osdmap.OSDID) *osd.Core {
 	return core
 }
 
-// runUntil advances time until the condition holds, for at most the duration patience. It reports whether the condition
-// holds.
+// runUntil advances time until the condition holds or patience has elapsed. It reports whether the condition holds.
 func (c *Cluster) runUntil(patience time.Duration, condition func() bool) bool {
 	for end := c.w.now + patience; c.w.now < end; {
 		if condition() {

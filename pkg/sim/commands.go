@@ -15,7 +15,7 @@ func (c *Cluster) runCommand(name string, args ...string) {
 	c.runUntil(20*time.Second, func() bool { return over })
 }
 
-// sendCommands sends the commands of a step.
+// sendCommands sends a scenario step's commands to the monitors.
 func (c *Cluster) sendCommands(all []scenario.Command) {
 	for _, one := range all {
 		if one.PG == "" {

@@ -70,7 +70,7 @@ func (c *Cluster) balancerStatus() *status.Balancer {
 	return &status.Balancer{Reason: "no monitor leads"}
 }
 
-// describeState describes the current state of a condition's subject.
+// describeState describes the current state of whatever the condition refers to.
 func (c *Cluster) describeState(cond *scenario.Condition) string {
 	switch cond.Of {
 	case "pg":

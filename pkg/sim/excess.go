@@ -25,8 +25,8 @@ func (c *Cluster) exceedBudget(why string) {
 	}
 }
 
-// historyWithinBudget returns the operations that precede the moment when the budget was exceeded. It stops a little
-// earlier, because the checkers detect that moment with a slight delay.
+// historyWithinBudget returns the history up to the point at which the fault budget was exceeded. It cuts off slightly
+// earlier, because the checkers detect that point with a small delay.
 func (c *Cluster) historyWithinBudget() []history.Operation {
 	if !c.isBeyondBudget() {
 		return c.history

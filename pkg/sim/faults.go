@@ -138,8 +138,8 @@ func (st *striker) kill(o *Node, lo, hi time.Duration) {
 	st.after(lo, hi, func() { st.c.restart(o) })
 }
 
-// drawDowntime picks the range for a process's downtime. The downtime is often very short, as it would be if a
-// supervisor restarted the process.
+// drawDowntime picks the range for a process's downtime. It often picks a very short one, to simulate a restart by a
+// supervisor.
 func (st *striker) drawDowntime() (lo, hi time.Duration) {
 	switch st.rand.IntN(3) {
 	case 0:
@@ -249,8 +249,8 @@ func (st *striker) cutBetween(from, to []*Node, both bool, lo, hi time.Duration)
 // partition stops all messages from one node to another.
 func (w *World) partition(from, to *Node) { w.Cut(from, to, wire.AllClasses) }
 
-// eachLink calls do for every link from a node in from to a different node in to, and also for the reverse link if both
-// is set.
+// eachLink calls do for every link from one group of nodes to the other, skipping self-links. If both is set, it also
+// visits the reverse links.
 func eachLink(from, to []*Node, both bool, do func(from, to *Node)) {
 	eachPair(from, to, func(a, b *Node) {
 		do(a, b)

@@ -72,8 +72,8 @@ func (st *striker) restrictToClass() {
 	)
 }
 
-// commandsInTurn sends the commands one after another, waiting for each to succeed or fail. It stops when the fault
-// phase ends, because a later change would never be undone.
+// commandsInTurn sends the commands one after another, waiting for each to complete. It stops when the fault phase
+// ends, because a later change would never be undone.
 func (st *striker) commandsInTurn(all ...[]string) {
 	if len(all) > 0 && !st.faultsEnded {
 		st.c.operator.command(func(objecter.Done) { st.commandsInTurn(all[1:]...) }, all[0][0], all[0][1:]...)

@@ -6,7 +6,7 @@ import (
 )
 
 // isolatePair partitions a primary and one of its replicas from the rest of the cluster and has both marked down. The
-// two are enough to complete a write, while the other OSDs know only of an old lease.
+// pair can still complete a write, while the other OSDs know only of an old lease.
 func (st *striker) isolatePair() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -91,8 +91,8 @@ func (st *striker) delayPrimary() {
 	st.after(2*lag, 3*lag, heal)
 }
 
-// wipeLastReplica gives an OSD an empty disk while the PG's other members are down and out. That leaves only new
-// members and the OSD with the empty disk, none of which has any data.
+// wipeLastReplica gives an OSD an empty disk while the PG's other members are down and out. The PG is then left with
+// only new members and the wiped OSD, none of which has any data.
 func (st *striker) wipeLastReplica() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {

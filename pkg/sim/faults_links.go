@@ -90,7 +90,7 @@ func (c *Cluster) clientNodes() []*Node {
 	return nodes
 }
 
-// garble truncates some messages of an OSD (R40).
+// garble truncates some of an OSD's outgoing messages (R40).
 func (st *striker) garble() {
 	from := st.drawOSD()
 	share := 1 + st.rand.IntN(pick(st.rand, 2_000, 100_000))

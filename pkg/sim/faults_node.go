@@ -58,8 +58,8 @@ func (st *striker) clockDrift() {
 	st.drawOSD().SetRate(int64(st.rand.IntN(200_001)) - 100_000)
 }
 
-// LateTimers delays each timer that the node sets from now on by a random amount. The argument is the maximum delay,
-// and zero ends the fault.
+// LateTimers adds a random delay to each timer that the node sets from now on. The argument is the maximum delay; zero
+// ends the fault.
 func (n *Node) LateTimers(by time.Duration) {
 	if n.fault().late = by; by == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.late = 0 })
@@ -142,8 +142,8 @@ func (st *striker) corruptPGMetadata() {
 	})
 }
 
-// clearDecayed waits until a node has been up long enough to read all metadata on its disk. If the node is still up at
-// that point, the corrupt record was overwritten before it was read, so the disk no longer counts as corrupt.
+// clearDecayed clears a disk's corrupt flag if the node stays up long enough to have read all of its metadata. In that
+// case the corrupt record must have been overwritten before it was read.
 func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	c.w.After(4*time.Second, func() {
 		switch {
@@ -185,16 +185,16 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	return ""
 }
 
-// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. Afterwards, it passes
-// the then callback a function that starts the OSD.
+// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. Finally it invokes
+// then with a function that starts the OSD.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)
 }
 
-// declareLost declares an OSD's former disk lost, retrying until the monitors accept. Afterwards, it passes the then
-// callback a function that starts the OSD.
+// declareLost declares an OSD's former disk lost, retrying until the monitors accept. Finally it invokes then with a
+// function that starts the OSD.
 func (c *Cluster) declareLost(id int, then func(start func())) {
 	o := c.osds[id]
 	c.gone[id] = true
@@ -235,5 +235,5 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 		// the disk. The error tells the operator to declare the disk lost again.
 		return true, func() { c.declareLost(slices.Index(c.osds, n), restart) }
 	}
-	return errors.Is(err, store.ErrFull), nil // the OSD protects its store (protocol 7.4)
+	return errors.Is(err, store.ErrFull), nil // the OSD exits to protect its store (protocol 7.4)
 }

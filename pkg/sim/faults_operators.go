@@ -67,7 +67,7 @@ func (st *striker) grow() {
 }
 
 // purge tries to destroy an OSD that may still be needed, in which case the monitors must reject the command. If they
-// accept it, the OSD loses its disk and comes back with an empty one.
+// accept the command, the OSD comes back with an empty disk.
 func (st *striker) purge() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -82,7 +82,7 @@ func (st *striker) purge() {
 		starts := o.starts
 		c.operator.command(nil, "osd out", "id", name)
 		st.after(6*time.Second, 15*time.Second, func() {
-			if c.gone[id] && o.starts == starts { // otherwise the OSD has restarted and is down for another reason
+			if c.gone[id] && o.starts == starts { // otherwise it has since restarted and is down for another reason
 				c.gone[id] = false
 				c.restart(o)
 			}
@@ -123,8 +123,8 @@ func (c *Cluster) osdDestroyed(id int) {
 	c.w.After(time.Second, func() { c.restart(c.osds[id]) })
 }
 
-// recreate removes a pool that contains an object and creates a new pool with the same name, in which the object must
-// not appear (R32).
+// recreate deletes a pool that contains an object, creates a new pool with the same name, and checks that the object
+// does not reappear (R32).
 func (st *striker) recreate() {
 	c := st.c
 	if c.recreating {

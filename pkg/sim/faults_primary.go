@@ -93,7 +93,7 @@ func (st *striker) crashAfterActivation() {
 	})
 }
 
-// activePrimary returns a PG's primary in the newest map if the PG is active there, and nil otherwise.
+// activePrimary returns a PG's primary according to the newest map, or nil if the PG is not active on that OSD.
 func (st *striker) activePrimary(id osdmap.PGID) *Node {
 	mapping := st.c.mapping(id)
 	if c := st.c.osdCore(mapping.ActingPrimary); c != nil {
@@ -104,7 +104,7 @@ func (st *striker) activePrimary(id osdmap.PGID) *Node {
 	return nil
 }
 
-// whenTrue calls do as soon as the condition holds. It gives up once the patience timeout has elapsed.
+// whenTrue calls do as soon as the condition holds. It gives up once patience has elapsed.
 func (st *striker) whenTrue(patience time.Duration, condition func() bool, do func()) {
 	end := st.c.w.now + patience
 	var look func()

@@ -48,8 +48,8 @@ func (s *session) replay(side int, m *message) {
 			return
 		}
 		if m.typ == wire.TypeCommand && w.linkFaults[from.n.index][s.process[1-side].n.index].repeat == 0 {
-			// A command that changed nothing leaves no record either, and replaying it could undo the cleanup after the
-			// faults.
+			// Like a rejected request, a no-op command leaves no record, and replaying it could undo the post-fault
+			// cleanup.
 			return
 		}
 		again.call = &call{id: again.id, typ: again.typ, link: l, ignored: true}

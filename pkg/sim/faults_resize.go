@@ -18,7 +18,7 @@ const (
 	maxResizedPGs = 32
 )
 
-// resize raises the pg_num of a poolby a factor of up to four, not always to a power of two. Sometimes an OSD crashes
+// resize raises the pg_num of a pool by a factor of up to four, not always to a power of two. Sometimes an OSD crashes
 // right after it has submitted its split.
 func (st *striker) resize() {
 	c := st.c

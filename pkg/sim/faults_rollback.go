@@ -9,8 +9,8 @@ import (
 )
 
 // rollbackDisk rolls a crashed OSD's disk back to an older state, as happens when a disk reports writes as durable too
-// early or an operator restores an old image. At that point all other replicas are intact and no PG is served from this
-// replica alone, so the checkers require that nothing is lost.
+// early or an operator restores an old image. The fault is injected only while all other replicas are intact and no PG
+// is served from this replica alone, so the checkers require that nothing is lost.
 func (st *striker) rollbackDisk() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -47,7 +47,7 @@ func (st *striker) blackout() {
 	faulty := acting[at]
 	id, d, old := slices.Index(c.osds, faulty), faulty.disk, faulty.Store().Clone()
 	ago := drawDuration(st.rand, time.Millisecond, pick(st.rand, 50*time.Millisecond, time.Second, 4*time.Second))
-	if other := acting[(at+1)%len(acting)]; st.chance(40) { // leaves the lost writes with one replica fewer
+	if other := acting[(at+1)%len(acting)]; st.chance(40) { // so that the lost writes reach one replica fewer
 		st.after(0, ago/2, func() {
 			if !st.faultsEnded {
 				other.Crash(false)

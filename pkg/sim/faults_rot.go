@@ -17,13 +17,13 @@ func (st *striker) rot() {
 	})
 }
 
-// damagedKey returns the corrupted form of a key. After the corruption, the object is stored under this key.
+// damagedKey returns the key under which an object is stored after its key has been corrupted.
 func damagedKey(k store.Key) store.Key {
 	k.Name += "?"
 	return k
 }
 
-// corruptOmap corrupts an entry in an object's omap. In runs with this fault, clients also store their values there.
+// corruptOmap corrupts an entry in an object's omap. In runs with this fault, clients also store their values in omaps.
 func (st *striker) corruptOmap() {
 	st.damageObject(func(s *mem.Store, key store.Key) bool { return s.DamageRow(key, valueAttr) })
 }

@@ -13,8 +13,8 @@ import (
 // the directory lock does not prevent this.
 //
 // The second daemon must wait while the first keeps serving. If the first is marked down, the second may take over the
-// id once all leases of the first have expired, and the first must then exit. After a while, an operator stops the
-// second daemon and keeps the directory of whichever daemon was marked up last.
+// id once all of the first daemon's leases have expired, and the first must then exit. After a while, an operator stops
+// the second daemon and keeps the directory of whichever daemon was marked up last.
 func (st *striker) twin() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -66,8 +66,8 @@ func (c *Cluster) endTwin(id int) {
 	won := slices.Contains(t.renamedTo, gid) // the twin was marked up last, so the first daemon is rejected
 	t.Crash(false)
 	o.twin = nil
-	// The second daemon's boot message may still be in flight. If the monitors accept it, they reject the first daemon,
-	// which then gets an empty disk.
+	// The second daemon's boot message may still be in flight. If the monitors accept that message, they reject the
+	// first daemon, whose disk is then replaced.
 	if !won || c.gone[id] {
 		o.disk.stale = true
 		c.restart(o)

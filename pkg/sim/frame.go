@@ -27,8 +27,8 @@ func newViewer(c *Cluster) *viewer {
 	return v
 }
 
-// Frame returns a snapshot of the cluster for the web UI. The snapshot contains the log, starting at the 1-based line
-// number given by from, and the recent messages of pg. If pg is empty, the snapshot omits messages.
+// Frame returns a snapshot of the cluster for the web UI. It includes the cluster log, starting at line number from
+// (1-based), and the recent messages of pg. If pg is empty, no messages are included.
 func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	c := v.c
 	v.log.update(c)
@@ -81,8 +81,8 @@ func (v *viewer) homeOf(m *osdmap.Map) map[string][]osdmap.OSDID {
 	return v.homes.osds
 }
 
-// look returns the result of a query. It panics on error, because a monitor that has answered one query can answer
-// every query that takes no arguments.
+// look runs a query on a monitor. It panics on error, because a monitor that has answered one query can answer any
+// query without arguments.
 func look[T any](core *mon.Core, name string) T {
 	v, err := core.Look(name)
 	if err != nil {
@@ -111,8 +111,7 @@ func (c *Cluster) updateStates(f *view.Frame) {
 	f.Status.PGs.States = states
 }
 
-// shownState returns a PG's state as clients experience it. The believed argument is the state that the leader has
-// recorded.
+// shownState returns a PG's state as clients experience it. believed is the state recorded by the leading monitor.
 func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	primary := c.mapping(id).ActingPrimary
 	if primary == osdmap.NoOSD {

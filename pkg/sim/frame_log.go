@@ -47,7 +47,7 @@ func (g *frameLog) update(c *Cluster) {
 	}
 }
 
-// from returns the lines starting at number seq, counted from 1.
+// from returns the log lines starting at line number seq (1-based).
 func (g *frameLog) from(seq uint64) []status.LogLine {
 	first := min(max(seq, 1)-1, uint64(len(g.lines)))
 	return slices.Clone(g.lines[first:])

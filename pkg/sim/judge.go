@@ -83,7 +83,7 @@ func (c *Cluster) judgePrimaries() (active int) {
 			if !up || !p.Serves(now) {
 				return
 			}
-			for _, id := range c.pgsIn(p.Span()) { // a parent PG that has not split yet overlaps its children
+			for _, id := range c.pgsIn(p.Span()) { // a parent PG that has not split yet also covers its children
 				server := &seen.servers[c.pgIndex(id)]
 				if *server != "" {
 					conflicts = append(conflicts, conflict{id, fmt.Sprintf("pg %v: %v", id, []string{*server, o.name})})

@@ -36,8 +36,8 @@ func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
 	c.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have, need), c.objectSubject(op.Object))
 }
 
-// firstActingWithout returns an acting member of the write's interval that does not have the write. It returns "" if
-// every member has it or the interval has ended.
+// firstActingWithout returns an OSD that is missing the write although it is in the acting set of the write's interval.
+// It returns "" if there is none or the interval has ended.
 func (c *Cluster) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVersion) (name string, interval osdmap.Epoch) {
 	primary := c.osdCore(c.mapping(id).ActingPrimary)
 	if primary == nil || primary.PG(id) == nil {
@@ -109,7 +109,7 @@ func (c *Cluster) contents(member osdmap.OSDID, from, to store.Key) string {
 	}
 }
 
-// judgeHistory checks that the results that clients received are linearizable (I1, I5).
+// judgeHistory checks that the client history is linearizable (I1, I5).
 func (c *Cluster) judgeHistory(patience time.Duration) history.Verdict {
 	c.judgeReadValues()
 	v := history.Check(c.historyWithinBudget(), patience)
@@ -121,8 +121,8 @@ func (c *Cluster) judgeHistory(patience time.Duration) history.Verdict {
 	return v
 }
 
-// judgeReadValues checks that every value read from an object was once written to it (I9). Data may be stale or partly
-// lost, but never invented.
+// judgeReadValues checks that every value read from an object was written to that object at some point (I9). Data may
+// be stale or partly lost, but never invented.
 func (c *Cluster) judgeReadValues() {
 	written := map[string]bool{}
 	for i := range c.history {

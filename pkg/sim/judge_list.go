@@ -71,8 +71,7 @@ func (l *lister) requestPage(pass *listing, from wire.Cursor) {
 	})
 }
 
-// judgeListing checks that a listing returned no object twice and included every object that existed for the whole
-// listing (I1).
+// judgeListing checks that a listing returned no object twice and included every object that existed throughout (I1).
 func (c *Cluster) judgeListing(pass *listing) {
 	wrong := func(name string) {
 		text := fmt.Sprintf("%s appears %d times in the listing that began at %v", name, pass.times[name], pass.began)

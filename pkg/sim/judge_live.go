@@ -21,7 +21,7 @@ func (c *Cluster) judgeAnswerTimes() {
 			kind = history.Append
 		}
 		writer, reader := c.clients[i%max(1, c.cfg.Workload.Writers)], c.clients[len(c.clients)-1-i%len(c.clients)]
-		writer.valueNumber = firstFinalValue + i // higher than any number used so far
+		writer.valueNumber = firstFinalValue + i // higher than any value number used so far
 		writer.begin(kind, object, false, 2*patience)
 		reader.begin(history.Read, object, false, 2*patience)
 	}

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// copies is the PG checker's state for every replica.
+// copies holds the PG checker's state for all replicas.
 type copies struct {
 	nextFullLook time.Duration  // when the next full check is due
 	records      [][]copyRecord // by OSD, then by PG index
@@ -43,7 +43,7 @@ type heldPGs struct {
 	dropped uint64
 }
 
-// judged records the newest interval in which a PG's activation was checked.
+// judged records the newest interval for which a PG's activation has been checked.
 type judged struct {
 	pg       osdmap.PGID
 	interval osdmap.Epoch
@@ -91,7 +91,7 @@ func (c *Cluster) judgeCopies() {
 		}
 		was, now := k.seen[id], seenOSD{heldPGs{core, core.IsUp(), core.Dropped()}, core.Given()}
 		k.seen[id] = now
-		some := !all && now.heldPGs == was.heldPGs // no PG was dropped, so only PGs that got an event can have changed
+		some := !all && now.heldPGs == was.heldPGs // no PG was dropped, so only PGs with new events can have changed
 		if some && now.eventsGiven == was.eventsGiven {
 			continue
 		}
@@ -168,7 +168,7 @@ func (c *Cluster) recordOf(id, pgIndex int, pgid osdmap.PGID) *copyRecord {
 	return was
 }
 
-// newestJudged returns the newest interval of a PG whose activation was checked.
+// newestJudged returns the newest interval for which the PG's activation has been checked.
 func (k *copies) newestJudged(pgIndex int, pgid osdmap.PGID) osdmap.Epoch {
 	if j := &k.judged[pgIndex]; j.pg == pgid {
 		return j.interval
@@ -185,7 +185,7 @@ func (c *Cluster) intervalOf(object string) osdmap.Epoch {
 	return c.state().Epoch()
 }
 
-// write is an object with its newest acknowledged write.
+// write pairs an object with its newest acknowledged write.
 type write struct {
 	object string
 	ackedWrite
@@ -263,7 +263,7 @@ func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []wr
 	}
 }
 
-// judgePrimary checks that a serving OSD either has each acknowledged write or knows that the write is missing (I1).
+// judgePrimary checks that a serving primary has every acknowledged write, or else knows that it is missing (I1).
 func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
 		key := c.keyOf(w.object)

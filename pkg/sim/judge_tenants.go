@@ -10,15 +10,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD learns of changed caps with its next beacon. If it is partitioned from the monitors, it keeps honoring the old
-// caps until it is marked down and its lease expires.
+// An OSD learns of changed caps with its next beacon. An OSD that is partitioned from the monitors keeps honoring the
+// old caps until it is marked down and its lease expires.
 const (
 	capsDelay       = 3 * time.Second  // without faults
 	capsDelayFaulty = 30 * time.Second // with faults
 )
 
-// judgeAccess checks that a tenant's operation neither succeeded when its caps forbid it nor was denied when they allow
-// it. It reports whether the operation may have had an effect.
+// judgeAccess checks that a tenant's operation was allowed or denied in accordance with its caps. It reports whether
+// the operation may have had an effect.
 func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool {
 	always, ever := t.permits(op)
 	refused := errors.Is(err, wire.NoAccess)
@@ -32,9 +32,8 @@ func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool 
 	return ever // if a forbidden write takes effect anyway, readers see a value that was never written
 }
 
-// permits reports whether the caps that may have been in force during an operation allowed it the whole time (always)
-// or at some point (ever). If the caps changed, always is false, because faults may keep the tenant from getting a new
-// ticket.
+// permits reports whether the tenant's caps allowed an operation for its whole duration (always) or at any point during
+// it (ever). If the caps changed, always is false, because faults may keep the tenant from getting a new ticket.
 func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	need := caps.Write
 	switch op.Kind {

@@ -27,7 +27,7 @@ const (
 type upmaps struct {
 	table      *placement.Table // mappings in the last map that was checked
 	lastRound  time.Duration    // when the balancer last changed the map
-	ruleBefore string           // the first pool's rule before restrictToClass; empty if that has not run
+	ruleBefore string           // the first pool's original rule; empty until restrictToClass has run
 }
 
 // judgeUpmaps checks a state that the monitors have committed. byCommand is true if the state resulted from a command.

@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Identity is a node's credentials. Simulated sessions accept peers that have none, so the cores must reject them.
+// Identity holds a node's credentials. Simulated sessions accept unauthenticated peers, so it is up to the cores to
+// reject them.
 type Identity struct {
 	Key wire.PublicKey
 
@@ -26,7 +27,7 @@ type tickets struct {
 	waiting []func(error) // called when the in-flight request completes; nil if there is none
 }
 
-// newTickets returns the tickets of a process that has just started.
+// newTickets returns the initial ticket state for a newly started process.
 func newTickets(n *Node) (t tickets) {
 	if id := n.spec.Identity; id != nil && len(id.Mons) == 0 {
 		t.who = whoOf(&wire.Claims{Entity: n.entity.String(), Key: id.Key, OSD: caps.Admin().String()})
@@ -46,8 +47,8 @@ func whoOf(c *wire.Claims) *core.Who {
 	return &core.Who{Who: wire.Who{Key: c.Key, Claims: *c}, OSD: permits}
 }
 
-// shownTo returns the identity that the process presents to a peer. Clients need no ticket for monitors, which know
-// their keys.
+// shownTo returns the identity that the process presents to a peer. Clients need no ticket for monitors, because the
+// monitors know every client's key.
 func (proc *process) shownTo(peer *Node) *core.Who {
 	id := proc.n.spec.Identity
 	if id != nil && len(id.Mons) > 0 && peer.entity.Kind() == wire.Mon {
@@ -94,8 +95,8 @@ func (l *link) endWaiting(err error) {
 	}
 }
 
-// askForTicket requests a ticket from one monitor after another, until one grants or denies it. The argument named most
-// limits how many monitors are asked.
+// askForTicket tries the monitors in turn until one grants or denies a ticket. The most parameter limits how many are
+// tried.
 func (proc *process) askForTicket(most int) {
 	w, t, mons := proc.n.w, &proc.tickets, proc.n.spec.Identity.Mons
 	if most == 0 {

@@ -45,8 +45,8 @@ func (proc *process) linkTo(to core.Peer, c wire.Class) *link {
 	return l
 }
 
-// closeLinks closes the links to an incarnation that has exited. If its gid is known, all links are closed, and
-// otherwise only the link of the given class.
+// closeLinks closes the links to an incarnation that has exited: all of them if its gid is known, and otherwise only
+// the link for class c.
 func (proc *process) closeLinks(to core.Peer, c wire.Class) {
 	for _, l := range append([]*link(nil), proc.links...) {
 		if l.to == to && (l.class == c || to.GID != 0) {
@@ -67,7 +67,8 @@ func (l *link) close() {
 	}
 }
 
-// nodeOf returns the node on which a peer runs. An OSD and its twin have the same entity, so the gid decides.
+// nodeOf returns the node on which a peer runs. An OSD and its twin have the same entity, so the gid distinguishes
+// them.
 func (w *World) nodeOf(p core.Peer) *Node {
 	n := w.byEntity[p.Entity]
 	if n != nil && n.twin != nil && p.GID != 0 && n.twin.GID() == p.GID {

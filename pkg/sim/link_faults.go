@@ -18,7 +18,7 @@ type linkFaults struct {
 	garble    int           // truncated messages per million
 }
 
-// alterLink changes the faults that the current injection applies to a link (its layer; see overlap.go).
+// alterLink modifies the current injection's layer of faults on a link; see overlap.go.
 func (w *World) alterLink(from, to *Node, do func(*linkFaults)) {
 	all := w.linkLayers[[2]*Node{from, to}]
 	if all == nil {
@@ -65,7 +65,7 @@ func (w *World) Heal(from, to *Node) {
 	}
 }
 
-// healTo sets a link's faults to rest, which holds the faults that remain after some have ended.
+// healTo replaces a link's faults with rest, the faults that are still in effect.
 func (w *World) healTo(from, to *Node, rest linkFaults) {
 	if w.linkFaults[from.index][to.index] == rest {
 		return
@@ -94,13 +94,13 @@ func (w *World) Reaches(from, to *Node, c wire.Class) bool {
 	return !r.cut.Has(c) && !r.refuse && !w.linkFaults[to.index][from.index].refuse
 }
 
-// passesLargePackets reports whether full-size packets of a class get from one node to another. The replicated log
+// passesLargePackets reports whether full-size packets of a class can get from one node to another. The replicated log
 // depends on such packets.
 func (w *World) passesLargePackets(from, to *Node, c wire.Class) bool {
 	return w.Reaches(from, to, c) && !w.linkFaults[from.index][to.index].shrink
 }
 
-// isBlocked reports whether the first message of a queue cannot get from one node to another.
+// isBlocked reports whether a link fault blocks the message at the head of a queue.
 func (w *World) isBlocked(from, to *Node, c wire.Class, queue []*message) bool {
 	r := &w.linkFaults[from.index][to.index]
 	return r.cut.Has(c) || r.shrink && len(queue) > 0 && queue[0].isLarge()

@@ -18,7 +18,7 @@ type Live struct {
 	length  int               // the duration that the scenario specifies, in seconds
 	changed bool              // the user has taken a step, so the scenario's claims no longer apply
 	report  *Report           // the result of Finish; nil while the run is in progress
-	whole   scenario.Scenario // the result of Done at the end of the run
+	whole   scenario.Scenario // what Done returns once the run has finished
 }
 
 // LongestLive is the maximum duration of a live run, in virtual time.
@@ -26,9 +26,10 @@ const LongestLive = 10 * time.Minute
 
 // NewLive prepares a live run.
 //
-// Random faults are planned for the maximum duration, because the end of the run is not known yet. The scenario is
-// given at least one step, because health is polled only in scenarios with steps, and those polls are part of the
-// trace. A step may wait for its condition until the end of the run, since the user's steps may delay that condition.
+// Random faults are planned for the maximum duration, because the end of the run is not known yet. NewLive ensures that
+// the scenario has at least one step, because health is polled only in scenarios with steps, and those polls are part
+// of the trace. A step may wait for its condition until the end of the run, since the user's steps may delay that
+// condition.
 func NewLive(o Options) *Live {
 	s := o.settings().Scenario
 	l := &Live{length: s.Seconds}

@@ -9,8 +9,8 @@ import (
 )
 
 // Ask submits a request through the operator's client and runs the simulation until it completes. The request callback
-// builds the event for a given token. A run that uses Ask cannot be reproduced, because the requests are not part of
-// its scenario.
+// builds the event for a given token. A run that uses Ask cannot be reproduced, because these requests are not recorded
+// in its scenario.
 func (l *Live) Ask(request func(core.Token) core.Event) objecter.Done {
 	var answer *objecter.Done
 	l.run.c.operator.submit(request, func(d objecter.Done) { answer = &d })

@@ -12,11 +12,11 @@ import (
 // stepDelay is how far in the future an interactive step is scheduled.
 const stepDelay = time.Millisecond
 
-// Do takes a step now, ahead of the scenario's pending steps.
+// Do executes a step immediately, ahead of the scenario's pending steps.
 //
-// Simultaneous events run in the order in which they were scheduled, and that order differs between this run and its
-// replay, so the step is scheduled for an instant at which nothing else happens. That instant is never a whole second,
-// because a run may end there.
+// Simultaneous events run in scheduling order, which differs between this run and its replay. The step is therefore
+// scheduled for an instant at which nothing else happens. That instant is never a whole second, because a run may end
+// on one.
 func (l *Live) Do(s scenario.Step) error {
 	c, t := l.run.c, l.run.c.timeline
 	if err := l.checkStep(s); err != nil {
@@ -63,7 +63,7 @@ func (l *Live) checkStep(s scenario.Step) error {
 	return alone.Validate()
 }
 
-// isCut reports whether a run that ends after the given number of seconds departs from its scenario.
+// isCut reports whether the run would deviate from its scenario if it ended after the given number of seconds.
 func (l *Live) isCut(seconds int) bool { return l.changed || seconds < l.length }
 
 // Done returns the run so far as a scenario, consisting of the initial cluster and the steps taken. The claims apply to

@@ -39,7 +39,7 @@ type Log struct {
 	states          []core.State // states[i] is the result of the first i commands
 	term            uint64
 	leader          *member       // leader of the current term, if any
-	lastContact     time.Duration // when the leader last had a majority
+	lastContact     time.Duration // when the leader last reached a majority
 	electionTimeout time.Duration // how long the leader may be without a majority before it is replaced
 	pending         []*proposal   // the current leader's uncommitted proposals, in order
 	lastDue         time.Duration // when the last pending proposal will commit
@@ -51,10 +51,10 @@ type member struct {
 	l         *Log
 	n         *Node
 	ledTerm   uint64 // the term in which this member believes it is the leader, or 0
-	knownTerm uint64 // the newest term whose leader this member knows
+	knownTerm uint64 // newest term for which this member knows the leader
 	applied   uint64
 	persisted uint64      // the commands up to this index survive a restart
-	committed []*proposal // this member's proposals that are committed but that it has not applied yet, in order
+	committed []*proposal // this member's committed but unapplied proposals, in order
 	stale     []*proposal // proposals from a past term, whose outcome will be reported as unknown
 	applying  bool
 	stuck     bool // whether its disk is hung
@@ -66,7 +66,7 @@ type proposal struct {
 	run     *process
 	token   core.Token
 	command []byte
-	due     time.Duration // when a majority will have it on disk
+	due     time.Duration // when the proposal becomes durable on a majority
 	index   uint64
 	result  any
 }
@@ -179,7 +179,7 @@ func (l *Log) elect(want *member) {
 	l.term += 1 + uint64(l.rand.IntN(3)/2)
 	l.leader, l.lastContact = next, l.w.now
 	if next.ledTerm != 0 {
-		next.stepDown() // its earlier proposals get an unknown outcome
+		next.stepDown() // its earlier proposals complete with an unknown outcome
 	}
 	l.electionTimeout = drawDuration(l.rand, 500*time.Millisecond, 2*time.Second)
 	next.ledTerm, next.knownTerm = l.term, l.term
@@ -207,7 +207,7 @@ func (l *Log) append(p *proposal) {
 	p.index, p.result = l.last(), result
 }
 
-// commitDue commits the proposals whose time has come.
+// commitDue commits the proposals that are due.
 func (l *Log) commitDue() {
 	w := l.w
 	for len(l.pending) > 0 && l.pending[0].due <= w.now && l.leader.hasMajority() {
@@ -231,7 +231,7 @@ func (l *Log) commitDue() {
 	}
 }
 
-// catchUp lets the member apply committed commands after a short time.
+// catchUp schedules the member to apply committed commands after a short delay.
 func (m *member) catchUp() {
 	l := m.l
 	if m.applying || !m.isRunning() || m.applied >= l.last() && len(m.committed) == 0 || l.leader == nil || !m.reaches(l.leader) {
@@ -295,7 +295,7 @@ func (m *member) propose(t core.Token, command []byte) {
 	}
 }
 
-// fail completes a proposal as rejected or as having an unknown outcome.
+// fail completes a proposal with a rejected or unknown outcome.
 func (p *proposal) fail(o core.Outcome) {
 	if p.run.alive() {
 		p.run.put(core.Proposed{Token: p.token, Outcome: o, Err: core.ErrReset})
@@ -313,8 +313,7 @@ func (m *member) stepDown() {
 	m.n.process.put(core.Leading{Term: m.knownTerm})
 }
 
-// learnLeader makes a member notice a new term. Occasionally (see LogConfig.Skip) its core is not told who the leader
-// is.
+// learnLeader informs a member of a new term. Occasionally the announcement to its core is dropped; see LogConfig.Skip.
 func (m *member) learnLeader() {
 	l := m.l
 	if m.ledTerm != 0 {

@@ -15,12 +15,12 @@ import (
 type LostWrite struct {
 	Object string        `json:"object"`
 	Client string        `json:"client"`
-	Told   time.Duration `json:"told"` // when the client got the acknowledgement, since Report.Began
+	Told   time.Duration `json:"told"` // when the client got the acknowledgement, relative to Report.Began
 	OSD    string        `json:"osd"`  // the last OSD that had the write
 	At     time.Duration `json:"at"`   // when that OSD lost its disk
 }
 
-// MarkedDown is an OSD that the monitors marked down.
+// MarkedDown records that the monitors marked an OSD down.
 type MarkedDown struct {
 	OSD  osdmap.OSDID  `json:"osd"`
 	At   time.Duration `json:"at"`   // time since Report.Began

@@ -46,7 +46,7 @@ type message struct {
 	padded  bool // padded to the size of a full packet
 	call    *call
 	sent    time.Duration
-	arrives time.Duration // arrival time, unless the link is blocked at that time
+	arrives time.Duration // arrival time, provided that the link is not blocked by then
 }
 
 // call is the sender's record of an outstanding request.
@@ -101,7 +101,7 @@ func (c *call) timeout() error {
 	return core.ErrTimeout
 }
 
-// smallPacket is the largest message size, in bytes and including the header, that still gets through a link that drops
+// smallPacket is the size in bytes, including the header, of the largest message that gets through a link that drops
 // large packets.
 const smallPacket = 1000
 

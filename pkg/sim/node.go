@@ -20,7 +20,7 @@ type Spec struct {
 
 	Identity *Identity // its credentials; nil if it does not authenticate
 
-	// Make creates the core each time the node starts, and returns its initial events.
+	// Make creates the core each time the node starts, and also returns the core's initial events.
 	Make func(Start) (core.Core, []core.Event)
 
 	// CarryOut executes the effects that are specific to this kind of core. It may be nil.
@@ -75,7 +75,7 @@ type process struct {
 	inbox         core.Inbox
 	turn          []core.Event
 	turnScheduled bool          // whether a call to takeTurn is scheduled
-	busyUntil     time.Duration // when the last turn ends
+	busyUntil     time.Duration // when the most recent turn finishes
 	links         []*link
 	sessions      []*session
 	index         index
@@ -191,8 +191,8 @@ func (n *Node) Start() {
 	proc.scheduleTurn()
 }
 
-// Crash kills the process. If power is set, the machine also loses power, so new connections time out instead of being
-// refused and peers are not told that existing ones have closed.
+// Crash kills the process. If power is set, the machine loses power too: new connections time out instead of being
+// refused, and peers are not told that existing connections have closed.
 func (n *Node) Crash(power bool) {
 	if n.process != nil && n.disk != nil {
 		n.disk.uncleanStops++
@@ -278,7 +278,7 @@ func (n *Node) Put(ev core.Event) {
 	}
 }
 
-// alive reports whether the process still runs.
+// alive reports whether the process is still running.
 func (proc *process) alive() bool { return proc.n.process == proc }
 
 // put queues an event in the core's inbox.
@@ -297,7 +297,7 @@ func (proc *process) scheduleTurn() {
 	n.w.queue.add(max(n.w.now, proc.busyUntil)+drawDuration(n.rand, time.Microsecond, 20*time.Microsecond), proc.event)
 }
 
-// takeTurn takes waiting events, reads the clock once, and steps the core through them.
+// takeTurn dequeues the pending events, reads the clock once, and feeds the events to the core.
 func (proc *process) takeTurn() {
 	n := proc.n
 	proc.turnScheduled = false

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// Op is a client operation. Its random choices depend only on the client and the number, not on other operations.
+// Op is a client operation. Its random choices depend only on its Client and Number, not on other operations.
 type Op struct {
 	Client string        `json:"client"` // such as w0
 	Number int           `json:"number"`
@@ -23,7 +23,7 @@ func (o Op) Describe() string {
 	return strings.TrimSpace(fmt.Sprintf("%-10v %s/%d %s %s", o.At, o.Client, o.Number, o.kind, o.object))
 }
 
-// String returns the operation in the form that ParseOp reads, such as w0/17@3.2s.
+// String formats the operation for ParseOp, such as w0/17@3.2s.
 func (o Op) String() string { return eventName(o.Client, o.Number, o.At) }
 
 // ParseOp parses an operation that String formatted.
@@ -40,7 +40,7 @@ func (cl *client) randOf(number int) *core.Rand {
 	return core.RandFor(cl.c.cfg.Seed, cl.n.name+"/"+strconv.Itoa(number))
 }
 
-// scheduleGivenOperations schedules the operations of Options.Ops.
+// scheduleGivenOperations schedules the operations listed in Options.Ops.
 func (cl *client) scheduleGivenOperations() {
 	for _, op := range cl.c.opt.Ops {
 		if "client."+op.Client != cl.n.name {

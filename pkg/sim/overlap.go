@@ -102,7 +102,7 @@ func sumOfNodeFaults(all layers[nodeFaults]) (sum nodeFaults) {
 // fault returns the node's layer for the current injection.
 func (n *Node) fault() *nodeFaults { return n.faults.of(n.w.injecting, n.faultsEnded) }
 
-// faultsEnded undoes the faults of a removed layer, unless another layer has them too.
+// faultsEnded undoes a removed layer's faults, except those that another layer still applies.
 func (n *Node) faultsEnded(gone nodeFaults) {
 	rest := sumOfNodeFaults(n.faults)
 	if gone.paused && !rest.paused || gone.hung && !rest.hung {

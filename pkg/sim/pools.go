@@ -17,7 +17,7 @@ type createdPool struct {
 	requestedPGs int // highest pg_num that a fault or step has requested; the PGs field keeps the initial value
 }
 
-// poolOf returns the pool of an object. The number in an object's name decides which pool it is in.
+// poolOf returns an object's pool, which is determined by the number in the object's name.
 func (c *Cluster) poolOf(object string) *createdPool {
 	if len(c.pools) == 1 {
 		return &c.pools[0]
@@ -27,7 +27,7 @@ func (c *Cluster) poolOf(object string) *createdPool {
 	return &c.pools[n%len(c.pools)]
 }
 
-// pgCount returns the number of placement groups of all pools.
+// pgCount returns the total number of placement groups in all pools.
 func (c *Cluster) pgCount() int {
 	n := len(c.children())
 	for i := range c.pools {
@@ -70,7 +70,7 @@ func (c *Cluster) makePools() bool {
 	for i := range c.pools {
 		p := &c.pools[i]
 		args := []string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs),
-			"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // confirms a long lease
+			"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // "yes" confirms a long lease
 		if p.Domain != "host" {
 			c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
 			args = append(args, "rule", "by-"+p.Domain)
@@ -106,7 +106,7 @@ func (c *Cluster) minSize(object string) int {
 	return c.cfg.MinSize
 }
 
-// pgName returns the name of a placement group in scenarios, where the first pool has the number 1.
+// pgName returns a placement group's name as written in scenarios, which number pools from 1.
 func (c *Cluster) pgName(id osdmap.PGID) string {
 	n := slices.IndexFunc(c.pools, func(p createdPool) bool { return p.id == id.Pool })
 	return osdmap.PGID{Pool: osdmap.PoolID(n + 1), Seed: id.Seed}.String()

@@ -37,7 +37,7 @@ func (q *queue) push(ev event) {
 	q.siftUp(len(q.heap)-1, ev)
 }
 
-// siftUp inserts an event into the heap at index i, or closer to the top if it comes before the events there.
+// siftUp places ev in the heap, moving up from index i until the heap order is restored.
 func (q *queue) siftUp(i int, ev event) {
 	for i > 0 {
 		up := (i - 1) / 2
@@ -62,7 +62,7 @@ func (q *queue) pop() event {
 	return first
 }
 
-// siftDown inserts an event into the heap at index i, or further down if events there come before it.
+// siftDown places ev in the heap, moving down from index i until the heap order is restored.
 func (q *queue) siftDown(i int, ev event) {
 	n := len(q.heap)
 	for {
@@ -103,7 +103,7 @@ func (q *queue) isFree(at time.Duration) bool {
 	return !slices.ContainsFunc(q.heap, func(ev event) bool { return ev.at == at })
 }
 
-// before reports whether an event comes before another one.
+// before reports whether e runs before other.
 func (e *event) before(other *event) bool {
 	return e.at < other.at || e.at == other.at && e.seq < other.seq
 }

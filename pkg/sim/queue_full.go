@@ -6,16 +6,16 @@ import (
 )
 
 // A send queue fills up when the peer does not read or the network is slow. Messages are then dropped, and calls fail
-// with core.ErrQueueFull. Reserved messages and replies have their own space, and a peer that lets that fill up as well
-// loses its session.
+// with core.ErrQueueFull. Reserved messages and replies have extra queue space; if that fills up too, the session is
+// closed.
 //
 // A full queue is simulated either for individual messages (Config.QueueFull) or for all messages from one node to
 // another over a period (Choke).
 
-// reservedShare is the factor by which reserved messages are less likely than others to find the queue full.
+// reservedShare is how many times less likely a reserved message is to hit a full queue than an ordinary one.
 const reservedShare = 10
 
-// drawQueueFull decides at random whether a message from one node to another finds its queue full.
+// drawQueueFull decides at random whether a message from one node to another hits a full send queue.
 func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool {
 	if c == wire.Heartbeat { // heartbeats are small and have their own sessions
 		return false
@@ -30,7 +30,7 @@ func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool 
 	return share > 0 && w.rand.Chance(share)
 }
 
-// drawSendRefused decides at random whether a message finds its queue full.
+// drawSendRefused decides at random whether a message hits a full send queue.
 func (proc *process) drawSendRefused(e *core.Send) bool {
 	w := proc.n.w
 	return w.drawQueueFull(proc.n, w.nodeOf(e.To.Peer), e.Class, e.Reserved)

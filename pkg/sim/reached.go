@@ -3,7 +3,7 @@ package sim
 import "slices"
 
 // Rare lists rare states of the cores, as counted by core.Rare. A state that no seed reaches is untested, so a seed
-// search should reach all of them. The cores count other states as well, but the list omits the states that a search of
+// search should reach all of them. The cores count other states as well, but the list omits those that a search of
 // about two hundred seeds does not reach.
 var Rare = []string{
 	"osd is marked down while it runs",

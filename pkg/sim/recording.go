@@ -11,7 +11,7 @@ import (
 // frameEvery is the interval between the frames of a recording. It divides a second evenly.
 const frameEvery = 200 * time.Millisecond
 
-// Record makes Finish pass frames to add during the fault phase, for playback in the web UI. Frames after the first
+// Record makes Finish call add with each frame of the fault phase, for playback in the web UI. Frames after the first
 // contain only changes.
 func (r *Running) Record(add func(*view.Frame)) { r.record = add }
 
@@ -30,7 +30,7 @@ func (r *Running) runFaults() {
 	}
 }
 
-// thinner produces frames that omit most of what the previous frame already contained.
+// thinner produces delta frames, which omit most of what the previous frame already contained.
 type thinner struct {
 	*viewer
 	line   uint64            // number of the last log line

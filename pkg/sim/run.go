@@ -23,8 +23,8 @@ type Options struct {
 	Seconds  int      // duration of the fault phase, in virtual seconds
 	Faults   []string // kinds of random faults; if nil, chosen by the seed
 	End      scenario.End
-	// Luck varies the random numbers for links, disks, clocks and daemons without changing the planned faults and
-	// operations.
+	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
+	// planned faults and operations.
 	Luck    uint64
 	Objects int      // number of objects that clients use
 	Strikes []Strike // if not nil, replaces the generated strikes
@@ -34,7 +34,7 @@ type Options struct {
 	Steps  []int
 	Trace  io.Writer // receives a line for each event
 	Detail bool      // include message contents in the lines of Trace
-	// Quiet reports only violations: there is no trace hash, and no story unless the scenario has steps.
+	// Quiet limits the report to violations: there is no trace hash, and no story unless the scenario has steps.
 	Quiet bool
 	// HistoryTimeout limits the time spent checking one object's history; default 10 s.
 	HistoryTimeout time.Duration
@@ -43,7 +43,7 @@ type Options struct {
 	Check time.Duration
 }
 
-// settings returns the settings that the options select.
+// settings resolves the options into the run's settings.
 func (o *Options) settings() settings {
 	if o.Scenario != nil {
 		return scenarioSettings(*o)
@@ -94,7 +94,8 @@ type Report struct {
 	Begun []Op `json:"-"`
 }
 
-// Run executes one run. A panic in a core propagates to the caller, and Running.Last then shows what led up to it.
+// Run executes one simulation. A panic in a core propagates to the caller, and Running.Last then shows what led up to
+// it.
 func Run(o Options) *Report { return NewRunning(o).Finish() }
 
 // Running is a run in progress.
@@ -149,7 +150,7 @@ func (r *Running) begin() *striker {
 	return st
 }
 
-// conclude ends the faults and checks the run. st is the result of begin.
+// conclude ends the faults and checks the run. st is the striker returned by begin.
 func (r *Running) conclude(st *striker) *Report {
 	c := r.c
 	verdict := history.Verdict{}

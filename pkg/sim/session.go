@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These are the sides of a session.
+// The two sides of a session.
 const (
 	dialler  = 0
 	listener = 1
@@ -41,7 +41,7 @@ type pipe struct {
 	event     func()        // deliver as a func value, cached to avoid an allocation per message
 }
 
-// peer returns the other side.
+// peer returns the identity of the process at the other end from side.
 func (s *session) peer(side int) core.Peer {
 	other := s.process[1-side]
 	return core.Peer{Entity: other.n.entity, GID: s.gid[1-side]}
@@ -117,7 +117,7 @@ func (p *pipe) deliver() {
 	p.schedule()
 }
 
-// stop stops the pipe until World.resumePipes. If it stays stopped for too long, the sender closes its end.
+// stop stops the pipe until World.resumePipes. If the pipe stays stopped for too long, the sender closes its end.
 func (p *pipe) stop() {
 	s, w := p.s, p.s.w
 	p.stopped, p.since = true, w.now
@@ -130,7 +130,7 @@ func (p *pipe) stop() {
 	})
 }
 
-// receive handles a message that has arrived at a side.
+// receive handles a message that has arrived at the given side.
 func (s *session) receive(side int, m *message) {
 	proc := s.process[side]
 	switch m.kind {
@@ -190,8 +190,8 @@ func (proc *process) answer(to core.Request, m *message) {
 	c.session.send(listener, m)
 }
 
-// close closes one side's end. The other side notices after receiving some or all of the in-flight messages. peerKnows
-// means that the other side has already closed its end.
+// close closes one side's end. The other side notices after receiving some or all of the in-flight messages. If
+// peerKnows is set, the other side has already closed its end.
 func (s *session) close(side int, peerKnows bool) {
 	if !s.up[side] {
 		return

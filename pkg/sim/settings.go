@@ -50,7 +50,7 @@ func drawSettings(o Options) settings {
 		s.End = o.End
 	}
 	if s.End == scenario.Lost && !s.hasSpareHosts() {
-		if o.End == scenario.Lost && s.Hosts > 1 { // the caller asked for it
+		if o.End == scenario.Lost && s.Hosts > 1 { // the caller asked for an OSD to be lost
 			s.Size = s.Hosts - 1
 			s.MinSize = min(s.MinSize, s.Size)
 			for i := range s.Pools {
@@ -73,7 +73,7 @@ func drawSettings(o Options) settings {
 	if s.MinLog < 1000 {
 		s.PG.DegradedLog = s.MinLog * pick(r, 1, 2, 10)
 	}
-	if r.IntN(3) == 0 { // forget the results of requests quickly
+	if r.IntN(3) == 0 { // expire the records for detecting duplicate requests quickly
 		s.PG.MinDups, s.PG.MaxDups = 3, pick(r, 5, 30)
 	}
 	s.MinMaps = pick(r, 3, 20, 500)
@@ -113,8 +113,8 @@ var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenari
 	return slices.Contains([]string{"balance", "resize"}, k.Name)
 })
 
-// drawFaults picks the fault kinds and their rates. If want is not nil, it supplies the kinds and only the rates are
-// picked.
+// drawFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are
+// random.
 func (s *settings) drawFaults(r *core.Rand, want []string) {
 	// The mean time between two faults of any kind.
 	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second)
@@ -137,8 +137,8 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 	}
 }
 
-// scenarioSettings returns the settings for a scenario. Unset values get the defaults of a new cluster on a quiet
-// network. In swarm mode they are instead generated, as for a run without a scenario.
+// scenarioSettings returns the settings for a scenario. Unset values default to those of a new cluster on a quiet
+// network. In swarm mode they are instead generated from the seed, as for a run without a scenario.
 func scenarioSettings(o Options) settings {
 	given := *o.Scenario
 	if given.Swarm {
@@ -155,7 +155,7 @@ func scenarioSettings(o Options) settings {
 	return s.overridden(&o)
 }
 
-// withoutScenario returns the options without their scenario.
+// withoutScenario returns a copy of the options with Scenario cleared.
 func (o Options) withoutScenario() Options {
 	o.Scenario = nil
 	return o

@@ -34,8 +34,8 @@ type Shrinking struct {
 var ErrNothingWrong = errors.New("nothing is wrong in this run")
 
 // Shrink minimizes a failing run. It passes candidate runs to the try callback in batches of at most jobs. The callback
-// may execute a batch in parallel without affecting the result. After each batch Shrink calls tell, and if tell returns
-// false, it stops and returns the smallest run so far.
+// may execute a batch in parallel without affecting the result. After each batch Shrink calls tell; if that returns
+// false, Shrink stops and returns the smallest run so far.
 func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrinking) bool) (*Shrinking, error) {
 	o.upgrade()
 	s := &Shrinking{Best: o, try: try, progress: tell, jobs: jobs}
@@ -60,7 +60,7 @@ func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrin
 // Events returns the number of steps, strikes and operations of the smallest run.
 func (s *Shrinking) Events() int { return len(s.Best.Steps) + len(s.Best.Strikes) + len(s.Best.Ops) }
 
-// size measures the smallest run, to see whether a round has reduced it.
+// size returns a size metric for the smallest run, used to detect whether a round made progress.
 func (s *Shrinking) size() int { return s.Events() + s.Best.PGs + s.Best.OSDs + s.Best.Mons }
 
 // tryFirst tries the candidates in order, each with several values of Luck, and keeps the first that still fails.
@@ -94,7 +94,7 @@ func (s *Shrinking) complains(r *Report) bool {
 	return r != nil && slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.What == s.What })
 }
 
-// violation returns the violation of the smallest run.
+// violation returns the preserved violation as it occurs in the smallest run so far.
 func (s *Shrinking) violation() *Violation {
 	at := slices.IndexFunc(s.Last.Violations, func(v Violation) bool { return v.What == s.What })
 	return &s.Last.Violations[at]
@@ -121,13 +121,13 @@ func (s *Shrinking) spellOut() {
 		o.Strikes = append(o.Strikes, Strike{Kind: strike.Kind, Number: strike.Number, At: strike.At})
 	}
 	if o.HistoryTimeout == 0 {
-		o.HistoryTimeout = 2 * time.Second // a history that takes longer to check would slow down every further run
+		o.HistoryTimeout = 2 * time.Second // a longer timeout would slow down every subsequent run
 	}
 	s.tryFirst(4, s.cutAfter(o, s.violation().At-r.Began), o)
 	s.oneObject()
 }
 
-// cutAfter returns a run without the events that start after end.
+// cutAfter returns o with all events that start after end removed.
 func (s *Shrinking) cutAfter(o Options, end time.Duration) Options {
 	o.Strikes = slices.DeleteFunc(slices.Clone(o.Strikes), func(e Strike) bool { return e.At > end })
 	o.Ops = slices.DeleteFunc(slices.Clone(o.Ops), func(e Op) bool { return e.At > end })

@@ -77,8 +77,8 @@ func (c *Cluster) pgsIn(span store.Span) []osdmap.PGID {
 	return ids
 }
 
-// holderOf returns the PG under which an OSD keeps the objects of a PG: the PG itself, or an ancestor that has not
-// split yet. spanOf returns the span of the OSD's replica of a PG, if it has one.
+// holderOf returns the PG under which an OSD stores the objects of PG id: either id itself, or an ancestor that has not
+// split yet. spanOf must return the span of the OSD's replica of a PG, if one exists.
 func holderOf(id osdmap.PGID, spanOf func(osdmap.PGID) (store.Span, bool)) (osdmap.PGID, bool) {
 	for at := id; ; at.Seed &^= 1 << (bits.Len32(at.Seed) - 1) {
 		if span, ok := spanOf(at); ok || at.Seed == 0 {
@@ -87,7 +87,7 @@ func holderOf(id osdmap.PGID, spanOf func(osdmap.PGID) (store.Span, bool)) (osdm
 	}
 }
 
-// replicaOf returns the replica in which a running OSD keeps the objects of a PG, or nil.
+// replicaOf returns the replica that holds PG id's objects on a running OSD, or nil.
 func replicaOf(core *osd.Core, id osdmap.PGID) *pg.PG {
 	holder, ok := holderOf(id, func(at osdmap.PGID) (store.Span, bool) {
 		if p := core.PG(at); p != nil {

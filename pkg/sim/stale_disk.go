@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// staleDisk is a clone of an OSD's disk from which a second daemon runs. No data may be lost as long as each PG has at
-// least one other OSD up that had all of its data. Otherwise the PG depends on the stale state and no running OSD has
+// staleDisk is a clone of an OSD's disk, used by a second daemon. No data may be lost as long as, for each PG, at least
+// one other OSD that had all of the PG's data is up. Otherwise the PG depends on the stale state and no running OSD has
 // the later writes, which exceeds the fault budget (protocol 18).
 type staleDisk struct {
 	osd       osdmap.OSDID
@@ -17,7 +17,7 @@ type staleDisk struct {
 	nextState int              // index of the first monitor state not yet checked
 }
 
-// watchStaleDisk records which other OSDs have the data that is supposed to be on an OSD with a stale disk.
+// watchStaleDisk records which other OSDs hold the data that an OSD with a stale disk should have.
 func (c *Cluster) watchStaleDisk(id int) {
 	d := &staleDisk{osd: osdmap.OSDID(id), nextState: len(c.log.states)}
 	for _, pg := range c.allPGs() {

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// takeStep applies a step to the nodes that it selected. It returns a function that undoes the step, or nil.
+// takeStep applies a step to its selected nodes. It returns a function that undoes the step, or nil.
 func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 	if scenario.VerbNamed(s.Do).ByCommand {
 		return st.operate(s, nodes)
@@ -147,7 +147,7 @@ func (c *Cluster) hold(o *Node) {
 	}
 }
 
-// release starts a node that is held.
+// release restarts a node that hold has kept down.
 func (c *Cluster) release(o *Node) {
 	c.held = slices.DeleteFunc(c.held, func(h *Node) bool { return h == o })
 	for _, cl := range c.clients {

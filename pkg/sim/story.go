@@ -45,13 +45,13 @@ type narrator struct {
 	uncleanSince  time.Duration // when PGs became unclean; -1 while all are clean
 	toldWords     []string      // PG states mentioned since all PGs were last clean
 	shares        []Share       // in order of each kind's first occurrence
-	current       int           // 1 + the index in shares of the latest fault; 0 before the first
+	current       int           // 1 + the latest fault's index in shares; 0 before any fault
 	lastLook      time.Duration
 	health        struct {
 		pending  bool
 		codes    []string // nil if there was no reply
 		known    bool
-		claimMet []bool // by claim, whether its health code was reported at the right time
+		claimMet []bool // by claim, whether its health code was reported at the expected time
 	}
 }
 
@@ -228,7 +228,8 @@ func (c *Cluster) narratePGs() {
 	t.inactive, t.lastLook = inactive, now
 }
 
-// newWords appends to fresh each word of a PG state that the story has not mentioned since all PGs were last clean.
+// newWords appends to fresh each component of a PG state that the story has not mentioned since all PGs were last
+// clean.
 func (t *narrator) newWords(fresh []string, state string) []string {
 	for word := range strings.SplitSeq(state, "+") {
 		if slices.Contains([]string{"degraded", "undersized", "remapped", "backfilling", "recovering", "inconsistent", "wait", "laggy"}, word) && !slices.Contains(t.toldWords, word) {

@@ -23,7 +23,7 @@ type Strike struct {
 	fromScenario bool // whether a scenario step triggered it
 }
 
-// String returns the strike in the form that ParseStrike reads, such as isolate/3@2.51s.
+// String formats the strike for ParseStrike, such as isolate/3@2.51s.
 func (s *Strike) String() string { return eventName(s.Kind, s.Number, s.At) }
 
 // id identifies the strike in the trace and names its random generator. If a fault kind has two names, both give the

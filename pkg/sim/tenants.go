@@ -20,8 +20,8 @@ type tenant struct {
 	rand   *core.Rand
 }
 
-// grantedCaps is one grant of caps to a tenant. As far as the monitors are concerned, it can be in force only between
-// the times in its begin and ended fields.
+// grantedCaps is one grant of caps to a tenant. From the monitors' point of view, the grant can be in force only
+// between begin and ended.
 type grantedCaps struct {
 	*caps.Caps
 	begin, ended time.Duration // ended is 0 for the latest grant
@@ -30,7 +30,7 @@ type grantedCaps struct {
 // hasKeys reports whether the cluster requires authentication.
 func (c *Cluster) hasKeys() bool { return c.cfg.Workload.Tenants > 0 }
 
-// secretOf returns the key of an entity as text. The second half of the key is the public key.
+// secretOf returns an entity's key as text, and its public key, which is the second half of the key.
 func (c *Cluster) secretOf(entity string) (text string, public wire.PublicKey) {
 	r := core.RandFor(c.cfg.Seed, "key/"+entity)
 	var b [64]byte

@@ -28,7 +28,8 @@ func (c *Cluster) startSteps(st *striker) {
 	c.timeline.scheduleNext()
 }
 
-// judgeUntaken reports a step that was never taken, because its time or condition did not come.
+// judgeUntaken reports a violation if a step was never executed because its time never came or its condition never
+// held.
 func (t *timeline) judgeUntaken() {
 	if t != nil && t.taken < len(t.c.cfg.Steps) {
 		s := &t.c.cfg.Steps[t.taken]
@@ -47,7 +48,7 @@ func (t *timeline) scheduleNext() {
 	switch {
 	case s.When != nil:
 		t.await(s.When, s.Patience(), take, t.unlessReplanned(func() {
-			t.taken = len(t.c.cfg.Steps) // do not also report the steps after it
+			t.taken = len(t.c.cfg.Steps) // avoid reporting the later steps as well
 			t.c.violation("not as expected", "step "+s.String()+": its condition did not hold within "+s.Patience().String()+": "+s.When.String())
 		}))
 	case s.At > 0:
@@ -67,8 +68,8 @@ func (t *timeline) unlessReplanned(do func()) func() {
 	}
 }
 
-// await invokes the then callback as soon as a condition holds, or the late callback if the condition does not hold
-// within the patience timeout. If patience is 0, it waits until the faults end.
+// await calls then as soon as the condition holds, or late if patience elapses first. If patience is 0, it waits until
+// the faults end.
 func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then, late func()) {
 	c := t.c
 	end := c.w.now + patience
@@ -87,7 +88,7 @@ func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then,
 	look()
 }
 
-// takeStep takes a step, then schedules its undo and the next step.
+// takeStep executes a step, then schedules its undo and the next step.
 func (t *timeline) takeStep(s *scenario.Step) {
 	if t.striker.faultsEnded {
 		return

@@ -128,7 +128,7 @@ func (t *trace) sum() string {
 	return hex.EncodeToString(t.hash.Sum(nil))
 }
 
-// newest returns the newest n lines, or fewer if fewer are kept.
+// newest returns up to n of the most recent lines.
 func (t *trace) newest(n uint64) []string {
 	if t == nil {
 		return nil

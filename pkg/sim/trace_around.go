@@ -58,7 +58,7 @@ func (a *around) matters(line []byte) bool {
 	return true
 }
 
-// timeOf returns the time of a line's event.
+// timeOf returns the timestamp of a trace line.
 func timeOf(line []byte) time.Duration {
 	var us int64
 	for _, c := range bytes.TrimPrefix(line, []byte(`{"t":`)) {

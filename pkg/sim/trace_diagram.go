@@ -42,7 +42,7 @@ type traceLine struct {
 	Error   string
 }
 
-// Write takes one line of the trace.
+// Write consumes one trace line.
 func (d *Diagram) Write(line []byte) (int, error) {
 	at := timeOf(line)
 	if d.To > 0 && at > d.To || bytes.Contains(line, []byte(`"event":"step",`)) {
@@ -148,7 +148,7 @@ func (d *Diagram) lanes() []string {
 	return all
 }
 
-// rank returns the position of a node's kind among the lanes, or -1 if it has no lane.
+// rank returns the sort key for a node's lane, based on its kind, or -1 if the node has no lane.
 func rank(name string) int {
 	for i, kind := range []string{"client.", "mon.", "osd."} {
 		if strings.HasPrefix(name, kind) {

@@ -31,7 +31,7 @@ text{fill:#222}.t{fill:#888;text-anchor:end}.h{font-weight:bold;text-anchor:midd
 `
 
 // picture draws a diagram as SVG, with one lane per node and time running downward. Each event gets its own row, so a
-// busy moment has enough room and an idle second takes none. An arrow starts at the height of its message's send time.
+// busy moment has enough room and an idle second takes none. Each arrow starts at its message's send time.
 type picture struct {
 	strings.Builder
 	lanes []string
@@ -118,7 +118,7 @@ func (p *picture) event(row int, e *traceLine) {
 	}
 }
 
-// arrow draws a message from its sender to its receiver. It starts at the send time.
+// arrow draws a message as an arrow from sender to receiver, starting at the send time.
 func (p *picture) arrow(y int, e *traceLine) {
 	from, to := p.x(p.lane(e.Peer)), p.x(p.lane(e.Node))
 	sent := min(y-2, p.y(e.Sent))

@@ -20,7 +20,7 @@ type Config struct {
 	Latency        time.Duration // minimum message latency; default 50 µs
 	Jitter         time.Duration // maximum random addition to Latency; default 200 µs
 	SlowMessages   int           // messages per million that take up to a hundred times as long
-	QueueFull      int           // sends per million that find their queue full
+	QueueFull      int           // sends per million that hit a full queue
 	HintLoss       int           // hints per million that are lost
 	Commit         time.Duration // minimum disk commit latency; default 300 µs
 	DriftPPM       int           // maximum clock drift, in parts per million
@@ -119,7 +119,7 @@ func (w *World) Run(until time.Duration) {
 // Stop makes Run return after the current event.
 func (w *World) Stop() { w.stopped = true }
 
-// Note adds a line to the trace that reports a fault, an operation or a violation, and calls onNote.
+// Note records a fault, an operation or a violation in the trace, and calls onNote.
 func (w *World) Note(node, what, text string) {
 	t := w.trace.begin(w.now, node, what)
 	if text != "" {

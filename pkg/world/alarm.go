@@ -17,8 +17,8 @@ type alarm struct {
 }
 
 // newAlarm returns an alarm that calls ring, which must not block. Only the loop may use the alarm. If cheap is false,
-// the alarm uses package time. That suits clients, because a process may have thousands of them, and tests that have
-// their own clock.
+// the alarm uses a time.Timer instead of a timerfd. That suits clients, of which a process may have thousands, and
+// tests with a fake clock.
 func newAlarm(ring func(), cheap bool) *alarm {
 	a := new(alarm)
 	a.rung.Store(true)
@@ -35,8 +35,8 @@ func newAlarm(ring func(), cheap bool) *alarm {
 	return a
 }
 
-// set makes the alarm fire at the given time. The alarm may also fire early, which saves a system call when the loop
-// waits again for the same time, which it usually does.
+// set makes the alarm fire no later than the given time. Allowing it to fire early saves a system call in the common
+// case where the loop waits for the same deadline again.
 func (a *alarm) set(at, now time.Duration) {
 	if !a.rung.Load() && a.at <= at {
 		return

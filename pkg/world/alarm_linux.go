@@ -14,7 +14,7 @@ type timerFile struct {
 	done chan struct{} // closed when watch has returned
 }
 
-// openTimerFile returns nil if the kernel does not allow timerfds.
+// openTimerFile creates a timerfd that calls ring when it fires. It returns nil if timerfds are unavailable.
 func openTimerFile(ring func()) *timerFile {
 	fd, _, errno := syscall.Syscall(syscall.SYS_TIMERFD_CREATE, clockBoottime, syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if errno != 0 {
@@ -33,10 +33,10 @@ func openTimerFile(ring func()) *timerFile {
 	return t
 }
 
-// watch calls ring each time that the file becomes readable, until the file is closed.
+// watch calls ring whenever the file becomes readable, until the file is closed.
 func (t *timerFile) watch(file syscall.RawConn, ring func()) {
 	defer close(t.done)
-	var fired [8]byte // how often the timer has fired since it was set or read
+	var fired [8]byte // number of expirations since the timer was last set or read
 	read := func(fd uintptr) (done bool) {
 		_, _, errno := syscall.RawSyscall(syscall.SYS_READ, fd, uintptr(unsafe.Pointer(&fired)), uintptr(len(fired)))
 		return errno == 0
@@ -46,7 +46,7 @@ func (t *timerFile) watch(file syscall.RawConn, ring func()) {
 	}
 }
 
-// set makes the file readable after a duration, which must not be 0.
+// set arms the timer to fire after the given duration, which must not be 0.
 func (t *timerFile) set(in time.Duration) {
 	spec := [2]syscall.Timespec{1: syscall.NsecToTimespec(int64(in))} // interval and initial expiration
 	// Use RawSyscall, because an ordinary system call would wake the runtime's monitoring thread.

@@ -46,7 +46,7 @@ func NewAuth(e *auth.Entry, find func() (*auth.Entry, error)) *Auth {
 	return a
 }
 
-// identity authenticates a world's core to its peers, and reports their authenticated identities.
+// identity authenticates a world's core to its peers, and tells the core who those peers are.
 type identity struct {
 	*Auth
 	w       *World
@@ -79,7 +79,7 @@ func (id *identity) gid() wire.GID {
 	return id.w.cfg.GID
 }
 
-// party returns the messenger's part of the identity.
+// party returns the identity as a messenger.Party.
 func (id *identity) party() *messenger.Party {
 	return &messenger.Party{
 		Key: id.Key, Salt: id.salt, Cluster: id.Cluster,
@@ -99,7 +99,7 @@ func (id *identity) insists(peer wire.Entity) bool {
 	return id.daemons.Load()
 }
 
-// demands reports whether peers of a kind must authenticate to open a session of a class here.
+// demands reports whether peers of kind k must authenticate to open a session of class c with this process.
 func (id *identity) demands(k wire.Kind, c wire.Class) bool {
 	d := id.demand.Load()
 	switch k {

@@ -11,7 +11,7 @@ var started = time.Now()
 
 func sinceStart() time.Duration { return time.Since(started) }
 
-// clock provides a core's time. Its monotonic part never decreases.
+// clock supplies the time to a core. Its monotonic reading never decreases.
 type clock struct {
 	read func() time.Duration // the monotonic clock
 	last time.Duration        // the newest monotonic reading

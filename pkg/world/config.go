@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes how a world's core identifies itself to its peers, and holds the resources that the core uses. A
-// numeric field left at zero gets its default.
+// Config describes how a world's core identifies itself to its peers, and holds the resources that the core uses.
+// Numeric fields left at zero take their defaults.
 type Config struct {
 	Entity wire.Entity
 	// GID is the gid of the first incarnation. If it is 0, New generates one. For a client with a key, the gid is
@@ -45,19 +45,19 @@ type Config struct {
 	Readers int           // number of concurrent reads of the store; default 4
 	Goodbye time.Duration // how long the core may take to stop once Run's context is done; default 5 s
 
-	// Log opens this monitor's member of the replicated log, and is called by New. It is nil if there is no log.
-	// LogDests returns the monitors' endpoints from the replicated state, because Monitors comes from the cluster file,
-	// which may be out of date.
+	// Log is called by New to open this monitor's member of the replicated log; it is nil if there is no log. LogDests
+	// extracts the monitors' endpoints from the replicated state. It is needed because Monitors comes from the cluster
+	// file, which may be out of date.
 	Log      func(LogEnv) (LogMember, error)
 	LogDests func(core.State) []core.Dest
 
 	Ready func() // optional; called once, on the loop, when the core is ready
-	// Other is called on the loop, in order, with the effects that package core does not define. It must not block.
+	// Other is called on the loop, in order, for each effect that package core does not define. It must not block.
 	Other func(core.Effect)
 
-	// Memory is how many bytes an OSD may hold at a time: messages that it has received, and data in flight to its
-	// peers. The default is 128 MiB. At the limit, further messages wait at their senders and further data stays in the
-	// store. For monitors and clients only Limits applies.
+	// Memory limits the bytes that an OSD holds for received messages and for data in flight to its peers. The default
+	// is 128 MiB. At the limit, further messages wait at their senders and further data stays in the store. For
+	// monitors and clients only Limits applies.
 	Memory int64
 
 	Limits   messenger.Limits
@@ -68,7 +68,7 @@ type Config struct {
 	Poison   bool                 // for tests: see messenger.Config
 }
 
-// Validate returns an error that lists everything that is wrong with the Config.
+// Validate returns an error listing every problem with the Config.
 func (c *Config) Validate() error {
 	var errs []error
 	wrong := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
@@ -110,8 +110,8 @@ func (c *Config) setDefaults() {
 	}
 }
 
-// split splits the name of an endpoint, such as public.control, into the name of its network and the name that the
-// messenger uses. The network is empty if the daemon has only one network.
+// split splits an endpoint name, such as public.control, into a network name and the messenger's name for the endpoint.
+// The network is empty if the daemon has only one.
 func split(name string) (network, inner string) {
 	if network, inner, ok := strings.Cut(name, "."); ok {
 		return network, inner

@@ -54,10 +54,10 @@ func LoginKeyring(fsid osdmap.UUID, name string) string {
 // NoKeyError is returned by Find if no keyring contains the entity.
 type NoKeyError struct {
 	Name  string
-	Tried []error // what was wrong with each file
+	Tried []error // why each file could not be used
 }
 
-// Error names the entity and each file.
+// Error names the entity and each file that was tried.
 func (e *NoKeyError) Error() string {
 	if len(e.Tried) == 0 {
 		return fmt.Sprintf("there is no key for %s", e.Name)
@@ -65,7 +65,7 @@ func (e *NoKeyError) Error() string {
 	return fmt.Sprintf("there is no key for %s: %s", e.Name, joinErrors(e.Tried))
 }
 
-// Unwrap returns what was wrong with each file.
+// Unwrap returns the per-file errors.
 func (e *NoKeyError) Unwrap() []error { return e.Tried }
 
 func joinErrors(errs []error) string {
@@ -76,8 +76,8 @@ func joinErrors(errs []error) string {
 	return strings.Join(texts, "; ")
 }
 
-// Find returns an entity's section from the first keyring that has it. If there is none, the error is a *NoKeyError. A
-// keyring that cannot be parsed gives a different error.
+// Find returns an entity's section from the first keyring that has it. If there is none, the error is a *NoKeyError. An
+// unparsable keyring results in a different error.
 func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 	if k.Ring != nil {
 		if e, ok := k.Ring.Entry(name); ok {
@@ -111,9 +111,9 @@ func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 	return nil, missing
 }
 
-// ClusterKeys returns the public keys with which an entity authenticates the monitors. They are in the entity's
-// section, which need not contain a key. If there is no such section, the keys in client.admin's section are used,
-// because both entities belong to the same cluster file.
+// ClusterKeys returns the public keys that an entity uses to authenticate the monitors. They come from the entity's
+// keyring section, which need not contain a key of its own. If there is no such section, client.admin's section is
+// used, because both entities belong to the same cluster file.
 func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	var first error
 	for _, entity := range []string{name, auth.AdminName} {
@@ -132,8 +132,8 @@ func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", name, first)
 }
 
-// OnlyClient returns the name of the only client in the keyring file that the user has selected, without the "client."
-// prefix. It returns "" if no keyring file is selected or the file contains several clients.
+// OnlyClient returns the name, without the "client." prefix, of the sole client in the user's selected keyring file. It
+// returns "" if no keyring file is selected or the file contains several clients.
 func (k *Keyrings) OnlyClient() string {
 	if k.Path == "" {
 		return ""
@@ -158,7 +158,7 @@ func (k *Keyrings) NameOr(name string) string {
 	return strings.TrimPrefix(auth.AdminName, "client.")
 }
 
-// Files returns the files that may contain the key of an entity, whether they exist or not.
+// Files returns the candidate keyring files for an entity, whether or not they exist.
 func (k *Keyrings) Files(name string) []string {
 	if k.Path != "" {
 		if info, err := os.Stat(k.Path); err != nil || !info.IsDir() {

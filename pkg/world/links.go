@@ -87,8 +87,7 @@ func controlAddr(endpoint string) []osdmap.Addr {
 	return []osdmap.Addr{{Name: wire.Control.String(), Addr: endpoint}}
 }
 
-// findAddr returns the endpoint of a class on a network, such as the one named public.control. It returns "" if there
-// is none.
+// findAddr returns the endpoint for the given network and class, such as public.control, or "" if there is none.
 func findAddr(addrs []osdmap.Addr, network string, c wire.Class) string {
 	name := c.String()
 	for _, a := range addrs {

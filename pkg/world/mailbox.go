@@ -19,10 +19,11 @@ type mailbox struct {
 	in   core.Inbox
 	held map[core.Request]*messenger.Message // received messages that the core has not processed yet
 	last core.Request                        // number of the newest message
-	mark core.Request                        // value of the last field when takeStanding was most recently called
+	mark core.Request                        // b.last as of the previous call to takeStanding
 }
 
-// oneWay is the flag set in the number of a message that expects no reply. Such numbers are never passed to the core.
+// oneWay is a flag bit that marks the core.Request number of a one-way message. Such numbers are never passed to the
+// core.
 const oneWay core.Request = 1 << 63
 
 func newMailbox() *mailbox {
@@ -37,7 +38,7 @@ func (b *mailbox) put(ev core.Event) {
 	b.wakeLoop()
 }
 
-// receive queues a message for the core, and keeps the messenger's message until it is released or replied to.
+// receive queues r for the core, and holds on to the underlying message m until it is released or replied to.
 func (b *mailbox) receive(r core.Received, m *messenger.Message) {
 	b.mu.Lock()
 	b.last++
@@ -59,7 +60,7 @@ func (b *mailbox) wakeLoop() {
 	}
 }
 
-// take appends the events of the next turn to dst.
+// take appends the next turn's events to dst.
 func (b *mailbox) take(dst []core.Event) []core.Event {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,7 +77,7 @@ func (b *mailbox) takeMessage(r core.Request) *messenger.Message {
 	return m
 }
 
-// stats returns the number of waiting events, and of requests that the core has not completed.
+// stats returns the number of queued events and the number of requests that the core has not completed.
 func (b *mailbox) stats() (waiting, requests int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -88,7 +89,7 @@ func (b *mailbox) stats() (waiting, requests int) {
 	return b.in.Len(), requests
 }
 
-// open returns the requests that the core has not completed, in the order in which they arrived.
+// open returns the requests that the core has not completed, in arrival order.
 func (b *mailbox) open() []Request {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -101,8 +102,7 @@ func (b *mailbox) open() []Request {
 	return all
 }
 
-// takeStanding returns, by session, the outstanding data-class requests that were already outstanding at the previous
-// call.
+// takeStanding returns, by session, the data-class requests that have been outstanding since before the previous call.
 func (b *mailbox) takeStanding() map[*messenger.Session][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

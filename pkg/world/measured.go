@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// measured tracks the effects that the core has asked to time. Usually there are none, in which case the end method
-// costs one atomic load.
+// measured tracks the effects that the core has asked to time. Usually there are none, in which case calling end costs
+// one atomic load.
 type measured struct {
 	count atomic.Int32 // length of began
 

@@ -20,29 +20,28 @@ import (
 // A write in flight from the primary to the replicas still uses the memory of the client's message, and is not counted
 // again.
 
-// limits returns the limits of the messengers. In an OSD, each peer may use only a share of the memory for messages in
-// flight.
+// limits returns the messenger limits. In an OSD, each peer may use only a share of the memory for in-flight messages.
 func (w *World) limits() messenger.Limits {
 	l := w.cfg.Limits
 	if w.messageMemory == nil {
 		return l
 	}
 	if data := &l.Class[wire.Data]; data.Window == 0 && data.Reserve == 0 {
-		const more = 4 << 20 // with space for only one maximum-size message, every release would send a Credit
+		const more = 4 << 20 // if the window fit only one maximum-size message, every release would send a Credit
 		data.Window = max(wire.MaxDataFrame+more, int(w.cfg.Memory/8))
 		data.Reserve = max(wire.MaxDataFrame, int(w.cfg.Memory/8))
 	}
 	return l
 }
 
-// dataEffect is an effect whose bulk data uses the memory of a read. free releases that memory.
+// dataEffect is an effect whose bulk data is held in a read's memory. free releases that memory.
 type dataEffect struct {
 	core.Effect
 	free func()
 }
 
-// stepRead passes the result of a read to the core. The memory of the read is released once the messages that the core
-// sends in response have gone out. Memory that these messages do not use is released immediately.
+// stepRead passes the result of a read to the core. The read's memory is released once the resulting messages have been
+// sent. Memory that these messages do not use is released immediately.
 func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	from := len(l.effects)
 	l.effects = append(l.effects, l.core.Step(now, ev)...)
@@ -79,8 +78,8 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	l.readers.release(taken, left)
 }
 
-// onlyUser returns the index of the single reply that uses the memory of a client's read, or -1 if there is not exactly
-// one such reply. The core sends such data once and does not keep it.
+// onlyUser returns the index of the reply that references a client read's memory, or -1 unless there is exactly one
+// such reply. The core sends such data once and does not retain it.
 func onlyUser(effects []core.Effect, memory []byte) int {
 	found := -1
 	for i, e := range effects {
@@ -130,8 +129,8 @@ const (
 	starvingAfter  = time.Second // disconnect a slow client once client reads have waited this long for memory
 )
 
-// evictSlowClient disconnects a client that is not accepting the data that it asked for, if other clients' reads are
-// waiting for memory.
+// evictSlowClient disconnects a client that is not consuming its read replies while other clients' reads are waiting
+// for memory.
 func (w *World) evictSlowClient() {
 	if w.readers == nil || !w.readers.starving(starvingAfter) {
 		return

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monAddrs tracks the addresses at which a monitor may find the other monitors. Its sources may disagree: the cluster
-// file may be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor
+// monAddrs tracks a monitor's candidate addresses for the other monitors. The sources may disagree: the cluster file
+// may be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor
 // therefore tries the addresses of each source in turn, and keeps using one that responds.
 type monAddrs struct {
 	mu sync.Mutex
@@ -34,7 +34,7 @@ func newMonAddrs(file []core.Dest) *monAddrs {
 	return a
 }
 
-// entry returns the entry of a monitor, and creates it if necessary.
+// entry returns a monitor's entry, creating it if necessary.
 func (a *monAddrs) entry(e wire.Entity) *knownAddrs {
 	k := a.by[e]
 	if k == nil {
@@ -44,7 +44,7 @@ func (a *monAddrs) entry(e wire.Entity) *knownAddrs {
 	return k
 }
 
-// setAgreed stores the addresses of a newer replicated state.
+// setAgreed updates the addresses from a newer replicated state.
 func (a *monAddrs) setAgreed(dests []core.Dest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -72,8 +72,8 @@ func (a *monAddrs) current(d core.Dest) core.Dest {
 	return d
 }
 
-// switchFrom switches to the next address of a monitor that did not respond at d. It does nothing if another address is
-// already in use.
+// switchFrom moves on to a monitor's next address after a call to d got no response. It does nothing if another address
+// is already in use.
 func (a *monAddrs) switchFrom(d core.Dest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -99,7 +99,7 @@ func (k *knownAddrs) all() (all []core.Dest) {
 
 func (k *knownAddrs) isInUse(d core.Dest) bool { return findAddr(d.Addrs, "", wire.Control) == k.inUse }
 
-// choose returns the addresses to use. It stores the choice, so that a newer list does not replace an address that
+// choose returns the addresses to use. It remembers the choice, so that a newer list does not replace an address that
 // works.
 func (k *knownAddrs) choose() core.Dest {
 	all := k.all()
@@ -111,7 +111,7 @@ func (k *knownAddrs) choose() core.Dest {
 	return all[i]
 }
 
-// locate returns a monitor's destination with the addresses at which it responds. Only monitors track these addresses;
+// locate returns d updated with the addresses currently in use for that monitor. Only monitors track these addresses;
 // in other processes d is returned unchanged.
 func (w *World) locate(d core.Dest) core.Dest {
 	if w.log == nil || d.Entity.Kind() != wire.Mon {
@@ -120,7 +120,7 @@ func (w *World) locate(d core.Dest) core.Dest {
 	return w.log.mons.current(d)
 }
 
-// noteResult switches to another address of a monitor if a call to it got no reply.
+// noteResult switches to a monitor's next address if a call to that monitor got no reply.
 func (w *World) noteResult(d core.Dest, err error) {
 	if _, answered := err.(*messenger.Refusal); w.log != nil && err != nil && !answered {
 		w.log.mons.switchFrom(d)

@@ -21,7 +21,7 @@ func (r *run) subscribe() {
 	r.subscriptions = next
 }
 
-// publishers returns the monitors to subscribe to, by their names and endpoints. A daemon subscribes to each monitor. A
+// publishers returns the monitors to subscribe to, keyed by name and endpoint. A daemon subscribes to each monitor. A
 // client subscribes to one monitor at a time, because there may be thousands of clients. A client asks for newer maps
 // itself when an operation makes no progress.
 func (r *run) publishers() map[string][]messenger.Peer {
@@ -46,7 +46,7 @@ func (r *run) publishers() map[string][]messenger.Peer {
 	return all
 }
 
-// newMonmap stores a newer list of monitors from the core, and passes it on.
+// newMonmap applies a newer monmap from the core, and passes it to Config.Monmap.
 func (l *loop) newMonmap(e core.NewMonmap) {
 	mons := core.MonDests(&e.Monmap)
 	if l.cfg.Monitors = mons; l.identity != nil {

@@ -15,7 +15,7 @@ import (
 // NewKeys describes the keyring files of a new cluster. The monitors' keyring contains all keys, so the other files can
 // be derived from it.
 type NewKeys struct {
-	Cluster string // path of the cluster file, whose name is the prefix of the keyring file names
+	Cluster string // path of the cluster file; keyring file names are derived from it
 	// Dir is the directory for the keyrings of the monitors and of client.admin. It defaults to the cluster file's
 	// directory.
 	Dir      string
@@ -23,7 +23,7 @@ type NewKeys struct {
 	Keep     bool              // tolerate existing files, so that an interrupted Write can be completed
 }
 
-// KeyNames are the sections for which Write creates files.
+// KeyNames lists the keyring sections for which Write creates files.
 var KeyNames = []string{auth.MonName, auth.AdminName, auth.BootstrapName}
 
 // Files returns the paths of the keyring files, by the names in KeyNames.
@@ -33,7 +33,7 @@ func (n *NewKeys) Files() map[string]string {
 	return map[string]string{
 		auth.MonName:       KeyringOf(secret, auth.MonName),
 		auth.AdminName:     KeyringOf(secret, auth.AdminName),
-		auth.BootstrapName: KeyringOf(n.Cluster, auth.BootstrapName), // OSD hosts may have this key, but no other one
+		auth.BootstrapName: KeyringOf(n.Cluster, auth.BootstrapName), // the only key that OSD hosts may hold
 	}
 }
 

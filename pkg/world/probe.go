@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// timeoutExplainer returns a function that corrects the error of a ping that is about to be sent. A ping on a class
-// that carries data may wait behind many megabytes, or until the peer has memory to read more. No packets are lost in
-// that case, so the function replaces a timeout with core.ErrBusy or core.ErrStill.
+// timeoutExplainer returns a function that refines the timeout error of a ping about to be sent. On a class that
+// carries data, a ping may be queued behind many megabytes, or wait until the peer has memory to read more. No packets
+// are lost in that case, so the function replaces the timeout with core.ErrBusy or core.ErrStill.
 func timeoutExplainer(l *messenger.Link) func(error) error {
 	before, began := l.Session(), l.Session().Transit()
 	return func(err error) error {

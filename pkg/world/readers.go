@@ -11,7 +11,8 @@ import (
 )
 
 // readers runs store reads off the loop, a few at a time, in request order. The data that they read occupies memory
-// until it has been sent, and that memory is limited. A read that cannot get its memory is retried once enough is free.
+// until it has been sent, and that memory is limited. A read that would exceed the limit is retried once enough memory
+// is free.
 type readers struct {
 	w      *World
 	store  store.Reader
@@ -29,7 +30,7 @@ type readers struct {
 // reading is a queued read.
 type reading struct {
 	core.Read
-	order uint64    // position in the order of all reads
+	order uint64    // sequence number among all reads
 	needs int       // bytes needed, known after an attempt that ran out of memory; 0 before any attempt
 	since time.Time // when it started waiting for memory
 }
@@ -83,7 +84,7 @@ func (r *readers) run(wg *sync.WaitGroup) {
 	}
 }
 
-// read runs a read. If there is not enough memory it queues the read again.
+// read executes a read, and requeues it if there is not enough memory.
 func (r *readers) read(e reading) {
 	m := &meteredReader{Reader: r.store, r: r, readMemory: readMemory{budget: r.budgetOf(&e.Read), bytes: e.needs}, left: e.needs}
 	result := e.Do(m)
@@ -110,7 +111,7 @@ func (r *readers) read(e reading) {
 	r.w.box.put(core.ReadDone{Token: e.Token, Result: result, Took: r.w.measured.end(e.Token, r.w.cfg.Clock)})
 }
 
-// takeNext removes and returns the first read that may run. It waits for one if necessary.
+// takeNext dequeues the first runnable read, blocking until there is one.
 func (r *readers) takeNext() (reading, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,8 +127,7 @@ func (r *readers) takeNext() (reading, bool) {
 	return reading{}, false
 }
 
-// first returns the index of the first read that may run, or -1. Reads that wait for memory get it
-// in order.
+// first returns the index of the first runnable read, or -1. Memory is granted to waiting reads in FIFO order.
 func (r *readers) first() int {
 	var full [2]bool
 	for i := range r.queue {
@@ -147,7 +147,7 @@ func (r *readers) first() int {
 	return -1
 }
 
-// waits reports whether a read of this budget is waiting for memory. r.mu must be held.
+// waits reports whether any read is waiting for memory from budget l. r.mu must be held.
 func (r *readers) waits(l *readBudget) bool {
 	return slices.ContainsFunc(r.queue, func(e reading) bool { return e.needs > 0 && r.budgetOf(&e.Read) == l })
 }
@@ -186,7 +186,7 @@ func (r *readers) releaseLocked(l *readMemory, n int) {
 	r.more.Broadcast()
 }
 
-// used returns how many bytes all reads use.
+// used returns the total bytes held by reads.
 func (r *readers) used() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -205,16 +205,16 @@ type meteredReader struct {
 	store.Reader
 	r *readers
 	readMemory
-	left     int // bytes of readMemory that are not used yet
-	returned int // bytes that were returned
+	left     int // reserved bytes not used yet
+	returned int // bytes returned so far
 	lacking  int // bytes that did not fit in memory; if nonzero, the read's result is invalid
 }
 
-// fewBytes is the number of bytes that a read always gets, without waiting for memory.
+// fewBytes is the number of bytes that a read may always use without waiting for memory.
 const fewBytes = 64 << 10
 
 func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
-	if n > fewBytes { // most readers ask for more than the object contains
+	if n > fewBytes { // most callers ask for more than the object contains
 		info, err := m.Reader.Stat(k)
 		if err != nil {
 			return dst, store.Info{}, err
@@ -237,7 +237,7 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, nil
 }
 
-// take reserves memory for n bytes, and reports whether it could.
+// take tries to reserve n bytes of memory, and reports whether it succeeded.
 func (m *meteredReader) take(n int) bool {
 	m.r.mu.Lock()
 	defer m.r.mu.Unlock()

@@ -30,7 +30,7 @@ type replog struct {
 	closed bool // no further calls are served
 }
 
-// LogMember is a member of a replicated log: consensus.Node is one.
+// LogMember is a member of a replicated log, such as a consensus.Node.
 type LogMember interface {
 	Do(core.Effect)                // executes an effect that concerns the log
 	Run(ctx context.Context) error // runs until ctx is done or the disk fails
@@ -38,7 +38,7 @@ type LogMember interface {
 	Close() error // releases the data directory; may be called more than once
 }
 
-// LogEnv provides a member of the log with its connection to the other members and to the core.
+// LogEnv connects a log member to the other members and to the core.
 type LogEnv struct {
 	Call    func(ctx context.Context, to core.Member, c wire.Class, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error)
 	Deliver func(core.Event)
@@ -141,7 +141,7 @@ func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.
 	return reply, a.TakeBulk(), nil
 }
 
-// serve replies to another member's call, which may have to wait for the disk.
+// serve handles another member's call. The reply may have to wait for the disk.
 func (l *replog) serve(m *messenger.Message, call *wire.LogCall) {
 	if err := l.checkFeatures(m, call); err != nil {
 		m.Fail(err)

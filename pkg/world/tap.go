@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// readTap returns the messages that an effect requests.
+// readTap executes a core.Tap effect, returning the captured messages that it selects.
 func (w *World) readTap(e *core.Tap) core.Answered {
 	from, filter, err := tapFilter(e.Args)
 	if err != nil {

@@ -77,7 +77,7 @@ func (c *conn) exchangePatterns(deadline time.Time) (messenger.Pattern, error) {
 	}
 }
 
-// fits reports whether two patterns can talk to each other.
+// fits reports whether two socket patterns are compatible.
 func fits(a, b messenger.Pattern) bool {
 	switch a {
 	case messenger.Dealer, messenger.Sub, messenger.Push:
@@ -89,7 +89,7 @@ func fits(a, b messenger.Pattern) bool {
 // Read reads what the peer wrote. It returns io.EOF when the peer has closed and everything was read.
 func (c *conn) Read(p []byte) (int, error) { return c.in.read(p) }
 
-// Writev writes as many bytes as the pipe has space for. It returns syscall.EPIPE if the peer has closed.
+// Writev writes as many bytes as fit in the pipe. It returns syscall.EPIPE if the peer has closed.
 func (c *conn) Writev(bufs [][]byte, wait bool) (int, error) { return c.out.write(bufs, wait) }
 
 // Close closes the connection in both directions.

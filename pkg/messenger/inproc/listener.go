@@ -47,7 +47,7 @@ func (l *listener) Accept() (messenger.Conn, error) {
 	}
 }
 
-// offer passes the far end of a new connection to Accept.
+// offer passes the accepting end of a new connection to Accept.
 func (l *listener) offer(ctx context.Context, near, far *conn) error {
 	if l.isClosed() {
 		return syscall.ECONNREFUSED
@@ -59,7 +59,7 @@ func (l *listener) offer(ctx context.Context, near, far *conn) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if l.isClosed() { // Close may have emptied the backlog before this connection was in it
+	if l.isClosed() { // Close may have drained the backlog before this connection was added
 		near.Close()
 		return syscall.ECONNREFUSED
 	}

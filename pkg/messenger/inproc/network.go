@@ -16,7 +16,7 @@ type network struct {
 	mu        sync.Mutex
 	listeners map[string]*listener
 	made      int // number of names generated so far
-	dialled   int // number of connections so far; it makes their addresses unique
+	dialled   int // number of connections so far, used to make their addresses unique
 }
 
 // New returns a network without listeners.
@@ -46,7 +46,7 @@ func (n *network) Listen(endpoint string, p messenger.Pattern) (messenger.Listen
 	return l, nil
 }
 
-// free returns a name that no listener has.
+// free returns an unused listener name.
 func (n *network) free() string {
 	for {
 		n.made++

@@ -33,7 +33,7 @@ func newPipe() *pipe {
 	return &pipe{writing: r, reading: r, readable: newSignal(), writable: newSignal()}
 }
 
-// read waits until there are bytes, and reads some.
+// read blocks until data is available, and then reads up to len(b) bytes.
 func (p *pipe) read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
@@ -54,8 +54,7 @@ func (p *pipe) read(b []byte) (int, error) {
 	}
 }
 
-// take reads from the first ring that has bytes. It drops the earlier rings, which are empty and no longer used by the
-// writer.
+// take reads from the oldest non-empty ring, discarding earlier rings that the writer has left.
 func (p *pipe) take(b []byte) int {
 	for {
 		next := p.reading.next.Load() // read this first: if it is set, nothing more is written to this ring

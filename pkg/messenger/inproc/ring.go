@@ -3,7 +3,7 @@ package inproc
 import "sync/atomic"
 
 // ring is a buffer that one goroutine writes and another one reads. written and taken are running byte totals. Each
-// goroutine advances its total only after it has copied the bytes, so the other one never uses them too early.
+// goroutine advances its total only after it has copied the bytes, so the other goroutine never sees a partial copy.
 type ring struct {
 	buf     []byte // its length is a power of two
 	written atomic.Uint64

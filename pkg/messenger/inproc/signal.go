@@ -12,7 +12,7 @@ type signal struct {
 func newSignal() signal { return signal{token: make(chan struct{}, 1)} }
 
 // wait blocks until the still callback returns false or wake is called. It may return spuriously, so the caller must
-// recheck its condition. A wake that follows a change in the callback's result is never missed.
+// recheck its condition. A wake issued after the condition has changed is never missed.
 func (s *signal) wait(still func() bool) {
 	s.waiting.Store(true)
 	if still() {

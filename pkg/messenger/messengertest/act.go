@@ -76,8 +76,8 @@ func (n *node) useLink(c *script.Command, l *messenger.Link) error {
 	return nil
 }
 
-// each builds one message for each of a command's ids, and then passes them to the do callback. Building them first
-// keeps the sending fast.
+// each builds one message for each of a command's ids, and then passes them to do. Building them up front lets them be
+// sent in quick succession.
 func (n *node) each(c *script.Command, event string, do func(int, *messenger.Message) error) error {
 	var all []*messenger.Message
 	for _, id := range c.IDs {
@@ -157,7 +157,7 @@ func (n *node) addRefusal(c *script.Command, what, endpoint string, id int, err 
 	})
 }
 
-// peerName returns the script name of the peer whose identity matches the given incarnation.
+// peerName returns the name by which the script refers to the given incarnation's identity.
 func (n *node) peerName(run string) string {
 	p, err := n.world.peer(run)
 	if err != nil {

@@ -26,7 +26,7 @@ func closeEndsGoroutines(t *testing.T, b Backend) {
 		}
 		p.call(t, p.echo(100)).Release()
 	}
-	t.Run("first", round) // this round also starts the goroutines that exist once per process
+	t.Run("first", round) // warm-up: starts the once-per-process goroutines
 	before := runtime.NumGoroutine()
 	for range 10 {
 		t.Run("again", round)
@@ -147,7 +147,7 @@ func everyCallEndsOnce(t *testing.T, b Backend) {
 	}
 }
 
-// waitUp waits for an open session, but only briefly, so that most calls have a session that can be reset.
+// waitUp waits briefly for an open session, so that most calls are made on a session that can be reset.
 func (p *pair) waitUp() {
 	tick := time.NewTicker(100 * time.Microsecond)
 	defer tick.Stop()

@@ -11,8 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// newFreeTracker returns a freeTracker that is checked at the end of the test, after the messengers were
-// closed.
+// newFreeTracker returns a freeTracker that is checked at the end of the test, after the messengers have closed.
 func newFreeTracker(t *testing.T) *freeTracker {
 	l := &freeTracker{log: script.NewLog()}
 	t.Cleanup(func() {

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// conn is a connection of a host. It transfers no bytes while the host is stalled.
+// conn is one of a host's connections. It transfers no bytes while the host is stalled.
 type conn struct {
 	messenger.Conn
 	host    *host
@@ -28,8 +28,8 @@ func (c *conn) Handshake(deadline time.Time) error {
 	return c.Conn.Handshake(deadline)
 }
 
-// Read also waits after reading: a process that was stopped during a read does not handle the bytes until it
-// continues.
+// Read checks for a stall after reading as well, because a process that is stopped during a read does not see the bytes
+// until it resumes.
 func (c *conn) Read(p []byte) (int, error) {
 	if err := c.pass(nil); err != nil {
 		return 0, err

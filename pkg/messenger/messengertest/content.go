@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// content is the description that a test message carries in its text, so that the receiver can verify the message.
+// content is a self-description embedded in a test message's text, so that the receiver can verify the message.
 type content struct {
 	event string // the event that the message causes, such as "note 7"
 	hold  bool
 	bulk  int
 }
 
-// text returns the content as it is sent.
+// text returns the content in its wire format.
 func (c content) text() string { return fmt.Sprintf("%s|%v|%d", c.event, c.hold, c.bulk) }
 
 // pattern is the source of bulk data. Its length is prime, so that a mix-up of buffers or pages changes the data.
@@ -51,7 +51,7 @@ func mismatch(b []byte, id int) int {
 	return -1
 }
 
-// read returns the content of a message, after checking that its bulk is correct.
+// read verifies a message's bulk data and returns its content.
 func read(m *messenger.Message) (content, error) {
 	text, err := textOf(m)
 	if err != nil {
@@ -90,7 +90,7 @@ func (c content) check(bulk []byte) error {
 	return nil
 }
 
-// id returns the number in the event.
+// id returns the message id in c.event, such as 7 for "note 7".
 func (c content) id() int {
 	id, _ := strconv.Atoi(strings.Fields(c.event)[1])
 	return id

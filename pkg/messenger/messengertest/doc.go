@@ -1,4 +1,4 @@
-// Package messengertest tests whether a messenger.Transport does what messengers need. The test of a transport is a
+// Package messengertest is a conformance suite for implementations of messenger.Transport. Testing a transport takes a
 // single call:
 //
 //	messengertest.Run(t, messengertest.Backend{Transport: …, Endpoint: …})

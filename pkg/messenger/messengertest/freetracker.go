@@ -15,8 +15,8 @@ type freeTracker struct {
 	freed []int
 }
 
-// track returns a Free function for a message. That function clears the message's buffers, as an owner that reused them
-// might.
+// track returns a Free function for a message. The function clears the message's buffers, to simulate their reuse by
+// the owner.
 func (l *freeTracker) track(name string, memory ...[]byte) func() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,7 +38,7 @@ func (l *freeTracker) track(name string, memory ...[]byte) func() {
 	}
 }
 
-// check returns an error if a message was not freed. It is called after all messengers were closed.
+// check returns an error if a message was not freed. Call it after all messengers have closed.
 func (l *freeTracker) check() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// host is the transport of one incarnation of a node.
+// host is the transport used by one incarnation of a node.
 type host struct {
 	network *network
 	node    string

@@ -21,8 +21,8 @@ const (
 // signer is the cluster key of all tests.
 var signer = auth.NewClusterKey()
 
-// party returns the credentials and the gid for an incarnation of an entity. The gid is the one passed in, unless it
-// has to be derived from a key.
+// party returns the credentials and the gid for an incarnation of an entity. It returns the given gid unchanged, unless
+// the gid must be derived from a key.
 func (k Keys) party(e wire.Entity, gid wire.GID) (*messenger.Party, wire.GID) {
 	if k == NoKeys {
 		return nil, gid

@@ -170,7 +170,7 @@ func (n *network) closeConns(which func(*conn) bool) {
 	}
 }
 
-// close closes all listeners. It is called after all messengers were closed.
+// close closes all listeners. Call it after all messengers have closed.
 func (n *network) close() {
 	n.mu.Lock()
 	for _, s := range n.listeners {

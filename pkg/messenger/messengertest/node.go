@@ -26,7 +26,7 @@ type node struct {
 	mu       sync.Mutex
 	holding  bool
 	held     []kept
-	requests map[int]*messenger.Message        // requests without a reply yet
+	requests map[int]*messenger.Message        // requests still awaiting a reply
 	sessions map[sessionKey]*messenger.Session // dialled by peers
 }
 
@@ -66,7 +66,7 @@ func (n *node) start(c *script.Command, listen map[string]string) error {
 	return err
 }
 
-// limits converts a script's limits.
+// limits converts a script's limits to messenger.Limits.
 func limits(l *script.Limits) messenger.Limits {
 	m := messenger.Limits{
 		RedialMin: l.Redial, RedialMax: l.Redial, Stall: l.Stall, Linger: l.Linger, HintBytes: l.Hints,
@@ -98,7 +98,7 @@ func (n *node) close() error {
 	return err
 }
 
-// stop closes the messenger twice. The second call must do nothing.
+// stop closes the messenger twice, to check that Close is idempotent.
 func (n *node) stop() error {
 	n.releaseAll()
 	ctx, cancel := context.WithTimeout(context.Background(), n.world.clock.patience)
@@ -135,7 +135,7 @@ func (n *node) addEvent(e script.Event) {
 	}
 }
 
-// onPeer logs the events of sessions.
+// onPeer logs session events.
 func (n *node) onPeer(ev messenger.PeerEvent) {
 	e := script.Event{Endpoint: ev.Endpoint, Dialled: ev.Link != nil || ev.Endpoint == messenger.Hints, Kind: kinds[ev.Kind]}
 	peer := ev.Peer
@@ -195,7 +195,7 @@ func (n *node) handle(m *messenger.Message) {
 	m.Release()
 }
 
-// delivery returns the event of a received message.
+// delivery returns the script event for a received message.
 func (n *node) delivery(m *messenger.Message, what string) script.Event {
 	e := script.Event{Kind: script.Delivery, What: what, Peer: n.world.name(m.From()), Endpoint: messenger.Hints, Dialled: true}
 	if s := m.Session(); s != nil {

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/messenger/messengertest/script"
 )
 
-// Scripts holds the contract's scripts, which can be run in other worlds, too.
+// Scripts holds the conformance scripts, which other script.World implementations can run too.
 //
 //go:embed testdata/*.txt
 var Scripts embed.FS
@@ -23,7 +23,7 @@ type Backend struct {
 	// Transport returns a new transport for each case.
 	Transport func(testing.TB) messenger.Transport
 
-	// Endpoint returns an endpoint that is free, such as one with port 0 or a new name.
+	// Endpoint returns an unused endpoint, such as one with port 0 or a new name.
 	Endpoint func(testing.TB) string
 
 	// Keys selects how the messengers authenticate to each other.

@@ -18,7 +18,7 @@ import (
 type world struct {
 	log      *script.Log
 	network  *network
-	endpoint func() string // returns an endpoint that is free
+	endpoint func() string // returns an unused endpoint
 	keys     Keys
 	clock    clock
 	gids     wire.GID

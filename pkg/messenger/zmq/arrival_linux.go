@@ -9,11 +9,11 @@ import (
 	"unsafe"
 )
 
-// lastDataReceived is the offset of a field in struct tcp_info: the time since the newest data arrived, in
-// milliseconds.
+// lastDataReceived is the offset of tcpi_last_data_recv in struct tcp_info. The field holds the milliseconds since data
+// last arrived.
 const lastDataReceived = 52
 
-// tick is the coarsest granularity with which Linux measures that time. The result may be one tick too high.
+// tick is the worst-case granularity of tcpi_last_data_recv, which may read up to one tick too high.
 const tick = 10 * time.Millisecond
 
 // SinceArrival implements messenger.ArrivalClock. It returns 0 for times that are shorter than two ticks, and for

@@ -26,7 +26,7 @@ type conn struct {
 	closeErr error
 }
 
-// newConn returns a conn that owns nc. It closes nc if there is an error.
+// newConn returns a conn that owns nc. On error, it closes nc.
 func newConn(nc net.Conn, p messenger.Pattern, s Settings) (*conn, error) {
 	c := &conn{net: nc, pattern: p}
 	err := s.tune(nc)
@@ -49,8 +49,8 @@ func (c *conn) Handshake(deadline time.Time) error {
 	return nil
 }
 
-// handshake lets the library perform its handshake through a guard. Afterwards the library has no goroutine and no
-// reference to the connection.
+// handshake runs zmq4's handshake through a guard. Afterwards zmq4 retains no goroutine and no reference to the
+// connection.
 func (c *conn) handshake(deadline time.Time) error {
 	if deadline.IsZero() {
 		return errors.New("no deadline was given")

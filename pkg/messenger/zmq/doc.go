@@ -24,8 +24,8 @@
 //	ipc://@zeph-osd.0       an abstract Unix socket (Linux), which every user of the machine can dial
 //	fd://3                  a listening socket that this process inherited
 //
-// When a socket file already exists, Listen replaces it if no process listens there. If a process does listen there, or
-// if the file is not a socket, Listen returns an error.
+// Listen replaces a stale socket file. It returns an error if another process is listening on the file, or if the file
+// is not a socket.
 //
 // # Files
 //

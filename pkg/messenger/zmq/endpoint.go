@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// address is a parsed endpoint, with the values that package net needs.
+// address is a parsed endpoint, in the form that package net needs.
 type address struct {
 	scheme  string // "tcp", "ipc" or "fd"
 	network string // "tcp4", "tcp6", "tcp" for a host name, or "unix"
@@ -119,7 +119,7 @@ func (a address) dialable() error {
 	return nil
 }
 
-// endpointOf returns the endpoint to dial for an address of package net.
+// endpointOf converts a net.Addr to an endpoint that can be dialled.
 func endpointOf(a net.Addr) string {
 	switch a := a.(type) {
 	case *net.TCPAddr:

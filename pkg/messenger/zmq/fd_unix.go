@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// inheritListener returns the listener for an inherited socket. It does not close descriptors of other kinds.
+// inheritListener returns the listener for an inherited socket. If fd is not a listening socket, it is left open.
 func inheritListener(fd int) (net.Listener, error) {
 	if err := listening(fd); err != nil {
 		return nil, fmt.Errorf("descriptor %d: %w", fd, err)

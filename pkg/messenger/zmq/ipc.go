@@ -15,7 +15,7 @@ import (
 // socketFile is the file of a Unix socket that this process listens on.
 type socketFile struct {
 	path string
-	made os.FileInfo // the file as created, so that it can be recognized later
+	made os.FileInfo // identifies the file that this process created
 	dir  string      // directory that was created for the file, if any
 }
 
@@ -81,11 +81,12 @@ func makePrivate(path string) (os.FileInfo, error) {
 	return os.Lstat(path)
 }
 
-// answerTimeout is the timeout for connecting to a socket file. The kernel completes the connection, so a busy process
-// does not delay it.
+// answerTimeout is the timeout for connecting to a socket file. The kernel completes the connection, so a busy listener
+// does not cause a timeout.
 const answerTimeout = time.Second
 
-// removeStale removes a socket file that no process listens on. Any other file is an error.
+// removeStale removes a socket file on which no process is listening. It returns an error if the socket is in use or
+// the file is not a socket.
 func removeStale(path string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {

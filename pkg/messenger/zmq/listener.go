@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// listener accepts connections. It does no handshake, so a peer that sends nothing does not delay the next
-// one.
+// listener accepts connections. It leaves the handshake to the caller, so a peer that sends nothing does not delay the
+// next one.
 type listener struct {
 	sock     net.Listener
 	file     *socketFile // the file to remove in Close, if any

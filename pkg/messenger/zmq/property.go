@@ -62,6 +62,6 @@ func nextProperty(b []byte) (key string, value, rest []byte, err error) {
 	return key, b[4 : 4+size], b[4+size:], nil
 }
 
-// notInKey reports whether r is not a visible ASCII character. ZMTP allows fewer characters in names, but
-// libzmq does not check them.
+// notInKey reports whether r is not a visible ASCII character. ZMTP restricts property names further, but libzmq does
+// not enforce that.
 func notInKey(r rune) bool { return r <= ' ' || r > '~' }

@@ -9,9 +9,9 @@ import (
 )
 
 // The Go runtime has a thread (sysmon) that watches for goroutines in long system calls. Every ordinary system call
-// wakes it if it is asleep, after which it polls every 20 microseconds for a while. For an OSD with few concurrent
-// requests, that cost half of its CPU time. Socket reads and writes never block, so short ones can bypass the runtime
-// with RawSyscall.
+// wakes a sleeping sysmon, which then polls every 20 microseconds for a while. For an OSD with few concurrent requests,
+// that cost half of its CPU time. Socket reads and writes never block, so short ones can bypass the runtime with
+// RawSyscall.
 
 // maxRaw is the maximum number of bytes that a raw system call transfers. Copying them takes at most a few tens of
 // microseconds, during which the thread's other goroutines and the garbage collector have to wait.

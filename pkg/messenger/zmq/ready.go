@@ -18,8 +18,7 @@ const (
 	flagCommand = 4
 )
 
-// readReady reads one frame. It must be a READY command from a peer whose socket type matches ours. The
-// result is that socket type.
+// readReady reads the peer's READY command, checks that its socket type is compatible with ours, and returns that type.
 func readReady(r io.Reader, ours messenger.Pattern) (string, error) {
 	body, err := readCommand(r)
 	if err != nil {
@@ -39,8 +38,8 @@ func readReady(r io.Reader, ours messenger.Pattern) (string, error) {
 	return socketType, nil
 }
 
-// partners lists the socket types that may be at the other end. ZMTP allows more, such as REQ with ROUTER, but those
-// combinations cannot carry a session.
+// partners lists the peer socket types that each pattern accepts. ZMTP allows more combinations, such as REQ with
+// ROUTER, but those cannot carry a session.
 var partners = map[messenger.Pattern][]string{
 	messenger.Dealer: {"ROUTER"},
 	messenger.Router: {"DEALER"},

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Settings configure the sockets. A zero field means its default.
+// Settings configure the sockets. Zero fields take their defaults.
 type Settings struct {
 	// TCP keepalive: when a peer has been silent for KeepaliveIdle (default 10 s), the kernel sends a probe every
 	// KeepaliveInterval (5 s). After KeepaliveCount (3) probes without a response, it closes the connection. The kernel
@@ -53,7 +53,7 @@ type Settings struct {
 // KernelSize, used as a buffer size, lets the kernel autotune the buffer.
 const KernelSize = -1
 
-// Validate returns an error that lists everything that is wrong with the settings.
+// Validate returns an error listing every invalid setting.
 func (s Settings) Validate() error {
 	return errors.Join(
 		checkRange("KeepaliveIdle", s.KeepaliveIdle, 0, mostKeepalive),

@@ -97,8 +97,8 @@ func (s Settings) connect(ctx context.Context, a address) (net.Conn, error) {
 	return s.Dial(ctx, a.network, a.addr)
 }
 
-// withoutAddress removes the operation and the addresses from an error of package net. The caller adds the endpoint,
-// which carries the same information.
+// withoutAddress removes the operation and the addresses from a *net.OpError. The caller adds the endpoint, which
+// carries the same information.
 func withoutAddress(err error) error {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Err != nil {

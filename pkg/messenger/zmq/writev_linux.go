@@ -15,8 +15,7 @@ const (
 // batch is the array of buffers for writev(2). It is reused across calls.
 type batch struct{ iov []syscall.Iovec }
 
-// write makes one system call, with as many of the buffers as are allowed. The first buffer must not be
-// empty.
+// write makes one system call, with as many buffers as the limits permit. The first buffer must not be empty.
 func (b *batch) write(fd int, bufs [][]byte) (int, error) {
 	size := b.fill(bufs)
 	var n uintptr

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Command is an action of a node, or something that happens to it.
+// Command is an action that a node performs, or a fault injected into it.
 type Command struct {
 	Verb      Verb
 	Node      string // the incarnation that acts

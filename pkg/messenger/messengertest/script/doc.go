@@ -9,13 +9,13 @@
 //	> kill b
 //	> a sees call 1 reset, reset b
 //
-// The notation is the same as in zeph/internal/script, except that commands have no output, because real messengers run
-// concurrently and their events have no fixed order. A script states what it waits for instead.
+// The notation is the same as in zeph/internal/script, except that commands have no output. Real messengers run
+// concurrently and their events have no fixed order, so a script instead states which events it waits for.
 //
-// A command has statements, separated by semicolons. # starts a comment. Each message has an id, which is used only
-// once in a script. A range such as 1..500 stands for consecutive messages. The incarnations of node b are b@1, b@2 and
-// so on, and b alone is the newest one. CLASS is control, data (the default), bulk or heartbeat. ENDPOINT is a class,
-// hints or reports.
+// A command consists of statements separated by semicolons. # starts a comment. Each message has an id, which is used
+// only once in a script. A range such as 1..500 stands for consecutive messages. The incarnations of node b are b@1,
+// b@2 and so on, and b alone is the newest one. CLASS is control, data (the default), bulk or heartbeat. ENDPOINT is a
+// class, hints or reports.
 //
 // Statements about the script and its nodes:
 //

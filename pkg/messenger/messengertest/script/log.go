@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Event is something that a node has noticed.
+// Event is something that a node has observed.
 type Event struct {
 	Node     string
 	Peer     string // an incarnation, such as b@1
@@ -21,7 +21,7 @@ type Event struct {
 	Place string
 }
 
-// Kind is the kind of an event, as far as the log checks it.
+// Kind classifies events for the log's consistency checks.
 type Kind uint8
 
 // The kinds.
@@ -125,8 +125,8 @@ func (l *Log) check(s *seen, e Event) {
 	l.happened[name] = true
 }
 
-// subject returns the first two words of an event. Only one event with a given subject may happen, whatever its
-// remaining words are.
+// subject returns the first two words of an event, such as "call 1". Each subject may occur only once, whatever words
+// follow it.
 func subject(what string) string {
 	f := strings.Fields(what)
 	return strings.Join(f[:min(2, len(f))], " ")
@@ -155,7 +155,7 @@ func (e Event) String() string {
 // optional reports whether scripts need not expect the event.
 func (e Event) optional() bool { return e.Kind == Up || e.Kind == Unreachable }
 
-// take removes the next event from one of the node's streams, if accept returns true for it.
+// take removes the next event from one of the node's streams, provided that accept returns true for that event.
 func (l *Log) take(node string, accept func(event string) bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -187,7 +187,7 @@ func (l *Log) Err() error {
 	return fmt.Errorf("%s", strings.Join(l.wrong[:min(3, len(l.wrong))], "; "))
 }
 
-// end checks that every event was expected. After this, no message may be received.
+// end checks that the script expected every event. Any message received afterwards is an error.
 func (l *Log) end() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -202,7 +202,7 @@ func (l *Log) end() error {
 	return nil
 }
 
-// maxShown is the number of events of each stream that an error lists.
+// maxShown is the maximum number of events per stream listed in an error.
 const maxShown = 8
 
 // pending lists the events that no statement has consumed yet. mu is held.

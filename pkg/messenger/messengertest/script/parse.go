@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// parser holds the state that earlier statements have set.
+// parser holds the state accumulated from earlier statements.
 type parser struct {
 	script   *Script
 	runs     map[string]int    // number of incarnations so far, by node
@@ -37,7 +37,7 @@ func (p *parser) statement(line int, text string) error {
 	return err
 }
 
-// run returns the incarnation that a script names: b@2, or the newest incarnation of b.
+// run resolves a name in a script to an incarnation: b@2 is explicit, and plain b means the newest one.
 func (p *parser) run(name string) (string, error) {
 	node, number, given := strings.Cut(name, "@")
 	newest := p.runs[node]
@@ -56,8 +56,8 @@ func (p *parser) run(name string) (string, error) {
 	return node + "@" + number, nil
 }
 
-// identityOf returns the incarnation whose identity the named incarnation has. That is the named one itself, unless it
-// was started with as=.
+// identityOf returns the incarnation whose identity the named incarnation uses. The two differ only if it was started
+// with as=.
 func (p *parser) identityOf(name string) (string, error) {
 	run, err := p.run(name)
 	if id := p.identity[run]; id != "" {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// form describes how a command is written.
+// form describes a command's syntax.
 type form struct {
 	verb      Verb
 	verbFirst bool     // the verb comes before the node
@@ -165,7 +165,7 @@ func isClass(endpoint string) bool {
 	return i >= 0 && i < int(wire.NumClasses)
 }
 
-// types parses names of message types. If there are none, it returns the type of notes.
+// types parses message type names. An empty list defaults to the Note type.
 func types(words []string) ([]wire.Type, error) {
 	if len(words) == 0 {
 		return []wire.Type{wire.TypeNote}, nil

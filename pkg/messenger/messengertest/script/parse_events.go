@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// groups parses events. A comma separates events that follow each other, and "and" separates events in any
-// order.
+// groups parses a list of events. Commas separate events that must happen in order, and "and" joins events that may
+// happen in any order.
 func (p *parser) groups(text string) ([]group, error) {
 	var groups []group
 	for _, part := range strings.Split(text, ",") {
@@ -60,7 +60,7 @@ func (p *parser) chains(words []string) (group, error) {
 	return g, nil
 }
 
-// omitData removes the data class, which is the default.
+// omitData drops an explicit "data" class, since it is the default.
 func omitData(endpoint []string) []string {
 	if len(endpoint) == 1 && endpoint[0] == "data" {
 		return nil
@@ -79,7 +79,7 @@ var outcomes = map[string][]string{
 	"push":    {"down", "full", "closed", "too large"},
 }
 
-// outcomeOf returns the kind of event in the singular, and the text that follows its number.
+// outcomeOf returns the event's kind, in singular form, and the text that follows its id.
 func outcomeOf(what string, rest []string) (string, string, error) {
 	what = strings.TrimSuffix(what, "s")
 	allowed, ok := outcomes[what]

@@ -23,7 +23,7 @@ type statement struct {
 	settle  bool
 }
 
-// Parse parses a script. Its errors name the line.
+// Parse parses a script. Errors include the line number.
 func Parse(name, text string) (*Script, error) {
 	lesson, err := notation.Parse(name, text)
 	if err != nil {

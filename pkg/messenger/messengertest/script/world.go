@@ -17,16 +17,15 @@ type World interface {
 	// State returns the state of a node.
 	State(node string) State
 
-	// End stops all nodes. It returns errors that scripts cannot notice, such as memory that was not
-	// released.
+	// End stops all nodes. It reports problems that scripts cannot observe, such as memory that was not released.
 	End() error
 }
 
-// State is the state of a node, as far as scripts can check it.
+// State is the part of a node's state that scripts can check.
 type State struct {
 	Kept           int // messages that the node keeps because of Hold
 	Held           int // bytes that the node has received and not released
-	Queued         int // bytes that the node has to send
+	Queued         int // bytes queued for sending
 	Calls          int // outstanding calls
 	Subscribers    int // peers that subscribe to the node's hints
 	DroppedReports int // reports that the node has dropped so far
@@ -37,6 +36,6 @@ type State struct {
 	Lost int
 }
 
-// Open returns a world that logs the events of its nodes. It returns false if the world does not have a feature that a
-// script needs.
+// Open returns a world that logs the events of its nodes. It returns false if the world does not support one of the
+// features in needs.
 type Open func(log *Log, needs []string) (World, bool)
