@@ -38,7 +38,7 @@ type Advice struct {
 	Bytes  uint64        `json:"bytes"`        // total size of the pool's PGs, counting one replica or shard each
 	PGNum  uint32        `json:"pg_num"`       // the pool's pg_num, or its target while growing
 	Ideal  uint32        `json:"ideal_pg_num"` // may be below PGNum, even though PGs cannot be merged
-	Urgent bool          `json:"urgent"`       // Ideal is at least four times PGNum, so the autoscaler warns or grows
+	Urgent bool          `json:"urgent"`       // Ideal is at least 4 × PGNum, so the autoscaler warns or raises pg_num
 	Reason string        `json:"reason"`
 }
 

@@ -98,7 +98,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	err = errors.Join(err, r.closeFiles())
 	if failure := r.takeDown(); failure != nil {
-		entry.keep = true // Clean needs the registration
+		entry.keep = true // so that zeph chaos clean can find this run
 		p.Progress("%v; to remove it later: zeph chaos clean", failure)
 		if err != nil {
 			err = fmt.Errorf("%w, and %w", err, ErrClusterLeft)

@@ -158,8 +158,7 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 	return resp, body, nil
 }
 
-// checkAddress returns an error if a URL must not be contacted. Only HTTPS authenticates an issuer, but it is not
-// required on loopback.
+// checkAddress rejects a URL that does not use HTTPS, unless it is on loopback. Only HTTPS authenticates an issuer.
 func checkAddress(u *url.URL) error {
 	ip := net.ParseIP(u.Hostname())
 	local := u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()

@@ -58,7 +58,7 @@ func (pg *PG) Look() CopyState {
 	}
 }
 
-// Steps returns a counter that increases with every step. As long as it is unchanged, so is the result of Look.
+// Steps returns the number of steps taken. Look returns the same result until this count changes.
 func (pg *PG) Steps() uint64 { return pg.steps }
 
 // History returns this replica's record of the PG's history. The caller must not modify it.

@@ -24,7 +24,7 @@ func writeYAML(w *bufio.Writer, r Result) error {
 type yamlWriter struct {
 	w       *bufio.Writer
 	dec     *json.Decoder
-	bullets int // lists opening on the next line; each replaces one indent with a dash
+	bullets int // number of list items that start on the next line; each replaces one indent level with a dash
 }
 
 // value writes the next JSON value. lead is the prefix of its line: "key:", "-", or nothing.

@@ -128,7 +128,7 @@ func (l scenarioList) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "\nto print one: zeph sim scenarios NAME   to run it: zeph sim run --seed 1 --scenario NAME\n")
 }
 
-// scenarioFile is one scenario. Its text form is the file itself.
+// scenarioFile holds a scenario. Text output prints its source file verbatim.
 type scenarioFile struct {
 	*scenario.Scenario
 	file string
