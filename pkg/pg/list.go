@@ -160,21 +160,21 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			return err
 		}
 		for _, it := range items {
+			if it.Damaged { // also just past the page, because a corrupt key may belong before the next cursor
+				page.damaged = append(page.damaged, it.Key)
+			}
 			if len(reply.Objects) == limit {
 				reply.More, reply.Next = true, cursorAt(it.Key)
 				return page
 			}
 			from = it.Key.Next()
 			k := it.Key
-			if it.Damaged {
-				page.damaged = append(page.damaged, k)
-				if isMisnamed(k, pool) {
-					if pool.Size > 1 {
-						continue // the object itself is restored from another replica
-					}
-					k = originalKey(k, pool)
-					page.hidden = new(k)
+			if it.Damaged && isMisnamed(k, pool) {
+				if pool.Size > 1 {
+					continue // the object itself is restored from another replica
 				}
+				k = originalKey(k, pool)
+				page.hidden = new(k)
 			}
 			if l.All || k.Namespace == l.Namespace {
 				reply.Objects = append(reply.Objects, wire.Listed{

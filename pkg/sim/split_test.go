@@ -10,8 +10,9 @@ import (
 // TestSplits runs a few seeds of the scenario in which a pool grows under faults.
 func TestSplits(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(5) {
-		simulate(t, Options{Seed: seed + 1, Scenario: read("../../scripts/soak-sim/splits.yaml")})
+	// In the last two, a page of a listing ends just before an object whose key is corrupt.
+	for _, seed := range []uint64{1, 2, 3, 4, 5, 5880, 7865} {
+		simulate(t, Options{Seed: seed, Scenario: read("../../scripts/soak-sim/splits.yaml")})
 	}
 }
 
