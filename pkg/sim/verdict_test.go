@@ -116,5 +116,5 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 
 // names reports whether a headline names a daemon, or says how many there are.
 func names(headline, name string) bool {
-	return strings.Contains(headline+" ", name+" ") || strings.Contains(headline, name+",") || strings.Contains(headline, " osds ") || strings.HasPrefix(headline, "Host")
+	return strings.Contains(headline+" ", name+" ") || strings.Contains(headline, name+",") || strings.Contains(headline, " OSDs ") || strings.HasPrefix(headline, "Host")
 }
