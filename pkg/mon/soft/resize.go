@@ -23,7 +23,7 @@ type Step struct {
 
 // maxSplitWork limits the splitWork that one step may cause on any OSD, because all writes on that OSD wait during a
 // split. One unit of work takes about a microsecond.
-const maxSplitWork = 60_000
+const maxSplitWork = 20_000
 
 // splitWork estimates the cost of splitting a replica. The store counts every object and writes the child's half of the
 // recent request results. Writing a result takes about four times as long as counting an object.
