@@ -155,7 +155,7 @@ func (c *testCase) bucket(level int) crush.ItemID {
 	return id
 }
 
-// newID returns the next id of a device (0) or a bucket (1).
+// newID returns the next device id if which is 0, or the next bucket id if it is 1.
 func (c *testCase) newID(which int) crush.ItemID {
 	id := c.nextItem[which]
 	step := 1

@@ -90,7 +90,7 @@ func TestEmptyPoolMovesInOneStep(t *testing.T) {
 
 func TestSplitLimitsObjectsPerOSD(t *testing.T) {
 	t.Parallel()
-	for objects, want := range map[uint64]uint32{3_000: 16, 27_000: 10, 500_000: 9} {
+	for objects, want := range map[uint64]uint32{1_000: 16, 9_000: 10, 500_000: 9} {
 		if step, _ := takeStep(t, growing(8, 16, objects)); step.PGNum != want {
 			t.Errorf("PGs with %d objects: split to %d, want %d", objects, step.PGNum, want)
 		}

@@ -1,9 +1,9 @@
-// Notes is a program as users of release 0.1 have it.
+// Notes is a typical client program written for release 0.1.
 //
 //	notes CLUSTER-FILE POOL NAMESPACE
 //
-// It works with the pool until its standard input ends, and then prints how many rounds it did. It exits with 1 if an
-// operation fails, or returns something else than was stored.
+// It uses the pool until its standard input closes, and then prints the number of rounds. It exits with status 1 if an
+// operation fails or a read differs from what was stored.
 package main
 
 import (
