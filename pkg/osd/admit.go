@@ -14,16 +14,16 @@ import (
 // caps.
 //
 //	message                              allowed without a ticket          an authenticated sender needs
-//	read, list; write                    unless clients must have keys     r; w, and r if a step compares
+//	read, list; write                    unless clients must authenticate  r; w, and r if a step compares
 //	get maps, osd stats, config show     the same                          any ticket
 //	pg query; osd ops                    the same                          r on the whole pool; r on all pools
 //	all other commands                   the same                          allow *
-//	maps, reach                          unless daemons must have keys     to be a daemon
+//	maps, reach                          unless daemons must authenticate  to be a daemon
 //	between OSDs                         the same                          to be the incarnation that is in the osdmap
 //
 // checkSender determines which column applies, and beyondCaps and commandBeyondCaps enforce the rows. A rejected
-// request has only one side effect: if the sender has a newer osdmap, the OSD fetches it, because a pool may have been
-// renamed.
+// request has only one side effect: if the sender has a newer osdmap, the OSD fetches it, because caps refer to pools
+// by name and a pool may have been renamed.
 
 // gate decides which senders are served and what they may do. It also counts each client's operations and rejections.
 type gate struct {

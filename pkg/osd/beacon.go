@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// beacons periodically sends the leader this OSD's state and its PGs' statistics. The leader only keeps them in memory,
-// so a new leader must receive every PG's statistics once. A beacon's Complete flag tells the leader when it has
-// received all of them.
+// beacons periodically sends this OSD's state and its PGs' statistics to the lead monitor. The leader keeps the
+// statistics only in memory, so a new leader must receive every PG's statistics once. A beacon's Complete flag tells
+// the leader when it has received all of them.
 type beacons struct {
 	*env
 	mons     *monitors
@@ -119,7 +119,7 @@ func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 }
 
 // nextStats returns the statistics for the next beacon: PGs that are new to the leader, PGs that have changed, and a
-// few others in rotation. complete means that the leader will have statistics for all PGs after this beacon.
+// few others in rotation. The complete result means that the leader will have statistics for all PGs after this beacon.
 func (b *beacons) nextStats() (stats []wire.PGStat, complete bool) {
 	complete = true
 	var others []*wire.PGStat

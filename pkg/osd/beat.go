@@ -193,7 +193,7 @@ func (h *heartbeats) ping(p *peer) {
 }
 
 // pong handles the reply to a ping. A daemon replies to pings even if its event loop or disk hangs, so the reply also
-// says how long ago each of them last made progress.
+// reports how long ago each of them last made progress.
 func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	rtt := h.now.Mono - sent
 	if p.last = rtt; p.answered {

@@ -21,7 +21,7 @@ import (
 // moved).
 //
 // An OSD persists each gid before using it, and remembers every gid that it has picked since the last one to appear in
-// an osdmap. The leader uses this list to distinguish a restarted store from a copy of that store (protocol 1.3).
+// an osdmap. The lead monitor uses this list to distinguish a restarted store from a copy of that store (protocol 1.3).
 
 // lifecycle takes the OSD through its phases, from joining to graceful shutdown.
 type lifecycle struct {

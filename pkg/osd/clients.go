@@ -68,7 +68,7 @@ func (c *Core) pgSettings() pg.Settings {
 	return s
 }
 
-// passBusy tells all PGs whether clients are active. Every PG needs to know, because one PG's recovery slows down
+// passBusy tells all PGs whether clients are active. This applies to every PG, because one PG's recovery slows down
 // another PG's clients (protocol 10.4). Idle PGs are updated without an event.
 func (c *Core) passBusy() {
 	for _, s := range slices.Clone(c.pgs.order) {

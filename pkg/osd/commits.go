@@ -32,9 +32,9 @@ var proofKey = store.Key{Name: "proof"}
 // noteDurable records that a transaction from the OSD or a PG has completed.
 func (d *commits) noteDurable() { d.last, d.idle = d.now.Mono, false }
 
-// proveDisk submits a probe write if no write has become durable for a while, and once a second under load. Every pong
-// reports how long the current commit has been running, so probes let peers notice a hung disk even when the OSD is
-// idle (protocol 15.1).
+// proveDisk submits a probe write if no write has become durable for a while, and once a second under load. Every ping
+// reply (pong) reports how long the current commit has been running, so probes let peers notice a hung disk even when
+// the OSD is idle (protocol 15.1).
 func (d *commits) proveDisk() {
 	if !d.now.After(d.proofDue()) {
 		return
@@ -89,6 +89,6 @@ func (d *commits) typical() time.Duration {
 // stops requesting leases until the disk recovers. As a result, its last lease expires at about the time the OSD is
 // marked down, so the next primary has little or no wait (protocol 6.5).
 func (d *commits) diskHangs() bool {
-	since := max(d.last, d.proved-proofAfter) // allow for the longer gap between writes on an idle store
+	since := max(d.last, d.proved-proofAfter) // idle stores write less often, so allow for the gap
 	return d.asked && d.now.Mono-since > d.set.HeartbeatGrace*3/4
 }

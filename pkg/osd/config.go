@@ -30,9 +30,9 @@ type Config struct {
 	// use Weight.
 	ZeroWeight bool
 
-	// Moved is set if the store has changed directory or machine since the OSD was last up, because it was copied or
-	// its disk was moved. The earlier incarnation may then still be serving from the original. That incarnation is
-	// known to have stopped once the core emits core.Ready.
+	// Moved is set if the store has been copied or moved to another directory or machine since the OSD was last up. The
+	// earlier incarnation may then still be serving from the original. That incarnation is known to have stopped once
+	// the core emits core.Ready.
 	Moved bool
 
 	// HasKey is set if the OSD can authenticate to its peers. It then serves only authenticated peers until a monitor

@@ -1,7 +1,7 @@
 // Package osd implements the logic of an OSD, the daemon that stores object replicas on one disk.
 //
 //	messages ──▶ sender's gid and epoch ──▶ admission ──▶ PG machines (package pg)
-//	osdmaps  ──▶ stored ──▶ in force ──▶ each PG, epoch by epoch │ leases, up_thru, pg_temp, reservations:
+//	osdmaps  ──▶ stored ──▶ activated ─▶ each PG, epoch by epoch │ leases, up_thru, pg_temp, reservations:
 //	ticks    ──▶ pings, failure reports, beacons, boot           ▼ combined for all PGs
 //	                                                          effects
 //

@@ -2,9 +2,9 @@ package osd
 
 import "time"
 
-// drift estimates how much faster a peer's clock runs than the local one by comparing two pongs. Each pong carries the
-// peer's clock, read at some unknown moment during the round trip, so the estimate improves as the pongs get further
-// apart.
+// drift estimates how much faster a peer's clock runs than the local one by comparing two ping replies (pongs). Each
+// pong carries the peer's clock, read at some unknown moment during the round trip, so the estimate improves as the
+// time between the two pongs grows.
 type drift struct {
 	mine, theirs time.Duration // local (estimated) and peer clock readings at the first pong
 	doubt        time.Duration // maximum error of the estimated local reading

@@ -101,7 +101,7 @@ func (e *env) present(id osdmap.OSDID, gid wire.GID) bool {
 }
 
 // nextDue returns when periodic work is next due. OSDs with odd ids run their periodic work later than OSDs with even
-// ids, so a peer is pinged at two different times in each interval and a silent peer is noticed sooner. Using more than
+// ids, so each OSD is pinged at two different times per interval and its failure is detected sooner. Using more than
 // two offsets would wake idle processes more often.
 func (e *env) nextDue(every time.Duration) time.Duration {
 	shift := e.shift(every)
@@ -160,7 +160,7 @@ func (e *env) call(s core.Send, timeout time.Duration, then func(core.Answered))
 	e.emit(core.Call{Send: s, Token: t, Timeout: timeout})
 }
 
-// tap requests this OSD's recently sent and received messages from the world, and passes them to the callback.
+// tap asks the runtime for the messages that this OSD has recently sent and received, and passes them to the callback.
 func (e *env) tap(args []wire.Setting, then func(core.Answered)) {
 	t := e.token()
 	e.answers[t] = then

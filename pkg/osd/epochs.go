@@ -37,9 +37,9 @@ func (c *Core) enter(before, t *placement.Table) {
 		c.fall()
 	}
 	if had := before.Map().Epoch(); c.phase == up && had > 0 && t.Map().Epoch() > had+1 {
-		// An interval may have ended during the missed epochs. A PG's other members have those maps, so they may be in
-		// a newer interval than the local PG and would never grant it a lease. Rejoining as a new incarnation starts a
-		// new interval for all members.
+		// An interval may have ended during the missed epochs. A PG's other members have those maps, so they may
+		// already be in a newer interval, in which case they would never grant the local PG a lease. Rejoining as a new
+		// incarnation starts a new interval for all members.
 		c.log(core.Warn, "missed osdmaps while up; rejoining", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()
 	}

@@ -31,8 +31,8 @@ type fetcher struct {
 	refused    bool // the monitors' rejection of this OSD has been logged
 }
 
-// maxMisses is how many consecutive monitor replies may lack an epoch that a message mentioned before the OSD concludes
-// that the epoch does not exist.
+// maxMisses limits the search for an epoch that a message has mentioned. After this many consecutive monitor replies
+// without that epoch, the OSD concludes that it does not exist.
 const maxMisses = 20
 
 const (

@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// falls records each time this OSD was marked down while running, which is called a "fall". If the cause persists,
-// peers will report the OSD again as soon as it boots, and each such flap costs two epochs and makes all of its PGs
-// peer twice. So after a fall, the OSD boots only once enough peers reply to it (like Ceph's _is_healthy). After
-// repeated falls it also backs off (a Ceph OSD exits after five falls in ten minutes).
+// falls records the times at which this OSD was marked down while it was running. Each such event is called a "fall".
+// If the cause persists, peers will report the OSD again as soon as it boots, and each such flap costs two epochs and
+// makes all of its PGs peer twice. So after a fall, the OSD boots only once enough peers reply to it (like Ceph's
+// _is_healthy). After repeated falls it also backs off (a Ceph OSD exits after five falls in ten minutes).
 type falls struct {
 	at   []time.Duration // times of the falls within fallWindow, oldest first
 	sent time.Duration   // when the wait was last reported to the monitors; reset to 0 by each fall

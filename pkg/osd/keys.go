@@ -22,8 +22,8 @@ type keyChange struct {
 	told    uint32 // ticket time at which this OSD learned of the change
 }
 
-// newKeys returns the initial state. An OSD that has a key requires every sender to authenticate until a monitor says
-// otherwise.
+// newKeys returns the initial state. An OSD that has a key requires every sender to authenticate until it receives the
+// cluster's auth settings from a monitor.
 func newKeys(hasKey bool) keys {
 	return keys{inUse: hasKey, awaited: hasKey, demand: core.Demand{Mons: hasKey, OSDs: hasKey, Clients: hasKey}}
 }

@@ -159,7 +159,8 @@ func (ms *maps) since(e osdmap.Epoch) []*placement.Table {
 // processed.
 func (ms *maps) dropProcessed() { ms.recent = ms.recent[max(0, len(ms.recent)-1):] }
 
-// views returns the mappings of several PGs in every osdmap up to t. It computes each osdmap only once for all of them.
+// views returns the mappings of several PGs in every osdmap up to t. Each osdmap is reconstructed only once, however
+// many PGs there are.
 func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error) {
 	views := make([][]pg.View, len(ids))
 	since := make([]osdmap.Epoch, len(ids))
@@ -209,7 +210,7 @@ func (ms *maps) noteNeeded(e osdmap.Epoch) { ms.needed = max(ms.needed, e) }
 // map.
 const trimAt = 64
 
-// trim deletes osdmaps that no OSD still needs (protocol 3.4). The slowest argument is the last epoch that all local
+// trim deletes osdmaps that no OSD needs anymore (protocol 3.4). The slowest argument is the last epoch that all local
 // PGs have processed.
 func (ms *maps) trim(slowest osdmap.Epoch) {
 	to := min(ms.needed, slowest)

@@ -56,8 +56,8 @@ func (m *monitors) ask(typ wire.Type, body any, timeout time.Duration, then func
 	m.send(core.Send{Type: typ, Body: body}, timeout, then)
 }
 
-// askFully is like ask, but pads the request to a full packet. That way, if this OSD's link drops full-size packets,
-// neither its beacons nor its failure reports get through.
+// askFully is like ask, but pads the request to a full packet. If this OSD's link drops full-size packets, its beacons
+// and failure reports are then lost too, so it cannot blame healthy peers for its own fault.
 func (m *monitors) askFully(typ wire.Type, body any, timeout time.Duration, then func(core.Answered)) {
 	m.send(core.Send{Type: typ, Body: body, Full: true}, timeout, then)
 }

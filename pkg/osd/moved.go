@@ -101,13 +101,13 @@ func (w *moved) mayServeElsewhere() bool {
 	case w.now.Mono-w.since < elsewhereFor && w.mayGrantLease(&o):
 		return true
 	}
-	// Clock drift is at most one percent (protocol 6.2).
+	// Add a margin for clock drift, which is at most one percent (protocol 6.2).
 	return !w.now.After(max(w.since, w.confirmed) + w.lease + w.lease/8)
 }
 
 // waitUntilDown waits for an incarnation that the osdmap shows as up to be marked down, and makes this OSD exit if that
-// takes longer than elsewhereFor. It also notifies the leader, which checks on the earlier incarnation itself if no OSD
-// is left to report it.
+// takes longer than elsewhereFor. It also notifies the leader, which can mark the earlier incarnation down if no OSD is
+// left to report it.
 func (w *moved) waitUntilDown(o *osdmap.OSD) {
 	at := "at no address"
 	for _, a := range o.Addrs {
@@ -147,11 +147,11 @@ func (w *moved) mayGrantLease(o *osdmap.OSD) bool {
 	return false
 }
 
-// informOthers makes sure that all other OSDs know that the earlier incarnation is down, so that they grant it no
-// lease. It sends each OSD a map request that carries the local epoch, and the reply shows whether that OSD has the
-// same osdmap. The request also goes to the earlier incarnation itself and to OSDs that are marked down, because they
-// may still be running while partitioned from the monitors. Protocol 1.6 covers the remaining case, where OSDs are
-// partitioned together with that incarnation.
+// informOthers ensures that every other OSD has an osdmap in which the earlier incarnation is down, so that none of
+// them grants it a lease. It sends each OSD a map request that carries the local epoch, and the reply shows whether
+// that OSD has the same osdmap. The request also goes to the earlier incarnation itself and to OSDs that are marked
+// down, because they may still be running while partitioned from the monitors. Protocol 1.6 covers the remaining case,
+// where OSDs are partitioned together with that incarnation.
 func (w *moved) informOthers(o *osdmap.OSD) {
 	if w.asked != 0 && w.now.Mono-w.asked < informEvery {
 		return

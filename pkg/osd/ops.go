@@ -21,8 +21,8 @@ type op struct {
 	client bool         // sent by a client, as opposed to an OSD or an operator
 }
 
-// ops tracks the requests in progress. Only client requests are limited, because another OSD's requests are bounded by
-// that OSD's own client limit (protocol 16.4).
+// ops tracks the requests in progress. Only client requests are limited, because requests from another OSD are already
+// bounded by that OSD's client limit (protocol 16.4).
 type ops struct {
 	*env
 	pgs *pgSet

@@ -107,7 +107,7 @@ func (w *path) record(sent time.Duration, err error) {
 }
 
 // restartPaths restarts the timeouts of the broken paths. It is called when a peer replies again after a silence,
-// because the classes recover one at a time.
+// because each connection class needs time to reconnect.
 func (p *peer) restartPaths(now time.Duration) {
 	for i := range p.paths {
 		if w := &p.paths[i]; w.since != 0 {

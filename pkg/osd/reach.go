@@ -40,7 +40,7 @@ func (h *heartbeats) askReach(p *peer) {
 				p.reaches = p.reaches && b.Classes.Has(class)
 			}
 		default:
-			// Peers on an older release do not support this request, so assume success for them.
+			// A peer on an older release does not support this request, so treat its rejection as success.
 			p.reaches = errors.Is(a.Err, wire.UnknownType)
 		}
 		h.onAnswer()

@@ -9,7 +9,7 @@ import (
 
 // rest lets an idle OSD skip ticks, because every tick wakes the process. A tick is only skipped if it would have
 // nothing to do. The time of the next tick is derived from the state alone and recomputed after each event, so an event
-// handler cannot forget to request a tick, and failed peers are reported just as early as without skipping.
+// handler cannot forget to request a tick. Skipping ticks never delays a failure report.
 type rest struct {
 	tick   time.Duration // when the next tick is due
 	given  uint64        // value of pgSet.given after the last tick
@@ -17,7 +17,7 @@ type rest struct {
 }
 
 // maxRest is the maximum time between ticks. An OSD detects that it was suspended when a tick arrives late (see
-// awoken). With longer gaps between ticks, it would miss suspensions that are long enough to make its peers appear
+// awoken). If ticks were further apart, a suspension could go undetected, and the OSD would wrongly report its peers as
 // silent.
 const maxRest = 500 * time.Millisecond
 

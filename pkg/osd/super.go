@@ -50,9 +50,9 @@ func Mkfs(fsid osdmap.UUID, id osdmap.OSDID, uuid osdmap.UUID) *store.Txn {
 	return t
 }
 
-// AdoptIncarnation returns a transaction that makes the store claim the OSD's newest gid from the given osdmap. A store
-// that has lost its newest transactions may have no record of that gid, in which case the monitors would reject the
-// store as an old copy (protocol 1.3).
+// AdoptIncarnation returns a transaction that records in the store the gid that the given osdmap lists for the OSD. A
+// store that has lost its newest transactions may have no record of that gid, in which case the monitors would reject
+// the store as an old copy (protocol 1.3).
 func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	s, err := readSuper(r)
 	if err != nil {
@@ -66,8 +66,8 @@ func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	return t, nil
 }
 
-// Superblock format versions. Version 2 exists so that older releases reject the store as too new instead of reporting
-// malformed osdmaps.
+// Superblock format versions. Version 2 exists only so that older releases reject the store as too new instead of
+// reporting malformed osdmaps.
 const (
 	superVersion         = 1
 	superVersionFeatures = 2 // used when Requires is set

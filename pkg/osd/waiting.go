@@ -90,9 +90,9 @@ func (w *waiting) dropSession(session uint64) {
 }
 
 // expire fails operations that have waited longer than their timeout. They fail with wire.Expired, which tells the
-// client that they never started. A resent write is an exception, because its first attempt may have been executed
-// elsewhere. If the first attempt is waiting here too, both expire together; otherwise the resend gets
-// wire.Interrupted, which leaves the outcome open.
+// client that they never started. A resent write fails with wire.Interrupted (outcome unknown) instead, because its
+// first attempt may have been executed elsewhere. If the first attempt is waiting here too, both fail with
+// wire.Expired.
 func (w *waiting) expire() {
 	if !slices.ContainsFunc(w.list, w.expired) {
 		return

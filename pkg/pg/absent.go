@@ -6,8 +6,8 @@ import (
 )
 
 // AnswerWithoutCopy replies to a message about a PG that is neither stored on this OSD nor mapped to it. It answers
-// queries with "none" and pulls with "absent", so that the primary does not wait. The caller has not validated the
-// message's interval, round or gids.
+// queries with "no replica" and pulls with "object absent", so that the primary does not wait. The caller has not
+// validated the message's interval, round or gids.
 func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	pg := New(cfg)
 	pg.m = view.Map

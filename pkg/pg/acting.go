@@ -69,8 +69,8 @@ func isUpOnSameStore(m *osdmap.Map, member wire.PGMember) bool {
 	return ok && o.Up && o.Store == member.Store
 }
 
-// isLost reports whether a member no longer exists or was marked lost after the given epoch, which is the start of its
-// interval.
+// isLost reports whether a member no longer exists or was marked lost after the given epoch, which should be the first
+// epoch of the member's interval.
 func isLost(m *osdmap.Map, member wire.PGMember, first osdmap.Epoch) bool {
 	o, ok := m.OSD(member.OSD)
 	return !ok || o.LostAt > first

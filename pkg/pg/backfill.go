@@ -110,8 +110,8 @@ func (f *backfill) isNeeded() bool {
 	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill)
 }
 
-// proceed advances each target's backfill as far as possible. A batch that is not allowed to continue is abandoned,
-// because it would otherwise block writes to its objects for the whole pause, which may be long.
+// proceed advances each target's backfill as far as possible. If backfill is no longer allowed, the current batch is
+// abandoned, because it would otherwise block writes to its objects for as long as backfill is paused.
 func (f *backfill) proceed() {
 	may := f.isAllowed()
 	for _, q := range f.group.members() {
@@ -181,7 +181,7 @@ func (f *backfill) chooseBatch(b *batch) {
 }
 
 // batchBytes caps the size of a batch, because writes to its objects are blocked while it runs. An object larger than
-// this forms a batch by itself.
+// this forms a batch of its own.
 const batchBytes = 4 << 20
 
 // batchLength returns how many of the leading items fit in one batch.
@@ -320,8 +320,8 @@ func (f *backfill) abandonBatch(b *batch) {
 	f.clients.runAll()
 }
 
-// handleCursorAck completes a batch and reports whether the ack was expected. From now on the target applies all writes
-// to the objects in that batch.
+// handleCursorAck completes a batch and reports whether the acknowledgement was expected. From now on the target
+// applies all writes to the objects in that batch.
 func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool {
 	b := f.batches[from]
 	if b == nil || b.step != moving || b.number != a.Batch {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In a pool of size 1, nothing can repair an object whose record is corrupt. Listings include it, reads fail, and a
-// write that starts by removing it succeeds, so that the name can be reused (8.6).
+// In a pool of size 1, nothing can repair an object whose record is corrupt. Listings include the object and reads of
+// it fail. A write that starts by removing it succeeds, so that the name can be reused (8.6).
 
 // isCorruptRecord reports whether err means that an object's record is corrupt, so that nothing is known about the
 // object.

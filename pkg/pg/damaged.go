@@ -12,8 +12,8 @@ import (
 // another member of each past interval. The replica also assumes that every lease it might have granted is still valid
 // (6.4).
 //
-// The objects stay in the store: backfill keeps the correct ones, and they are all that is left if every other replica
-// is lost. A Ceph OSD fails to start with such a PG.
+// The objects stay in the store: backfill reuses the intact ones, and they are the only remaining data if every other
+// replica is lost. (A Ceph OSD would fail to start with such a PG.)
 func (pg *PG) createDamaged(t *store.Txn) {
 	pg.own.forgetContents(t)
 	pg.bounds.assumeAll(pg.own.info.Past)
@@ -32,9 +32,9 @@ func (c *localCopy) forgetContents(t *store.Txn) {
 }
 
 // restartDamaged marks the primary's own replica as corrupt and starts a new round of peering. It is called when
-// another replica rejects a write, which shows that the primary's store has lost an object (7.8). The rejected write
-// must not take effect and more objects may be lost, so the primary discards its log, which contains that write.
-// Peering then picks a complete replica as authoritative, and backfill compares all objects.
+// another replica rejects a write, which shows that the primary's store has lost an object (7.8). The primary discards
+// its log, because the log contains the rejected write, which must not take effect, and because more objects may have
+// been lost. Peering then picks a complete replica as authoritative, and backfill compares all objects.
 func (pg *PG) restartDamaged() {
 	round := pg.pri.group.round + 1
 	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))

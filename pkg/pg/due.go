@@ -7,11 +7,11 @@ import (
 	"zeph/pkg/core"
 )
 
-// Due returns the earliest time at which the PG needs a tick. Most PGs are idle most of the time, and ticking them
-// would only make them check the clock.
+// Due returns the earliest time at which the PG needs a tick. Most PGs are idle most of the time, so ticking all of
+// them would be wasted work.
 //
 // The result is derived from the current state alone, so an event handler cannot forget to request a tick (6.6). While
-// the PG is waiting for a reply, every tick is due.
+// the PG is waiting for a reply, it needs every tick.
 func (pg *PG) Due() time.Duration {
 	if pg.cachedDue.step != pg.steps {
 		pg.cachedDue = dueCache{pg.steps, pg.computeDue()}

@@ -21,9 +21,9 @@ type Open struct {
 
 // Create is the first event for a PG that is not in the store, on an OSD in the up or acting set (11.1).
 type Create struct {
-	// Views holds the PG's mapping for each epoch, in order. It starts at the pool's creation or at the oldest
-	// available map, whichever is later, and ends at the current epoch. For epochs before the split that created the
-	// PG, it holds the mapping of the PG's ancestor.
+	// Views holds the PG's mapping for each epoch, in order. It runs from the pool's creation (or the oldest available
+	// map, if that is later) to the current epoch. For epochs before the split that created the PG, it holds the
+	// mapping of the PG's ancestor.
 	Views []View
 
 	// Damaged is set if the PG is in the store but is corrupt and cannot be read. Only its objects are kept (5.11). In
@@ -84,15 +84,15 @@ type WantTemp struct {
 	OSDs     []osdmap.OSDID
 }
 
-// SendLease sends a lease request or its acknowledgement (6.1). In each turn, the OSD batches all leases for the same
-// peer into one wire.PGLeases.
+// SendLease sends a lease request or its acknowledgement (6.1). The OSD batches all leases that one step produces for
+// the same peer into one wire.PGLeases.
 type SendLease struct {
 	To    core.Dest
 	Lease wire.PGLease
 }
 
-// RequestReservation requests a reservation on this OSD (10.3). The OSD responds with ReservationGranted unless
-// ReleaseReservation comes first. Duplicate requests have no effect.
+// RequestReservation requests a reservation on this OSD (10.3). The OSD responds with ReservationGranted unless the PG
+// cancels the request with ReleaseReservation. Duplicate requests have no effect.
 type RequestReservation struct {
 	PG     osdmap.PGID
 	Remote bool // set if the primary is another OSD, which sends data to this one

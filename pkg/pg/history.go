@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// history persists the PG's milestones and sends them to the members: history.les once the PG is active, and
-// last_epoch_clean once it is clean. Once all acting members have stored these milestones, past intervals are cleared
-// and strays are removed (11.2).
+// history persists two milestones of the PG and sends them to the members: last_epoch_started (history.les) once the PG
+// is active, and last_epoch_clean once it is clean. Once all acting members have stored these milestones, past
+// intervals are cleared and strays are removed (11.2).
 type history struct {
 	*host
 	own   *localCopy

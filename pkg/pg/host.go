@@ -223,7 +223,8 @@ func (h *host) shouldRepeat(sent time.Duration) bool {
 	return h.now.Mono >= sent+h.settings.Repeat || h.now.Mono > sent && h.buggify(2)
 }
 
-// never is the send time of a request that has not been sent yet. It is far in the past, so the request is due at once.
+// never is the send time of a request that has not been sent yet. It is far in the past, so the request is due
+// immediately.
 const never = -time.Hour
 
 // fail replies to a request with an error.

@@ -78,8 +78,8 @@ func (pg *PG) newMap(v View) {
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
 	if gap {
-		// The intervening maps were trimmed, which means that the PG was clean in a later epoch and its peers have the
-		// history (3.4).
+		// The intervening maps were trimmed. That only happens once the PG has been clean in a later epoch, so its
+		// peers have the history that this replica is missing (3.4).
 		pg.own.info.Past, pg.own.info.Cleared = nil, v.Map.Epoch()
 		next.CutOff = true
 	} else {
@@ -256,7 +256,7 @@ func (pg *PG) isCurrent(r core.Received) bool {
 	if h.Interval == iv.First {
 		return true
 	}
-	// A stray that is missing the interval's first maps believes that the interval started in a later epoch.
+	// If a stray is missing the interval's first maps, it records a later start epoch for the same interval.
 	_, stray := r.Body.(*wire.PGNotify)
 	return stray && h.Round == 0 && h.Interval > iv.First && h.Interval <= pg.Epoch()
 }

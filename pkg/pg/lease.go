@@ -26,7 +26,7 @@ type lease struct {
 }
 
 // leaseIdleTimeout is how long the lease keeps being renewed after the last client operation (6.1). An operation that
-// arrives later waits until the other replicas have granted a new lease.
+// arrives after the lease has lapsed waits until the other replicas have granted a new lease.
 const leaseIdleTimeout = 5 * time.Second
 
 // isWanted reports whether clients need the lease at the given time, because operations are waiting or one arrived
@@ -133,8 +133,8 @@ func (ls *lease) due() time.Duration {
 	return ls.sent + ls.renewEvery()
 }
 
-// isHeld reports whether this OSD currently holds the lease. The result is valid for every event in this turn, because
-// the clock was read after the events were dequeued (8.1).
+// isHeld reports whether this OSD currently holds the lease. The result is valid for every event in the current batch,
+// because the clock was read after those events were dequeued (8.1).
 func (ls *lease) isHeld() bool {
 	if ls.clockWasPaused() {
 		return false
@@ -146,8 +146,8 @@ func (ls *lease) isHeld() bool {
 // (6.2).
 //
 // A virtual machine's monotonic clock stops while the machine is paused, which makes its leases appear to last longer.
-// The wall clock jumps when it is corrected afterwards. If it jumps for some other reason, reads merely wait for the
-// next lease round. Gradual corrections (slewing) stay below an eighth of the lease duration.
+// The wall clock jumps when it is corrected afterwards. If the wall clock jumps for some other reason, reads merely
+// wait for the next lease round. Gradual corrections (slewing) stay below an eighth of the lease duration.
 func (ls *lease) clockWasPaused() bool {
 	wall := time.Duration(int64(ls.now.Wall)-int64(ls.startWall)) * time.Millisecond
 	return wall-(ls.now.Mono-ls.start) > ls.iv.leaseDuration()/8

@@ -48,7 +48,8 @@ func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 }
 
 // assume records a bound as if the interval's primary had just been granted a lease. It skips intervals whose primary
-// used this OSD's store, because that incarnation must have exited, regardless of which machine it ran on (1.6).
+// used this OSD's store, because that incarnation must have exited before this one could open the store, regardless of
+// which machine it ran on (1.6).
 func (lb *leaseBounds) assume(iv interval) {
 	if len(iv.Acting) == 0 || iv.Acting[0].Store == lb.cfg.Store {
 		return
@@ -126,8 +127,8 @@ func (lb *leaseBounds) olderLeases() time.Duration {
 }
 
 // grant records the bound for a requested lease and then returns the acknowledgement (6.1). It rejects a lease that is
-// longer than the interval's lease duration, because after a restart this replica would only assume that duration
-// (6.4).
+// longer than the interval's lease duration, because after a restart this replica would assume that no lease it had
+// granted was longer than that (6.4).
 func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 	a := lb.iv.Acting
 	if l.Number == 0 || len(a) == 0 || a[0].GID != from.GID || l.Length > lb.iv.Lease {

@@ -160,7 +160,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			return err
 		}
 		for _, it := range items {
-			if it.Damaged { // also just past the page, because a corrupt key may belong before the next cursor
+			if it.Damaged { // even past the end of the page, since a corrupt key may really sort within it
 				page.damaged = append(page.damaged, it.Key)
 			}
 			if len(reply.Objects) == limit {

@@ -9,8 +9,8 @@ import (
 )
 
 // pglog is a replica's log, oldest entry first. If two logs contain an entry with the same version, they are identical
-// up to and including that entry, because only an epoch's primary creates versions in that epoch and a replica appends
-// an entry only after its predecessor.
+// up to and including that entry. This holds because only an epoch's primary creates versions in that epoch, and a
+// replica appends an entry only after its predecessor.
 //
 // A split removes the entries of objects that now belong to the other PG, which leaves gaps in the log. The last
 // version of each epoch always keeps an entry, even if it is just a marker, so the log still shows which versions
@@ -33,9 +33,9 @@ func (l *pglog) after(v wire.PGVersion) int {
 	return sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Version.Compare(v) > 0 })
 }
 
-// has reports whether v is the version of the tail, of an entry, or of an entry that a split has removed. The versions
-// of an epoch form a single chain, so if the log contains one of them, all earlier versions of that epoch are part of
-// its history.
+// has reports whether v belongs to the log's history: v is the tail, an entry in the log, or an entry that a split has
+// removed. The versions of an epoch form a single chain, so if the log contains one of them, all earlier versions of
+// that epoch are part of its history.
 func (l *pglog) has(v wire.PGVersion) bool {
 	if v.Compare(l.tail) <= 0 {
 		return v == l.tail
@@ -84,7 +84,8 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	fresh := auth.entries[auth.after(at):]
 	if kept := (pglog{c.log.tail, c.log.entries[:c.log.after(at)]}); kept.head() != at {
 		c.sometimes("pg undoes entries up to a gap in its log")
-		// The common version lies in a gap and is now the last of its epoch, so it needs a marker entry.
+		// The common version's entry was removed by a split. That version is now the last of its epoch, so it needs a
+		// marker entry.
 		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh)
 		at = kept.head()
 	}

@@ -64,7 +64,7 @@ func (pg *PG) Steps() uint64 { return pg.steps }
 // History returns this replica's record of the PG's history. The caller must not modify it.
 func (pg *PG) History() *wire.PGInfo { return &pg.own.info }
 
-// Knows reports whether the log contains v, or may have contained it before being trimmed.
+// Knows reports whether the log contains v, or may have contained it before the log was trimmed.
 func (pg *PG) Knows(v wire.PGVersion) bool {
 	return v.Compare(pg.own.log.tail) <= 0 || pg.own.log.has(v)
 }

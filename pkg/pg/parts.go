@@ -16,7 +16,8 @@ type progress interface {
 	waitsFor() (Waits, bool) // what keeps the PG from serving
 }
 
-// firstLease is peering's view of the lease, whose first round is piggybacked on the activations.
+// firstLease is the interface through which peering starts the first lease round, which is piggybacked on the
+// activations.
 type firstLease interface {
 	newRound() wire.PGLease
 	handleAck(osdmap.OSDID, wire.PGLease)
@@ -34,12 +35,12 @@ type search interface {
 	clearUnfound() // a new replica has appeared and may have the unfound objects
 }
 
-// leaseUsers is the lease's view of the queue.
+// leaseUsers is the interface through which the lease accesses the queue.
 type leaseUsers interface {
 	isWaiting() bool // an operation or listing is awaiting a reply
 }
 
-// readLease is the queue's view of the lease.
+// readLease is the interface through which the queue accesses the lease.
 type readLease interface {
 	isHeld() bool                  // reads may be served now
 	noteUse()                      // a client has sent an operation
@@ -63,7 +64,7 @@ type healing interface {
 	waitsFor(store.Key) (Waits, bool)   // what is delaying the object's recovery to this OSD
 }
 
-// restarter is the writer's view of the PG.
+// restarter is the interface through which the writer restarts the PG.
 type restarter interface {
 	restartDamaged() // the primary's store has lost data; this call discards the primary and all of its parts
 }
@@ -76,20 +77,20 @@ type traffic interface {
 	runKey(store.Key)          // starts the ready operations on one object
 }
 
-// ordering is recovery's view of the writes that have been assigned a version.
+// ordering is the interface through which recovery accesses in-flight writes, which already have a version.
 type ordering interface {
 	mayPush(store.Key, *peer) bool                // reports whether in-flight writes allow a push to the member
 	completeWrites()                              // completes the writes that all acting OSDs now have
 	orderWithoutClient(store.Key, *wire.SubWrite) // orders a write on behalf of an operator
 }
 
-// repairs is the scrubber's view of recovery.
+// repairs is the interface through which the scrubber accesses recovery.
 type repairs interface {
 	beingRepaired() []store.Key // locally corrupt objects whose version only a scrub can determine
 	scrubEnded()
 }
 
-// scrubs is recovery's view of the scrubber.
+// scrubs is the interface through which recovery accesses the scrubber.
 type scrubs interface {
 	requestUrgentRepair()          // clients are blocked until the replicas have been compared
 	noteDamagedCopy()              // a second replica is corrupt, so all objects should be checked

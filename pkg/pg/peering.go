@@ -86,7 +86,8 @@ func (p *peering) advance() {
 	}
 }
 
-// setPhase changes the phase. A PG that has just become active needs a lease even if it has no clients.
+// setPhase changes the phase. A phase change counts as use of the lease, because a PG that has just become active needs
+// one even if it has no clients.
 func (p *peering) setPhase(ph phase) {
 	if p.phase != ph {
 		p.phase = ph
@@ -240,8 +241,8 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 	return waiting
 }
 
-// assumeLeasesOfLost assumes that a lease is still outstanding for each past interval in which too few members have
-// replied to vouch for it (6.3).
+// assumeLeasesOfLost assumes that a past interval's lease is still outstanding if too few of its members have replied
+// to rule that out (6.3).
 func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 	for _, iv := range need {
 		if p.group.witnessesOf(&iv).suffice() || slices.Contains(p.assumedLeases, iv.First) {

@@ -51,8 +51,8 @@ func (p *peering) authoritative() (candidate, bool) {
 
 // isBetter reports whether a is a better choice of authoritative replica than b.
 func (p *peering) isBetter(a, b candidate) bool {
-	// Prefer a replica that is not unsure. Entries that only one replica has were never acknowledged, and an unsure
-	// replica's entries may depend on lost data.
+	// Prefer a replica whose store has not lost objects (see unsure.go), even if its log is shorter. Entries that only
+	// one replica has were never acknowledged, and an unsure replica's entries may depend on lost data.
 	if a.info.Unsure != b.info.Unsure {
 		return b.info.Unsure
 	}

@@ -173,7 +173,7 @@ func (qu *queue) start(o *object, op *operation) bool {
 	return qu.writer.startWrite(o, op)
 }
 
-// load reads an object's state from the store into proj, for the queued writes.
+// load reads an object's state from the store into object.proj, so that the queued writes can be planned.
 func (qu *queue) load(o *object) {
 	if o.loading {
 		return
@@ -264,8 +264,8 @@ func (qu *queue) invalidate(k store.Key) {
 // next tick.
 func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
 
-// afterEvent starts any operations unblocked by the event, which may have let the PG serve, granted the lease or freed
-// space.
+// afterEvent starts any operations that the last event has unblocked, by making the PG serve, granting it the lease or
+// freeing space.
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()
 	if served && !qu.wasServing || leased && !qu.hadLease || qu.writer.mayContinue() {

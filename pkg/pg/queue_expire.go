@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// dropClients fails all client operations with err, in arrival order. Clients resend them, and the results in the log
-// show which ones were already executed.
+// dropClients fails all client operations with err, in arrival order. Clients resend them, and the request results in
+// the log identify those that were already executed.
 func (qu *queue) dropClients(err *wire.Error) {
 	for _, o := range qu.ops {
 		if !o.done {
@@ -21,9 +21,9 @@ func (qu *queue) dropClients(err *wire.Error) {
 
 // expireWaiting fails operations whose deadline has passed, and large writes that have waited too long.
 //
-// The error is "expired" if the operation definitely was not executed. That is certain if the first request received
-// was the original and not a resend, because any later resends were attached to the same queue entry. Otherwise the
-// error is "interrupted", meaning that the operation may have been executed.
+// The error is "expired" if the operation definitely was not executed. That is certain if this OSD received the
+// client's first attempt, because any later resends were attached to the same queue entry. Otherwise the error is
+// "interrupted", meaning that the operation may have been executed.
 func (qu *queue) expireWaiting() {
 	for _, o := range qu.ops {
 		if qu.hasWaitedTooLong(o) {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// recovery copies whole objects, one by one, to the replicas that are missing them (10.1). Objects that clients are
-// waiting for come first, then objects missing on the primary (which can only push what it has), and finally objects
+// recovery copies whole objects, one by one, to the replicas that are missing them (10.1). It recovers objects in this
+// order: those that clients are waiting for, those missing on the primary (which can only push what it has), and those
 // missing on other replicas.
 type recovery struct {
 	*host

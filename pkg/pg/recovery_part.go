@@ -27,8 +27,8 @@ type partRead struct {
 // runs outside the core.
 //
 // A part stops where corruption starts, and always on a block boundary. As a result, replicas that are corrupt in
-// different places can be combined into an intact object, and overwriting corrupt blocks replaces them entirely (see
-// Damage in package store).
+// different places can be combined into an intact object. It also means that a corrupt block is always overwritten in
+// full (see Damage in package store).
 func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int) *partRead {
 	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
 	var info store.Info

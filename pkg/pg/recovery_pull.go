@@ -145,8 +145,8 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	}, func() { rec.own.removeMissing(k, p.Version) })
 }
 
-// noteDamagedCopy records that an object under repair is also corrupt on another replica. If that replica was not
-// already known to be missing the object, a scrub should check all objects.
+// noteDamagedCopy records that an object under repair is also corrupt on another replica. Unless that replica was
+// already known to be missing the object, the next scrub checks all objects.
 func (rec *recovery) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
 	if q := rec.group.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
 		rec.scrub.noteDamagedCopy()

@@ -45,9 +45,9 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	})
 }
 
-// handlePush handles a pushed part. The part is applied only while the object is missing at exactly that version
-// (10.1), or while its backfill batch is current and the object is beyond the cursor (10.2). Otherwise a delayed push
-// could overwrite a newer write with old data (H25).
+// handlePush handles a pushed part. A recovery push is applied only while the object is missing at exactly that version
+// (10.1). A backfill push is applied only while its batch is current and the object is beyond the cursor (10.2).
+// Otherwise a delayed push could overwrite a newer write with old data (H25).
 func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	k := rr.keyOf(p.Object)
 	ack := &wire.PGPushed{Object: p.Object, Version: p.Version, Batch: p.Batch, Part: p.Part, Last: p.Last, Go: p.Go}

@@ -15,8 +15,8 @@ type removal struct {
 }
 
 // Removal proceeds in slices, one transaction each, and the number of objects per slice adapts to how long the previous
-// slice took. This matters because all PGs of a removed pool queue their slices in the same store, and a client's write
-// waits behind all of them.
+// slice took. Slices must be short because all PGs of a removed pool queue their slices in the same store, and a
+// client's write waits behind all of them.
 const (
 	minRemoveSlice   = 2
 	firstRemoveSlice = 16
@@ -70,9 +70,9 @@ func (pg *PG) startRemoval() {
 	pg.removeSlice()
 }
 
-// resumeRemoval continues a removal in a new interval. The new interval never sees the result of the last transaction,
-// which may have removed the PG's record, so resumeRemoval recreates the record and lets the next transaction remove it
-// again.
+// resumeRemoval continues a removal in a new interval. The result of the last transaction is not delivered to the new
+// interval, and that transaction may have removed the PG's record. resumeRemoval therefore recreates the record, and
+// the next transaction removes it again.
 func (pg *PG) resumeRemoval() {
 	pg.sometimes("pg continues a removal in a new interval")
 	var t store.Txn

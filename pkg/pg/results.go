@@ -60,8 +60,8 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	c.dropOldResults(t)
 }
 
-// dropOldResults drops the oldest results, keeping at least MinDups and at most MaxDups. Between those limits it drops
-// results older than DupAge, because no client is still waiting for them.
+// dropOldResults drops the oldest results, keeping at least MinDups and at most MaxDups. Within those limits it drops
+// results older than DupAge, because no client can still be waiting for them.
 func (c *localCopy) dropOldResults(t *store.Txn) {
 	n := 0
 	for n < len(c.results.trimmed) {

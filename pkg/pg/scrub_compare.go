@@ -77,7 +77,7 @@ func (s *scrubber) compareCopies(k store.Key) {
 	s.found = append(s.found, in)
 }
 
-// removeLeftovers schedules the removal of deleted objects that left a corrupt local record behind. An object counts as
+// removeLeftovers schedules the removal of corrupt local records that belong to deleted objects. An object counts as
 // deleted if no replica lists it any longer. The all argument holds every object in the chunk that at least one replica
 // lists.
 func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
@@ -136,8 +136,8 @@ func equalObjects(all []wire.PGScrubObj) bool {
 }
 
 // isNoObject reports whether a corrupt record is probably a phantom, created when bit rot changed the key of another
-// object's record. In that case the name does not match the hash, and either the pool has size 1 or some replica does
-// not have the object. The caller has checked that the log has no entry for it.
+// object's record. The signs of a phantom are that the name does not match the hash, and that either the pool has size
+// 1 or some replica does not have the object. The caller has checked that the log has no entry for it.
 func (s *scrubber) isNoObject(k store.Key) bool {
 	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
 	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))

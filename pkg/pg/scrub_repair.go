@@ -19,7 +19,7 @@ type repairOrder struct {
 }
 
 // orderRepairs tells the replicas with bad objects to mark them missing, so that recovery replaces them. The chunk
-// stays locked until every replica has done so, which keeps writes from being ordered in the meantime (10.1).
+// stays locked until every replica has done so, so that no write to these objects starts in the meantime (10.1).
 func (s *scrubber) orderRepairs() {
 	for _, o := range slices.Clone(s.orders) {
 		if o.osd == s.cfg.OSD {

@@ -16,7 +16,8 @@ type schedule struct {
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
 	spread              uint64        // random lengthening of the scrub intervals, in parts per million
 	nextCheck           time.Duration // earliest time to check again whether a scrub is due
-	// repeatDeep is set if an earlier primary found inconsistent objects, which only a new deep scrub can identify.
+	// repeatDeep is set if an earlier primary found inconsistent objects. Only their count is stored, so a new deep
+	// scrub is needed to identify them.
 	repeatDeep bool
 	// damagedCopy is set if recovery found a second corrupt replica, so a deep scrub should repair all objects.
 	damagedCopy bool
@@ -120,7 +121,7 @@ func (s *scrubber) learnSchedule() *schedule {
 }
 
 // sinceScrub returns how long ago the scrub with this timestamp ran. The result is capped at twice the interval, which
-// is enough to make a scrub due. A PG that was never scrubbed becomes due after just its random delay.
+// is enough to make a scrub due. A PG that was never scrubbed is due as soon as its random delay has passed.
 func (s *scrubber) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
 	now := uint64(s.now.Wall)
 	switch {

@@ -19,7 +19,7 @@ import (
 //	        └───────────── both reported by the store ────────┘ known to this OSD                  └ estimated
 //
 // An OSD cannot see other OSDs' in-flight writes to a store, so it limits itself to a share: half of the store's free
-// space, divided by the number of OSDs that may write to it. Writes only wait for each other when the store is nearly
+// space, divided by the number of OSDs that may write to it. This limit only delays writes when the store is nearly
 // full. Ceph has no such limit, because its full ratio leaves 5% of a large disk free.
 type SpaceTracker struct {
 	stats     store.Stats // state of this OSD's store, as last reported

@@ -11,7 +11,7 @@ import (
 // A split turns one replica into two, each covering half the span (21). Each half looks as if the PG had always had
 // that smaller span. Both halves inherit the parent's history, versions, flags and backfill cursor, while its log
 // entries, results and missing objects are divided between them. Every OSD splits its replica independently, regardless
-// of the replica's state, and the subsequent peering needs no special rules for splits.
+// of the replica's state, so the subsequent peering needs no special rules for splits.
 
 // Split divides the replica in two. The OSD sends it just before the NewMap event for a map in which the PG has a
 // smaller span, and repeats it until the spans match that map. The next event for both halves is either another Split
@@ -51,8 +51,8 @@ func (pg *PG) split(child *PG) {
 }
 
 // settleSubmitted immediately applies the in-memory changes that were waiting for submitted transactions to become
-// durable, so that the child inherits them too. Applying them early is safe, because the next interval serves only
-// after a later transaction is durable.
+// durable, so that the child inherits them too. Applying them early is safe, because the next interval cannot serve
+// until a later transaction is durable, and transactions become durable in order.
 func (h *host) settleSubmitted() {
 	for i := range h.submitted {
 		if s := &h.submitted[i]; s.always != nil {

@@ -32,9 +32,9 @@ type earlyWrite struct {
 	w *wire.SubWrite
 }
 
-// maxEarlyBytes limits the sub-writes that are buffered while waiting for an activation. It is small because the
-// buffers of all PGs together must not exhaust the message memory, or the activations queued behind them could never
-// arrive.
+// maxEarlyBytes limits the sub-writes that are buffered while waiting for an activation. It is small because if the
+// buffers of all PGs together exhausted the OSD's message memory, the activations that they are waiting for could never
+// be received.
 const maxEarlyBytes = 1 << 20
 
 // handleSubWrite applies a write from the primary if it is the next one in sequence (7.3).
@@ -125,9 +125,9 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 }
 
 // readPrior compares the stored version with the write's prior version and passes the result to the callback. The
-// callback's newer argument is set if the mismatch is the primary's fault rather than this replica's: either the log
-// has a different version than the primary assumes, or the log has no entry for the object and the store has a newer
-// version.
+// callback's newer argument is set if the mismatch is the primary's fault rather than this replica's. That is the case
+// if the log has a different version than the primary assumes, or if the log has no entry for the object and the store
+// has a newer version.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion
@@ -202,8 +202,8 @@ func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *
 	ack := *reply
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
-	// Report whether this replica is missing the object. That is unnecessary for a write without steps, because the
-	// primary already knows that the other replicas are missing it; see revertLost.
+	// Report whether this replica is missing the object. A write without steps (see revertLost) needs no such report,
+	// because the primary already knows that every other replica is missing its object.
 	if k, _ := sw.own.keyFor(&w.Target); len(w.Steps) > 0 {
 		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0

@@ -117,8 +117,9 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 	rec.clients.runAll()
 }
 
-// mayHaveUnfound returns the OSDs that may have an unfound object but cannot be queried: members of past intervals that
-// are down, are not marked lost, and may have been acting when one of the needed versions was written.
+// mayHaveUnfound returns the OSDs that may have an unfound object but cannot be queried. These are the members of past
+// intervals that are down but not marked lost, and that may have been acting when one of the needed versions was
+// written.
 func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	var since osdmap.Epoch
 	for i, k := range sortedKeys(rec.unfound) {

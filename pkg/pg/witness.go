@@ -69,8 +69,8 @@ func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
 	return true, q.info.Unconfirmed
 }
 
-// suffice reports whether at least one reply is guaranteed to contain every write that was acknowledged in the
-// interval.
+// suffice reports whether the replies so far are sufficient, meaning that at least one of them is guaranteed to contain
+// every write that was acknowledged in the interval.
 func (w witnesses) suffice() bool { return w.confirmed || len(w.unconfirmed) >= 2 }
 
 // awaited returns the members that peering is waiting for; it can continue as soon as any one of them returns. An

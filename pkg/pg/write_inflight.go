@@ -14,9 +14,9 @@ func (ws *writer) isWritingTo(keys keyRange) bool {
 	return slices.ContainsFunc(ws.inFlight, func(w *write) bool { return keys.holds(w.key) })
 }
 
-// mayPush reports whether recovery may push an object to a member. While a write to the object is in flight, a replica
-// that has not received the write would reject the push, and the local store may not have the new version yet. The push
-// is therefore allowed only if all such writes are waiting solely for this push.
+// mayPush reports whether recovery may push an object to a member. A push is normally not allowed while a write to the
+// object is in flight, because a replica that has not received the write would reject it, and the local store may not
+// have the new version yet. The exception is when all such writes are waiting only for this push.
 func (ws *writer) mayPush(k store.Key, q *peer) bool {
 	return !slices.ContainsFunc(ws.inFlight, func(w *write) bool {
 		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.lackedBy, q.id))
