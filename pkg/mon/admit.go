@@ -56,7 +56,8 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	return wire.NoAccess.Errorf("%v may not use %q, which needs %q: its mon caps are %q", a.entity, what, "allow "+need.String(), id.mon.String())
 }
 
-// isConfig reports whether a command changes an auth_* setting, which a grant for "config set" alone does not permit.
+// isConfig reports whether a command changes an auth_* setting. A cap that allows only the "config set" command does
+// not permit such a change.
 func isConfig(command string, need caps.Perm) bool {
 	return strings.HasPrefix(command, "config ") && need == caps.Exec
 }
@@ -118,8 +119,8 @@ func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 }
 
 // isMonitor reports whether a request comes from another monitor. Once an auth database exists, the sender must
-// authenticate with the cluster key. A monitor that holds the cluster key requires this even while its state is still
-// empty; otherwise an unauthenticated peer could replicate arbitrary state to it.
+// authenticate with the cluster key. A monitor that holds the cluster key requires this even before it has any state;
+// otherwise an unauthenticated peer could replicate arbitrary state to it.
 func (c *Core) isMonitor(a *asker) bool {
 	if a.entity.Kind() != wire.Mon {
 		return false

@@ -93,7 +93,8 @@ type entityUse struct {
 	Time osdmap.UnixMilli `cbor:"2,keyasint"`
 }
 
-// Ticket time counts the ten-minute periods during which the cluster had a leader.
+// Ticket time is the clock by which tickets expire. It counts the ten-minute periods during which the cluster had a
+// leader.
 const ticketLife = 72 // ticket lifetime, in ticket time
 
 func compareEntity(e authEntity, name string) int { return cmp.Compare(e.Name, name) }

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A pool's autoscale mode is replicated as a setting for the pseudo-daemon "pool.ID". It is not in the map, so older
-// clients are not affected, and monitors of older releases preserve it.
+// A pool's autoscale mode is replicated as a setting for the pseudo-daemon "pool.ID". Keeping it out of the map means
+// that older clients are unaffected. Monitors of older releases preserve it like any other setting.
 const (
 	autoscaleKey = "pg_autoscale_mode"
 	poolTarget   = "pool."
@@ -48,8 +48,8 @@ func (s *State) withAutoscaleModes(pools []status.Pool) *status.Pools {
 	return &status.Pools{Pools: pools}
 }
 
-// setAutoscaleMode sets a pool's autoscale mode. Turning it on opts the cluster into PG splitting immediately, while an
-// operator is present to confirm.
+// setAutoscaleMode sets a pool's autoscale mode. Turning it on opts the cluster into PG splitting right away, because
+// no operator will be present to confirm when the autoscaler first splits a PG.
 func setAutoscaleMode(v *view, d *draft, p *osdmap.Pool, mode string, a args) (outcome, error) {
 	o := outcome{text: fmt.Sprintf("pool %s has %s %s", p.Name, autoscaleKey, mode)}
 	switch mode {

@@ -37,7 +37,7 @@ type balancer struct {
 }
 
 // rest records each OSD's deviation at the end of the last search. Without this record, an OSD that cannot be brought
-// within the tolerance would make the balancer swap PGs of almost equal size whenever one of them grows.
+// within the tolerance would make the balancer keep swapping PGs of almost equal size as they grow.
 type rest struct {
 	deviations map[osdmap.OSDID]balance.Deviation
 	obstacle   string

@@ -26,8 +26,8 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	l.c.reply(a, l.beaconReply(b), nil)
 }
 
-// beaconReply builds the reply to a beacon: the settings and monitor list, if the OSD's are out of date, and the
-// extended grace periods of OSDs that have flapped.
+// beaconReply builds the reply to a beacon. It carries the extended grace periods of OSDs that have flapped, plus the
+// settings and the monitor list if the OSD's copies are out of date.
 func (l *leader) beaconReply(b *wire.Beacon) *wire.BeaconReply {
 	r := &wire.BeaconReply{Epoch: l.c.st.Epoch(), Oldest: l.soft.OldestNeeded(l.c.st.m), Term: l.term, Config: l.c.st.configVersion, Monmap: l.c.monmap(b.Mons), Auth: l.c.st.authNews(b.Auth)}
 	if b.Config != r.Config {

@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// markSilentDown marks down the OSDs that have stopped sending beacons, since there may be no peer left to report them
-// (protocol 15.4). If too few OSDs would stay up, the likelier cause is that this monitor is partitioned, so it marks
-// no OSD down and relies on failure reports from the OSDs that can reach it.
+// markSilentDown marks down the OSDs that have stopped sending beacons, which covers the case where no peer is left to
+// report them (protocol 15.4). If too few OSDs would stay up, the likelier cause is that this monitor is partitioned,
+// so it marks no OSD down and relies on failure reports from the OSDs that can reach it.
 func (l *leader) markSilentDown(v *soft.View) {
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return

@@ -89,10 +89,10 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 // noteBootWaits records why a running OSD is not yet asking to be marked up. If the OSD is waiting for its previous
 // incarnation to be marked down, noteBootWaits may mark that incarnation down.
 //
-// This happens when a store is moved to another host. If all OSDs are moved at once, no peer is left to report the
-// previous incarnations as failed, and there are too many of them to be marked down for missing beacons (see
-// soft.View.WhySilentStayUp). That limit protects OSDs that cannot reach this monitor, which does not apply here
-// because the new incarnation has just reached it.
+// The OSD waits like this when a store is moved to another host. If all OSDs are moved at once, no peer is left to
+// report the previous incarnations as failed, and mon_osd_min_up_ratio keeps so many OSDs from being marked down for
+// missing beacons (see soft.View.WhySilentStayUp). That limit protects healthy OSDs that cannot reach this monitor, so
+// it does not apply here: the new incarnation has just reached it.
 func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	o, ok := l.c.st.m.OSD(ask.OSD)
@@ -111,7 +111,7 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 }
 
 // check rejects the boot if the OSD's store is not the one recorded in the map. It also rejects a rolled-back or cloned
-// store, which it recognizes because the store does not know the map's last incarnation of the OSD (protocol 1.3).
+// store, which it recognizes because the store has no record of the gid that the map lists for the OSD (protocol 1.3).
 func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	if err := compat.Check(b.entity, b.lacks, d.requires()); err != nil {
 		return err // the cluster opted into a feature while the request was queued

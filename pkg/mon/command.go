@@ -287,7 +287,7 @@ func jsonOf(v any) []byte {
 	return b
 }
 
-// change is an intent for a command that modifies the state. It is executed once, even if the client retries it
+// change is an intent for a command that modifies the state. It is executed at most once, even if the client retries it
 // (protocol 14.2).
 type change struct {
 	askers  []asker

@@ -252,8 +252,8 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise any user of the issuer could log in")
 	}
 	slices.SortFunc(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
-	// When several rules match, the longest ttl wins, so a shorter ttl only takes effect if it replaces the rule with
-	// the same claims.
+	// When several rules match, the longest ttl wins, so the new rule replaces any rule with the same claims. Otherwise
+	// a ttl could never be shortened.
 	others := slices.DeleteFunc(slices.Clone(e.Trust), func(r authRule) bool { return slices.Equal(r.Claims, rule.Claims) })
 	same := func(r authRule) bool { return r.TTL == rule.TTL && slices.Equal(r.Claims, rule.Claims) }
 	if len(others) == len(e.Trust)-1 && slices.ContainsFunc(e.Trust, same) {

@@ -32,9 +32,9 @@ func monOkToStop(v *view, a args) (any, error) {
 	return query.MonOkToStop(v.View, name), nil
 }
 
-// claimStopTurn reserves the next shutdown slot for a monitor if the "claim" argument is set and the monitor can safely
-// stop. As a result, monitors that are told to stop at the same time stop one by one, each waiting until the previous
-// one is back.
+// claimStopTurn gives a monitor the exclusive right to stop next, if the "claim" argument is set and the monitor can
+// safely stop. As a result, monitors that are told to stop at the same time stop one by one, each waiting until the
+// previous one is back.
 func claimStopTurn(l *leader, a args, answer any) {
 	if r := answer.(*status.MonOkToStop); r.OK && a.isTrue("claim") {
 		l.soft.StopTurn = soft.StopTurn{Name: r.Mon, At: l.c.now.Mono}

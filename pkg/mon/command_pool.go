@@ -105,8 +105,8 @@ func checkPoolName(name string) error {
 	return nil
 }
 
-// checkPool repeats osdmap's validation with errors worded for operators. It also rejects a valid pg_num that would put
-// too many PGs on each OSD.
+// checkPool repeats osdmap's validation with errors worded for operators. It also rejects an otherwise valid pg_num
+// that would put too many PGs on each OSD.
 func checkPool(d *draft, p *osdmap.Pool) error {
 	pgs := p.TargetPGNum()
 	switch {

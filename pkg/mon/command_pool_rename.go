@@ -43,8 +43,7 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editPool(p)
 }
 
-// entitiesFor returns the entities whose caps grant some access to the pool called name that they do not grant to the
-// pool called other.
+// entitiesFor returns the entities that would lose some access if the pool called name were renamed to other.
 func (s *State) entitiesFor(name, other string) []string {
 	if s.auth == nil {
 		return nil

@@ -23,13 +23,13 @@
 // The leader proposes the draft as one entry of the replicated log. The entry records the state version that it was
 // based on. If the state has changed since, Apply ignores the entry and the intents are planned again in a new draft.
 //
-// A request is executed at most once, because the entry contains its reply: a retry gets the same reply from any leader
-// (14.2). Rejections and query results are sent only after a Barrier. A deposed leader cannot complete a barrier, so it
-// cannot send a stale reply (14.3).
+// A request is executed at most once, because its reply is stored in the entry, so a retry gets the same reply from any
+// leader (14.2). Rejections and query results are sent only after a Barrier. A deposed leader cannot complete a
+// barrier, so it cannot send a stale reply (14.3).
 //
 // # Soft state
 //
-// Only the leader knows which OSDs are responding or have been reported, how full the disks are and what state the PGs
+// Only the leader tracks which OSDs are responding or have been reported, how full the disks are and what state the PGs
 // are in. This soft state comes from beacons and failure reports and lasts for one term. A new leader starts without it
 // (15.5) and reports "unknown" until it has heard from every OSD that is up.
 //

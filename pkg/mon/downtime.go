@@ -32,9 +32,10 @@ func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	}
 }
 
-// downSince returns the DownTime of an OSD that was marked down in epoch e. The time between that epoch and the last
-// log entry comes from their timestamps; the time since the last entry comes from the wall clock. A leader writes an
-// entry at least once per ticketPeriod, so a longer gap means that there was no leader.
+// downSince returns the DownTime of an OSD that was marked down in epoch e. It adds two durations: from that epoch to
+// the last log entry, according to their timestamps, and, if fromDisk is set, from that entry to now, according to the
+// wall clock. A leader writes an entry at least once per ticketPeriod, so a longer gap means that there was no leader
+// and does not count toward auto-out.
 func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
 	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
 	if e == 0 { // the OSD has never been up

@@ -13,8 +13,8 @@ import (
 
 // enrolment keeps this monitor's entry in the monitor list in sync with the addresses in its own cluster file.
 //
-// The leader cannot find a monitor that has moved or has a new data directory, so the monitor itself sends the commands
-// that an operator would use, to any monitor that it can reach.
+// The leader cannot find a monitor that has moved or has a new data directory, so that monitor updates its own entry.
+// It sends the commands that an operator would use to any monitor that it can reach.
 type enrolment struct {
 	c *Core
 
@@ -51,8 +51,8 @@ func (e *enrolment) ownMember() core.Member {
 }
 
 // monmapMayBeOld reports whether the replicated monitor list may be older than the cluster file, because monitors have
-// moved and not yet updated their entries. A stale list is not sent to peers, since it would overwrite the working
-// addresses that they just used to reach this monitor.
+// moved and not yet updated their entries. A stale list is not sent to peers, because they would replace working
+// addresses with outdated ones.
 func (e *enrolment) monmapMayBeOld() bool {
 	if e.c.cfg.Store.IsZero() || e.c.now.After(e.since+moveWait) {
 		return false
@@ -108,7 +108,7 @@ func addCommand(m Mon) *wire.Command {
 }
 
 // joinWithList takes the next step in joining the cluster, based on the current monitor list: it either removes the
-// previous monitor of this name or adds this one.
+// previous monitor with the same name or adds this one.
 func (e *enrolment) joinWithList(me Mon, list []byte) {
 	var mons status.MonList
 	if err := json.Unmarshal(list, &mons); err != nil {
@@ -135,7 +135,7 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 	}
 }
 
-// replace removes the previous monitor of this name, whose data directory has been lost.
+// replace removes the previous monitor with this name, whose data directory has been lost.
 func (e *enrolment) replace(me Mon, old status.Mon) {
 	if old.Heard && (old.Seconds < 0 || !e.c.now.After(e.since+joinWait)) {
 		return // the leader does not know yet whether the old monitor is running

@@ -45,9 +45,9 @@ type reportCheck struct {
 	confirmed []osdmap.OSDID // confirmed unreachable; their own reports are ignored
 }
 
-// findUnreachable confirms the OSDs that have been reported from enough failure domains. Reports from a confirmed OSD
-// no longer count, so each confirmation lowers the number of reporters required for the remaining OSDs. In a cluster of
-// three hosts, this lets the last surviving host get the other two marked down.
+// findUnreachable confirms the OSDs that have been reported from enough failure domains. A confirmed OSD no longer
+// counts as a possible reporter, so each confirmation can lower the number of reporters required for the remaining
+// OSDs. In a cluster of three hosts, this lets the last surviving host get the other two marked down.
 //
 // If two OSDs report each other, the one with more reports against it is confirmed first, which voids its own reports.
 // This isolates an OSD whose own link is broken, since it reports all of its peers and they all report it. Ties go to

@@ -83,7 +83,8 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 }
 
 // checkMonitors returns an error if a monitor is known not to support a feature. Unlike require, it records nothing and
-// ignores OSDs. Use it for state that older monitors preserve but would not keep up to date as leader.
+// ignores OSDs. Use it for state that an older monitor would preserve, but would not keep up to date if it became the
+// leader.
 func (v *view) checkMonitors(f osdmap.Features) error {
 	var old []string
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
@@ -169,8 +170,8 @@ func enableFeature(v *view, d *draft, a args) (outcome, error) {
 }
 
 // rejectOld rejects a request whose sender is missing a feature that the cluster requires, and reports whether it did.
-// No barrier is needed, because features are never removed. Requests for maps and tickets are let through, because
-// older releases would silently retry them instead of showing the error; see getMaps.
+// No barrier is needed, because features are never removed. Requests for maps and tickets are allowed, because older
+// releases would silently retry them instead of showing the error; see getMaps.
 func (c *Core) rejectOld(a asker, body any) bool {
 	switch body.(type) {
 	case *wire.GetMaps, *wire.TicketAsk:

@@ -49,8 +49,8 @@ func (l *leader) updateFullness(v *soft.View) {
 	}
 }
 
-// wrongFullness returns the flag changes that are needed, or nil if there are none. It only clears flags once every OSD
-// has sent a beacon.
+// wrongFullness returns the flag changes that are needed, or nil if there are none. Cluster flags are not cleared until
+// every OSD that is up has sent a beacon.
 func wrongFullness(v *soft.View) *fullness {
 	f := &fullness{}
 	var texts []string

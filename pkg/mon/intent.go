@@ -132,7 +132,7 @@ func (l *leader) flush() {
 	c.propose(e, func(p core.Proposed) { c.proposed(l, d, p) })
 }
 
-// proposed handles the outcome of a draft proposed by l, whose term may have ended since.
+// proposed handles the outcome of a draft that this leader proposed. The leader's term may have ended in the meantime.
 func (c *Core) proposed(l *leader, d *draft, p core.Proposed) {
 	holds := c.lead == l
 	l.inflight = nil

@@ -10,7 +10,8 @@ import (
 // joins batches the boots of OSDs that join at about the same time, so that they come up in one epoch (protocol 14.7).
 // Each epoch that adds an OSD remaps PGs, which must then peer again while their clients wait.
 //
-// A new OSD announces itself at startup, shortly before it boots, so even the first boot can wait for the others.
+// A new OSD announces itself at startup, shortly before it boots, so even the first boot to arrive can be held back for
+// OSDs that are still starting.
 type joins struct {
 	arrived map[osdmap.OSDID]time.Duration // when each OSD last announced itself or booted; kept for joinLimit
 	waiting []*boot
@@ -82,8 +83,8 @@ func (l *leader) joined() {
 	j.waiting = nil
 }
 
-// canWait reports whether an OSD's boot can be delayed to batch it with others, which is true unless a PG may need the
-// OSD. For a first boot, that means a PG below min_size; for later boots, any PG below its pool's size.
+// canWait reports whether an OSD's boot can be delayed and batched with others. It cannot if a PG may need the OSD. A
+// new OSD is considered needed if any PG is below min_size, and a returning OSD if any PG is below its pool's size.
 func canWait(v *soft.View, id osdmap.OSDID) bool {
 	m := v.Map
 	o, exists := m.OSD(id)

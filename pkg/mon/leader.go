@@ -11,8 +11,8 @@ import (
 )
 
 // leader is the part of a monitor that runs only while it leads. It plans changes based on requests and its view of the
-// cluster, and proposes them to the replicated log. It starts with nothing but the replicated state, and everything it
-// learns is dropped at the end of the term (protocol 15.5).
+// cluster, and proposes them to the replicated log. It starts from the replicated state alone, and its soft state is
+// discarded at the end of the term (protocol 15.5).
 type leader struct {
 	c     *Core
 	term  uint64

@@ -107,7 +107,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 			person, in.entity, why))
 		return done
 	}
-	// The current period of ticket time may end at any moment, so it does not count toward the ttl.
+	// The current ticket period may be almost over, so it does not count toward the ttl.
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
 	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())

@@ -8,7 +8,7 @@ import (
 
 // Look runs a read-only command and returns its result, a type from package status. It lets a simulation's web UI and
 // checkers inspect a cluster without sending messages. Unlike a client's query it needs no barrier, and it has no side
-// effects, so looking never changes the course of a run.
+// effects, so calling it never changes the outcome of a simulation.
 func (c *Core) Look(name string, arguments ...wire.Setting) (any, error) {
 	cmd, ok := commands[name]
 	switch {

@@ -24,8 +24,8 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 }
 
 // mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map would retry a rejected
-// GetMaps indefinitely. Instead, it is sent just enough of a map to proceed to another request, and it reports that
-// request's rejection to the user (protocol 20.4).
+// GetMaps indefinitely. Such a sender is instead given a minimal map that lets it proceed to its next request. That
+// request is rejected, and the sender shows the error to the user (protocol 20.4).
 func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	st := c.st
 	rejection := compat.Check(a.entity, a.lacks, st.m.Requires())

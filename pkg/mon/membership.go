@@ -168,8 +168,8 @@ func (ms *membership) transfer(a asker, args args) {
 }
 
 // change updates the replicated log's membership and then, in a second entry, the monitor list in the state. A retry
-// that arrives in the meantime gets the same reply. A later retry skips the first step if it is already done, and
-// completes the second.
+// that arrives between the two steps gets the same reply as the original request. If the change was interrupted, a
+// retry skips the first step and completes the second.
 func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberAction, m core.Member, edit monEdit, text string) {
 	ms.changes[a.key] = []asker{a}
 	ms.c.changeMembers(action, m, func(p core.Proposed) {
@@ -251,8 +251,8 @@ func withOldMonmap(v *soft.View) []osdmap.OSDID {
 	return list
 }
 
-// delayRemoval defers a removal while any OSD has an outdated monitor list, and reports whether it did. An OSD that
-// knew only removed monitors could no longer find the cluster.
+// delayRemoval defers a removal while any OSD has an outdated monitor list, and reports whether it did. If an OSD's
+// list contained only removed monitors, it could no longer find the cluster.
 func (ms *membership) delayRemoval(a asker, args args) bool {
 	if args.isTrue("force") || len(withOldMonmap(ms.lead.view())) == 0 {
 		return false

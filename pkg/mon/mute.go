@@ -14,7 +14,7 @@ import (
 )
 
 // Health mutes are replicated as settings for the pseudo-daemon muteTarget, so that monitors of an older release
-// preserve them without understanding them.
+// preserve them even though they do not support mutes.
 
 const muteTarget = "health"
 

@@ -32,8 +32,8 @@ type poolKey struct {
 const followWait = 3 * time.Second
 
 // poolKeys returns the keys of a pool to a client with gateway caps (see isGateway). A pool's first key is withheld
-// until every monitor is able to serve it, unless the client sets force because it needs the key to decrypt existing
-// secrets.
+// until every monitor is able to serve it. A client that needs the key to decrypt existing secrets can set force to
+// skip this check.
 func poolKeys(v *view, a args) (any, error) {
 	st := v.st
 	if st.auth == nil || v.auth == nil || v.auth.Derive == nil {

@@ -9,8 +9,8 @@ import (
 )
 
 // recoveryGap is the amount by which a recovery advances epochs and versions. The lost monitors may have committed more
-// than was recovered, and OSDs or clients may have seen it. OSDs and clients never accept an older map or monitor list,
-// so the recovered versions must be numbered above anything they may hold.
+// than was recovered, and OSDs or clients may have seen it. Because they never accept an older map or monitor list, the
+// recovered versions must be higher than any that they may hold.
 const recoveryGap = 1000
 
 // Recovery describes how a cluster continues after losing most or all of its monitors: with a single monitor,
@@ -54,8 +54,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	if next.auth != nil {
 		next.version += recoveryGap // OSDs may have seen newer ticket versions
 	}
-	// A backup's maps may be stale, in which case OSDs hold later epochs. Advancing the epochs would hide that, so
-	// epochs are left unchanged when a backup is the only source.
+	// A backup's maps may be stale, in which case OSDs hold later epochs. Advancing the epochs would keep the monitors
+	// from detecting this, so epochs are left unchanged when a backup is the only source.
 	if r.Backup == nil || r.OSDs != nil {
 		if err := next.skipTo(above + recoveryGap); err != nil {
 			return nil, err

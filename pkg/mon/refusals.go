@@ -11,8 +11,8 @@ import (
 
 // refusals rate-limits log lines about rejected requests. In each period, an authenticated sender gets a few lines per
 // reason. All senders without a known key share one allowance, because they can make up names and keys. A final line
-// counts the suppressed requests, and each period with suppressed requests lengthens the next one, so that a client
-// that retries forever cannot flood the log.
+// counts the suppressed requests, and the next period is then longer, so that a client that retries forever cannot
+// flood the log.
 type refusals map[string]*refusal
 
 type refusal struct {

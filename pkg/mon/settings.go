@@ -216,8 +216,8 @@ func (s *State) isTrue(name string) bool { return s.value(name, "mon") == "true"
 
 func (s *State) word(name string) string { return s.value(name, "mon") }
 
-// settingsOf returns the overridden settings that apply to a daemon, whether set globally, for its kind or for it
-// alone.
+// settingsOf returns the overridden settings that apply to a daemon, whether set globally, for its daemon type or for
+// the daemon itself.
 func (s *State) settingsOf(kind, name string) []wire.Setting {
 	var list []wire.Setting
 	for i, e := range s.config {

@@ -42,7 +42,7 @@ func (c *Core) passTap(a asker, cmd *wire.Command, name string) {
 	c.passOn(to, a, wire.TypeCommand, cmd, pageBytes, func(ev core.Answered) {
 		refused := (*wire.Error)(nil)
 		switch {
-		// The target did not know the command and tried to forward it to the leader.
+		// An older monitor does not support this command and tries to forward it to the leader, which yields NoQuorum.
 		case errors.As(ev.Err, &refused) && refused.Code == wire.NoQuorum:
 			c.fail(a, wire.Denied.Errorf("%v runs an older release, which has no command %q", to.Entity, cmd.Name))
 		case ev.Err != nil && refused == nil:

@@ -23,8 +23,8 @@ func (r *authRule) objection(token []wire.Claim) string {
 			return fmt.Sprintf("the issuer has not verified its %s (%s is not true)", c.Name, flag)
 		}
 	}
-	// Require the rule to name the authorized party. Otherwise another application could replay a token that was issued
-	// to that application or lists it as an audience.
+	// If the token has several audiences or was issued to another application, the rule must name the authorized party
+	// (azp). Otherwise that application could replay the token here.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
 	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +

@@ -17,7 +17,7 @@ type Change struct {
 	OSDs         map[OSDID]OSDChange
 
 	// If a pool's pg_num increases, each new PG inherits its parent's entries in these tables, unless the Change has an
-	// entry for the new PG. It inherits the parent's entries as they are after the Change.
+	// entry for the new PG. The Change is applied to the parent's entries before they are inherited.
 	Upmap       map[PGID][]OSDID // here and in the next two fields, an empty list removes the entry
 	UpmapItems  map[PGID][]UpmapItem
 	PGTemp      map[PGID][]OSDID

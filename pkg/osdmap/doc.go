@@ -1,6 +1,6 @@
 // Package osdmap defines the osdmap: the OSDs and pools of a cluster, their state, and the rules that distribute the
 // data of pools over OSDs. Package placement computes the OSDs of each PG from it. Every process with the same map gets
-// the same result, so none has to ask another where data is stored.
+// the same result, so locating data needs no lookup service.
 //
 //	epoch 0     New       empty
 //	  │ Change            first CRUSH map, OSDs, pools
@@ -32,8 +32,8 @@
 // does not choose an OSD that is out, so its data moves.
 //
 // A gid identifies an incarnation of an OSD (one run of the daemon), and a uuid identifies its store. Incarnations are
-// distinguished by up_from, so a Change cannot mark an OSD both down and up. If an OSD boots while the map says that it
-// is up, one epoch marks the old incarnation down and the next marks the new one up. An OSD can come up with a
+// distinguished by up_from, so a Change cannot mark an OSD both down and up. If an OSD boots while the map still shows
+// it as up, one epoch marks the old incarnation down and the next marks the new one up. An OSD can come up with a
 // different store only after it has been marked lost.
 //
 // # Units

@@ -114,7 +114,7 @@ var releases = []string{
 }
 
 // checkCompatible warns if the map uses a feature that is newer than the known releases. Ceph stores the oldest release
-// whose clients understand the map, so this check does not need to know about individual fields.
+// whose clients understand the map, so this check does not need to examine individual fields.
 func (r *dumpReader) checkCompatible(o *dumpObject) {
 	if release := o.tryText("min_compat_client"); !slices.Contains(releases, release) {
 		r.warn("min_compat_client: clients older than %s compute different mappings from this map, and so may Zeph", release)

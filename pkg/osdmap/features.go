@@ -90,8 +90,8 @@ func (f Features) checkRequirable() error {
 func (m *Map) Requires() Features { return m.requires }
 
 // WithoutFeatures returns the map stripped of the fields that features have added, so that every release can decode it.
-// The stripped map lets an older client reach a daemon, which then tells the client to upgrade. Do not apply Changes to
-// the result.
+// The stripped map lets an older client reach a daemon, which then rejects the client with an error that advises
+// upgrading. Do not apply Changes to the result.
 func (m *Map) WithoutFeatures() *Map {
 	plain := *m
 	plain.requires, plain.upmapPrimary = 0, nil

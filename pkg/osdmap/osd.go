@@ -13,8 +13,8 @@ type OSD struct {
 	Goodbye   bool // the OSD is down after a graceful shutdown, so its last incarnation uses no leases
 	Destroyed bool // the OSD's store is gone, and its id is kept for a new store
 
-	// Weight is the in/out weight: 0 is out and crush.One is fully in. With a value in between, the OSD accepts only
-	// that fraction of the CRUSH draws that it wins.
+	// Weight is the in/out weight: 0 is out and crush.One is fully in. With a value in between, the OSD keeps only that
+	// fraction of the PGs that CRUSH would otherwise map to it.
 	Weight          crush.Weight
 	OldWeight       crush.Weight // weight before it was automatically marked out; otherwise 0
 	PrimaryAffinity crush.Weight // probability that it accepts the primary role; crush.One by default
@@ -24,8 +24,8 @@ type OSD struct {
 	Addrs []Addr // endpoints of that incarnation, sorted by name
 
 	UpFrom Epoch // epoch that last marked it up
-	// UpThru is the epoch through which the map proves that the OSD was up. A primary asks the monitors to set UpThru
-	// to the start of its interval.
+	// UpThru is the latest epoch in which the OSD is known to have been alive. A primary asks the monitors to set
+	// UpThru to the start of its interval.
 	UpThru Epoch
 	DownAt Epoch // epoch that last marked it down
 	LostAt Epoch // epoch that last declared its data lost

@@ -15,8 +15,8 @@ func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
 // Resizing reports whether pg_num or pgp_num has yet to reach its target.
 func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
 
-// PGOf returns the PG that contains a hash. A PG's seed is the lowest hash that it contains, so passing the seed of a
-// future child PG returns its current ancestor.
+// PGOf returns the PG that contains a hash. A PG's seed is itself a hash that belongs to the PG, so passing the seed of
+// a future child PG returns its current ancestor.
 func (p *Pool) PGOf(hash uint32) PGID {
 	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
 	if hash&mask >= p.PGNum {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Readers allocate memory for every OSD id and PG, so these limits bound what a malicious map can consume. No real
-// cluster reaches them.
+// Code that reads a map allocates memory for every OSD id and PG, so these limits bound the memory that a malicious map
+// can consume. No real cluster reaches them.
 const (
 	MaxOSDs     = crush.MaxDeviceID + 1
 	MaxPGs      = 1 << 20 // across all pools
@@ -22,8 +22,8 @@ const (
 )
 
 // Validate returns an error that lists everything that makes the map unusable for placement, or nil. It is less strict
-// than Apply, because Ceph's maps must be readable and Ceph accepts some values that Apply rejects, such as a min_size
-// of 0 or a pg_temp with an OSD that no longer exists.
+// than Apply so that maps imported from Ceph pass. Ceph accepts some values that Apply rejects, such as a min_size of 0
+// or a pg_temp with an OSD that no longer exists.
 func (m *Map) Validate() error {
 	v := validator{m: m}
 	v.cluster()

@@ -37,8 +37,8 @@ func (d *Difference) of(things string) string {
 }
 
 // Compare returns the differences between two maps of a cluster, ordered by importance to operators. The epochs need
-// not be consecutive. Because it compares states, it misses changes that were undone in between, although it does
-// notice that an OSD was down in between.
+// not be consecutive. Because it compares states, it misses changes that were made and undone between the two epochs,
+// although it does detect that an OSD went down and came back.
 func Compare(before, after *Map) []Difference {
 	w := &words{before: before, after: after}
 	w.osds()

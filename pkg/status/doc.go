@@ -1,4 +1,4 @@
-// Package status defines the replies to commands. Each has a struct, which is sent as JSON in the bulk of a
+// Package status defines the replies to commands. Each has a struct, which is sent as JSON in the bulk payload of a
 // wire.CommandReply. Monitors and OSDs fill in these structs, and the command line and other clients read them.
 //
 //	status         Status        osd tree        OSDTree       pg ls, pg dump      PGList
@@ -11,8 +11,8 @@
 //	heartbeat matrix Heartbeats  features      Features      crush dump          as Ceph prints it
 //	balancer status Balancer     osd upmap       Upmapped
 //
-// JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds since 1970), _per_second.
-// Shares and weights are decimals. Lists are never null and have a stable order. A number that is not known yet is
-// absent, and the Known or Waiting field says so. Later releases may add names, but never remove one or change its
-// meaning.
+// JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds; timestamps count from 1970),
+// _per_second. Shares and weights are decimals. Lists are never null and have a stable order. A number that is not
+// known yet is absent, which the Known or Waiting field indicates. Later releases may add names, but never remove one
+// or change its meaning.
 package status

@@ -38,7 +38,7 @@ type Resize struct {
 	PGNumTarget  uint32        `json:"pg_num_target"`
 	PGPNum       uint32        `json:"pgp_num"`
 	PGPNumTarget uint32        `json:"pgp_num_target"`
-	// Waits says what the resize is waiting for, such as "for 3 PGs to become active".
+	// Waits describes what the resize is waiting for, such as "for 3 PGs to become active".
 	Waits   string `json:"waits,omitempty"`
 	Next    string `json:"next,omitempty"` // the command that resumes the resize, if an operator paused it
 	Seconds int64  `json:"seconds"`        // time since the resize last advanced or this leader was elected

@@ -18,7 +18,7 @@ type Status struct {
 	// Recovery is the average recovery throughput while data was moving, since this leader was elected. It is 0 if
 	// unknown.
 	Recovery uint64 `json:"recovery_bytes_per_second,omitempty"`
-	// Auth says who must authenticate: none, daemons or all.
+	// Auth indicates which peers must authenticate: none, daemons or all.
 	Auth    string           `json:"auth"`
 	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was created
 	// Known is set once every OSD that is up has sent a complete report to this leader.

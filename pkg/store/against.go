@@ -8,7 +8,7 @@ import (
 )
 
 // State is the view of a store that Txn.Against validates a transaction against. Its methods return zero values for
-// anything that does not exist, and whatever is known for anything that is corrupt.
+// anything that does not exist, and whatever is still readable for anything that is corrupt.
 type State interface {
 	Span(pg osdmap.PGID) (Span, bool) // the span of an existing PG
 	Overlaps(s Span) bool             // whether the span of any PG overlaps s

@@ -31,10 +31,10 @@
 //
 // A read sees a prefix of the submitted transactions, and never part of one. It sees every transaction for which
 // done(nil) was called before the read started, and none that a crash could still undo. (It may see a transaction
-// shortly before done is called.) This is easy for a store with group commit: bbolt exposes its last commit, and an
-// engine with a write-ahead log exposes what it has synced. A reply based on a read therefore never has to be
-// retracted. The store does not show the effects of pending writes, so a caller that orders writes must track those
-// itself.
+// shortly before done is called.) These guarantees come naturally to a store with group commit: bbolt exposes its last
+// commit, and an engine with a write-ahead log exposes what it has synced. A crash therefore never invalidates a reply
+// that was based on a read. The store does not show the effects of pending writes, so a caller that orders writes must
+// track those itself.
 //
 // Results are plain values. They share no memory with the store, and the caller may keep them. Listings are paginated.
 // A page has at most the requested number of items, or fewer if they are large, and comes with a flag that says whether
@@ -44,19 +44,19 @@
 //
 // Within a pool, objects are ordered by bit-reversed hash, then namespace, then name. The order is the same on every
 // OSD, so two OSDs can be compared in a single merge pass. The objects of a PG are contiguous (see Span). Splitting a
-// PG would divide its span in two, without moving an object.
+// PG divides its span in two without moving any objects.
 //
 // # Corruption
 //
 // The store verifies every byte that it reads. Corrupt data yields a *CorruptError, never wrong bytes, and everything
-// else stays readable. Corruption persists until the corrupt part is replaced: a data block (BlockSize bytes) by
-// overwriting the whole block, an omap entry by setting or deleting it, and an object with a corrupt record by Remove.
-// Other operations on such an object succeed and leave it corrupt, because a replica cannot reject a write that its
-// primary has ordered.
+// else stays readable. Corruption persists until the corrupt part is replaced. To clear it, overwrite the whole data
+// block (BlockSize bytes), set or delete the omap entry, or remove the object if its record is corrupt. Other
+// operations on such an object succeed and leave it corrupt, because a replica cannot reject a write that its primary
+// has ordered.
 //
-// A store that has failed to write or sync is dead: every call returns ErrDead, and only a new process can find out
-// what is on the disk. This is because a sync that follows a failed one may succeed without writing anything, as Ceph
-// and PostgreSQL both discovered.
+// A store that has failed to write or sync is dead: every call returns ErrDead, and the state on disk is unknown until
+// a new process opens the store. This is because a sync that follows a failed one may succeed without writing anything,
+// as Ceph and PostgreSQL both discovered.
 //
 // # Files
 //

@@ -22,8 +22,8 @@ type Op struct {
 	Count    uint32           // pg_num, or number of objects to remove
 }
 
-// OpKind is the type of an operation. An operation creates its object if necessary, except for those marked "removing",
-// which do nothing if their target does not exist.
+// OpKind is the type of an operation. An operation creates its object if necessary, unless it is marked "removing"
+// below. Those operations do nothing if their target does not exist.
 type OpKind uint8
 
 // The operations.

@@ -14,8 +14,8 @@ type Span struct {
 }
 
 // SpanOf returns the span of a PG in a pool with pgNum PGs. If pgNum is not a power of two, the pool has PGs of two
-// sizes: a PG that would split at the next power of two is twice as large as the others. The seed must be lower than
-// pgNum.
+// sizes: the PGs that have yet to split on the way to the next power of two are twice as large as the others. The seed
+// must be lower than pgNum.
 func SpanOf(pg osdmap.PGID, pgNum uint32) Span {
 	return Span{PG: pg, Bits: osdmap.SpanBits(pg.Seed, pgNum)}
 }

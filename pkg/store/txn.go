@@ -55,8 +55,8 @@ func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 }
 
 // MakePG creates an empty PG in a pool with pgNum PGs. A PG must exist before objects can be stored in it. If the PG
-// already exists with the same span, MakePG only recomputes its statistics, which may still count objects lost to
-// corruption. If it would overlap another PG, the outcome is ErrConflict.
+// already exists with the same span, MakePG only recomputes its statistics, which until then may still count objects
+// lost to corruption. If it would overlap another PG, the outcome is ErrConflict.
 func (t *Txn) MakePG(pg osdmap.PGID, pgNum uint32) {
 	t.add(Op{Kind: OpMakePG, PG: pg, Count: pgNum})
 }
@@ -115,8 +115,8 @@ func (t *Txn) Bytes() uint64 {
 }
 
 // Growth returns an upper bound on the bytes that the transaction adds to objects. It is 0 for transactions that even a
-// full store accepts: removals, changes to PG logs, infos and rows, and the OSD's own metadata, because an OSD that
-// could not store a map could not free space either.
+// full store accepts: removals, changes to PG logs, infos and rows, and the OSD's own metadata. The metadata is exempt
+// because an OSD that could not store new osdmaps could not free space either.
 func (t *Txn) Growth() uint64 {
 	var sum uint64
 	for i := range t.Ops {

@@ -22,7 +22,7 @@ func (c *Checker) Clone() *Checker { return &Checker{foundAt: c.foundAt} }
 // Health returns the cluster's problems and overall status. Until every OSD has reported, some PG states are unknown,
 // so the status is Unknown unless a problem has error severity (protocol 15.5).
 //
-// Object names are included only for pools for which mayName returns true.
+// Object names are included only if mayName returns true for their pool.
 func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) bool) status.Health {
 	c.pgs = appendPGStates(c.pgs[:0], v)
 	faults := findFaults(v, c.pgs, mayName)

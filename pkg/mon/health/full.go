@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// fullCheck fills in c with the OSDs at the given fullness level. The how argument describes that level for the
-// message.
+// fullCheck fills in c with the OSDs at the given fullness level. The how argument is the text that describes this
+// level in the message.
 func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details

@@ -37,7 +37,8 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	return c
 }
 
-// fullPackets is advice for finding a link that drops full-size packets, which OSDs and monitors use for their pings.
+// fullPackets is advice for finding a link that drops full-size packets. Such a link breaks heartbeats, because OSDs
+// and monitors pad their pings to full size.
 const fullPackets = "do full-size packets get through (ping -M do -s 1472 HOST)? Is a firewall blocking a port?"
 
 // checkSlowPings finds OSDs that respond to pings slowly.

@@ -80,8 +80,8 @@ func checkMonClocks(v *soft.View) *status.Check {
 	return c
 }
 
-// apartFor is how long one monitor's pings to another must go unanswered before the link counts as broken. The leader
-// notices a stopped monitor sooner than that, so a stopped monitor is not reported as a broken link.
+// apartFor is how long one monitor's pings to another must go unanswered before the link counts as broken. It is longer
+// than the leader needs to notice a stopped monitor, so that a stopped monitor is not reported as a broken link.
 const apartFor = soft.ContactLifetime + 2*time.Second
 
 // checkMonNetsplit finds monitors that cannot reach each other, although the leader reaches both.

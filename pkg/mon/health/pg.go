@@ -98,7 +98,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	return c
 }
 
-// startDown returns advice to start the down OSDs, including the given reason.
+// startDown returns advice to start the OSDs that are down. The advice includes the given reason.
 func startDown(v *soft.View, why string) string {
 	var ids []osdmap.OSDID
 	for id, o := range v.Map.OSDs() {

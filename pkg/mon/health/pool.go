@@ -80,9 +80,9 @@ func checkRedundancy(v *soft.View) *status.Check {
 	return c
 }
 
-// checkUnmapped finds PGs that are mapped to too few OSDs even though no OSD is both down and in, because the OSDs that
-// could hold the other replicas are out. An out OSD keeps its replicas for as long as it runs. (Ceph merely shows these
-// PGs as remapped indefinitely.)
+// checkUnmapped finds PGs that are mapped to too few OSDs because the OSDs that could hold the other replicas are out.
+// It reports nothing while an OSD is down but still in. An out OSD keeps its replicas for as long as it runs. (Ceph
+// merely shows these PGs as remapped indefinitely.)
 func checkUnmapped(v *soft.View) *status.Check {
 	m := v.Map
 	var out []osdmap.OSDID

@@ -90,7 +90,7 @@ func printable(s string) string {
 }
 
 // mostAwaited returns the OSD that the most operations are waiting for. An operation that is not waiting for another
-// OSD counts against the OSD that is executing it.
+// OSD is attributed to the OSD that is executing it.
 func mostAwaited(ops []slowOp) osdmap.OSDID {
 	waiting, most := make(map[osdmap.OSDID]int), ops[0].osd
 	for i := range ops {

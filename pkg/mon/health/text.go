@@ -13,8 +13,8 @@ import (
 
 // Health messages are written for an operator in a hurry. The summary says what is affected and how. The first
 // suggested step is a read-only command that runs exactly as printed; later steps may change something. A command at
-// the end of a step follows a colon, so that it is easy to copy. Destructive commands omit --yes, so that they first
-// explain what they would do.
+// the end of a step follows a colon, so that it is easy to copy. Destructive commands omit --yes, so that running them
+// only prints what they would do.
 
 // maxDetails is the maximum number of detail lines per check.
 const maxDetails = 10

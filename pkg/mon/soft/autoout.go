@@ -71,8 +71,8 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	return fmt.Sprintf("all OSDs in %s %s are down (mon_osd_down_out_subtree_limit)", kind, t.m.ItemName(bucket))
 }
 
-// foreseeLimits annotates each down OSD that will stay in after its countdown expires because of an auto-out limit. It
-// returns the OSDs that will be marked out, earliest first.
+// foreseeLimits annotates each down OSD that an auto-out limit will keep from being marked out when its countdown
+// expires. It returns the OSDs that will be marked out, earliest first.
 func (v *View) foreseeLimits(down []status.Going) (out []osdmap.OSDID) {
 	var due []*status.Going
 	for i := range down {

@@ -16,7 +16,7 @@ const (
 	AutoscaleOn   = "on"
 )
 
-// BalanceInput returns the cluster as the balancer sees it. An OSD's load follows from the map and the sizes of the
+// BalanceInput returns the cluster as the balancer sees it. An OSD's load is computed from the map and the sizes of the
 // PGs, so it includes data that has yet to arrive. Disk usage only limits how much data an OSD may receive.
 func (v *View) BalanceInput() balance.Input {
 	in := balance.Input{Table: v.Mappings.Table, Disks: make(map[osdmap.OSDID]balance.Disk)}
@@ -34,8 +34,8 @@ func (v *View) BalanceInput() balance.Input {
 	return in
 }
 
-// WhyNotRebalance returns what the balancer is waiting for, as a phrase that follows the word "waits". It returns "" if
-// the balancer may move data.
+// WhyNotRebalance returns what the balancer is waiting for, as a phrase that completes the sentence "the balancer waits
+// …". It returns "" if the balancer may move data.
 func (v *View) WhyNotRebalance() string {
 	for _, f := range []osdmap.Flags{osdmap.FlagNoRebalance, osdmap.FlagNoBackfill, osdmap.FlagNoRecover} {
 		if v.Map.Has(f) {

@@ -23,7 +23,7 @@ type CutOff struct {
 }
 
 const (
-	cutOffFor  = 12 * time.Second // report lifetime; clients repeat every 5 s, so a lost report is tolerated
+	cutOffFor  = 12 * time.Second // report lifetime; clients repeat every 5 s, so one report may be lost
 	maxCutOffs = 1000             // maximum number of stored reports; more are ignored
 )
 

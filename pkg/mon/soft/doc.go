@@ -6,8 +6,8 @@
 //
 // Soft state is not replicated. It lasts for one term, and a new leader starts without it (protocol 15.5).
 //
-// A View is a plain value that needs no leader, core or clock. Its methods answer questions that several callers share,
-// such as when an OSD will be marked out, so the leader acts on the same answer that the operator sees.
+// A View is a plain value that needs no leader, core or clock. Its methods compute results that several callers need,
+// such as when an OSD will be marked out, so the leader acts on the same result that the operator sees.
 //
 // Times are monotonic (time.Duration) unless their type is osdmap.UnixMilli.
 //

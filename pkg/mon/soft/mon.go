@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Mon is what the leader knows about another monitor.
+// Mon is the leader's soft state about another monitor.
 type Mon struct {
 	LastContact time.Duration
 	Epoch       osdmap.Epoch

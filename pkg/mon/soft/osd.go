@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// OSD is what the leader knows about an OSD in addition to the map.
+// OSD is the leader's soft state about an OSD, which supplements the OSD's entry in the map.
 type OSD struct {
 	GID        wire.GID      // incarnation that the other fields describe
 	BeaconAt   time.Duration // when its last beacon arrived; 0 if none in this term
@@ -66,7 +66,7 @@ func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
 
 // runChanged handles an OSD that went up or down. It drops what was known about the previous incarnation.
 func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
-	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) { // refused connections prove it was down
+	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) { // refused connections are no flap
 		s.Flaps = slices.DeleteFunc(s.Flaps, func(at time.Duration) bool { return now.After(at + flapWindow) })
 		s.Flaps = append(s.Flaps, now.Mono)
 	}
@@ -85,7 +85,8 @@ func (s *OSD) BootWaitReason(now time.Duration) string {
 	return s.BootWaits
 }
 
-// LastContact returns the latest of three times: the OSD's last beacon, when it came up, and when this leader started.
+// LastContact returns the latest of three times: when the OSD's last beacon arrived, when the OSD came up, and when
+// this leader started.
 func (v *View) LastContact(s *OSD) time.Duration {
 	return max(s.BeaconAt, s.UpAt, v.Since)
 }

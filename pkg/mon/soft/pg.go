@@ -44,7 +44,8 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 }
 
 // keepCounts carries over the last known object counts until the new primary has its own. The new primary may even be
-// an empty OSD, until it recovers the objects or a pg_temp lets other OSDs serve the PG.
+// an empty OSD, in which case its counts are wrong until it recovers the objects or a pg_temp lets other OSDs serve the
+// PG.
 func (p *PG) keepCounts(old *wire.PGStat) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
@@ -99,7 +100,7 @@ func (v *View) PGState(pg osdmap.PGID) string {
 	return p.State
 }
 
-// IsLastCopy reports whether a PG is down to a single OSD.
+// IsLastCopy reports whether a PG has only one replica left.
 func IsLastCopy(pool *osdmap.Pool, mapping *placement.Mapping) bool {
 	return pool.Size > 1 && len(mapping.Acting) == 1
 }

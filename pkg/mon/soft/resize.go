@@ -78,7 +78,8 @@ func (v *View) isActive(pg osdmap.PGID) bool {
 //
 // Child PGs start on their parents' OSDs, so the step stops when one of those OSDs reaches mon_max_pg_per_osd.
 // Splitting resumes once raising pgp_num has spread the children out. If pgp_num has already caught up, the limit is
-// relaxed slightly, because the command only checked the average and CRUSH always leaves some OSDs above the average.
+// relaxed slightly. This is necessary because the operator's command only checked the average PG count, and CRUSH
+// always leaves some OSDs above the average.
 func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
 	goal := min(pool.TargetPGNum(), 1<<bits.Len32(pool.PGNum))
 	if goal == pool.PGNum {

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Facts holds everything that a leader has learned during its term. State updates it, and View reads it.
+// Facts holds the soft state that a leader has collected during its term. State updates it, and View reads it.
 type Facts struct {
 	Term  uint64
 	Since time.Duration // when the leader started, or last resumed after a pause

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// View is the leader's picture of the cluster at one moment: the replicated state combined with the soft state. Its
+// View is a snapshot of the cluster as the leader sees it: the replicated state combined with the soft state. Its
 // methods are read-only. A View shares memory with the State and is valid only until the State changes.
 type View struct {
 	Now  core.Time

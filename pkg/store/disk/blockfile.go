@@ -116,7 +116,8 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	return err
 }
 
-// readBelow reads adjacent blocks, using the in-memory copy of any block that is held; see heldBlocks.
+// readBelow reads adjacent blocks, using the in-memory copy of any block that could not be written to the file; see
+// heldBlocks.
 func (b *blockFile) readBelow(into []byte, at uint64) error {
 	for ; len(into) > 0; into, at = into[store.BlockSize:], at+1 {
 		if b.copyHeld(into, at) {

@@ -26,8 +26,8 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 }
 
 // look runs a read on the last durable state. Every error except "not found" becomes ErrUncached, because what looks
-// like corruption may just be a concurrently overwritten block, and only the store's regular read path can tell the two
-// apart.
+// like corruption may just be a block that is being overwritten, and only the store's regular read path can tell the
+// two apart.
 func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) error {
 	v, err := c.s.acquire()
 	if err != nil {

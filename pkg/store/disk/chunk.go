@@ -7,7 +7,8 @@ import (
 )
 
 // Format 1 kept object data in bbolt, one row per chunk, with the chunk's block hashes in a second row. Such an object
-// stays in that format until its data changes or the mover reaches it. Both formats use the same hashes.
+// stays in that format until its data changes or the background migration (the "mover", see mover.go) converts it. Both
+// formats use the same hashes.
 const (
 	chunkSize      = 16 << 10
 	blocksPerChunk = chunkSize / store.BlockSize

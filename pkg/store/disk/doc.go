@@ -19,15 +19,15 @@
 //	              delivers the outcomes in order
 //	checkpoint  writes the changed rows to the index                     periodically, in the background
 //
-// While one batch is being written, the next accumulates. Under higher load more transactions therefore share a sync,
-// and no transaction ever waits for a timer.
+// While one batch is being written, the next accumulates. As a result, more transactions share each sync as the load
+// grows, and no transaction ever waits for a timer.
 //
 // A reader sees the rows changed since the last checkpoint, layered over the index. Every block and row has a hash that
 // also covers its position, so lost, altered and misdirected writes are all detected. bbolt's pages have no checksums;
 // package boltmeta validates them at startup, when they are read, and before they are replaced.
 //
-// Any write error kills the store, and the process should exit, because the state on disk is unknown after a failed
-// sync. The only exception is a full disk; see indexspace.go.
+// After any write error the store is dead and the process should exit, because the state on disk is unknown after a
+// failed sync. The only exception is a full disk; see indexspace.go.
 //
 // # Files
 //

@@ -21,7 +21,7 @@ const suspectName = "suspect"
 const replaceAdvice = "if other OSDs have replicas of its objects, replace this store: zeph osd lost, then mkfs a new one"
 
 // checkFile verifies that the index is safe for bbolt to write to. For a large file it checks only the most critical
-// structures; each checkpoint then checks the pages that it replaces, and kills the store if one is corrupt.
+// structures; each checkpoint then checks the pages that it replaces, and marks the store as dead if one is corrupt.
 func (s *Store) checkFile(name string) error {
 	info, err := os.Stat(name)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	bbolterrors "go.etcd.io/bbolt/errors"
 )
 
-// bbolt memory-maps the index. Growing the map would wait for all readers to finish, and the store always has one open,
-// so the store reserves ample address space up front and does not let the index outgrow it.
+// bbolt memory-maps the index. To grow the mapping, bbolt waits for all read transactions to finish, but the store
+// always has one open. The store therefore reserves ample address space up front and does not let the index outgrow it.
 const (
 	usualMap  = 64 << 30 // default size of the mmap, in bytes
 	mapMargin = 64 << 20 // minimum headroom in the mmap, in bytes; bbolt grows its file by 16 MiB

@@ -71,7 +71,7 @@ func (s *Store) awaitSpace() bool {
 }
 
 // indexReserve returns how many bytes should be preallocated past the index's last page. It is 0 while format 1 objects
-// remain, because the mover needs the space and frees more than it uses.
+// remain, because migrating them needs that space, and ends up freeing more than it uses.
 func (s *Store) indexReserve() uint64 {
 	if s.chunked > 0 && !s.allMoved.Load() {
 		return 0

@@ -13,8 +13,8 @@ import (
 // location identifies where a directory is, by its lock file and its machine. The lock restricts a store to one
 // process, but a copy of the directory, or the same disk in another machine, has a different lock.
 //
-// Within one boot, a location can be recognized with certainty, even from a container. Device numbers may change across
-// reboots, so after a reboot the machine ids are compared instead, if they are known.
+// Until the machine reboots, a location can be identified reliably, even from a container. Device numbers may change
+// across reboots, so after a reboot the machine ids are compared instead, if they are known.
 type location struct {
 	boot     string // kernel boot id
 	machine  string // /etc/machine-id
@@ -101,8 +101,8 @@ func writeLocation(dir string, lock *os.File) error {
 	return durable.WriteFile(filepath.Join(dir, locationName), []byte(p.text()), fileMode)
 }
 
-// findLocation determines whether the directory has moved. If not, the stored location is refreshed after each reboot,
-// so that later copies can still be detected by device number. On a full disk the old file is kept.
+// findLocation determines whether the directory has moved. If it has not, the stored location is refreshed after each
+// reboot, so that later copies can still be detected by device number. On a full disk the old file is kept.
 func (s *Store) findLocation(dir string) error {
 	now, err := currentLocation(s.lock)
 	if err != nil {

@@ -68,8 +68,8 @@ func (s *Store) knownJournal(covered uint64) journal.Known {
 	st := s.state
 	known := journal.Known{Durable: max(st.Durable, s.started())}
 	if covered <= max(st.Covered, s.started()) {
-		// A higher checkpoint number would mean that release 0.2 has used the store since the state was saved, in which
-		// case these fields would be out of date.
+		// These fields are only valid if release 0.2, which does not update them, has not used the store since the
+		// state was saved. A higher checkpoint number shows that it has.
 		known.Segments, known.Closed = st.Segments[:st.Count], st.Closed
 	}
 	return known

@@ -11,9 +11,9 @@ const (
 	staleAfter   = 500 * time.Millisecond // Stats makes an idle store remeasure once the last result is this old
 )
 
-// headroom is the free space, in bytes, that the store keeps in reserve when overwrites need free space, as they do on
-// a copy-on-write file system or if the block file has holes. The store counts as full once less than half of the
-// headroom is left.
+// headroom is the free space, in bytes, that the store keeps in reserve if overwrites need free space, which is the
+// case on a copy-on-write file system or if the block file has holes. The store counts as full once less than half of
+// the headroom is left.
 const headroom = 32 << 20
 
 // measure updates the store's used space and capacity.
@@ -51,7 +51,7 @@ func (s *Store) measure() {
 }
 
 // The block file leaves part of the disk to the index and the journal, because without space for them a full store
-// could not even remove objects. The amount is smaller than the margin that store.FullAt withholds from clients.
+// could not even remove objects. This amount fits within the space that store.FullAt already keeps free.
 const (
 	keptShare = 40        // 1/40 of the capacity
 	mostKept  = 256 << 20 // upper bound, in bytes

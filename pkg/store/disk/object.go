@@ -51,8 +51,8 @@ func loadObject(v *view, k store.Key) (*object, error) {
 }
 
 // object returns the value of an object's row, or nil. lost is set if the row is missing but may once have existed. A
-// row with a corrupted key stays at its position in the index, so "not found" is certain only if both neighboring rows
-// are intact.
+// row whose key has been corrupted keeps its position in the index and could be the one being looked for, so "not
+// found" is certain only if both neighboring rows are intact.
 func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	if r, changed := v.changed(bucketObjects, key); changed {
 		return r.value, false, nil

@@ -19,8 +19,8 @@ const (
 )
 
 // isOverQuota reports whether a quota keeps the store from growing. It probes when the store opens, and afterwards only
-// while the store is over quota. No other probes are needed, because a strict store is reopened whenever a write hits
-// the quota.
+// while the store is over quota. That is sufficient because a write that hits the quota forces a strict store (see
+// Config.Strict) to be reopened.
 func (s *Store) isOverQuota(free uint64) bool {
 	if s.cfg.Strict && (s.probedAt.IsZero() || s.overQuota && time.Since(s.probedAt) >= probeEvery) {
 		s.probedAt = time.Now()

@@ -14,7 +14,7 @@ type extent struct{ start, n uint64 }
 // Open, so it cannot get out of sync with them.
 //
 // A block that an object releases does not become free immediately. The journal may still contain a write to it, and
-// replaying that write after a crash would destroy the block's new content. The block therefore waits until a
+// replaying that write after a crash would destroy the block's new content. The block is therefore not reused until a
 // checkpoint covers the transaction that released it.
 type space struct {
 	mu      sync.Mutex

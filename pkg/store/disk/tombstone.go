@@ -12,7 +12,7 @@ import (
 // of a view, and later batches purge them in slices (see purge.go).
 //
 // Tombstones never overlap, and never cover a live row: setting a row splits the tombstone around it. Tombstones
-// therefore need no sequence numbers. Each is stored as an ordinary row, which makes it atomic with its transaction.
+// therefore need no sequence numbers. Each is stored as an ordinary row, so it commits atomically with its transaction.
 type tombstone struct {
 	bucket   byte
 	from, to []byte // to is exclusive
@@ -50,9 +50,9 @@ func (ts tombstones) covering(bucket byte, key []byte) (tombstone, bool) {
 // successor returns the smallest key after key.
 func successor(key []byte) []byte { return append(slices.Clip(key), 0) }
 
-// tombstonePrefix is the key prefix of tombstones, which are stored in the PG bucket and sort after every PG. Release
-// 0.2 rejects a store with such a key in that bucket. In any other bucket it would ignore the tombstone and serve the
-// deleted rows.
+// tombstonePrefix is the key prefix of tombstones, which are stored in the PG bucket and sort after every PG. That
+// bucket was chosen because release 0.2 refuses to open a store with such a key in it. In any other bucket, release 0.2
+// would ignore the tombstone and serve the deleted rows.
 var tombstonePrefix = []byte{0xff, 't'}
 
 // key returns the tombstone's key. It contains the end of the range, so that purging from the front rewrites a single

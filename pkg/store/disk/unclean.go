@@ -5,7 +5,7 @@ import (
 )
 
 // After an unclean stop, the newest durable batch may be missing without a trace, because a corrupt batch looks like a
-// torn one. The store counts such stops so that peering does not rely on this store alone.
+// torn one. The store counts such stops so that peering knows to confirm this store's PG logs against another replica.
 
 // Warnings describes what Open has recovered from, for logging.
 func (s *Store) Warnings() []string { return s.warnings }
@@ -16,8 +16,8 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 	backup, err := s.shown.number(stopsKey)
 	hadState := err == nil
 	covered, _ := s.shown.number(checkpointKey) // cannot fail: openJournal has already read this key
-	// Release 0.2 ignores the state file. An unclean stop under that release shows up as journal batches that no clean
-	// stop accounts for.
+	// Release 0.2 ignores the state file. An unclean stop under that release is detected by journal batches that are
+	// newer than both the last checkpoint and the state file.
 	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
 	if st.saved {
 		unclean = unclean || !st.Closed || backup > st.UncleanStops
@@ -35,7 +35,7 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 // too.
 //
 // The index keeps a backup of the count, in case the state file is lost. If the state file cannot be written because
-// the disk is full, the backup is incremented instead: the next Open counts an unclean stop if the backup exceeds the
+// the disk is full, the backup is incremented instead. The next Open counts an unclean stop if the backup exceeds the
 // count in the state file.
 func (s *Store) markOpen() error {
 	var unclean bool
@@ -91,8 +91,8 @@ func (s *Store) saveState(closed bool) error {
 }
 
 // noteDurable records that the newest batch is durable, before it is acknowledged. Only the first batch of a segment
-// costs a sync. A full copy-on-write file system may reject the update, which only leaves the recorded position less
-// precise.
+// costs a sync. A full copy-on-write file system may reject the update, which is harmless: the recorded position is
+// then just an older lower bound.
 func (s *Store) noteDurable() (err error) {
 	if inUse := s.journal.InUse(); inUse[len(inUse)-1].First == s.journal.Last() {
 		err = s.saveState(false)

@@ -7,7 +7,7 @@ import (
 )
 
 // writeIndex writes rows to the index in several commits. Only the last commit records the newest batch that the
-// checkpoint covers, so after a crash before that commit, all of the batches are replayed.
+// checkpoint covers, so if the store crashes before that commit, the next Open replays all of the batches.
 func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	if err := s.writeHeldBlocks(); err != nil {
 		return err

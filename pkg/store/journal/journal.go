@@ -25,7 +25,7 @@ type Config struct {
 	Known    Known // what the owner has recorded about the journal; lets Open detect lost batches
 
 	// AcceptLoss makes Open succeed even if batches were lost, keeping the batches that precede the loss. Before
-	// calling Append, the caller must then record that every batch up to Last is covered (needs no replay).
+	// calling Append, the caller must then record that every batch up to Last is checkpointed and needs no replay.
 	AcceptLoss bool
 
 	// HasSpace reports whether the disk has room for a spare segment of n bytes. It may be called from another

@@ -86,7 +86,7 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	loss.Last = max(loss.Last, newest)
 	isCertain := loss.Last > j.last
 
-	// want is the segment that should hold the next batch.
+	// want is the segment that should hold the next batch, according to Config.Known.
 	at := slices.IndexFunc(known.Segments, func(s Segment) bool { return s.First > j.last+1 })
 	if at < 0 {
 		at = len(known.Segments)
@@ -126,8 +126,8 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	return loss, nil
 }
 
-// endsWithin reports whether the next batch would be written to unused space inside s. If so, no batch was lost when s
-// was truncated.
+// endsWithin reports whether the next batch would be written to unused space inside s. If so, truncating s cannot have
+// removed any batch.
 func (j *Journal) endsWithin(s *segment) bool {
 	return s == j.active() && j.off+blockio.Align <= s.size && !j.torn
 }

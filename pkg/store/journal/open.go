@@ -173,7 +173,7 @@ func (j *Journal) openSegments() (segments []*segment, err error) {
 }
 
 // firstOf returns the number of a segment's first batch, or 0. If that batch is corrupt but already covered by a
-// checkpoint, the batches after it are still usable, so firstOf returns the number recorded in Config.Known.
+// checkpoint, firstOf returns the number recorded in Config.Known, because the batches after it are still usable.
 func (j *Journal) firstOf(s *segment) (uint64, error) {
 	h, body, err := s.read(0, j.cfg.ID)
 	if err != nil || body != nil {

@@ -1,10 +1,10 @@
 // Package mem implements an in-memory store. The simulator uses it as its disk, as do tests that do not need a real
 // one.
 //
-// The store does nothing in the background. With Config.Stepped, a transaction stays pending until Commit makes it
-// durable, Crash loses it, or Fail leaves its outcome unknown. Otherwise it is durable, and done has been called, by
-// the time Submit returns. The caller thus controls how long the disk takes, what survives a power failure and when the
-// disk fails. The Damage methods inject corruption.
+// The store does nothing in the background. By default, a transaction is durable and done has been called by the time
+// Submit returns. With Config.Stepped, a transaction stays pending until Commit makes it durable, Crash loses it, or
+// Fail leaves its outcome unknown. This lets the caller control how long the disk takes, what survives a power failure
+// and when the disk fails. The Damage methods inject corruption.
 //
 // Unlike other stores, it is not safe for concurrent use. It is deterministic, because it neither iterates over maps
 // nor reads a clock.

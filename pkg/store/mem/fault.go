@@ -59,9 +59,9 @@ func (s *Store) DamageRecord(k store.Key) bool {
 	return o != nil
 }
 
-// DamageKey corrupts the key of object k's record, so that it shows up as an invalid record under the key given by as,
-// in the same PG. If as is zero, the key becomes unreadable instead. DamageKey returns false if the corruption cannot
-// be injected.
+// DamageKey corrupts the key of object k's record, so that the record appears, as a corrupt one, under a different key
+// in the same PG. The "as" argument is that key. If it is zero, the key becomes unreadable instead. DamageKey returns
+// false if the corruption cannot be injected.
 func (s *Store) DamageKey(k, as store.Key) bool {
 	o, none := s.object(k), as == store.Key{}
 	to, taken := s.find(as)

@@ -15,8 +15,8 @@ import (
 // location. It may return an error if the copy cannot be opened.
 type DamagedCopy func(t *testing.T, seed uint64) (copied *Subject, where string, err error)
 
-// Rot fills a store and flips one bit in each of many copies of it. It then writes to each copy that opens. Everything
-// that was still readable after the corruption must stay unchanged.
+// Rot fills a store and flips one bit in each of many copies of it. It then writes to each copy that can still be
+// opened. Everything that was still readable after the corruption must be unaffected by those writes.
 //
 // The leave callback must close the store and return a function that opens corrupt copies of it.
 func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCopy, seeds int) {
