@@ -25,8 +25,9 @@ import (
 
 const root = ".."
 
-// TestCompose runs docker-compose.yml as on a new machine. The cluster becomes healthy, accepts OSDs that ask for their
-// id, and keeps its data when all containers are replaced. The tests of pkg/chaos check container faults.
+// TestCompose runs docker-compose.yml as on a new machine. The cluster becomes healthy, accepts OSDs that request an id
+// from the monitors, and keeps its data when all containers are replaced. The tests of pkg/chaos check container
+// faults.
 func TestCompose(t *testing.T) {
 	testenv.Long(t, "starts containers")
 	needsDocker(t)
@@ -56,8 +57,8 @@ func TestCompose(t *testing.T) {
 	}
 }
 
-// ZEPH_EXTRA in .env sets the number of extra OSDs for every "up", so that none removes them. The test needs no
-// container engine.
+// ZEPH_EXTRA in .env sets the number of extra OSDs for every "up", so that a later "up" does not remove them. The test
+// needs no container engine.
 func TestExtra(t *testing.T) {
 	testenv.Program(t, "docker-compose", "docker-compose")
 	text, err := os.ReadFile(filepath.Join(root, "docker-compose.yml"))
@@ -81,7 +82,8 @@ func TestExtra(t *testing.T) {
 // maxImage is the size limit for an image, in bytes. The zeph binary is 28 MB, and zeph-s3 is 19 MB.
 const maxImage = 52e6
 
-// TestProfiles checks that only profiles start more than the cluster, and that Prometheus finds zeph serve.
+// TestProfiles checks that services beyond the cluster itself start only with a compose profile, and that Prometheus
+// finds zeph serve.
 func TestProfiles(t *testing.T) {
 	var compose struct {
 		Services map[string]struct{ Profiles, Command []string }
@@ -161,7 +163,8 @@ func TestImage(t *testing.T) {
 	testS3(t, tarred)
 }
 
-// testRun checks that the image alone gives a healthy cluster, whose web UI is reachable from outside the container.
+// testRun checks that the image is sufficient to run a healthy cluster, whose web UI is reachable from outside the
+// container.
 func testRun(t *testing.T, image string) {
 	id := strings.TrimSpace(string(run(t, root, nil, "docker", "run", "-d", "-p", "127.0.0.1::9283", image)))
 	t.Cleanup(func() { exec.Command("docker", "rm", "-f", "-v", id).Run() })
@@ -186,8 +189,8 @@ func testRun(t *testing.T, image string) {
 	}
 }
 
-// testS3 checks that the image alone is an S3 server that is reachable from outside the container and takes its keys
-// from MinIO's environment variables.
+// testS3 checks that the image is sufficient to run an S3 server that is reachable from outside the container and takes
+// its keys from MinIO's environment variables.
 func testS3(t *testing.T, image string) {
 	id := strings.TrimSpace(string(run(t, root, nil, "docker", "run", "-d", "-p", "127.0.0.1::9000", "-e", "MINIO_ROOT_USER=app", "-e", "MINIO_ROOT_PASSWORD=long-secret",
 		"-e", "MINIO_DEFAULT_BUCKETS=open:download", image, "s3")))
@@ -275,7 +278,7 @@ type clusterStatus struct {
 	OSDs   struct{ Up, In int }
 }
 
-// healthy waits for a healthy cluster with a number of OSDs.
+// healthy waits for a healthy cluster with the given number of OSDs.
 func (p *project) healthy(osds int) {
 	p.t.Helper()
 	p.until("healthy", func(s clusterStatus) bool {

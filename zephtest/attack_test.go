@@ -40,7 +40,7 @@ func (s strict) entity(t *testing.T, name, mon, osd string) *client.Client {
 	return cl
 }
 
-// bare returns a messenger that has the key and a ticket of a new client, and no core that follows the rules.
+// bare returns a messenger that has the key and a ticket of a new client, but no client core to enforce the protocol.
 func (s strict) bare(t *testing.T, name string) *messenger.Messenger {
 	t.Helper()
 	key, salt, entity := auth.NewKey(), []byte{1}, "client."+name

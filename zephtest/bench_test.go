@@ -109,7 +109,7 @@ func (u *user) run(b *testing.B, operation func(b *testing.B, name string) error
 // timelines has a timeline for each operation in flight, by the name of its object.
 type timelines struct{ lines sync.Map }
 
-// timeline has the moments at which an operation reached a stage.
+// timeline records when an operation reached each stage.
 type timeline struct {
 	mu                                   sync.Mutex
 	began, requested, replicated, stored time.Time
@@ -134,7 +134,7 @@ const (
 	finished
 )
 
-// reached records that a store reads or writes an object, or has finished that.
+// reached records that a store has started or finished reading or writing an object.
 func (t *timelines) reached(k store.Key, s stage) {
 	found, ok := t.lines.Load(k.Name)
 	if !ok {
@@ -179,7 +179,7 @@ func (s *stages) report(b *testing.B) {
 	}
 }
 
-// watched is a store that notes when it gets an operation, and when it has finished it.
+// watched is a store that records when each operation starts and finishes.
 type watched struct {
 	store.Store
 	timelines *timelines

@@ -19,7 +19,7 @@ func Fast() Option {
 	}
 }
 
-// Watch replaces the store of each OSD by one that the test has made from it.
+// Watch lets the test wrap each OSD's store.
 func Watch(watch func(store.Store) store.Store) Option {
 	return func(o *options) { o.watch = watch }
 }

@@ -14,7 +14,7 @@ import (
 	"zeph/zephtest"
 )
 
-// connect connects a client that uses other keys than the cluster's own clients.
+// connect connects a client that uses different keys from the cluster's own clients.
 func connect(t *testing.T, c *zephtest.Cluster, change func(*client.Config)) (*client.Client, error) {
 	t.Helper()
 	file := *c.File()
@@ -48,7 +48,7 @@ func TestStrictCluster(t *testing.T) {
 	}
 }
 
-// An OSD without peers never dials, so it gets its ticket when the first client wants to see it.
+// An OSD without peers never dials, so it fetches its ticket only when the first client connects.
 func TestStrictClusterOfOneOSD(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 1, zephtest.Auth())
@@ -61,7 +61,7 @@ func TestClientWithoutKey(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
 	c.Pool("app")
-	c.Kill("osd.0") // its next incarnation has to find out, too, whom it may serve
+	c.Kill("osd.0") // the next incarnation must also learn that keys are optional
 	c.Restart("osd.0")
 	cl, err := connect(t, c, func(cfg *client.Config) { cfg.Name = "bob" })
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestMonitorsReplaced replaces the only monitor that all daemons know at first. Running OSDs and clients must receive
-// the new monitors, and restarted OSDs must remember them.
+// TestMonitorsReplaced replaces the only monitor that the daemons were configured with. Running OSDs and clients must
+// receive the new monitors, and restarted OSDs must remember them.
 func TestMonitorsReplaced(t *testing.T) {
 	c := zephtest.Start(t, 1, 3)
 	pool := c.Pool("demo")

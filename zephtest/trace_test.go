@@ -27,7 +27,7 @@ func newSlowable(st store.Store) *slowable {
 		for report := range s.outcomes {
 			time.Sleep(time.Duration(s.by.Load()))
 			report()
-			for range len(s.outcomes) { // one commit serves all that have gathered
+			for range len(s.outcomes) { // one commit covers all queued transactions
 				(<-s.outcomes)()
 			}
 		}
@@ -35,7 +35,7 @@ func newSlowable(st store.Store) *slowable {
 	return s
 }
 
-// stop ends the store's goroutine. The OSD must have stopped before.
+// stop ends the store's goroutine. The OSD must already have stopped.
 func (s *slowable) stop() {
 	close(s.outcomes)
 	<-s.ended
@@ -45,7 +45,7 @@ func (s *slowable) Submit(t *store.Txn, done func(error)) error {
 	return s.Store.Submit(t, func(err error) { s.outcomes <- func() { done(err) } })
 }
 
-// One disk is slow, and the trace of a write names it. The trace does not touch the object.
+// One disk is slow, and the trace of a write names it. The trace does not modify the object.
 func TestTraceNamesTheSlowDisk(t *testing.T) {
 	t.Parallel()
 	var disks []*slowable

@@ -11,8 +11,8 @@ import (
 	"zeph/bench/internal/golden"
 )
 
-// example returns a report of two turns. Zeph meets all targets in the first row, and none in the second. The second
-// turn was interrupted.
+// example returns a report with two rounds of measurements, the second of which was interrupted. Zeph meets all targets
+// in the first row (writes) and none in the second (reads).
 func example() *report {
 	r := &report{header: header{Command: "make bench-ceph", Machine: "a machine", Seconds: 2.5}}
 	add := func(turn int, system, op string, ops, other float64) {

@@ -95,7 +95,7 @@ func TestPlot(t *testing.T) {
 	}
 }
 
-// Each panel shows figures that its series has.
+// Every figure that a panel plots is a column of the panel's series.
 func TestPanels(t *testing.T) {
 	for _, p := range panels {
 		for _, c := range p.curves {

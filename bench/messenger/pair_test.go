@@ -30,7 +30,7 @@ func TestVariants(t *testing.T) {
 	}
 }
 
-// An interrupt stops a measurement at once and leaves no process behind.
+// An interrupt stops a measurement immediately and leaves no process behind.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	srv, err := start(ctx, raw, append([]string{"server"}, load{}.args()...)...)
@@ -54,7 +54,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// An end whose input is closed exits by itself.
+// Either end of a measurement exits when its input is closed.
 func TestOrphan(t *testing.T) {
 	srv, err := start(t.Context(), raw, append([]string{"server"}, load{}.args()...)...)
 	if err != nil {

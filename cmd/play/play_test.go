@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/play"
 )
 
-// maxSize is the most that a browser may have to load, in bytes after compression.
+// maxSize is the limit for the compressed size of what a browser has to download, in bytes.
 const maxSize = 4 << 20
 
 // TestWasm compares the simulator as WebAssembly with the native one: the same clicks must give the same results, and
@@ -69,7 +69,7 @@ func TestWasm(t *testing.T) {
 	}
 }
 
-// compressedSize returns the size of a file as web servers send it.
+// compressedSize returns the compressed size of a file, as a web server would send it.
 func compressedSize(t *testing.T, path string) int {
 	t.Helper()
 	data, err := os.ReadFile(path)

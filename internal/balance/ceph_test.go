@@ -92,8 +92,8 @@ func (c *cephTools) checkUp(want Input) {
 	}
 }
 
-// TestOSDMapToolKeepsPlans gives osdmaptool the maps after plans. It must map every PG as predicted, and its clean-up,
-// which Ceph's monitors run in every epoch, must not touch an upmap that a plan has set.
+// TestOSDMapToolKeepsPlans runs osdmaptool on the maps that result from applying plans. It must map every PG as
+// predicted. Its upmap cleanup, which Ceph's monitors run in every epoch, must not touch an upmap that a plan has set.
 func TestOSDMapToolKeepsPlans(t *testing.T) {
 	t.Parallel()
 	c := newCephTools(t)
@@ -102,7 +102,7 @@ func TestOSDMapToolKeepsPlans(t *testing.T) {
 		in := randomCluster(seed)
 		clusters = append(clusters, in.edit(func(change *osdmap.Change) {
 			for pg := range in.Table.Map().AllUpmapPrimaries() {
-				change.UpmapPrimary[pg] = osdmap.NoOSD // Ceph 16 does not know them
+				change.UpmapPrimary[pg] = osdmap.NoOSD // Ceph 16 does not support primary upmaps
 			}
 		}))
 	}
@@ -122,7 +122,8 @@ func TestOSDMapToolKeepsPlans(t *testing.T) {
 	}
 }
 
-// TestOSDMapToolDropsWhatPlansAvoid shows that Options.ForCeph is needed, and that the clean-up above can fail.
+// TestOSDMapToolDropsWhatPlansAvoid shows that Options.ForCeph is needed, and that the cleanup check in
+// TestOSDMapToolKeepsPlans is able to fail.
 func TestOSDMapToolDropsWhatPlansAvoid(t *testing.T) {
 	t.Parallel()
 	c := newCephTools(t)
@@ -177,7 +178,8 @@ func tableOfReport(report []byte) *placement.Table {
 	return must(placement.NewTable(must(m, err)))
 }
 
-// execute sends a plan to the monitor, and checks that it accepts every line, keeps it, and maps as predicted.
+// execute sends a plan to the monitor, and checks that the monitor accepts every command, keeps the upmaps, and maps
+// PGs as predicted.
 func (c *cephTools) execute(in Input, plan *Plan) Input {
 	c.t.Helper()
 	var script strings.Builder
@@ -226,7 +228,8 @@ func TestCephMonitorAcceptsPlans(t *testing.T) {
 	c.execute(held, Optimize(held, opt))
 }
 
-// TestCompareWithOSDMapTool prints the table of the manual: the fullest OSD, and the share of all bytes that moves.
+// TestCompareWithOSDMapTool prints the comparison table for the manual: the fullest OSD, and the share of all bytes
+// that moves.
 func TestCompareWithOSDMapTool(t *testing.T) {
 	if !*compare {
 		t.Skip("needs -compare")
@@ -234,7 +237,7 @@ func TestCompareWithOSDMapTool(t *testing.T) {
 	c := newCephTools(t)
 	type row struct {
 		name          string
-		before, start Input // where the data is, and the map to balance
+		before, start Input // the current placement, and the map to balance
 	}
 	rows := []row{{"small", small.build(1), small.build(1)}, {"mixed", mixed.build(1), mixed.build(1)}}
 	large, name := uniform.build(1), "uniform"

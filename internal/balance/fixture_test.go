@@ -44,7 +44,7 @@ type poolSpec struct {
 	bytes uint64 // of one replica or shard of the whole pool
 }
 
-// layout describes a cluster. Hosts are dealt out to three racks.
+// layout describes a cluster. Hosts are distributed over three racks.
 type layout struct {
 	hosts []host
 	pools []poolSpec
@@ -217,8 +217,8 @@ func fullest(r *Report) Deviation {
 	return most
 }
 
-// verify checks what every complete plan of Optimize promises, against the mapper. It returns the cluster after the
-// plan.
+// verify uses the mapper to check the guarantees of a complete plan from Optimize. It returns the cluster after the
+// plan is applied.
 func verify(t *testing.T, in Input, opt Options, plan *Plan) Input {
 	t.Helper()
 	after := in.apply(plan.Moves)
@@ -250,7 +250,7 @@ func verify(t *testing.T, in Input, opt Options, plan *Plan) Input {
 	return after
 }
 
-// joinLike returns the edits that add a host like the one of the fullest OSD, next to it.
+// joinLike returns the edits that add a copy of the fullest OSD's host, as a sibling of that host.
 func joinLike(in Input) (plan string) {
 	m := in.Table.Map()
 	parent := func(id crush.ItemID) *crush.Bucket {

@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// checkTargets checks that a plan ends within 1 % and moves at most 1.15 times the bytes that lay above the final fill.
+// checkTargets checks that a plan leaves the fullest OSD within 1 % of its target. The plan may move at most 1.15 times
+// the minimum, which is the data that OSDs held above the final fill level.
 func checkTargets(t *testing.T, in Input, plan *Plan) {
 	t.Helper()
 	after := verify(t, in, Options{}, plan)
@@ -52,7 +53,8 @@ func TestOptimizeReachesTargets(t *testing.T) {
 	}
 }
 
-// A pool's id is part of CRUSH's input, so empty pools in front give other mappings of the same cluster.
+// A pool's id is part of CRUSH's input, so adding empty pools first shifts the ids and yields different mappings for
+// the same cluster.
 func TestRepeatedSearchRescuesNearMisses(t *testing.T) {
 	t.Parallel()
 	rescued := 0
@@ -96,7 +98,8 @@ func TestEveryRule(t *testing.T) {
 		if plan.Stop != Done {
 			t.Errorf("%+v: obstacles: %v", opt, plan.Obstacles)
 		}
-		// Ceph would count the racks of both takes of rack-each against each of them.
+		// The rule rack-each has two take steps. Ceph would check the racks chosen by both against the limit of each
+		// step.
 		if moved := slices.ContainsFunc(plan.Moves, func(m Move) bool { return m.PG.Pool == 6 }); moved && opt.ForCeph {
 			t.Error("the plan for Ceph has a move that Ceph would drop")
 		}

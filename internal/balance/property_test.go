@@ -102,7 +102,8 @@ func TestRandomClusters(t *testing.T) {
 	}
 }
 
-// checkLegal checks the upmap items that a plan leaves, also with the independent count of CompareTables.
+// checkLegal checks that the upmap items left by a plan are legal, and cross-checks that with the count from
+// CompareTables.
 func checkLegal(t *testing.T, before, after Input, plan *Plan) {
 	t.Helper()
 	for _, m := range plan.Moves {

@@ -9,7 +9,8 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// Names of pools, rules and buckets reach the comments of a script that people run as root.
+// Names of pools, rules and buckets appear in the comments of a script that is run as root, so they must not escape
+// from those comments.
 func TestNamesStayInComments(t *testing.T) {
 	t.Parallel()
 	const name = "a\nreboot\r\nreboot"

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// from returns a message from a peer without any feature.
+// from returns a message from a peer that supports no features.
 func from(t *testing.T, name, software string) *core.Received {
 	t.Helper()
 	e, err := wire.ParseEntity(name)

@@ -56,8 +56,8 @@ func names(column string) []string {
 	return strings.Split(column, ",")
 }
 
-// closure returns the given packages and everything that they may import. They must be listed above the row of the
-// package named by of.
+// closure returns the given packages and everything that they may import. The packages must be listed above the row of
+// the importing package, which the parameter "of" names.
 func (rs rows) closure(t *testing.T, of string, packages []string) []string {
 	t.Helper()
 	all := make(map[string]bool)
@@ -141,7 +141,7 @@ func (r row) refuses(imported string) string {
 // within reports whether a package is top or below it.
 func within(pkg, top string) bool { return pkg == top || strings.HasPrefix(pkg, top+"/") }
 
-// durations are the names in package time that stand for a duration. All other names need a clock or a calendar.
+// durations are the names in package time that deal only with durations. All other names need a clock or a calendar.
 var durations = []string{"Duration", "Nanosecond", "Microsecond", "Millisecond", "Second", "Minute", "Hour"}
 
 func usesClock(file *ast.File) bool {

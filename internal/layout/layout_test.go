@@ -104,7 +104,8 @@ var dependencies = sync.OnceValues(func() (map[string][]string, error) {
 	return all, nil
 })
 
-// TestDependenciesOfPurePackages checks that no pure package depends on one of farOff, not even through a library.
+// TestDependenciesOfPurePackages checks that no pure package depends on a package in farOff, not even through a
+// library.
 func TestDependenciesOfPurePackages(t *testing.T) {
 	t.Parallel()
 	all, err := dependencies()

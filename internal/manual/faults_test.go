@@ -15,7 +15,7 @@ import (
 // testsIn matches one or several tests of a package in a cell.
 var testsIn = regexp.MustCompile("((?:`Test\\w+`(?:, | and )?)+) in `([\\w/]+)`")
 
-// TestFaultsAreCaused checks that everything the table of faults names exists, and that each target in the last column
+// TestFaultsAreCaused checks that everything named in the fault table exists, and that each target in the last column
 // can inject the row's fault.
 func TestFaultsAreCaused(t *testing.T) {
 	rows := matches(regexp.MustCompile(`(?m)^\| (.*) \|$`), documents(t)["docs/experiment/faults.md"])
@@ -50,7 +50,8 @@ func TestFaultsAreCaused(t *testing.T) {
 	}
 }
 
-// checkTargets compares the last cell of a row with can, the targets that support a cause in the row.
+// checkTargets compares the last cell of a row with the parameter can, which holds the targets that support one of the
+// row's causes.
 func checkTargets(t *testing.T, row, cell string, can []string) {
 	named := strings.Split(cell, ", ")
 	switch cell {

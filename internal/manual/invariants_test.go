@@ -16,7 +16,8 @@ var (
 	scripts  = regexp.MustCompile("`([a-z0-9_]+)`")
 )
 
-// TestInvariantsAreChecked checks that each invariant names tests, and that these, their scripts and checkers exist.
+// TestInvariantsAreChecked checks that each invariant names tests, and that those tests, their scripts and their
+// checkers exist.
 func TestInvariantsAreChecked(t *testing.T) {
 	page := documents(t)["docs/internals/invariants.md"]
 	for i := 1; i <= 10; i++ {
@@ -33,7 +34,7 @@ func TestInvariantsAreChecked(t *testing.T) {
 	}
 }
 
-// checkItem checks the names in one item of a list: tests, and scripts or checkers of the last test.
+// checkItem checks the names in one list item. Each is a test, or a script or checker of the preceding test.
 func checkItem(t *testing.T, invariant, item string) {
 	tests := named.FindAllStringSubmatch(item, -1)
 	if len(tests) == 0 {
@@ -91,7 +92,7 @@ func TestCitedRulesExist(t *testing.T) {
 	}
 }
 
-// sources returns the text of a package's files whose names have the given end.
+// sources returns the text of a package's files whose names end in the given suffix.
 func sources(t *testing.T, dir, end string) string {
 	files, err := filepath.Glob(filepath.Join(root, dir, "*"+end))
 	if err != nil {

@@ -257,8 +257,8 @@ func receiver(method *ast.FuncDecl) string {
 	return ""
 }
 
-// TestDependenciesAreDecided checks that the decision about dependencies lists each direct one of the modules that
-// users get.
+// TestDependenciesAreDecided checks that the decision record on dependencies lists every direct dependency of the
+// modules that ship to users.
 func TestDependenciesAreDecided(t *testing.T) {
 	var mods string
 	for _, name := range []string{"go.mod", "gateway/s3/go.mod"} {
@@ -364,7 +364,7 @@ func shell(zeph, line string) (string, error) {
 	return string(out), err
 }
 
-// bin is the directory with the binary that built has compiled; empty if no test needed it.
+// bin is the directory with the binary compiled by built; empty if no test needed it.
 var bin string
 
 func TestMain(m *testing.M) {

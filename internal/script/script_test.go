@@ -62,7 +62,7 @@ func TestParseErrors(t *testing.T) {
 	}
 }
 
-// FuzzParse checks that each step is found at its line, and that writing a script loses nothing.
+// FuzzParse checks that each step has the right line number, and that writing a script loses nothing.
 func FuzzParse(f *testing.F) {
 	f.Add(lesson)
 	f.Add("\ufeff> a\r\n| b\r\r\n\r")

@@ -59,9 +59,9 @@ func checkDirection(t *testing.T, out, in *Sealer) {
 	for _, counter := range []uint64{2, 3, rekeyEvery - 1, rekeyEvery, rekeyEvery + 1, 3 * rekeyEvery} {
 		body := out.SealBody(counter, header, append(make([]byte, 0, 50), "body"...))
 		later := out.LaterBulk(counter)
-		out.turnTo(counter + rekeyEvery) // the key of the frame remains
+		out.turnTo(counter + rekeyEvery) // the pending bulk must keep its frame's key
 		bulk := later.Seal(nil, []byte("bulk"))
-		out.rekeys, out.key, out.part.aead = in.rekeys, in.key, in.part.aead // as it was
+		out.rekeys, out.key, out.part.aead = in.rekeys, in.key, in.part.aead // undo the rekeying
 		if b, err := in.OpenBody(counter, header, body); err != nil || string(b) != "body" {
 			t.Fatalf("body of frame %d: %q, %v", counter, b, err)
 		}
@@ -101,8 +101,8 @@ func TestLaterBulkIsSealedOnce(t *testing.T) {
 	later.Seal(nil, []byte("another bulk"))
 }
 
-// FuzzHandshake changes one of the messages, or the hello or welcome that they protect. Then the sides must not agree
-// on keys.
+// FuzzHandshake modifies a handshake message, or the hello or welcome that it protects. The two sides must then not
+// agree on keys.
 func FuzzHandshake(f *testing.F) {
 	a, b := NewKey(), NewKey()
 	for what := range byte(4) {

@@ -153,7 +153,7 @@ func TestPunch(t *testing.T) {
 	}
 }
 
-// TestFailedSyncPoisons lets the kernel report an error to only one of several callers, as Linux does.
+// TestFailedSyncPoisons simulates a kernel that reports an error to only one of several callers, as Linux does.
 func TestFailedSyncPoisons(t *testing.T) {
 	f := openNew(t, nil)
 	var reported atomic.Bool

@@ -72,7 +72,7 @@ func rowsOf(t *testing.T, name string) (rows []string) {
 	return rows
 }
 
-// TestRepair flips one bit in each kind of number that bbolt trusts.
+// TestRepair flips one bit in each kind of numeric field that bbolt uses without validation.
 func TestRepair(t *testing.T) {
 	testenv.Long(t, "tries many kinds of corruption")
 	name := makeTree(t)

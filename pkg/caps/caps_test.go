@@ -67,7 +67,7 @@ func TestAllowsMon(t *testing.T) {
 	}
 }
 
-// The forms that people know from Ceph, and how String renders them.
+// The cap syntax that Ceph users are familiar with, and how String renders it.
 func TestForms(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

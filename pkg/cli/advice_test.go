@@ -125,7 +125,8 @@ func TestAdviceIsAnswered(t *testing.T) {
 		}
 		done = append(done, words)
 		code, said := cmdline.ExitUsage, ""
-		// The rest of the sentence may follow the command, so try ever shorter prefixes. A flag is part of the command.
+		// The rest of the sentence may follow the command, so try successively shorter prefixes. A flag is part of the
+		// command.
 		for n := len(words); n > 0 && code == cmdline.ExitUsage; n-- {
 			code, said = runOn(t, c, words[:n])
 			if strings.HasPrefix(words[n-1], "-") {

@@ -142,7 +142,8 @@ func (c loggingCluster) MonCommand(_ context.Context, _ string, args map[string]
 	return b, "", err
 }
 
-// TestAttack36_EndsOfAuditFiles checks the first and last records of files, which no neighbor in the chain protects.
+// TestAttack36_EndsOfAuditFiles checks the first and last records of files, which are not protected by a neighboring
+// record in the hash chain.
 func TestAttack36_EndsOfAuditFiles(t *testing.T) {
 	t.Parallel()
 	lines, log := linkedChain(t)

@@ -12,7 +12,7 @@ import (
 )
 
 // TestCephOnCluster runs the command lines of testdata/ceph.txt on a cluster. The cluster may reject them because of
-// its state, but it must recognize every command that the recorded cluster does.
+// its state, but it must recognize every command that the recorded cluster recognizes.
 func TestCephOnCluster(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/ceph.txt")

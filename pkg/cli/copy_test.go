@@ -104,7 +104,8 @@ func TestCopyPrefix(t *testing.T) {
 	}
 }
 
-// TestCopyInterrupted interrupts a copy as soon as the destination exists. It must then have its whole omap or be gone.
+// TestCopyInterrupted interrupts a copy as soon as the destination exists. The destination must then either have its
+// whole omap or not exist.
 func TestCopyInterrupted(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

@@ -82,7 +82,7 @@ func TestTryAsCrushtool(t *testing.T) {
 	}
 }
 
-// forms returns the files that contain the same map.
+// forms returns the files that hold this map, one per format.
 func (m cephMap) forms(t *testing.T) []string {
 	dump := m.compiled + ".json"
 	if _, err := os.Stat(dump); err != nil {

@@ -63,7 +63,7 @@ func TestRestIsDone(t *testing.T) {
 	dir := t.TempDir()
 	makeFiles(t, dir, "1", "2/3", "4\xff", "secret", "closed/5", strings.Repeat("n/", 500)+"6")
 	words := []string{`$'` + dir + `/4\377'`, "name cannot be used", "stored 2 objects"}
-	if os.Getuid() != 0 { // root reads everything
+	if os.Getuid() != 0 { // root can read any file
 		if err := errors.Join(os.Chmod(filepath.Join(dir, "secret"), 0), os.Chmod(filepath.Join(dir, "closed"), 0)); err != nil {
 			t.Fatal(err)
 		}

@@ -90,8 +90,8 @@ func (c simulated) health(t *testing.T) *status.Health {
 	return h
 }
 
-// documentedLooks returns the first command that docs/operate/troubleshoot.md gives for each code. That page lists all
-// codes in order.
+// documentedLooks returns the first diagnostic command that docs/operate/troubleshoot.md gives for each code. That page
+// lists all codes in order.
 func documentedLooks(t *testing.T) map[string]string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operate/troubleshoot.md")
@@ -110,8 +110,8 @@ func documentedLooks(t *testing.T) map[string]string {
 	return looks
 }
 
-// TestHealthCodes triggers each health check. It then runs the first advice of every raised check, exactly as printed,
-// against the cluster in that state.
+// TestHealthCodes triggers each health check. It then runs the first command that every raised check recommends,
+// exactly as printed, against the cluster in that state.
 func TestHealthCodes(t *testing.T) {
 	t.Parallel()
 	looks := documentedLooks(t)
@@ -150,7 +150,7 @@ var (
 	lastOSD = regexp.MustCompile(` \d+$`)
 )
 
-// withPlaceholders returns the first advice with PG or OSD instead of an id.
+// withPlaceholders returns the first recommended command, with its id replaced by the placeholder PG or OSD.
 func withPlaceholders(next []string) string {
 	if len(next) == 0 {
 		return ""
@@ -158,7 +158,7 @@ func withPlaceholders(next []string) string {
 	return lastOSD.ReplaceAllString(lastPG.ReplaceAllString(next[0], " PG"), " OSD")
 }
 
-// checkAdvice runs the first advice of a check. It must succeed and print something.
+// checkAdvice runs the first command that a health check recommends, which must succeed and print something.
 func (c simulated) checkAdvice(t *testing.T, one *status.Check) {
 	if one.Why == "" || len(one.Next) == 0 {
 		t.Errorf("%s: it does not say what it means, or what to do", one.Code)

@@ -31,7 +31,7 @@ func TestLearn(t *testing.T) {
 	changes := filepath.Join("lab5", "changes.txt")
 
 	run(0, "learn", "start", "5")
-	run(1, "learn", "start", "5") // it overwrites nothing
+	run(1, "learn", "start", "5") // existing files are not overwritten
 	run(2, "learn", "check", "lab5")
 	write(changes, add+"\nosd remove 0; osd remove 1\n")
 	var claims []learn.Claim

@@ -76,7 +76,7 @@ func TestLogin(t *testing.T) {
 	}
 	keyring := filepath.Join(x.dir, "app.keyring")
 	x.run(cmdline.ExitDone, "--cluster", file, "auth", "get-or-create", "client.app", "--no-key", "mon", "allow *", "--out", keyring)
-	// Auth trust has not been run yet.
+	// "auth trust" has not been run yet.
 	zeph(cmdline.ExitDenied, "login client.app --token %s", save(provider.OktaToken("alice")))
 	zeph(cmdline.ExitDone, "auth trust client.app iss=%s aud=%s groups=app-writers", provider.Okta.URL, provider.Okta.Audience)
 	zeph(cmdline.ExitDone, "auth trust client.app iss=%s aud=%s sub=arn:aws:iam::123456789012:role/backup", provider.AWS.URL, provider.AWS.Audience)

@@ -124,13 +124,15 @@ type entry struct {
 	whole  bool // its contents were synced
 }
 
-// lost returns what a power failure at the end of a trace would destroy under a directory. If a file is being replaced
-// at that moment, the sync of its directory may still follow, provided no other call in that directory comes first.
+// lost returns what a power failure at the end of a trace would destroy under a directory. A file may be in the middle
+// of being replaced at that moment. A later sync of its directory then still counts, provided that no other call in
+// that directory precedes it.
 func lost(t *testing.T, traces, below string) []string {
 	t.Helper()
 	calls, end := readTrace(t, traces)
 	disk := map[string]*entry{below: {folder: true, named: true, whole: true}}
-	// Directories with another call after the end of the trace: their syncs no longer count.
+	// Directories in which a call other than a sync was made after the end of the trace. Later syncs of them do not
+	// count.
 	over := make(map[string]bool)
 	var faults []string
 	for _, c := range calls {

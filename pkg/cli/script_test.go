@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// TestScripts runs the scripts in testdata, with that as the working directory. Package script describes their syntax.
-// A command is a zeph command line; it may contain single quotes and end with "< FILE".
+// TestScripts runs the scripts in testdata, which is also their working directory. Package script describes their
+// syntax. A command is a zeph command line; it may contain single quotes and end with "< FILE".
 func TestScripts(t *testing.T) {
 	script.Play(t, func(t *testing.T) script.Machine {
 		t.Chdir("testdata")

@@ -18,7 +18,7 @@ import (
 // traceTexts matches the fields of a trace that are not part of its hash.
 var traceTexts = regexp.MustCompile(`,"(text|error|message|args|key)":"(\\.|[^"\\])*"|,"on":"\w+\.\w+"`)
 
-// TestSimRun checks that the printed hash matches the trace, and that the exit code depends on the verdict.
+// TestSimRun checks that the printed hash matches the trace, and that the exit code reflects whether the run passed.
 func TestSimRun(t *testing.T) {
 	t.Parallel()
 	trace := filepath.Join(t.TempDir(), "trace")
@@ -92,7 +92,7 @@ func TestSimRefuses(t *testing.T) {
 	}
 }
 
-// scenarioOf writes a small scenario, followed by more, to a file.
+// scenarioOf writes a small scenario to a file, with the text in more appended.
 func scenarioOf(t *testing.T, more string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "mine.yaml")

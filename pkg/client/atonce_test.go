@@ -173,7 +173,7 @@ func TestConcurrentCallsSucceed(t *testing.T) {
 				return p.SetXattr(ctx, "all", fmt.Sprint(i), nil)
 			}
 			return p.SetOmap(ctx, "all", map[string][]byte{fmt.Sprint(i): nil})
-		}, client.ErrNotFound) // Remove may return it, if another Remove was faster
+		}, client.ErrNotFound) // returned if a concurrent Remove wins
 		if err := first.Remove(ctx, "all"); err != nil && !errors.Is(err, client.ErrNotFound) {
 			t.Error(err)
 		}
@@ -246,7 +246,7 @@ func eachLineOnce(t *testing.T, p client.Pool, name string) {
 	}
 }
 
-// noLeftovers fails the test if finished puts have left notes or chunks behind.
+// noLeftovers fails the test if finished puts have left in-progress markers (notes) or chunks behind.
 func noLeftovers(t *testing.T, p client.Pool) {
 	t.Helper()
 	res, err := p.GC(t.Context(), client.GCOptions{DryRun: true})

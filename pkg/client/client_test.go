@@ -191,7 +191,8 @@ func TestStepsAndAttributes(t *testing.T) {
 	wantError(t, err, ErrNotFound)
 }
 
-// TestState reads an object's state, changes it under the condition that it is still the same, and removes it likewise.
+// TestState reads an object's state, then modifies and removes the object, each time on the condition that the state is
+// unchanged.
 func TestState(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -240,7 +241,7 @@ func TestStripedRefuses(t *testing.T) {
 	mustGet(t, p, "big", data)
 }
 
-// TestForeignObjects works on objects without a kind, which clients without this library create.
+// TestForeignObjects works on objects without a kind attribute, as created by clients that do not use this library.
 func TestForeignObjects(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

@@ -62,7 +62,8 @@ func TestCopyOmap(t *testing.T) {
 	}
 }
 
-// TestCopyDuringChanges checks that all parts of a copy belong to one version, while the source changes.
+// TestCopyDuringChanges checks that all parts of a copy belong to one version, even if the source changes during the
+// copy.
 func TestCopyDuringChanges(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -136,7 +137,8 @@ func TestCopy(t *testing.T) {
 	_ = f
 }
 
-// TestCopyIsNotOvertaken checks that a copy does not yield to a large put, which would drop the omap that it brings.
+// TestCopyIsNotOvertaken checks that a copy is never treated as superseded by a concurrent large put, because the
+// copied omap would then be lost.
 func TestCopyIsNotOvertaken(t *testing.T) {
 	t.Parallel()
 	before, now := &head{}, &head{manifest: &manifest{}}

@@ -93,7 +93,7 @@ func ExamplePool_Put_ifVersion() {
 			fmt.Sscan(string(data), &n)
 			_, err = pool.Put(ctx, "counter", strings.NewReader(fmt.Sprint(n+1)), opt)
 			if errors.Is(err, client.ErrMismatch) || errors.Is(err, client.ErrExists) {
-				continue // another client was faster
+				continue // another client won the race
 			}
 			return err
 		}

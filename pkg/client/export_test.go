@@ -20,7 +20,7 @@ func (p Pool) ForgetKind(ctx context.Context, name string) error {
 	return err
 }
 
-// NoteOfPut adds a note to an object, as a large put does.
+// NoteOfPut adds an in-progress marker (a note) to an object, as a large put does.
 func (p Pool) NoteOfPut(ctx context.Context, name string) error {
 	_, _, err := p.write(ctx, name, setXattr(attrNote+"0123456789abcdef0123456789abcdef", nil))
 	return err

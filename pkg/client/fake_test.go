@@ -26,7 +26,7 @@ type fake struct {
 	transport messenger.Transport
 	cluster   *world.Cluster
 	omap      *osdmap.Map
-	past      []*osdmap.Map // the maps before omap that the monitor keeps, oldest first
+	past      []*osdmap.Map // older maps that the monitor still stores, oldest first
 
 	mu      sync.Mutex
 	objects map[fakeKey]*fakeObject

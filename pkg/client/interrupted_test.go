@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestPutGivesUp checks that a put whose chunks cannot be stored leaves the old object, and nothing else.
+// TestPutGivesUp checks that a put whose chunks cannot be stored keeps the old object and leaves nothing else behind.
 func TestPutGivesUp(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -95,8 +95,8 @@ func TestSwitchWithoutAnswer(t *testing.T) {
 	mustGet(t, p, "a", data)
 }
 
-// TestSweep checks that GC removes the note and the chunks of an interrupted put. If the put was only slow, it fails,
-// and the object stays as it was.
+// TestSweep checks that GC removes the in-progress marker (note) and the chunks of an interrupted put. If the put was
+// only slow, it fails, and the object stays as it was.
 func TestSweep(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -134,7 +134,7 @@ func TestSweep(t *testing.T) {
 	if res, err = p.GC(t.Context(), GCOptions{}); err != nil || res != (GCResult{}) {
 		t.Errorf("another gc: %+v, %v", res, err)
 	}
-	// A void record with a note, but without chunks.
+	// Create a placeholder record (kind void) that has a put's note but no chunks.
 	_, _, err = p.write(t.Context(), "void", all(setXattr(attrKind, []byte(kindVoid)), setXattr(attrNote+strings.Repeat("0", 32), nil)))
 	wantError(t, err, nil)
 	if res, err = p.GC(t.Context(), GCOptions{Prefix: "a"}); err != nil || res != (GCResult{}) {
@@ -145,8 +145,8 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestSweepKeepsNeighbours checks that GC keeps the chunks of objects in namespaces that end in a slash, which are
-// stored in the same place as the chunks of the namespace without it.
+// TestSweepKeepsNeighbours checks that GC in a namespace keeps the chunks of a namespace that differs only by a
+// trailing slash. The chunks of both are stored in the same place.
 func TestSweepKeepsNeighbours(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// racePiece is the chunk size in TestRaces. It leaves room for a medium object above blindBytes and firstBytes.
+// racePiece is the chunk size in TestRaces. It is large enough for an unstriped object to exceed blindBytes and
+// firstBytes.
 const racePiece = 256 << 10
 
 var (
@@ -43,7 +44,7 @@ func TestRaces(t *testing.T) {
 }
 
 // racer is a client in a case of races.txt. The other client has its own fake cluster with the same objects, because it
-// works while an OSD of the first is holding a request.
+// runs while an OSD of the first cluster is holding a request.
 type racer struct {
 	t        *testing.T
 	f        *fake
@@ -90,7 +91,8 @@ func (r *racer) run(lines []string) {
 	}
 }
 
-// interrupt makes the other client execute lines when this one reaches a point. The result reports whether it has.
+// interrupt makes the other client execute lines when this client reaches the named point. The returned function
+// reports whether the point was reached.
 func (r *racer) interrupt(point string, lines []string) (reached func() bool) {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()
@@ -114,7 +116,7 @@ func (r *racer) interrupt(point string, lines []string) (reached func() bool) {
 	}
 }
 
-// racePoint names a request that follows a number of reads.
+// racePoint returns the name that races.txt uses for a request, given the number of reads before it.
 func racePoint(name string, body any, reads int) string {
 	w, ok := body.(*wire.Write)
 	switch {

@@ -14,7 +14,7 @@ import (
 )
 
 // busy changes an object's data, attributes and omap before each request to it, as another client might, so every
-// request that depends on the object's version fails. The changes stop after the given number.
+// request that depends on the object's version fails. The changes stop after the given number of requests.
 func (f *fake) busy(name string, times int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,7 +94,7 @@ func TestCallsSucceedDespiteConflicts(t *testing.T) {
 			f.busy(name, 1000)
 			err := calls[call](name)
 			switch {
-			case kind == "striped" && errors.Is(err, ErrStriped): // correct: not because of conflicts
+			case kind == "striped" && errors.Is(err, ErrStriped): // expected, and unrelated to conflicts
 			case errors.Is(err, ErrNotFound) && slices.Contains(needObject, call) && (kind == "absent" || kind == "void"):
 			case err != nil:
 				t.Errorf("%s: %v", name, err)

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestAddAfterEarlyRecovery checks that a log can get new members although it was recovered when it
-// had only one entry. They need its snapshot, although no entry before it is missing.
+// TestAddAfterEarlyRecovery checks that members can be added to a log that was recovered when it had only one entry.
+// New members need the recovery snapshot, even though no earlier entry is missing from the log.
 func TestAddAfterEarlyRecovery(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		for m := range 3 {
@@ -29,8 +29,8 @@ func TestAddAfterEarlyRecovery(t *testing.T) {
 	})
 }
 
-// TestNeverAgreedBehindSnapshot checks that a member discards uncommitted entries when the new leader's log starts
-// after a snapshot that ends in the middle of them.
+// TestNeverAgreedBehindSnapshot checks that a member discards its uncommitted entries when the new leader's snapshot
+// ends in the middle of them.
 func TestNeverAgreedBehindSnapshot(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		old := a.leader()

@@ -44,7 +44,7 @@ type testMember struct {
 	mu     sync.Mutex
 	node   *Node // nil while its process is not running
 	events []core.Event
-	run    int // number of the present process
+	run    int // incarnation number of the current process
 	cut    bool
 	paused chan struct{} // closed when the process resumes; nil if it is not paused
 	hung   chan struct{} // closed when the disk recovers; nil if it is healthy
@@ -177,7 +177,7 @@ func (m *testMember) heal() {
 // errLost means that a message was lost.
 var errLost = errors.New("lost")
 
-// pass lets a message through, perhaps after a delay, or loses it.
+// pass delivers a message, perhaps after a delay, or drops it.
 func (m *testMember) pass(ctx context.Context) error {
 	for {
 		m.mu.Lock()
@@ -213,8 +213,7 @@ type served struct {
 	err   error
 }
 
-// call is the network. A message takes about a millisecond in each direction, plus the effects of
-// the faults.
+// call simulates the network. A message takes about a millisecond in each direction, plus the effects of the faults.
 func (m *testMember) call(ctx context.Context, to core.Member, class wire.Class, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
 	limit := wire.MaxControlFrame
 	if class == wire.Bulk {

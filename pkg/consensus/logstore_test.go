@@ -35,7 +35,7 @@ func openTest(t testing.TB, dir string) *logStore {
 	return s
 }
 
-// testEntry returns an entry whose content follows from its index.
+// testEntry returns an entry whose content is derived from its index.
 func testEntry(index uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: 1 + index/10, Type: raft.LogCommand, AppendedAt: time.Unix(int64(index), 5),
 		Data: bytes.Repeat([]byte{byte(index)}, int(index*37%500))}
@@ -315,7 +315,7 @@ func TestUnreadable(t *testing.T) {
 func TestNoSpace(t *testing.T) {
 	for _, err := range []error{
 		&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC},
-		errors.New("file resize error: truncate x: no space left on device"), // a bbolt error that wraps nothing
+		errors.New("file resize error: truncate x: no space left on device"), // a bbolt error that does not wrap ENOSPC
 		fmt.Errorf("sync: %w", syscall.EDQUOT),
 	} {
 		got := asDamage(err)

@@ -182,7 +182,7 @@ func TestAddsOnlyAnsweringMembers(t *testing.T) {
 		a.c.add("d", nil)
 		other := core.Member{Name: "d", ID: "d/other", Addr: testID("d").Addr, Voter: true}
 		a.c.mu.Lock()
-		a.c.nodes[other.ID] = a.c.members[1] // d/d answers there
+		a.c.nodes[other.ID] = a.c.members[1] // a member with a different id replies at this address
 		a.c.mu.Unlock()
 		began := time.Now()
 		p := a.change(l, core.AddMember, other)
@@ -197,7 +197,7 @@ func TestAddsOnlyAnsweringMembers(t *testing.T) {
 		}
 		a.wantVoters("a", l)
 
-		other.Voter = false // an earlier release leaves it like that, and so does a process that was replaced
+		other.Voter = false // an older release, or a replaced process, can leave a nonvoter behind
 		if p := changeResult(a.c.members[l].node.raft.AddNonvoter("d/other", "d", 0, time.Second)); p.Outcome != core.Committed {
 			t.Fatalf("%+v", p)
 		}
@@ -229,7 +229,8 @@ func TestLastVoterStays(t *testing.T) {
 	})
 }
 
-// TestTransfer checks transfers to a member that is running, and to one that is not, which would block everything.
+// TestTransfer checks leadership transfers to a running member and to a stopped one. The latter must be rejected,
+// because it would block all proposals.
 func TestTransfer(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -352,8 +353,8 @@ func TestRecover(t *testing.T) {
 		a.wantVoters("a", 0)
 		a.until("it has all commands", func() bool { return a.state[0].Count == 20 && a.leading[0].Me })
 		a.commit(0)
-		// The others join as new members. The old ones, which do not know about the recovery, do no
-		// harm.
+		// The other monitors join as new members. The old members, which are unaware of the recovery, must not disrupt
+		// the log.
 		a.c.Restart(1)
 		a.c.add("d", nil)
 		if p := a.change(0, core.AddMember, testID("d")); p.Outcome != core.Committed {

@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// newLogCluster creates directories with MakeUnverified, so their members ask before they vote. It starts none of them.
+// newLogCluster creates directories with MakeUnverified, so each member checks with its peers before it votes. It
+// starts no members.
 func newLogCluster(t *testing.T, names ...string) *observer {
 	c := newCluster(t, 0, nil)
 	for _, name := range names {
@@ -83,8 +84,8 @@ func (a *observer) crash(members ...int) {
 	}
 }
 
-// TestNewLog starts the members of a new log in any order, and some late. The log must start soon after the last one
-// has started.
+// TestNewLog starts the members of a new log in various orders, some of them late. The log must start soon after the
+// last one has started.
 func TestNewLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -105,8 +106,8 @@ func TestNewLog(t *testing.T) {
 	})
 }
 
-// TestNewLogWithoutOne checks that a member is a founder even if it replied only once and was then down for a long
-// time.
+// TestNewLogWithoutOne checks that a member counts as a founding member even if it replied only once and was then down
+// for a long time.
 func TestNewLogWithoutOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -199,8 +200,8 @@ func TestOneEmptied(t *testing.T) {
 	})
 }
 
-// TestTwoEmptied checks that two emptied members do not start a second cluster, neither while the
-// third is away nor after its return.
+// TestTwoEmptied checks that two emptied members do not start a second cluster, neither while the third is down nor
+// after its return.
 func TestTwoEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -261,7 +262,7 @@ func TestVouched(t *testing.T) {
 		a.crash(0, 1)
 		a.c.members[0].remake(unverifiedFolder{newFolderID(), true})
 		a.restart(0)
-		a.noLeader(time.Minute) // the only member that knows the log is away
+		a.noLeader(time.Minute) // the only member that has the log is down
 		a.c.Restart(1)
 		a.wantEmptied(0)
 	})

@@ -28,7 +28,7 @@ func configEntry(index, term uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(testMembers())}
 }
 
-// stateSnapshot makes a snapshot with index commands.
+// stateSnapshot creates a snapshot of the state after index commands.
 func stateSnapshot(t *testing.T, s *snapshots, term, index uint64) {
 	t.Helper()
 	f := newFSM(logtest.Machine{}, func(core.Event) {})

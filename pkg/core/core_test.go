@@ -14,7 +14,7 @@ func from(name string) Peer {
 	return Peer{Entity: e, GID: 1}
 }
 
-// The reset of a session must not overtake the messages of that session, so both wait in the same lane.
+// A session reset must not overtake that session's messages, so both wait in the same lane.
 func TestSessionsKeepToOneLane(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"osd.1", "client.a", "mon.a"} {

@@ -55,8 +55,8 @@ func TestRebuildShadows(t *testing.T) {
 			}
 		}
 	}
-	// The set has weights for host a, but not for b, so b's regular weights are used. It has two positions for r, but
-	// only one for a, which is used for both.
+	// The weight set has weights for host a but not for host b, so b's regular weights are used. It has two positions
+	// for bucket r but only one for a, so a's single position is used for both.
 	want := map[string][][]Weight{
 		"a~hdd":  {{3 * One / 2, 5 * One / 2}},
 		"a~tape": {{}},

@@ -85,7 +85,7 @@ func TestCrushtoolRebuild(t *testing.T) {
 			t.Fatalf("seed %d: crushtool refuses\n%s%s", seed, m.Text(), complaint)
 		}
 		bin := filepath.Join(dir, "map.bin")
-		// crushtool rebuilds before it sets the classes, so two runs are necessary.
+		// crushtool rebuilds the shadow trees before it sets the classes, so two runs are necessary.
 		for _, args := range [][]string{{"--set-subtree-class", "host0", "tape"}, {}} {
 			args = append([]string{"-i", bin, "--rebuild-class-roots", "-o", bin}, args...)
 			if out, err := exec.Command(tool, args...).CombinedOutput(); err != nil {

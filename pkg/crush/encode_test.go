@@ -39,7 +39,7 @@ func TestUnmarshalErrors(t *testing.T) {
 	}
 	const (
 		start   = magic + "\x01"
-		nothing = "\x01\x88\x00\x00\x00\x00\x00\x00\x00\x00" // key 1, tunables that are all 0
+		nothing = "\x01\x88\x00\x00\x00\x00\x00\x00\x00\x00" // key 1: all tunables are 0
 	)
 	for name, c := range map[string]struct {
 		src  []byte

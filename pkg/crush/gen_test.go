@@ -35,7 +35,8 @@ func drawMap(t *rapid.T) *Map {
 	return g.m
 }
 
-// tooHeavy finds weights that a float32 may not hold. (A bucket would omit them, but a weight set cannot.)
+// tooHeavy reports whether a weight set has weights that a float32 may not represent exactly. The text format can omit
+// such weights for a bucket, but not for a weight set.
 func tooHeavy(a ChooseArg) bool {
 	return slices.ContainsFunc(a.Weights, func(ws []Weight) bool { return len(ws) > 0 && slices.Max(ws) >= 256*One })
 }

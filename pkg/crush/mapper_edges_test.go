@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestMapAppends checks that Map keeps the content of dst and does not count it, and that one Scratch works for two
-// maps whose uniform buckets have the same ids.
+// TestMapAppends checks that Map appends to dst without counting its existing elements as results, and that one Scratch
+// works for two maps whose uniform buckets have the same ids.
 func TestMapAppends(t *testing.T) {
 	t.Parallel()
 	var s, fresh Scratch

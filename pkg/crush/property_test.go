@@ -107,7 +107,7 @@ func checkMoves(t *testing.T, before, after *Map, changed Weight) {
 }
 
 // TestSpreadIsRandom distributes replicas over 1,000 equal devices, 100 on each. The standard deviation must be about
-// the square root of the mean. That is what independent draws give, and what Ceph gives.
+// the square root of the mean. Independent draws give that result, and so does Ceph.
 func TestSpreadIsRandom(t *testing.T) {
 	t.Parallel()
 	const devices, copies, inputs = 1000, 3, 33_333
@@ -188,7 +188,7 @@ func TestReweightKeepsItsShare(t *testing.T) {
 }
 
 // TestIndepKeepsPositions marks a device out, and checks that other positions keep their devices. In rare cases another
-// position changes, too, because the replacement was its device.
+// position changes, too, because its device was chosen as the replacement.
 func TestIndepKeepsPositions(t *testing.T) {
 	t.Parallel()
 	m := cluster(4, 4, 4)
@@ -213,7 +213,7 @@ func TestIndepKeepsPositions(t *testing.T) {
 }
 
 // TestFirstnShiftsLaterItems marks a device out and checks its replicated mappings. The other devices stay in the same
-// order, those after it move up, and a new one is added.
+// order, those after the out device move up, and a new one is added.
 func TestFirstnShiftsLaterItems(t *testing.T) {
 	t.Parallel()
 	m := cluster(4, 4, 4)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestConfigFile checks that all of a --config file is applied or rejected.
+// TestConfigFile checks that every setting in a --config file is either applied or rejected.
 func TestConfigFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "toy.yaml")
 	for text, want := range map[string]string{

@@ -28,8 +28,8 @@ func TestWriteFile(t *testing.T) {
 	}
 }
 
-// TestWriteFileOverLeftover checks that the longer remainder of an interrupted replacement does not
-// show in the next one.
+// TestWriteFileOverLeftover checks that no bytes from a longer temporary file, left by an interrupted replacement, end
+// up in the next replacement.
 func TestWriteFileOverLeftover(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lab.json")
 	if err := os.WriteFile(path+Suffix, []byte(strings.Repeat("x", 100)), 0o644); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// TestWithoutTraces checks that the verdict is the same with and without the operations that left no evidence.
+// TestWithoutTraces checks that the result is the same with and without the operations that had no observable effect.
 func TestWithoutTraces(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))

@@ -43,10 +43,11 @@ func TestCopy(t *testing.T) {
 	f.commands, f.osds = nil, `{"osds":[{"id":0,"up":true,"addrs":{"public.control":"`+before[1].Addresses[0].Addr+`"}},{"id":1}]}`
 	copied = up(t, f, again)
 	if want := []string{"osd down ids=0 yes=true"}; !slices.Equal(f.commands, want) {
-		// The copied osdmap has the original lab's OSD up.
+		// In the copied osdmap, the original lab's OSD is still marked up.
 		t.Errorf("asked %q, want %q", f.commands, want)
 	}
-	if want := "stop: zeph lab down --dir " + dir; !strings.Contains(talk.String(), want) { // two are running
+	// The advice includes --dir because two labs are running.
+	if want := "stop: zeph lab down --dir " + dir; !strings.Contains(talk.String(), want) {
 		t.Errorf("no %q in\n%s", want, talk.String())
 	}
 	ports := make(map[string]string)
@@ -149,7 +150,7 @@ func TestPortTaken(t *testing.T) {
 	}
 }
 
-// The kernel assigns ports in this range only to programs that ask for them explicitly.
+// The kernel assigns ports in this range only to programs that request them explicitly.
 func TestStablePorts(t *testing.T) {
 	low, high := stablePorts()
 	if high <= low {

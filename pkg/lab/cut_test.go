@@ -141,7 +141,7 @@ func TestCut(t *testing.T) {
 	}
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
-	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true})) // one of two
+	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true})) // heals one of the two identical partitions
 	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))               // there is no such partition
 	seen("refused", "cut off from osd.1", "cut off, refused")
 	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true}))

@@ -313,7 +313,7 @@ func TestUpFails(t *testing.T) {
 		opts.Mons, opts.OSDs = 1, 1
 		_, err := Up(ctx, opts)
 		for _, want := range []string{"HEALTH_WARN: 1 osd down", "the data is kept in " + opts.Dir} {
-			// The pool may have objects.
+			// The data must be kept, because the pool may contain objects.
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v, want %s", err, want)
 			}
@@ -424,7 +424,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// If a monitor was recovered without the others, they must not start from their old directories.
+// If a monitor was recovered without the others, those others must not start from their old directories.
 func TestRemovedMonitors(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())

@@ -132,7 +132,7 @@ func TestRealCluster(t *testing.T) {
 	})
 	t.Run("an OSD crashes while it activates", func(t *testing.T) {
 		err := l.SetEnv(t.Context(), "osd.0", "ZEPH_FAIL=activating")
-		for now := Running; now != Dead; now = find(t, l, "osd.0").State { // it may have been ready before the fault
+		for now := Running; now != Dead; now = find(t, l, "osd.0").State { // the OSD may become ready before it crashes
 			if Sleep(t.Context(), pollInterval) != nil {
 				t.Fatalf("it is %s: %v", now, err)
 			}

@@ -75,7 +75,7 @@ func placeBy(way string) {
 	}
 }
 
-// lottery lets each node draw a number, and returns the three winners.
+// lottery generates a number for each node, and returns the three winning nodes.
 func lottery(way string, nodes []node, x uint32) []any {
 	type ticket struct {
 		node

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// TestStory saves the result of an answer with a mistake, and then one without. Only the first one has a story to
-// watch.
+// TestStory saves the grade of an answer with a mistake, and then of a correct answer. Only the first produces a
+// StoryFile, the HTML replay of the failing run.
 func TestStory(t *testing.T) {
 	t.Parallel()
 	s := &scenario.Scenario{OSDs: 3, Seconds: 3, Steps: []scenario.Step{{At: time.Second, Do: "kill", OSD: []string{"1"}}}}

@@ -80,13 +80,13 @@ func newFakeIssuer(t *testing.T, key *rsa.PrivateKey) *fakeIssuer {
 
 func text64(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }
 
-// claims returns the claims of a good token.
+// claims returns the claims of a valid token.
 func (f *fakeIssuer) claims() map[string]any {
 	now := time.Now().Unix()
 	return map[string]any{"iss": f.URL, "aud": "zeph", "sub": "alice", "iat": now, "exp": now + 600, "groups": []string{"app-writers"}}
 }
 
-// payload returns the claims of a good token with some changes: nil removes a claim.
+// payload returns the claims of a valid token with some changes: nil removes a claim.
 func (f *fakeIssuer) payload(changes map[string]any) string {
 	c := f.claims()
 	maps.Copy(c, changes)
@@ -98,7 +98,7 @@ func (f *fakeIssuer) payload(changes map[string]any) string {
 	return string(text)
 }
 
-// sign returns a token: the header, and the payload, signed by the algorithm.
+// sign returns a token with the given header and payload, signed with the given algorithm.
 func (f *fakeIssuer) sign(alg, header, payload string) string {
 	signed := text64([]byte(header)) + "." + text64([]byte(payload))
 	sum := sha256.Sum256([]byte(signed))
@@ -115,7 +115,7 @@ func (f *fakeIssuer) sign(alg, header, payload string) string {
 			panic(err)
 		}
 		signature = append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...)
-	case "HS256": // the secret is the public key, which anyone knows
+	case "HS256": // the secret is the public key, which is not secret
 		der, err := x509.MarshalPKIXPublicKey(f.rsa.Public())
 		if err != nil {
 			panic(err)
@@ -133,10 +133,10 @@ func (f *fakeIssuer) token(changes map[string]any) string {
 
 func (f *fakeIssuer) trust() []Trust { return []Trust{{f.URL, "zeph"}} }
 
-// patient is the limit for requests in tests that do not measure it: a busy machine may be slow.
+// patient is the request timeout in tests that are not about timeouts. It is long because the machine may be busy.
 const patient = time.Hour
 
-// newLocalChecker returns a Checker that cannot reach anything but an issuer of the test.
+// newLocalChecker returns a Checker that cannot reach anything but the test's issuers.
 func newLocalChecker(t *testing.T, f *fakeIssuer, now func() time.Time) *Checker {
 	base := &http.Transport{DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 		if addr != f.Listener.Addr().String() {

@@ -161,7 +161,7 @@ func TestAttack32_IssuerThatMisbehaves(t *testing.T) {
 	}
 }
 
-// TestAttack32_ManyBadTokens checks that tokens with keys that the issuer does not have cause no load there.
+// TestAttack32_ManyBadTokens checks that tokens signed with unknown keys cause no load on the issuer.
 func TestAttack32_ManyBadTokens(t *testing.T) {
 	t.Parallel()
 	f, other := newFakeIssuer(t, ownKey()), newFakeIssuer(t, otherKey())
@@ -193,7 +193,7 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 // concurrently.
 func TestAttack32_SlowIssuer(t *testing.T) {
 	t.Parallel()
-	const address = "https://issuer.test/" // nothing is sent: slow responds by itself
+	const address = "https://issuer.test/" // nothing is sent: slow fakes the response
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		silent := &http.Client{Transport: newTransport(slow(time.Hour), time.Now, answerTime)}
@@ -292,7 +292,8 @@ func TestAnyParty(t *testing.T) {
 	}
 }
 
-// TestVerifiedFlags checks that no form of a flag disappears, because a missing flag does not count against a claim.
+// TestVerifiedFlags checks that email_verified is parsed as true or false whatever its JSON type. It must never be
+// dropped, because a missing flag does not cause a claim to be rejected.
 func TestVerifiedFlags(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]string{

@@ -212,8 +212,8 @@ func hasTwice(v Value) bool {
 	return n > len(fields)
 }
 
-// TestFindEnds checks that a megabyte with many opening braces is scanned only once. Parsing from each of them would
-// take hours.
+// TestFindEnds checks that a megabyte with many opening braces is scanned only once. Parsing from each brace would take
+// hours.
 func TestFindEnds(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{`{"`, `{"a":`, `{"a" `, `{`, `{ "a": 1 `, `{"a\`, `{"\`, `{"a":[`, `{"a":1}`, "{\"\n"} {

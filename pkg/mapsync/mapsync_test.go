@@ -249,7 +249,7 @@ func TestPartsThatDoNotFit(t *testing.T) {
 	}
 }
 
-// An epoch is forgotten only after enough misses in a row.
+// An epoch that a peer has announced is forgotten only after several consecutive attempts to fetch it have failed.
 func TestFalseEpochIsForgotten(t *testing.T) {
 	t.Parallel()
 	var f Follower

@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// first is the number of the client's first message after hello and confirm, and of the OSD's first one after the
-// welcome.
+// first holds the index of the first regular message in each direction: the client's after hello and confirm, and the
+// OSD's after the welcome.
 var first = [2]int{up: 2, down: 1}
 
 // tamper modifies the first request or reply of a new session. The client must lose the session, and must not get a
@@ -130,7 +130,7 @@ func TestAttack08_MovedFrame(t *testing.T) {
 	}
 }
 
-// A frame that is removed, or comes after its successor, is noticed with the next one.
+// A dropped or reordered frame is detected when its successor arrives.
 func TestAttack08_RemovedFrame(t *testing.T) {
 	t.Parallel()
 	for name, later := range map[string]bool{"removed": false, "swapped": true} {
@@ -172,7 +172,8 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 	}
 }
 
-// A genuine rejection, redirected to a request that was executed, would make the client believe that it was not.
+// A genuine rejection, redirected to a request that was executed, would make the client believe that the request had
+// failed.
 func TestAttack09_ChangedRequestID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -24,7 +24,7 @@ type victims struct {
 	prover        *prover
 	relay         *relay
 	client, osd   *messenger.Messenger
-	events, atOSD chan messenger.PeerEvent // of the client, and of the OSD
+	events, atOSD chan messenger.PeerEvent // events of the client and of the OSD
 	link          *messenger.Link
 	clientsParty  *messenger.Party
 	osdsEndpoint  string
@@ -55,7 +55,7 @@ func (v *victims) next() messenger.PeerEvent {
 	return next(v.t, v.events)
 }
 
-// wantUp waits until the client has a session, and the OSD, too.
+// wantUp waits until both the client and the OSD have a session.
 func (v *victims) wantUp() {
 	v.t.Helper()
 	if e := v.next(); e.Kind != messenger.Up {
@@ -194,7 +194,7 @@ func noiseAt(t *testing.T, m []byte) int {
 	return wire.HeaderSize + int(h.Body)
 }
 
-// withoutProof removes the handshake from a hello or welcome, and the bit that the session is sealed.
+// withoutProof removes the handshake from a hello or welcome, and clears the bit that marks the session as sealed.
 func withoutProof(t *testing.T, m []byte) []byte {
 	h, err := wire.ParseHeader(m, len(m))
 	if err != nil {
@@ -339,8 +339,8 @@ func TestAttack05_SameNameWithoutKey(t *testing.T) {
 	})
 }
 
-// At monitors, which know the keys, a daemon needs no ticket. Another key under its name and gid cannot close its
-// session.
+// A daemon needs no ticket to connect to a monitor, because monitors store all keys. A peer with the same name and gid
+// but a different key cannot close its session.
 func TestAttack05_SameNameWithAnotherKey(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

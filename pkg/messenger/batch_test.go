@@ -69,7 +69,7 @@ func TestQueueKeepsOrder(t *testing.T) {
 	})
 }
 
-// A slab has at least the size that was asked for, and not much more. Poisoning overwrites it.
+// A slab is at least as large as requested, and not much larger. Poisoning overwrites it.
 func TestSlabs(t *testing.T) {
 	for _, n := range []int{1, kib, kib + 1, 8192, 8193, 64 * kib, 16*mib + 64*kib} {
 		s := getSlab(n)

@@ -10,13 +10,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Readers take and return random amounts, and some give up. The budget never exceeds its limit, except for one message
-// that is longer than the limit. No reader waits forever, and in the end nothing is held.
+// Readers acquire and release random amounts, and some give up. The budget never exceeds its limit, except for one
+// message that is longer than the limit. No reader waits forever, and in the end all bytes are released.
 func TestBudgetNeverOverNeverStuck(t *testing.T) {
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBudget(1000)
-			var over sync.Map // by reader: bytes in use when it got its own beyond the limit
+			var over sync.Map // by reader: bytes in use when its grant exceeded the limit
 			var all sync.WaitGroup
 			for reader := range 40 {
 				random := rand.New(rand.NewPCG(seed, uint64(reader)))
@@ -41,7 +41,7 @@ func TestBudgetNeverOverNeverStuck(t *testing.T) {
 					}
 				})
 			}
-			all.Wait() // if all goroutines wait forever, the bubble ends the test
+			all.Wait() // synctest fails the test on a deadlock
 			over.Range(func(reader, used any) bool {
 				t.Errorf("seed %d: reader %v got memory when %v of %d bytes were in use", seed, reader, used, b.limit)
 				return false

@@ -55,7 +55,7 @@ func TestBudgetGivesUpWhenDone(t *testing.T) {
 	}
 }
 
-// A release serves all readers for which there are enough bytes, not only the first.
+// A release wakes every waiting reader whose request now fits, not only the first.
 func TestBudgetWakesAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget(100)

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger/inproc"
 )
 
-// Validate names everything that is wrong, not only the first mistake.
+// Validate reports every error, not only the first.
 func TestValidateNamesEverything(t *testing.T) {
 	bad := messenger.Config{Listen: map[string]string{"date": "inproc://*", "data": "inproc://*"}}
 	bad.Limits.Class[0].Window = 100

@@ -28,7 +28,7 @@ func (noTransport) Dial(context.Context, string, Pattern) (Conn, error) {
 type scriptedConn struct {
 	input      []byte
 	atOnce     int
-	longest    int // largest number of bytes that a Read asked for
+	longest    int // size of the largest buffer passed to Read
 	written    atomic.Int64
 	closed     atomic.Bool
 	beforeRead func() // called before each Read
@@ -103,7 +103,7 @@ func fuzzMessenger(f *testing.F) *Messenger {
 	return m
 }
 
-// roles are the functions that can read a connection. Each expects another kind of peer.
+// roles are the functions that can read a connection. Each expects a different kind of peer.
 var roles = []func(*testing.T, *Messenger, *scriptedConn){
 	sessionReads, linkReads, strangerReads, diallerReads, publisherReads, pullerReads, subscriptionReads,
 }
@@ -147,8 +147,8 @@ func withinBudget(t *testing.T, m *Messenger, most int64) {
 	}
 }
 
-// waitUntilEmpty waits until nothing is held or queued. The goroutine that writes for a session may release its
-// batch last.
+// waitUntilEmpty waits until nothing is held or queued. It has to wait because a session's writer goroutine may release
+// its batch late.
 func waitUntilEmpty(t *testing.T, m *Messenger) {
 	left := func() (n int64) {
 		for c := range wire.NumClasses {

@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Pings are padded to a full packet, including the one that waits for the connection. Older releases accept
-// heartbeats of at most 1 KiB, and end sessions in which a longer one arrives.
+// Pings are padded to a full packet, including a ping that was queued before the connection was established. The
+// padding respects the peer's limit: older releases accept heartbeats of at most 1 KiB, and close the session on a
+// longer one.
 func TestPingsArePadded(t *testing.T) {
 	for _, tt := range []struct{ accepts, want int }{{wire.MaxHeartbeatFrame, wire.FullPacket}, {1 << 10, 1 << 10}} {
 		network := inproc.New()

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The newest goroutine computes first, and those that have waited too long leave.
+// The most recent waiter is served first, and waiters that time out leave the queue.
 func TestProofQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := &proofQueue{free: 1}
@@ -33,7 +33,7 @@ func TestProofQueue(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
-		time.Sleep(150 * time.Second) // in the bubble: 0 and 1 leave
+		time.Sleep(150 * time.Second) // virtual time; waiters 0 and 1 time out
 		q.end()
 		synctest.Wait()
 		close(order)

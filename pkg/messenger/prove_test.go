@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// prover makes messengers of one cluster that authenticate.
+// prover creates messengers that belong to one cluster and authenticate each other.
 type prover struct {
 	signer  auth.ClusterKey
 	network messenger.Transport
@@ -23,7 +23,7 @@ type prover struct {
 
 func newProver() *prover { return &prover{auth.NewClusterKey(), inproc.New(), new(atomic.Int64)} }
 
-// party returns the party of an entity with a new key, and a ticket for it if ticketed is set.
+// party returns the credentials (party) of an entity with a new key, and a ticket for it if ticketed is set.
 func (p *prover) party(name string, ticketed bool) *messenger.Party {
 	a := &messenger.Party{Key: auth.NewKey(), Salt: []byte("salt of " + name), Cluster: []auth.ClusterPublic{p.signer.Public()}}
 	if ticketed {
@@ -37,8 +37,8 @@ func (p *prover) giveTicket(a *messenger.Party, c *wire.Claims) {
 	a.Ticket = func(context.Context, wire.Entity) ([]byte, error) { return ticket, nil }
 }
 
-// start starts a messenger. Without a party it is unauthenticated. The events of its sessions go to the channel that it
-// returns.
+// start starts a messenger. Without a party it is unauthenticated. It also returns a channel that receives the session
+// events.
 func (p *prover) start(t *testing.T, name string, a *messenger.Party) (*messenger.Messenger, chan messenger.PeerEvent) {
 	t.Helper()
 	events := make(chan messenger.PeerEvent, 100)
@@ -63,7 +63,7 @@ func (p *prover) start(t *testing.T, name string, a *messenger.Party) (*messenge
 	return m, events
 }
 
-// next returns the next event. In a bubble, waiting for one that does not come takes no time.
+// next returns the next event. In a synctest bubble, waiting for an event that never arrives takes no real time.
 func next(t *testing.T, events chan messenger.PeerEvent) messenger.PeerEvent {
 	t.Helper()
 	select {
@@ -79,7 +79,7 @@ func all(wire.Kind, wire.Class) bool { return true }
 
 func insist(wire.Entity) bool { return true }
 
-// Each side learns how the other has authenticated, and rejects it if that is not enough.
+// Each side learns how the other has authenticated, and rejects it if that method is insufficient.
 func TestProof(t *testing.T) {
 	const client, osd, mon = "client.app", "osd.3", "mon.a"
 	keyed, ticketed := func(p *prover, name string) *messenger.Party { return p.party(name, false) },

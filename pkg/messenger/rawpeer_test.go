@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// rawPeer is client.eve: it has a key and a ticket, but writes its messages itself, so their headers can lie.
+// rawPeer is client.eve: it has a key and a ticket, but writes its messages itself, so their headers can be forged.
 type rawPeer struct {
 	t       *testing.T
 	conn    messenger.Conn
@@ -22,7 +22,7 @@ type rawPeer struct {
 	refusal *wire.Error // the rejection of its hello; nil if it has a session
 }
 
-// newRawPeer opens a session with the OSD. change changes the header of the hello.
+// newRawPeer opens a session with the OSD. The function change modifies the header of the hello.
 func newRawPeer(t *testing.T, v *victims, change func(*wire.Header)) *rawPeer {
 	t.Helper()
 	conn, err := v.prover.network.Dial(t.Context(), v.osdsEndpoint, messenger.Dealer)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The upper bound of the pauses doubles up to its limit, and starts again after an attempt that worked.
+// The upper bound of the retry delay doubles up to a limit, and is reset by a successful attempt.
 func TestRedialBacksOff(t *testing.T) {
 	r := redial{limits: &Limits{RedialMin: 20 * time.Millisecond, RedialMax: time.Second}}
 	longest := func(n int64) int64 { return n - 1 }
@@ -20,7 +20,7 @@ func TestRedialBacksOff(t *testing.T) {
 	}
 }
 
-// A thousand peers that lost a daemon at the same moment dial at times that are spread over the whole pause.
+// A thousand peers that lost a daemon at the same moment spread their redials over the whole backoff period.
 func TestRedialSpreads(t *testing.T) {
 	const peers, parts = 1000, 10
 	limits := &Limits{RedialMin: 20 * time.Millisecond, RedialMax: time.Second}

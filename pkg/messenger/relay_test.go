@@ -15,7 +15,7 @@ type relay struct {
 	messenger.Transport
 
 	mu     sync.Mutex
-	change func(way, int, []byte) [][]byte // gets each message with its index, from 0; if nil, all pass
+	change func(way, int, []byte) [][]byte // called with each message and its index, from 0; nil forwards all
 	atOnce int                             // maximum bytes per write; 0 means all
 	seen   [2][][]byte                     // messages as they were sent, of all connections
 	inline int                             // see longestInline
@@ -26,7 +26,7 @@ type way int
 
 const (
 	up   way = iota // from the side that dialled
-	down            // to it
+	down            // to the side that dialled
 )
 
 // attack makes the attacker change messages from now on.
@@ -51,7 +51,7 @@ func (r *relay) noteInline(bufs [][]byte) {
 	}
 }
 
-// longestInline returns the most bytes that a sender wanted to write itself, in one piece.
+// longestInline returns the size of the largest write that a sender attempted inline, on its own goroutine.
 func (r *relay) longestInline() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -68,10 +68,10 @@ type relayedConn struct {
 	relay *relay
 	ways  [2]struct {
 		incomplete []byte // the start of a frame
-		changed    []byte // not passed on yet
+		changed    []byte // modified bytes that are not yet forwarded
 		count      int
 	}
-	refuses bool // the next write that does not wait takes nothing
+	refuses bool // the next non-blocking write accepts no bytes
 }
 
 // pass adds bytes, and returns the attacker's version of the messages that are complete.

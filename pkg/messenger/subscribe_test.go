@@ -6,7 +6,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestHintOfOtherType checks that a publisher can send only what was subscribed to. It is not authenticated.
+// TestHintOfOtherType checks that a subscription drops message types that it did not subscribe to, because publishers
+// are not authenticated.
 func TestHintOfOtherType(t *testing.T) {
 	var got []wire.Type
 	handler := func(m *Message) { got = append(got, m.Type); m.Release() }

@@ -9,7 +9,7 @@ import (
 )
 
 // TestTap checks that a tap keeps messages only while a client reads it, counts those that the client has missed, and
-// annotates a reply with what its request was about.
+// annotates a reply with the subject of its request.
 func TestTap(t *testing.T) {
 	tap := &Tap{}
 	at := time.Now()
@@ -34,7 +34,7 @@ func TestTap(t *testing.T) {
 		filter TapFilter
 		want   int
 	}{
-		{TapFilter{}, 3}, // the command by which the client reads is not among them
+		{TapFilter{}, 3}, // excludes the command that reads the tap
 		{TapFilter{Types: []wire.Type{wire.TypeWrite}}, 2},
 		{TapFilter{HasPG: true, PG: osdmap.PGID(cat.PG)}, 2},
 		{TapFilter{Pool: 1}, 2},

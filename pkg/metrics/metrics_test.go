@@ -29,7 +29,7 @@ func scrape(t testing.TB, s State) []string {
 	return slices.DeleteFunc(strings.Split(strings.TrimSpace(w.Body.String()), "\n"), func(l string) bool { return l[0] == '#' })
 }
 
-// TestHandler compares the values of a cluster that has lost an OSD.
+// TestHandler checks the metrics of a cluster that has lost an OSD.
 func TestHandler(t *testing.T) {
 	lines := scrape(t, State{
 		Took: 62 * time.Millisecond, Version: "v1",

@@ -131,7 +131,7 @@ func TestRecoverFromOSDs(t *testing.T) {
 		t.Error("after applying all changes, an OSD has another map than the monitors")
 	}
 
-	// Repeat with directories whose own maps are older, and then newer, than the OSDs' maps.
+	// Repeat with monitor directories whose own maps are older, and then newer, than the OSDs' maps.
 	again, err := Recover(recovered, &Recovery{Mon: me, Time: 100, OSDs: r})
 	if err != nil {
 		t.Fatal(err)

@@ -35,8 +35,8 @@ func (w *world) bootHosts(hosts []string) error {
 	return nil
 }
 
-// leaveUpmap leaves an entry for the next leader to commit. It sets an upmap without any check, so the result is a map
-// that a leader of release 0.2 can leave behind.
+// leaveUpmap leaves an entry for the next leader to commit. It sets an upmap without any check, as a leader of release
+// 0.2 could have done.
 func (w *world) leaveUpmap(words []string) error {
 	m, err := balance.ParseMove(balance.SetItems, words)
 	if err != nil {

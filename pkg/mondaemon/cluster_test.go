@@ -127,7 +127,7 @@ func TestNewClusterWithKeys(t *testing.T) {
 		t.Errorf("a second run: %v", err)
 	}
 	for _, name := range []string{"c.yaml", "c.client.admin.keyring"} {
-		// A run never leaves a cluster file without keys.
+		// A real run never leaves a cluster file without keys, so the cluster file is removed too.
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}

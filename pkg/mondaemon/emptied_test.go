@@ -22,7 +22,7 @@ type trio struct {
 	runs map[string]*process
 }
 
-// process is one run of a monitor.
+// process is one incarnation of a monitor.
 type process struct {
 	cmd *exec.Cmd
 	mu  sync.Mutex
@@ -163,8 +163,8 @@ func TestEmptiedMonitor(t *testing.T) {
 	m.until("c", "as a new member", joined)
 }
 
-// TestTwoEmptiedMonitors checks that two monitors without their directories do not form a cluster. They must name the
-// command that helps, and join the cluster that it recovers.
+// TestTwoEmptiedMonitors checks that two monitors without their directories do not form a cluster. They must log advice
+// to run zeph-mon recover, and then join the recovered cluster.
 func TestTwoEmptiedMonitors(t *testing.T) {
 	t.Parallel()
 	m := newTrio(t)

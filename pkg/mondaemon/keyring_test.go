@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// TestMonitorTakesItsKeyring checks that a start copies the keyring beside the cluster file into the data directory,
-// and only then.
+// TestMonitorTakesItsKeyring checks that a monitor copies the keyring next to the cluster file into its data directory
+// at startup, and uses that copy from then on.
 func TestMonitorTakesItsKeyring(t *testing.T) {
 	t.Setenv(world.KeyringVariable, "")
 	dir := t.TempDir()

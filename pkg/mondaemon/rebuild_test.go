@@ -128,9 +128,10 @@ func (l *lostMons) copy(from, to string) {
 	l.must(os.CopyFS(to, os.DirFS(from)))
 }
 
-// TestAllMonitorsLost first restores the monitors' directories from a backup. The monitors must notice that OSDs have
-// newer maps, and change nothing. Then one monitor is recovered from running OSDs. Everything must be there, and the
-// other monitors must never serve again. In the end all monitors are lost, and one is recovered from stopped OSDs.
+// TestAllMonitorsLost runs three recoveries. First it restores the monitors' directories from a backup; the monitors
+// must notice that OSDs have newer maps, and change nothing. Next it recovers one monitor from running OSDs; no data
+// may be missing, and the other monitors must never serve again. Finally all monitors are lost, and one is recovered
+// from stopped OSDs.
 func TestAllMonitorsLost(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -159,7 +160,7 @@ func TestAllMonitorsLost(t *testing.T) {
 	}
 	l.must(l.Stop(t.Context(), "mon.b"))
 	l.must(l.Stop(t.Context(), "mon.c"))
-	l.c = nil // the next client does not know the maps that the monitors have forgotten
+	l.c = nil // use a new client, which has not seen the maps that the restore discards
 	for _, m := range []string{"mon.a", "mon.b", "mon.c"} {
 		l.copy(filepath.Join(backup, m), l.folder(m))
 	}
@@ -195,8 +196,9 @@ func TestAllMonitorsLost(t *testing.T) {
 	l.write("demo", "again")
 }
 
-// restoreBackup loses the only monitor and restores it from a backup. A change made after the backup is then missing,
-// which the monitor must notice. Adding the OSDs' maps restores everything, including what only monitors know.
+// restoreBackup destroys the only monitor and restores it from a backup. A change made after the backup is then
+// missing, which the monitor must notice. Adding the OSDs' maps restores everything, including the state that only
+// monitors store.
 func (l *lostMons) restoreBackup(file string) {
 	l.t.Helper()
 	l.command("auth get-or-create", client.Args{"name": "client.app", "key": auth.NewKey().Text(), "mon": "allow r"})

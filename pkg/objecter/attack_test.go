@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// These tests run the attacks that a client can show to fail. Attacks are numbered across all packages.
+// These tests cover the attacks whose failure can be observed at the client. Attacks are numbered across all packages.
 
 // all executes script commands and returns what the client does.
 func (p *play) all(lines ...string) string {
@@ -28,8 +28,8 @@ func TestAttack12_HintWithFalseEpoch(t *testing.T) {
 	}
 }
 
-// A client whose caps became wider or narrower, or whose key was replaced, gets a new ticket. Its caller notices only
-// what the new caps forbid.
+// A client gets a new ticket when its caps change or its key is replaced. The caller sees an error only if the new caps
+// forbid the operation.
 func TestAttack24_NewTicketDuringWrites(t *testing.T) {
 	t.Parallel()
 	p := newPlay(t)

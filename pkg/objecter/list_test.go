@@ -15,7 +15,7 @@ import (
 )
 
 // TestListPoolAcrossSplits lists a pool whose PGs split before the OSD sees a request, or while its reply is in flight.
-// The client hears of a split before the reply, after it, or only when the OSD rejects its next request.
+// The client learns of a split before the reply, after it, or only when the OSD rejects its next request.
 func TestListPoolAcrossSplits(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(30) {
@@ -45,7 +45,7 @@ func TestListPoolAcrossSplits(t *testing.T) {
 	}
 }
 
-// listing plays the monitors and OSDs for a client that lists pool 1.
+// listing simulates the monitors and OSDs for a client that lists pool 1.
 type listing struct {
 	*play
 	rand    *rand.Rand
@@ -82,7 +82,7 @@ func (l *listing) page(from wire.Cursor) *wire.ListReply {
 	}
 }
 
-// maybeSplit sometimes raises pg_num, and sometimes returns a hint of that for the client.
+// maybeSplit sometimes raises pg_num, and sometimes returns a map hint about it for the client.
 func (l *listing) maybeSplit() []core.Event {
 	pool, _ := l.maps[l.newest()].Pool(1)
 	if pool.PGNum > 100 || l.rand.IntN(6) > 0 {

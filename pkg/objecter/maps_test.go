@@ -9,7 +9,7 @@ import (
 )
 
 // TestMonitorsGetMoreTime checks that if one monitor does not reply, the next is asked soon but given more time. If all
-// monitors are overloaded, more requests only make it worse.
+// monitors are overloaded, more requests only add to the load.
 func TestMonitorsGetMoreTime(t *testing.T) {
 	var mons []core.Dest
 	for _, name := range []string{"mon.a", "mon.b", "mon.c"} {

@@ -17,7 +17,7 @@ type atlas struct {
 	t       testing.TB
 	maps    []*osdmap.Map // by epoch
 	changes [][]byte      // indexed by the epoch that they produce
-	oldest  osdmap.Epoch  // changes to earlier epochs count as deleted
+	oldest  osdmap.Epoch  // incrementals for earlier epochs are treated as trimmed
 }
 
 func newAtlas(t testing.TB, osds, perHost int) *atlas {

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These tests run the attacks that an OSD can show to fail. Attacks are numbered across all packages.
+// These tests cover the attacks whose failure can be observed at an OSD. Attacks are numbered across all packages.
 
 // newGuarded returns osd.0 in a cluster that requires authentication and has the pools 1, "app", and 2, "other".
 func newGuarded(t *testing.T) *play {
@@ -189,7 +189,7 @@ func TestAttack28_MonitorsAwayForLong(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bob 5 73 allow rw pool=app"))
-	p.beacons = nil // they wait forever
+	p.beacons = nil // beacons get no reply from now on
 	p.now += 13 * time.Hour
 	p.expect("client.bob 7 9 read", wrongPrimary)
 }

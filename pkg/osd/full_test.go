@@ -76,8 +76,8 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 	}
 }
 
-// A backfill target is too full and later regains space. It exchanges no leases or writes that could carry the news,
-// but its primaries still learn of the space and accept writes again.
+// A backfill target is too full and later regains space. It exchanges no leases or writes that could report this, but
+// its primaries still learn of the space and accept writes again.
 func TestFullTargetHasSpaceAgain(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)
@@ -124,7 +124,7 @@ func TestFullTargetHasSpaceAgain(t *testing.T) {
 	m.check(3)
 }
 
-// pass lets a duration pass.
+// pass advances virtual time by a duration.
 func (m *mini) pass(d time.Duration) {
 	over := false
 	m.after(d, func() { over = true })

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD remembers a change for as long as older tickets may be valid, and not longer.
+// An OSD remembers an auth change for as long as older tickets may be valid, and not longer.
 func TestKeysForgetChanges(t *testing.T) {
 	t.Parallel()
 	c := New(Config{HasKey: true})

@@ -439,7 +439,7 @@ func (m *mini) primary(id osdmap.PGID) *miniOSD {
 	return m.osds[at.ActingPrimary]
 }
 
-// ask writes or reads an object like a client, retrying until it succeeds.
+// ask writes or reads an object as a client would, retrying until it succeeds.
 func (m *mini) ask(name string, write []byte) []byte {
 	m.t.Helper()
 	pool, _ := m.atlas.newest().Pool(1)

@@ -54,8 +54,8 @@ type play struct {
 	tickets map[string]*core.Who // by sender
 	auth    wire.AuthNews        // in replies to beacons
 
-	reqs core.Request            // last request that the OSD has received
-	who  map[core.Request]string // these requests, as shown
+	reqs core.Request            // id of the last request that the OSD has received
+	who  map[core.Request]string // descriptions of received requests, for the trace
 }
 
 func newPlay(t *testing.T) *play {
@@ -88,7 +88,7 @@ func (p *play) step(ev core.Event) {
 	}
 }
 
-// put passes an event to the OSD after the current one.
+// put queues an event for the OSD, to be handled after the current one.
 func (p *play) put(ev core.Event) { p.queue = append(p.queue, ev) }
 
 func (p *play) effect(e core.Effect) {
@@ -179,7 +179,7 @@ func reply(body any, bulk []byte) string {
 	return fmt.Sprintf("%T", body)
 }
 
-// at lets time pass until the clock shows a time.
+// at advances the clock to the given time.
 func (p *play) at(s string) {
 	until := p.duration(s)
 	for {

@@ -103,7 +103,7 @@ func (p *play) call(e core.Call) {
 	}
 }
 
-// unheard describes the peers that a beacon reports.
+// unheard describes the unresponsive peers that a beacon reports.
 func unheard(list []wire.Unheard) []string {
 	words := make([]string, len(list))
 	for i, u := range list {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// An OSD that was down through five doublings returns with 32 times its PGs. Together they may hold no more log entries
-// and results than before, apart from markers, or the OSD would run out of memory.
+// An OSD that was down while pg_num doubled five times returns to 32 times as many PGs. Together they must hold no more
+// log entries and results than before, apart from markers, or the OSD would run out of memory.
 func TestFiveDoublingsWhileDown(t *testing.T) {
 	t.Parallel()
 	for _, trimmed := range []bool{false, true} {

@@ -93,14 +93,14 @@ func TestMkfs(t *testing.T) {
 	}
 }
 
-// An OSD whose disk hangs requests no leases, so that its last one expires at about the time it is marked down. It
+// An OSD whose disk hangs requests no leases, so that its last lease expires at about the time it is marked down. It
 // still acknowledges other OSDs' leases.
 func TestNoLeaseWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name    string
-		waits   bool          // a write of this OSD is not durable yet
-		durable time.Duration // when the last write became durable; it is 10s now
+		waits   bool          // a write on this OSD is not durable yet
+		durable time.Duration // when the last write became durable; the current time is 10s
 		asks    bool          // leases are requested
 	}{
 		{"the disk works", false, 9900 * time.Millisecond, true},
@@ -122,7 +122,7 @@ func TestNoLeaseWhileTheDiskHangs(t *testing.T) {
 	}
 }
 
-// The typical commit time follows a change after seven commits, and a few slow commits do not change it.
+// The typical commit time adapts to a new latency within seven commits, and a few slow commits do not change it.
 func TestTypicalCommit(t *testing.T) {
 	t.Parallel()
 	var c commits
@@ -141,11 +141,11 @@ func TestTypicalCommit(t *testing.T) {
 	}
 }
 
-// If a proof waits behind megabytes of data, its duration does not count.
+// If the write that probes the disk is queued behind megabytes of data, its latency is ignored.
 func TestCrowdedDiskIsNotMeasured(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		before, after uint64 // bytes in flight when the proof is submitted, and when it is durable
+		before, after uint64 // bytes in flight when the probe is submitted, and when it is durable
 		want          time.Duration
 	}{
 		{0, crowded - 1, 700 * time.Millisecond},

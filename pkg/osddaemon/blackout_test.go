@@ -16,7 +16,8 @@ import (
 )
 
 // TestBlackout kills all OSDs, and removes the newest writes from osd.0 without leaving a trace in its store. osd.2 was
-// already down, so only osd.1 has them, and it returns last. Until then the PGs must wait, and health must say why.
+// already down, so only osd.1 has those writes, and it restarts last. Until then the PGs must wait, and health must say
+// why.
 func TestBlackout(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -49,7 +50,8 @@ func TestBlackout(t *testing.T) {
 	}
 
 	must(l.Stop(ctx, "osd.2"))
-	// osd.0 must not be marked down while it is paused: the monitors would reject a store that has lost a boot.
+	// osd.0 must not be marked down while it is paused: the monitors would reject a store that has no record of its
+	// last boot.
 	_, err = c.MonCommand(ctx, "flag set", client.Args{"flag": "nodown"})
 	must(err)
 	putAll("old")

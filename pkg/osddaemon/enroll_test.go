@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// bootstrapped returns the settings of a new OSD, and a cluster whose bootstrap key it has.
+// bootstrapped returns the settings of a new OSD, and a cluster that accepts its bootstrap key.
 func bootstrapped(t *testing.T) (*settings, *world.Cluster) {
 	t.Helper()
 	s := &settings{id: 3}
@@ -34,7 +34,7 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	var registered auth.Key
 	crash := errors.New("crash")
 	for step, end := range []error{crash, crash, nil} {
-		// Crash before the monitors know the key, then before the file is renamed, then not at all.
+		// The three attempts: crash before the monitors have the key, crash before the file is renamed, and succeed.
 		func() {
 			defer func() {
 				if r := recover(); r != nil && r != end {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// TestAdopt checks that a new container takes over the store of a container that no longer exists,
-// and no store that is in use.
+// TestAdopt checks that a new container takes over the store of a container that no longer exists, but never a store
+// that is in use.
 func TestAdopt(t *testing.T) {
 	t.Parallel()
 	fsid, err := osdmap.ParseUUID(fsid)

@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// storeWithLostTail returns a copy of a store's directory, as if it had been killed and its last batch had a flipped
-// bit.
+// storeWithLostTail returns a copy of a store's directory, as if the OSD had been killed and its last batch had a
+// flipped bit.
 func storeWithLostTail(t *testing.T, data string) string {
 	t.Helper()
 	killed := t.TempDir()
@@ -38,7 +38,7 @@ func storeWithLostTail(t *testing.T, data string) string {
 	return killed
 }
 
-// mapOf returns an osdmap with a pool, in which the OSD of a store is up with a gid that the store does not know.
+// mapOf returns an osdmap with a pool, in which the store's OSD is up with a gid that the store has no record of.
 func mapOf(t *testing.T, data string, minSize uint32) *osdmap.Map {
 	t.Helper()
 	id, err := disk.ReadSuper(data)
@@ -69,7 +69,7 @@ func mapOf(t *testing.T, data string, minSize uint32) *osdmap.Map {
 	return m
 }
 
-// knowsIncarnation reports whether a store has the gid of mapOf.
+// knowsIncarnation reports whether a store has recorded the gid that mapOf uses.
 func knowsIncarnation(t *testing.T, st *disk.Store, data string) bool {
 	t.Helper()
 	txn, err := osd.AdoptIncarnation(st, mapOf(t, data, 1))
@@ -103,7 +103,9 @@ func TestOpenStoreAfterLoss(t *testing.T) {
 	}
 }
 
-// TestAdoptionSurvivesRestart loses the monitors after the loss was accepted, when the store no longer shows it.
+// TestAdoptionSurvivesRestart makes the monitors unreachable just after the store's data loss was accepted, when the
+// store no longer shows the loss. The next start must still adopt the incarnation in the osdmap, or the monitors would
+// reject the store.
 func TestAdoptionSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	original := stoppedStore(t)

@@ -108,7 +108,7 @@ func TestStoresThatCannotBeServed(t *testing.T) {
 	expect("another format", flags("run", "3", file), `format "9", this release supports 1 and 2`)
 }
 
-// TestMkfsGoesOn checks that mkfs completes a store that an interrupted mkfs has left.
+// TestMkfsGoesOn checks that mkfs completes a store left by an interrupted mkfs.
 func TestMkfsGoesOn(t *testing.T) {
 	t.Parallel()
 	data, file := filepath.Join(t.TempDir(), "osd.3"), clusterFile(t, fsid)

@@ -10,7 +10,7 @@ import (
 	"zeph/zephtest"
 )
 
-// TestInvalidSettingsCreateNothing checks that each mistake is found before there is a store or a key.
+// TestInvalidSettingsCreateNothing checks that each invalid setting is detected before a store or key is created.
 func TestInvalidSettingsCreateNothing(t *testing.T) {
 	t.Parallel()
 	for _, tt := range [][3]string{

@@ -246,7 +246,7 @@ func TestRemovedPoolRemovesItsPGs(t *testing.T) {
 	})
 	m = next(t, m, func(c *Change) {
 		c.RemovedPools = []PoolID{1}
-		c.PGTemp[PGID{1, 3}] = nil // a removal that was requested before the pool was removed is accepted
+		c.PGTemp[PGID{1, 3}] = nil // a late pg_temp removal for a removed pool is accepted
 	})
 	if err := m.Validate(); err != nil {
 		t.Error(err)

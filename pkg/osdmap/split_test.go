@@ -26,7 +26,7 @@ func TestChildrenInheritMappings(t *testing.T) {
 	})
 	after := next(t, before, func(c *Change) {
 		resize(before, func(p *Pool) { p.PGNum = 99 })(c)
-		c.PGTemp[PGID{1, 2}] = nil  // its children follow the removal
+		c.PGTemp[PGID{1, 2}] = nil  // the removal also applies to the PG's children
 		c.PGTemp[PGID{1, 65}] = nil // an edit overrides what a child inherits
 		c.PGTemp[PGID{1, 97}] = []OSDID{3}
 	})

@@ -265,7 +265,8 @@ func (w *world) boot(c *osdmap.Change, o *testOSD) {
 		w.start(o)
 		w.settle()
 	}
-	if have, _ := w.newest().OSD(o.id); have.GID == uint64(o.gid) { // it has seen itself down, so it needs a new gid (1.4)
+	// It has seen itself marked down, so it needs a new gid (1.4).
+	if have, _ := w.newest().OSD(o.id); have.GID == uint64(o.gid) {
 		w.gids++
 		w.net.lose(o.id)
 		o.gid = wire.GID(1000*uint64(o.id+1) + w.gids)

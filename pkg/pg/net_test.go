@@ -20,7 +20,7 @@ type network struct {
 	queue  []*message
 	rules  []rule
 	record []*message
-	on     bool // record is being filled
+	on     bool // sent messages are appended to record
 	calls  []*message
 	reqs   uint64
 }

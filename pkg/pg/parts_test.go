@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// parts lists the types that make up each part. Only their methods may use the fields of these types.
+// parts lists the types that make up each part (component) of the PG. Only the methods of a part may use the fields of
+// its types.
 var parts = [][]string{
 	{"peering", "authority"},
 	{"lease", "leaseRound"},
@@ -28,7 +29,7 @@ var parts = [][]string{
 	{"grant"},
 }
 
-// innerParts are fields that are parts themselves, and that the primary passes events to.
+// innerParts lists the fields that are themselves parts. The primary passes events to them.
 var innerParts = []string{"queue.writer", "recovery.backfill"}
 
 // TestPartsKeepTheirState checks that no code outside a part reads or changes its fields, and that no part holds a

@@ -174,7 +174,7 @@ func (c *chaos) append() {
 	c.do("%s", c.open[word])
 }
 
-// resend resends a word that has had no reply.
+// resend resends an append that has had no reply.
 func (c *chaos) resend() {
 	var words []string
 	for w := range c.open {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scrubbed returns a cluster with a freshly scrubbed PG, and one of its replicas. order is a delayed repair order to
-// that replica for an object in the last chunk.
+// scrubbed returns a cluster with a freshly scrubbed PG, and one of its replicas. The result order is a delayed repair
+// request to that replica, for an object in the last chunk.
 func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	w = &world{t: t}
 	for _, line := range []string{"cluster 3", "write c1 a 1", "ask pg scrub", "wait 2s"} {
@@ -36,8 +36,8 @@ func TestScrubNotesNoWrites(t *testing.T) {
 	}
 }
 
-// TestOrderOfRepairComesLate checks that a repair order is ignored after a write to its chunk. Otherwise the object
-// would be missing without the primary's knowledge, and its next write could not be applied.
+// TestOrderOfRepairComesLate checks that a repair request is ignored if it arrives after a write to its chunk.
+// Otherwise the object would be missing without the primary's knowledge, and its next write could not be applied.
 func TestOrderOfRepairComesLate(t *testing.T) {
 	for _, test := range []struct {
 		name    string
@@ -59,22 +59,23 @@ func TestOrderOfRepairComesLate(t *testing.T) {
 	}
 }
 
-// TestOrderOfRepairComesTwice checks that a repeated order has no effect after the repair.
+// TestOrderOfRepairComesTwice checks that a duplicate repair request has no effect after the repair.
 func TestOrderOfRepairComesTwice(t *testing.T) {
 	w, copy, order := scrubbed(t)
 	k := w.key("a")
 	copy.Step(w.time(w.osds[1]), order)
 	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // as a push does
 	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.scrub.chunk, End: true}}
-	copy.Step(w.time(w.osds[1]), ask) // a repeated request for the chunk must not make the replica forget the order
+	// A repeated request for the chunk must not make the replica forget the repair request.
+	copy.Step(w.time(w.osds[1]), ask)
 	copy.Step(w.time(w.osds[1]), order)
 	if n := copy.own.missing.len(); n != 0 {
 		t.Errorf("%d objects are missing", n)
 	}
 }
 
-// TestScrubCutOffWhileItReads checks that the last read of an interrupted scrub does not continue the next one, which
-// has another range. A scheduled scrub can be interrupted by a flag or by an operator's request.
+// TestScrubCutOffWhileItReads checks that the pending read of an interrupted scrub is not taken for a read of the next
+// scrub, which has a different range. A scheduled scrub can be interrupted by a flag or by an operator's request.
 func TestScrubCutOffWhileItReads(t *testing.T) {
 	w, _, _ := scrubbed(t)
 	lead := w.osds[0].pg

@@ -67,7 +67,7 @@ func (c storedCopy) mergeAndReload(auth *pglog) (reloaded *localCopy, ok bool) {
 	return reloaded, ok
 }
 
-// extended returns a log with up to n more writes to a few objects, from an epoch on.
+// extended returns a log with up to n more writes to a few objects, starting at the given epoch.
 func extended(r *rand.Rand, log []wire.PGEntry, epoch osdmap.Epoch, n int) []wire.PGEntry {
 	log = slices.Clone(log)
 	for range r.IntN(n + 1) {

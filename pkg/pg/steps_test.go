@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A condition on the number of attributes counts the ones whose names start with its name, and is not replicated.
+// A condition on the number of attributes counts those whose names start with the given prefix, and is not replicated.
 func TestCountXattrs(t *testing.T) {
 	p := projected{exists: true, attrs: []store.Attr{{Name: "put.1"}, {Name: "put.2"}, {Name: "user"}}}
 	for _, tt := range []struct {

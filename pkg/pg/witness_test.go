@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestAbsenceAfterUncleanStop checks that an OSD without a replica vouches for that only if it has never stopped
-// uncleanly.
+// TestAbsenceAfterUncleanStop checks that an OSD without a replica of a PG reports the absence as confirmed only if it
+// has never stopped uncleanly.
 func TestAbsenceAfterUncleanStop(t *testing.T) {
 	t.Parallel()
 	w := &world{t: t}

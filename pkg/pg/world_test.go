@@ -19,7 +19,8 @@ import (
 
 var thePG = osdmap.PGID{Pool: 1}
 
-// world is a cluster with one PG, controlled by a script. Events happen in the order in which they were caused.
+// world is a simulated cluster with one PG, controlled by a script. Events happen in the order in which they were
+// caused.
 type world struct {
 	t     *testing.T
 	set   Settings
@@ -61,8 +62,8 @@ type testOSD struct {
 	rate              int64
 	missed            time.Duration // how long its monotonic clock was stopped
 	full              bool
-	ownReservation    bool    // reservation for recovery that the PG has as primary
-	remoteReservation bool    // reservation for recovery that it has as a replica
+	ownReservation    bool    // local recovery reservation, held as primary
+	remoteReservation bool    // remote recovery reservation, held as a replica
 	scrubs            [2]bool // the same two reservations for scrubs
 	noScrub           bool    // it grants no reservations for scrubs
 	wantScrub         []ReservationGranted
@@ -322,7 +323,7 @@ func (w *world) step(o *testOSD, ev any) {
 	_, tick := ev.(Tick)
 	early := tick && !now.After(o.pg.Due())
 	effects := o.pg.Step(now, ev)
-	if early && len(effects) > 0 { // an OSD would not have passed this tick
+	if early && len(effects) > 0 { // a real OSD would not have delivered this tick
 		w.t.Fatalf("osd.%d: a tick that was not due had effects: %+v", o.id, effects)
 	}
 	w.carryOut(o, effects)

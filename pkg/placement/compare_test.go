@@ -86,7 +86,7 @@ func TestWhyEndsInTheMapping(t *testing.T) {
 	}
 	for pool := range m.Pools() {
 		if pool.Name == "two" {
-			continue // two choose steps emit
+			continue // its rule has two emit steps
 		}
 		for _, name := range []string{"a", "b", "cat.jpg", "日本語"} {
 			e, err := mp.Why(&pool, Object{Name: name})

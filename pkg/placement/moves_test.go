@@ -76,7 +76,7 @@ func TestCompareTables(t *testing.T) {
 		{"an OSD is down", "osd down 3", 1, ups{{3, 4, 7}, {1, 4, 7}}, ups{{1, 4, 7}, {4, 7}}, 2, 1, 1,
 			[]Flow{{1, none, 1, 10}, {3, 1, 1, 10}}, Count{0, 1}},
 		{"holes", "", 2, ups{{1, 4, 7, 10, 13}, {1, 4, 7, 10, 13}}, ups{{none, 4, 7, 10, 13}, {1, 4, 7, 10, 13}}, 1, 0, 0,
-			[]Flow{{1, none, 1, 10}}, Count{22, 23}}, // the other PGs have three shards of five
+			[]Flow{{1, none, 1, 10}}, Count{22, 23}}, // the other PGs have only three of five shards
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -157,7 +157,7 @@ func TestDomains(t *testing.T) {
 		{"two in a rack", []crush.Step{choose(2, 3), choose(2, 0), emit}, []ids{{0, 1, 6, 7}}, []ids{{0, 1, 2, 6}}},
 		{"two hosts in a rack", []crush.Step{choose(2, 3), leaf(2, 1), emit}, []ids{{0, 3, 6, 9}}, []ids{{0, 1, 6, 9}}},
 		{"four in a rack", []crush.Step{choose(0, 3), choose(2, 1), choose(2, 0), emit}, []ids{{0, 1, 3, 4}}, []ids{{0, 1, 2, 6}}},
-		// Size 4.
+		// The pool size is 4, so -2 means two replicas.
 		{"all but two", []crush.Step{choose(2, 3), choose(-2, 0), emit}, []ids{{0, 1, 6, 7}}, []ids{{0, 1, 2, 6}}},
 		{"two emits", []crush.Step{leaf(1, 1), emit, leaf(1, 1), emit}, []ids{{0, 1}}, []ids{{0, 0}}},
 	} {

@@ -158,7 +158,7 @@ func drawEdit(t *rapid.T, m *osdmap.Map, c *osdmap.Change) {
 		c.Pools = []osdmap.Pool{pool}
 	case 13:
 		pool, _ := m.PoolNamed("rep")
-		pool.Rule = 2 - pool.Rule // rep or two
+		pool.Rule = 2 - pool.Rule // toggle between the rules of "rep" and "two"
 		c.Pools = []osdmap.Pool{pool}
 	case 14:
 		pool, _ := m.Pool(pg.Pool)
@@ -243,7 +243,7 @@ func TestNextSharesUnchangedPools(t *testing.T) {
 }
 
 // TestNextAfterTwoOut marks all pairs of 12 OSDs out, one at a time. Rule "two" chooses more OSDs than fit into a
-// mapping, so the rejection of an OSD that is in no mapping can matter.
+// mapping, so marking out an OSD can change a mapping that does not contain it.
 func TestNextAfterTwoOut(t *testing.T) {
 	t.Parallel()
 	start := small(t)

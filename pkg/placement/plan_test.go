@@ -159,7 +159,7 @@ func TestAllUpInKeepsStores(t *testing.T) {
 	}
 }
 
-// TestUnreached checks that OSDs outside the buckets of all rules are found, and OSDs without a CRUSH weight.
+// TestUnreached checks that OSDs are reported if no rule reaches their bucket or if they have no CRUSH weight.
 func TestUnreached(t *testing.T) {
 	t.Parallel()
 	m := small(t)

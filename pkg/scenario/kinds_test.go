@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestKindLabels checks that both names of a kind lead to that kind and no other, and that files accept both.
+// TestKindLabels checks that both names of a fault kind resolve to that kind and no other, and that files accept both.
 func TestKindLabels(t *testing.T) {
 	t.Parallel()
 	for i, k := range Kinds {

@@ -30,7 +30,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// TestPick checks that all objects are used equally by default, and that with Hot a tenth of them gets that share.
+// TestPick checks that all objects are used equally by default, and that with Hot set, a tenth of the objects receives
+// that share of the operations.
 func TestPick(t *testing.T) {
 	t.Parallel()
 	for hot, want := range map[Percent]int{0: 10, 80_00: 82, 100_00: 100} {

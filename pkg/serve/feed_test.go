@@ -130,7 +130,7 @@ func TestFeed(t *testing.T) {
 	}
 }
 
-// TestPartialFrames: in a large cluster a frame has only the PGs that changed, and every tenth one has all.
+// TestPartialFrames: in a large cluster a frame has only the PGs that changed, and every tenth frame has all PGs.
 func TestPartialFrames(t *testing.T) {
 	t.Parallel()
 	f := newFrames(t, fewPGs+1)

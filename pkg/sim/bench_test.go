@@ -11,8 +11,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// speeds are the clusters that make bench-sim measures. Their daemons have default settings, and there are no
-// faults.
+// speeds are the clusters that "make bench-sim" measures. Their daemons have default settings, and there are no faults.
 var speeds = []struct {
 	name string
 	s    scenario.Scenario

@@ -23,7 +23,8 @@ func TestWasm(t *testing.T) {
 		t.Skip("no go command: ", err)
 	}
 	node := filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "go_js_wasm_exec")
-	sameHashes(t, []string{"-ldflags=-s -w", "-exec=" + node}, "GOOS=js", "GOARCH=wasm", "GOFLAGS=-trimpath") // as make page
+	// Same flags as "make page".
+	sameHashes(t, []string{"-ldflags=-s -w", "-exec=" + node}, "GOOS=js", "GOARCH=wasm", "GOFLAGS=-trimpath")
 }
 
 // TestRace checks that a run has the same hash with the race detector, on one CPU.

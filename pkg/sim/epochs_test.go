@@ -15,7 +15,7 @@ import (
 
 var manyEpochs = flag.Int("epochs", 400, "number of epochs that pass while an OSD is away (R42)")
 
-// TestAwayForWeeks restarts an OSD after more epochs than the monitors keep. Its disk has only the first of them.
+// TestAwayForWeeks restarts an OSD after more epochs than the monitors keep. Its disk has only the earliest maps.
 func TestAwayForWeeks(t *testing.T) {
 	t.Parallel()
 	s := calmScenario(scenario.Scenario{Mons: 1, OSDs: 5, PGs: 4, Workload: scenario.Workload{Writers: 1, Readers: 1, Lanes: 1, Objects: 8, Think: time.Second}})
@@ -58,7 +58,7 @@ func TestFlappingLinkCostsFewEpochs(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates a minute under load")
 	var strikes []Strike
-	for n := range 5 { // each strike lasts 12 s
+	for n := range 5 { // each fault lasts 12 s
 		strikes = append(strikes, Strike{Kind: "link", Number: n + 1, At: time.Duration(12*n) * time.Second})
 	}
 	r := Run(Options{Seed: 5, Mons: 1, OSDs: 5, PGs: 1, Seconds: 60, Objects: 4, End: scenario.Healed, Faults: []string{"link"}, Strikes: strikes})

@@ -25,8 +25,8 @@ func TestJudgeNoticesRates(t *testing.T) {
 
 var reached = flag.Int("reached", 0, "run the seeds from 1 to this one, and fail if they do not reach every rare state (make sim-reached)")
 
-// asked lists rare states that need special settings or faults that seeds rarely or never pick, so the test sets them
-// explicitly.
+// asked lists the rare states that seeds seldom or never reach, because they need special settings or faults. The test
+// configures those explicitly.
 var asked = []struct {
 	state  string
 	faults []string

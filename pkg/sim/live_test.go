@@ -48,8 +48,8 @@ var clicks = []scenario.Step{
 	{Do: "kill", Mon: []string{"a"}}, {Do: "pool", Size: 2}, {Do: "rot", OSD: []string{"1"}}, {Do: "add", Count: 1}, {Do: "strike", Random: "crash"},
 }
 
-// TestLiveIsRepeatable injects clicks into each shipped scenario at random times. The resulting steps form a scenario
-// with the same trace.
+// TestLiveIsRepeatable injects UI actions into each shipped scenario at random times. Replaying the resulting steps as
+// a scenario must give the same trace.
 func TestLiveIsRepeatable(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates every shipped scenario")

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestLostWrites destroys the only disk that has acknowledged writes. The report must list them. With min_size 2 there
-// are none.
+// TestLostWrites destroys the only disk that holds some acknowledged writes. The report must list them. With min_size 2
+// no writes are lost.
 func TestLostWrites(t *testing.T) {
 	t.Parallel()
 	for _, least := range []int{1, 2} {

@@ -11,7 +11,7 @@ import (
 // would then report a violation although the cores are correct.
 func TestSeedsDrawOnlyFairFaults(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(100_000) { // one seed in hundreds picks no kind at first
+	for seed := range uint64(100_000) { // for about one seed in several hundred, the first attempt picks no fault kind
 		var s settings
 		s.drawFaults(core.RandFor(seed, "faults"), nil)
 		if len(s.Faults) == 0 {

@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSpelledOut checks that a run stays the same when the strikes and operations of its report are passed as options.
+// TestSpelledOut checks that a run stays the same when the injected faults (strikes) and operations of its report are
+// passed as options.
 func TestSpelledOut(t *testing.T) {
 	t.Parallel()
 	asked := Options{Seed: 17, Seconds: 6, Faults: []string{"crash", "client", "isolate", "cut"}}
@@ -35,7 +36,7 @@ func TestSpelledOut(t *testing.T) {
 	}
 }
 
-// TestStrikesStandAlone checks that a strike behaves the same without the preceding ones.
+// TestStrikesStandAlone checks that an injected fault behaves the same without the preceding ones.
 func TestStrikesStandAlone(t *testing.T) {
 	t.Parallel()
 	did := func(strikes ...Strike) []string {
@@ -89,8 +90,8 @@ func TestEveryFaultStrikes(t *testing.T) {
 	}
 }
 
-// TestLabelsGiveTheSameRun checks that a run does not depend on which name of a kind is used, whether in a list of
-// faults, in a list of strikes or in a step.
+// TestLabelsGiveTheSameRun checks that a run does not depend on which name of a fault kind is used, whether in a list
+// of faults, in a list of strikes or in a step.
 func TestLabelsGiveTheSameRun(t *testing.T) {
 	t.Parallel()
 	hashes := func(name func(string) string) (all []string) {

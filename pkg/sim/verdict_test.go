@@ -15,9 +15,9 @@ import (
 	"zeph/pkg/view"
 )
 
-// beliefLag returns how long the monitors may believe something that the checkers know to be false. A silent OSD is
-// marked down after a 2 s grace period, after which the primaries report. OSDs report individual blocked operations
-// only after osd_op_complaint_time.
+// beliefLag returns how long the monitors may lag behind the true state, as the checkers see it. A silent OSD is marked
+// down after a 2 s grace period, after which the primaries report. OSDs report individual blocked operations only after
+// osd_op_complaint_time.
 func beliefLag(what string) time.Duration {
 	if what == "served" {
 		return 36 * time.Second
@@ -25,9 +25,9 @@ func beliefLag(what string) time.Duration {
 	return 6 * time.Second
 }
 
-// TestVerdict compares what the web UI says with what the checkers know, in every shipped scenario. A frame's verdict
-// must be correct at all times. The verdict of zeph status, which knows only what the monitors know, must become
-// correct soon.
+// TestVerdict compares the web UI's status summary (the verdict) with the checkers' ground truth, in every shipped
+// scenario. A frame's verdict must be correct at all times. The verdict of zeph status is based only on the monitors'
+// view, so it may lag but must become correct soon.
 func TestVerdict(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates every shipped scenario")
@@ -67,10 +67,10 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// longestUntold is how long an operation may wait before the web UI must stop saying "Served".
+// longestUntold is how long an operation may wait before the web UI must stop showing "Served".
 const longestUntold = 1500 * time.Millisecond
 
-// wrongIn returns everything in a verdict that the checkers know to be wrong.
+// wrongIn returns the statements in a status summary that contradict the checkers' ground truth.
 func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	for _, cl := range c.clients {
 		for _, r := range cl.open {
@@ -114,7 +114,7 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	return wrong
 }
 
-// names reports whether a headline names a daemon, or says how many there are.
+// names reports whether a headline names a daemon, or gives the number of affected daemons.
 func names(headline, name string) bool {
 	return strings.Contains(headline+" ", name+" ") || strings.Contains(headline, name+",") || strings.Contains(headline, " OSDs ") || strings.HasPrefix(headline, "Host")
 }

@@ -32,8 +32,8 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// TestVersionIsWires checks that versions can be converted. It does not compile if the types
-// differ.
+// TestVersionIsWires checks that store.Version and wire.PGVersion convert to each other. It does not compile if the
+// types differ.
 func TestVersionIsWires(t *testing.T) {
 	v := store.Version{Epoch: 12, Seq: 345}
 	w := wire.PGVersion(v)

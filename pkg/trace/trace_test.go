@@ -122,7 +122,7 @@ func TestDraw(t *testing.T) {
 	}
 }
 
-// Programs read these keys.
+// Other programs parse these JSON keys, so they must not change.
 func TestJSON(t *testing.T) {
 	t.Parallel()
 	b, err := json.Marshal(traced(func(*client.Traced) {}).Messages[:2])

@@ -18,7 +18,7 @@ func FuzzHeader(f *testing.F) {
 			if named := (*Error)(nil); !errors.As(err, &named) || !named.Code.Known() {
 				t.Fatalf("an error without a code: %v", err)
 			}
-			if errors.Is(err, UnknownFlag) { // receivers continue after this error, so it must be the only one
+			if errors.Is(err, UnknownFlag) { // receivers continue after this error, so it must not hide another
 				b[offFlags], b[offFlags+1], b[offNeed] = 0, 0, 0
 				if _, err := ParseHeader(b, frame); err != nil {
 					t.Fatalf("after the unknown flags were removed: %v", err)

@@ -79,7 +79,7 @@ func TestSenderIsProven(t *testing.T) {
 	})
 }
 
-// Monitors use pings to find out whether all of them have the cluster key.
+// Monitors use pings to check whether all of them have the cluster key.
 func TestPongShowsClusterKey(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()

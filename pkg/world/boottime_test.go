@@ -17,7 +17,7 @@ func TestBootTime(t *testing.T) {
 	}
 	for _, step := range []struct {
 		name string
-		// How long the machine runs and is suspended; by how much the wall clock is set.
+		// How long the machine runs, how long it is suspended, and how far the wall clock is stepped.
 		runs, sleeps, moves time.Duration
 		asks                int
 	}{

@@ -80,8 +80,8 @@ func TestFindKey(t *testing.T) {
 	}
 }
 
-// TestFindLogin checks that the keyring of a login is found where the client's own has no key, and that a login finds
-// the public key of the cluster.
+// TestFindLogin checks that a login's keyring is used if the client's own keyring has no key, and that a login finds
+// the cluster's public key.
 func TestFindLogin(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "zeph.yaml")

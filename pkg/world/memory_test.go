@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestOnlyUser checks that a buffer is only reused after the single reply that contains it.
+// TestOnlyUser checks that a buffer is reused only if exactly one reply, and no other effect, refers to it.
 func TestOnlyUser(t *testing.T) {
 	memory := make([]byte, 100)
 	reply, other := core.Reply{Bulk: memory[:50]}, core.Reply{Bulk: make([]byte, 10)}

@@ -48,7 +48,8 @@ func TestNewKeys(t *testing.T) {
 	}
 }
 
-// TestFolderOfKeys checks that the secrets of monitors and administrators can be kept apart from what OSD hosts have.
+// TestFolderOfKeys checks that the secrets of monitors and administrators can be stored separately from the files that
+// OSD hosts need.
 func TestFolderOfKeys(t *testing.T) {
 	t.Parallel()
 	all, secret := t.TempDir(), t.TempDir()

@@ -64,7 +64,7 @@ func TestWarnIfOpen(t *testing.T) {
 	}
 }
 
-// farListener pretends to listen for other machines.
+// farListener pretends to listen on an address that other machines can reach.
 type farListener struct{ messenger.Listener }
 
 func (farListener) Endpoint() string { return "tcp://10.0.0.1:7100" }

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// A read that needs a lot of memory waits until earlier ones have sent their data, in order. Small reads, and reads
-// that are not for clients, do not wait for them.
+// A read that needs a lot of memory waits in FIFO order until earlier reads have sent their data. Small reads, and
+// reads that are not for clients, do not wait for them.
 func TestReadsWaitForMemory(t *testing.T) {
 	const size = 100 << 10
 	st := mem.New(mem.Config{})

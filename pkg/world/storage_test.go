@@ -18,7 +18,7 @@ import (
 // failingStore is a store whose next Submit calls return errors that the test chooses.
 type failingStore struct {
 	*mem.Store
-	errs []error // of the next Submits; nil: succeed
+	errs []error // results of the next Submit calls; nil means success
 }
 
 func (m *failingStore) Submit(t *store.Txn, done func(error)) error {
@@ -139,7 +139,7 @@ func TestReadsAndStatistics(t *testing.T) {
 	})
 }
 
-// stalledStore is a store whose current write has taken this long.
+// stalledStore is a store whose current write has been stalled for a given time.
 type stalledStore struct {
 	*mem.Store
 	since time.Duration

@@ -26,7 +26,7 @@ type coreFunc func(now core.Time, ev core.Event) []core.Effect
 
 func (f coreFunc) Step(now core.Time, ev core.Event) []core.Effect { return f(now, ev) }
 
-// do is an event. A test core returns it as its effects.
+// do is an event that makes a test core return the effects that it contains.
 type do []core.Effect
 
 // stage is the environment of a test: a network on which it starts worlds.
@@ -62,8 +62,8 @@ type actor struct {
 	cancel context.CancelFunc
 }
 
-// actor starts a world. Its core sends each event to the test, and returns the effects of a do. For
-// other events it returns those of more, if that is not nil.
+// actor starts a world whose core forwards each event to the test. For a do event, the core returns the effects in that
+// event. For other events it calls more, unless more is nil.
 func (s *stage) actor(name string, more func(core.Event) []core.Effect, change ...func(*Config)) *actor {
 	s.t.Helper()
 	cfg := Config{Entity: entity(name), Transport: s.transport, Clock: s.clock, Poison: true, Listen: make(map[string]string)}
@@ -435,7 +435,7 @@ func TestRename(t *testing.T) {
 	})
 }
 
-// Timers fire in the order of their times, and never early.
+// Timers fire in deadline order, and never early.
 func TestTimers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -469,7 +469,7 @@ func TestTimers(t *testing.T) {
 	})
 }
 
-// The world replies to pings while the core is hung, and the replies show that it is.
+// The world replies to pings while the core is hung, and the replies report the hang.
 func TestPingsDoNotWaitForTheCore(t *testing.T) {
 	both(t, func(s *stage) {
 		hang := make(chan struct{})

@@ -1,4 +1,4 @@
-"""The connection to a real cluster: with and without a key, sealed, and while an OSD is killed."""
+"""Tests connections to a real cluster: with and without a key, encrypted, and while an OSD is killed."""
 import collections
 import os
 import pickle
@@ -139,7 +139,7 @@ class TestConnection(ConnectionCase):
 
 
 class TestStrictCluster(ConnectionCase):
-    """A cluster that serves only clients with keys, and seals everything."""
+    """A cluster that serves only clients with keys, and encrypts all traffic."""
 
     def check_keys_as_options(self, cluster: lab.Lab) -> None:
         """client.app may only read, so a write shows whether zeph.rados has used its key."""

@@ -24,7 +24,7 @@ class Examples(unittest.TestCase):
         killed = threading.Event()
 
         def repeat(example, pool) -> int:
-            """Repeats an example until it has run once after the OSD was killed."""
+            """Repeats an example until it has run at least once after the OSD was killed."""
             runs = 0
             while True:
                 last = killed.is_set()

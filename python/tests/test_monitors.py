@@ -1,4 +1,4 @@
-"""Which monitors are asked. The cluster file lists one that was removed, and is missing another."""
+"""Tests which monitors the client contacts when the cluster file lists a removed monitor and omits a current one."""
 import json
 import unittest
 from typing import Any, Optional
@@ -10,7 +10,7 @@ from zeph._wire import Header, Type, loads
 
 
 class FakeClient:
-    """Carries requests to monitors that know each other."""
+    """Delivers requests to fake monitors that share one monitor list."""
 
     def __init__(self) -> None:
         self.ids, self.up, self.asked = iter(range(1, 100)), {"mon.b"}, [""]

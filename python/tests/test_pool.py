@@ -1,4 +1,4 @@
-"""What happens to an object when requests fail between the steps of a call."""
+"""Tests the state of an object when requests fail partway through a call."""
 from __future__ import annotations
 
 import io
@@ -23,11 +23,11 @@ class Objects(unittest.TestCase):
         self.pool = self.another()
 
     def another(self) -> zeph.Pool:
-        """Returns the pool for another program."""
+        """Returns the same pool as opened by another client."""
         return zeph.Pool(self.osds, 1, "demo", "", 0.05)  # type: ignore[arg-type]
 
     def on_write(self, op: Op, name: str, do, *, after: bool = False) -> None:
-        """Calls a function once, when a write has a step that sets the attribute, or has the operation."""
+        """Calls a function once, on the first write that has a step with the given operation and name."""
         def watch(_: str, steps: Sequence[Step]) -> None:
             if any(step.op == op and step.name == name for step in steps):
                 self.osds.before_write = self.osds.after_write = lambda *_: None
@@ -136,7 +136,7 @@ class Objects(unittest.TestCase):
             self.pool.get("b")
 
     def on_second_read(self, do: Callable[[], object]) -> None:
-        """Calls a function once, when a read has started and its next request is sent."""
+        """Calls a function once, just before the second read request."""
         reads = []
 
         def watch(name: str, _: Sequence[Step]) -> None:
@@ -203,7 +203,7 @@ class Objects(unittest.TestCase):
             self.assertRaises(zeph.NoPool, call, "a")
 
     def corrupt(self, name: str) -> None:
-        """Corrupts a record as in a pool of size 1: it has version zero, and permits only its removal."""
+        """Corrupts a record as in a pool of size 1: it has version zero and can only be removed."""
         self.pool.put(name, b"old")
         record = self.osds.objects["", name]
         record.version = zeph.Version()

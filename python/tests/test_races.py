@@ -18,7 +18,7 @@ ERRORS = {zeph.NotFound: "not-found", zeph.Exists: "exists", zeph.Mismatch: "mis
 
 
 class Racer:
-    """A client in a case. The other client uses the same objects through a connection without hooks."""
+    """A client in a test case. The other client uses the same objects through a connection without hooks."""
 
     def __init__(self, test: unittest.TestCase, other: Racer | None = None) -> None:
         self.test, self.other = test, other
@@ -40,7 +40,7 @@ class Racer:
             self.test.assertEqual("at" in args, reached.is_set(), f"{line}: the call did not reach that point")
 
     def interrupt(self, point: str, text: str) -> threading.Event:
-        """Makes the other client execute lines when this one reaches a point. The result is set when it has."""
+        """Makes the other client run text when this one reaches the point. Returns an event that is set then."""
         reached, lock, reads = threading.Event(), threading.Lock(), 0
 
         def before(name: str, steps: Sequence[Step], read: bool) -> None:
@@ -93,7 +93,7 @@ class Racer:
 
 
 def point_of(name: str, last: Step, read: bool, reads: int) -> str | None:
-    """Names a request that follows a number of reads."""
+    """Returns the name that races.txt uses for a request, given the number of reads before it."""
     if name != "doc":
         return "chunk"
     if not reads:

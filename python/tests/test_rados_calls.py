@@ -188,7 +188,7 @@ class Background(Case):
 class Flags(Case):
     def test_steps(self) -> None:
         new, exists, missing = b"new", errno.EEXIST, errno.ENOENT
-        # The calls, and then the content or the error, without an object and with one.
+        # Each row: the calls, the resulting content or error if the object is missing, and the same if it exists.
         table: list[tuple[list[tuple[Any, ...]], Optional[bytes] | int, Optional[bytes] | int]] = [
             ([("new", 0), ("set_flags", EXCL), ("write_full", new)], new, exists),
             ([("new", 0), ("set_flags", 1)], b"", exists),

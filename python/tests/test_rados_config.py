@@ -1,4 +1,4 @@
-"""Which cluster and client a Rados selects, and what it rejects."""
+"""Tests which cluster and client a Rados object selects, and which settings it rejects."""
 from __future__ import annotations
 
 import os
@@ -17,7 +17,7 @@ CLUSTER = f"fsid: {FSID}\nmons:\n  a: {{control: tcp://127.0.0.1:7100}}\n  b: {{
 
 
 class Selection(unittest.TestCase):
-    """Nothing here connects."""
+    """None of these tests connects to a cluster."""
 
     def setUp(self) -> None:
         directory = tempfile.TemporaryDirectory()

@@ -1,4 +1,4 @@
-"""Which error a caller gets after several sends of a request."""
+"""Tests which error a caller gets after a request was sent several times."""
 import unittest
 from typing import Optional, Union
 from unittest import mock
@@ -34,7 +34,7 @@ class TestRequest(unittest.TestCase):
         for want, *events in (
                 (None, "lost", Code.WRONG_PRIMARY, Code.BUSY, Code.INTERRUPTED, Code.LOG_IN_AGAIN),
                 (errors.Mismatch, Code.MISMATCH),
-                # The OSD has looked for the result of the first send.
+                # The OSD checked for a result of the first send, so the error is definite.
                 (errors.Mismatch, "lost", Code.MISMATCH),
                 (errors.NoAccess, "unsent", Code.NO_ACCESS),
                 (errors.Unknown, "lost", Code.NO_ACCESS),

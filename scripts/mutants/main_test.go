@@ -29,7 +29,7 @@ func mutants(t *testing.T) []mutant {
 	return all
 }
 
-// TestFit checks that the edits of each mutant fit the code, and that its script exists.
+// TestFit checks that the edits of each mutant still apply to the code, and that its script exists.
 func TestFit(t *testing.T) {
 	names := map[string]bool{}
 	for _, m := range mutants(t) {
@@ -40,7 +40,7 @@ func TestFit(t *testing.T) {
 		if _, err := m.editedFiles(os.DirFS(root)); err != nil {
 			t.Errorf("mutant %s: %v", m.name, err)
 		}
-		if !strings.Contains(m.script, "/") { // another test, or none
+		if !strings.Contains(m.script, "/") { // not a script: a Go test, or no test
 			continue
 		}
 		if _, err := os.Stat(m.scriptFile()); err != nil {
@@ -55,7 +55,7 @@ func (m *mutant) scriptFile() string {
 	return filepath.Join(root, m.pkg, "testdata", name+".txt")
 }
 
-// hazards returns the hazards of the table.
+// hazards returns the ids of the hazards in docs/internals/hazards.md.
 func hazards() []string {
 	var all []string
 	for n := 1; n <= 59; n++ {
@@ -164,7 +164,7 @@ func TestSome(t *testing.T) {
 }
 
 // TestSimulated checks that the simulator notices five mutants at their known seeds, and finds no violation there
-// without them. After a change of the cores a mutant may need another seed, which the test then searches for.
+// without them. After a change to the cores, a mutant may need a different seed, which the test then searches for.
 func TestSimulated(t *testing.T) {
 	testenv.Long(t, "compiles a simulator for each mutant")
 	chosen := sample(mutants(t), func(m *mutant) bool { return m.sim.scenario != "" })

@@ -48,7 +48,7 @@ func TestSameBytes(t *testing.T) {
 	}
 }
 
-// TestDebianPackage checks that Debian's own tool reads the package, and finds everything in its place.
+// TestDebianPackage checks that Debian's own tool reads the package, and that every file is at the right path.
 func TestDebianPackage(t *testing.T) {
 	testenv.Program(t, "dpkg-deb", "dpkg")
 	r, p := example(t)
@@ -78,8 +78,7 @@ func TestDebianPackage(t *testing.T) {
 	}
 }
 
-// TestManPage checks that a page has all commands with their flags, and that no text is read as a request to the
-// formatter.
+// TestManPage checks that a page has all commands with their flags, and that no text is read as a roff request.
 func TestManPage(t *testing.T) {
 	t.Parallel()
 	root := &cobra.Command{Use: "zeph", Short: "A store"}
@@ -114,7 +113,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// TestBill checks the list of modules for what readers of the format need.
+// TestBill checks that the software bill of materials has the fields that its consumers need.
 func TestBill(t *testing.T) {
 	t.Parallel()
 	r := &release{version: "1.2.0+3.g88fa0ca", revision: "88fa0ca", at: released}

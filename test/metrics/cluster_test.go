@@ -62,7 +62,7 @@ func TestCluster(t *testing.T) {
 				p.awaitSeries(t, panel, strings.NewReplacer("$cluster", page, "$__rate_interval", "10s").Replace(query))
 			}
 		}
-		_, answer := get(t, "http://"+page+"/metrics") // with a failed health check, it has all metrics
+		_, answer := get(t, "http://"+page+"/metrics") // a health check is failing, so all metrics are present
 		checkShown(t, answer, queries)
 		for _, command := range commands(t) {
 			run(t, nil, zeph, strings.Fields(command)[1:]...)

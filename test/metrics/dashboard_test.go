@@ -33,10 +33,10 @@ func readDashboard(t *testing.T) map[string][]string {
 	kinds.RegisterPanelcfgVariant(table.VariantConfig())
 	kinds.RegisterPanelcfgVariant(timeseries.VariantConfig())
 	if err := new(dashboard.Dashboard).UnmarshalJSONStrict(text); err != nil && err.Error() != "" {
-		// Without a problem, the error is an empty list.
+		// On success, the library returns an empty error list rather than nil.
 		t.Errorf("%s: %v", dashboardFile, err)
 	}
-	var d dashboard.Dashboard // the strict reading leaves out the panels
+	var d dashboard.Dashboard // strict unmarshaling omits the panels
 	if err := json.Unmarshal(text, &d); err != nil {
 		t.Fatal(err)
 	}
@@ -62,8 +62,8 @@ func readDashboard(t *testing.T) map[string][]string {
 	return queries
 }
 
-// TestDashboard checks that Grafana knows all fields of the dashboard, and that PGs have the same colors as in the web
-// UI.
+// TestDashboard checks that Grafana recognizes all fields of the dashboard, and that PGs have the same colors as in the
+// web UI.
 func TestDashboard(t *testing.T) {
 	readDashboard(t)
 	text, err := os.ReadFile(dashboardFile)
@@ -76,7 +76,7 @@ func TestDashboard(t *testing.T) {
 	}
 	names := map[string]string{"inactive": "not active"}
 	for _, state := range []string{"clean", "degraded", "recovering", "inactive", "unknown", "inconsistent"} {
-		// The first one belongs to the dark theme.
+		// The first match is the dark theme's color.
 		colour := regexp.MustCompile(`--` + state + `: *(#[0-9a-f]{6})`).FindSubmatch(style)
 		if colour == nil {
 			t.Fatalf("the page has no colour %s", state)
@@ -98,7 +98,7 @@ var (
 )
 
 // checkShown checks that the dashboard shows every metric in a /metrics response, and that docs/operate/monitor.md
-// explains it, and no others.
+// explains it, and that the page lists no other metrics.
 func checkShown(t *testing.T, answer string, queries map[string][]string) {
 	t.Helper()
 	shown := metricName.FindAllString(strings.Join(slices.Concat(slices.Collect(maps.Values(queries))...), " "), -1)

@@ -8,7 +8,7 @@ import (
 
 const root = "../.."
 
-// run runs a program with some input, and returns its output. The test fails if the program does.
+// run runs a program with some input, and returns its output. The test fails if the program fails.
 func run(t *testing.T, input []byte, program string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, args...)

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/play"
 )
 
-// TestWrongAddress opens links with mistakes. The web UI says what it shows instead.
+// TestWrongAddress opens links with mistakes. The web UI explains what it shows instead.
 func TestWrongAddress(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()
@@ -46,8 +46,8 @@ func TestWrongAddress(t *testing.T) {
 	}
 }
 
-// TestLinkToALaterMoment opens a link to a moment that the simulator takes a long time to reach. The web UI says so,
-// and Space stops it.
+// TestLinkToALaterMoment opens a link to a point in time that the simulator takes a long time to reach. The web UI must
+// show that it is seeking, and the Space key must stop it.
 func TestLinkToALaterMoment(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()

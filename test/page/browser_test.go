@@ -19,7 +19,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// browser is the one that all tests share: starting it takes longer than most of them.
+// browser is shared by all tests, because starting it takes longer than most tests do.
 var browser struct {
 	sync.Once
 	ctx context.Context
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// patience is how long a test waits for what must happen. The machine may be busy.
+// patience is how long a test waits for an expected event. It is long because the machine may be busy.
 const patience = 3 * time.Minute
 
 // tab is a page in the browser.
@@ -71,7 +71,7 @@ func newTab(t *testing.T, width, height int64) *tab {
 	return p
 }
 
-// listen records requests and errors of scripts.
+// listen records requests and script errors.
 func (p *tab) listen(_ context.Context, target *chromedp.Target) error {
 	requests := cdp.Events(p.ctx, target, network.RequestWillBeSent)
 	thrown := cdp.Events(p.ctx, target, runtime.ExceptionThrown)

@@ -27,7 +27,8 @@ func TestColours(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	states := []string{"clean", "degraded", "recovering", "inactive", "inconsistent"} // unknown has a dashed ring
+	// "unknown" is told apart by its dashed ring.
+	states := []string{"clean", "degraded", "recovering", "inactive", "inconsistent"}
 	for _, theme := range []struct {
 		name     string
 		block    string
@@ -98,7 +99,7 @@ func parse(hex string) colour {
 	return c
 }
 
-// seen returns the colour as someone with that color vision sees it.
+// seen returns the color as someone with that color vision sees it.
 func (c colour) seen(m [9]float64) colour {
 	var s colour
 	for i := range s {
@@ -109,7 +110,7 @@ func (c colour) seen(m [9]float64) colour {
 
 func (c colour) luminance() float64 { return 0.2126*c[0] + 0.7152*c[1] + 0.0722*c[2] }
 
-// contrast returns the contrast ratio of WCAG.
+// contrast returns the WCAG contrast ratio.
 func contrast(a, b colour) float64 {
 	x, y := a.luminance(), b.luminance()
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
@@ -129,7 +130,7 @@ func (c colour) lab() [3]float64 {
 	return [3]float64{116*y - 16, 500 * (x - y), 200 * (y - z)}
 }
 
-// distance returns the difference of two colours by CIEDE2000.
+// distance returns the CIEDE2000 difference between two colors.
 func distance(p, q [3]float64) float64 {
 	const degree = math.Pi / 180
 	pow7 := func(c float64) float64 { return math.Sqrt(math.Pow(c, 7) / (math.Pow(c, 7) + math.Pow(25, 7))) }

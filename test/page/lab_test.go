@@ -51,8 +51,8 @@ func (l *lab) zeph(args ...string) string {
 
 var address = regexp.MustCompile(`http://\S+`)
 
-// TestFiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong.
-// Served without its lab directory, the same cluster has no buttons and rejects fault injection.
+// TestFiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong. When
+// the same cluster is served without its lab directory, the UI has no fault buttons and rejects fault injection.
 func TestFiveSeconds(t *testing.T) {
 	p := newTab(t, 1440, 900) // first, so that it skips without a browser before building anything
 	l := startLab(t)

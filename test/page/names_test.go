@@ -12,7 +12,8 @@ import (
 	"zeph/pkg/page"
 )
 
-// TestNames has axe-core look for accessibility problems for users of a screen reader, a keyboard or large text.
+// TestNames runs axe-core to find accessibility problems that affect users of a screen reader, a keyboard or large
+// text.
 func TestNames(t *testing.T) {
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
 	if err != nil {
@@ -53,7 +54,7 @@ func TestKeyboard(t *testing.T) {
 	p.wait(`document.querySelector('h1').innerText !== 'osd.3 is down'`)
 	p.press("/")
 	p.wait(`document.activeElement.id === 'find'`)
-	eval[any](p, `document.activeElement.value = ''`) // a real keyboard types no slash after a key that the page took
+	eval[any](p, `document.activeElement.value = ''`) // drop the slash, which a real keyboard would not have typed here
 	p.press("osd.4" + kb.Enter)
 	p.wait(`document.querySelector('#selection h2').innerText.startsWith('osd.4')`)
 	p.press(kb.Escape)

@@ -30,7 +30,7 @@ func TestPicture(t *testing.T) {
 		_ = load.Wait()
 	}()
 	p.open(l.page + "#theme=dark")
-	p.wait(`/^[1-9]/.test(document.querySelector('.answers div:nth-child(2) p').innerText)`) // operations a second
+	p.wait(`/^[1-9]/.test(document.querySelector('.answers div:nth-child(2) p').innerText)`) // operations per second
 	// Let the timeline show some history.
 	time.Sleep(10 * time.Second)
 	p.click("[data-osd='3'] .name")

@@ -18,7 +18,7 @@ func TestManyOSDs(t *testing.T) {
 			well.down = nil
 			p := newTab(t, 1440, 900)
 			p.open(record(t, page.About{Name: "large"}, well.frame(1000), m.frame(5000)) + "#t=4&theme=dark")
-			// Its rack and host come first.
+			// The rack and host of the down OSD are shown first.
 			p.wait(`document.querySelector('[data-osd="` + fmt.Sprint(m.osds-3) + `"]').getBoundingClientRect().top < 700`)
 			p.picture("down")
 			if n := eval[int](p, `document.querySelectorAll('[data-osd]').length`); n != m.osds {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// judged has the web UI check its run, and returns the hash that it shows.
+// judged makes the web UI run the checkers, and returns the hash that it shows.
 func judged(p *tab) string {
 	p.t.Helper()
 	eval[any](p, `[...document.querySelectorAll('header button')].find(b => b.innerText === 'check run').click()`)
@@ -18,8 +18,8 @@ func judged(p *tab) string {
 	return p.text("dialog pre")
 }
 
-// TestCopiedScenarioHasTheHashOfThePage breaks a simulated cluster with clicks, including one in the past. The copied
-// file gives the same run.
+// TestCopiedScenarioHasTheHashOfThePage breaks a simulated cluster with clicks, including one in the past. The scenario
+// file copied from the page must reproduce the run.
 func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()
@@ -41,7 +41,7 @@ func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	second("5")
 	p.picture("faults")
 
-	// The second fault did not happen in a run that branches off before it.
+	// A run that branches off before the second fault does not contain that fault.
 	p.click(".play")
 	eval[any](p, `{ const time = document.querySelector('#strip input'); time.value = time.max * 0.4; time.oninput() }`)
 	fault("0", "Slow disk")

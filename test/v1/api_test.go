@@ -18,8 +18,8 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// TestAPI compares every importable package with both releases. Nothing of 0.2 may change incompatibly. What 0.1 had
-// and 0.2 made impossible to keep must be exactly what the upgrade notes list.
+// TestAPI compares every importable package with both releases. There must be no incompatible change since 0.2. The
+// incompatible changes since 0.1, which 0.2 introduced, must be exactly those that the upgrade notes list.
 func TestAPI(t *testing.T) {
 	begin(t)
 	old, now := v02.source(t), readPackages(t, root)
@@ -91,7 +91,7 @@ func readPackages(t *testing.T, module string) map[string]*types.Package {
 	return packages
 }
 
-// incompatible describes the changes that can break a program, by a name such as crush.Map.Rules.
+// incompatible describes the changes that can break a program, keyed by a name such as crush.Map.Rules.
 func incompatible(old, now map[string]*types.Package) map[string]string {
 	changes := make(map[string]string)
 	for path, was := range old {
@@ -115,7 +115,7 @@ func incompatible(old, now map[string]*types.Package) map[string]string {
 	return changes
 }
 
-// movedTo returns the type in another package of which a name has become an alias, or nil.
+// movedTo returns the type in another package that a name is now an alias for, or nil.
 func movedTo(name string, old, now *types.Package) *types.Named {
 	was, _ := old.Scope().Lookup(name).(*types.TypeName)
 	is, _ := now.Scope().Lookup(name).(*types.TypeName)

@@ -25,13 +25,13 @@ type cluster struct {
 	bin string // a directory of links to the binaries that the next start uses
 }
 
-// startReleased starts a cluster as users of a release did, with its zeph lab up. It is stopped when the test finishes.
+// startReleased starts a cluster with the given release's own "zeph lab up". It is stopped when the test finishes.
 func startReleased(t *testing.T, p programs, flags ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: t.TempDir()}
 	c.use(p)
 	zeph, dir := filepath.Join(c.bin, "zeph"), filepath.Join(t.TempDir(), "lab")
-	must(t, os.Link(p.zeph(), zeph)) // it takes the daemon binaries from its own directory
+	must(t, os.Link(p.zeph(), zeph)) // zeph finds the daemon binaries in its own directory
 	must(t, command(".", zeph, append([]string{"lab", "up", "--dir", dir, "--pg-num", "8"}, flags...)...))
 	var err error
 	c.Lab, err = lab.Open(dir)
@@ -142,7 +142,8 @@ func (c *cluster) withPool(do func(client.Pool)) {
 	do(pool)
 }
 
-// fill stores objects of all sizes in the cluster's pool, including demo/x, which the commands in looks name.
+// fill stores objects of all sizes in the cluster's pool, including demo/x, which the commands in the looks list refer
+// to.
 func (c *cluster) fill() objects {
 	c.t.Helper()
 	stored := make(objects)

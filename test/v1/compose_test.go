@@ -14,7 +14,7 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// service is a service of docker-compose.yml, as far as its program sees it.
+// service holds the parts of a docker-compose.yml service that are visible to its process.
 type service struct {
 	Command     []string
 	Environment map[string]any
@@ -35,7 +35,7 @@ func TestAttack38_ComposeFile(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(v01.source(t), "docker-compose.yml"))
 	must(t, err)
 	var file struct{ Services map[string]*service }
-	// Services replace some values that they merge.
+	// Services override some of the keys that they merge in, which the parser treats as duplicates.
 	must(t, yaml.UnmarshalWithOptions(variable.ReplaceAll(text, []byte("$1")), &file, yaml.AllowDuplicateMapKey()))
 
 	dir, hosts := t.TempDir(), "127.0.0.1 localhost\n"

@@ -26,12 +26,12 @@ for info in zeph.connect().pool("demo").list():
     sys.stdin.read()
 `
 
-// upgradeAdvice is in the error that a peer gets if it lacks pg_split.
+// upgradeAdvice is part of the error that a peer gets if it does not support pg_split.
 const upgradeAdvice = "without a feature that this cluster requires (pg_split); upgrade it"
 
-// TestOptIntoSplitting splits a pool while clients of all releases are in the middle of listing it. The current ones
-// finish with every object. The released ones are named beforehand, and are told to upgrade afterwards, as are their
-// daemons.
+// TestOptIntoSplitting splits a pool while clients of all releases are in the middle of listing it. Current clients
+// must list every object. Clients of older releases are named in a warning before the split. After it, they and daemons
+// of older releases get an error that advises upgrading.
 func TestOptIntoSplitting(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography")
@@ -63,7 +63,7 @@ func TestOptIntoSplitting(t *testing.T) {
 	finish := make(map[string]func() ([]string, error))
 	for r, lister := range listers {
 		finish["Go "+r.name] = c.startListing(c.command(lister, "lister "+r.name))
-		if r != v01 { // it has no Python package
+		if r != v01 { // 0.1 has no Python package
 			cmd := c.command(python, "-B", "-c", pythonLister)
 			cmd.Dir = filepath.Join(r.source(t), "python")
 			finish["Python "+r.name] = c.startListing(cmd)
@@ -110,7 +110,7 @@ func TestOptIntoSplitting(t *testing.T) {
 	c.rejectsOldMonitor(old)
 }
 
-// TestOptIntoDaemonFeature checks that a daemon feature excludes released daemons, but not released clients.
+// TestOptIntoDaemonFeature checks that a daemon feature locks out daemons of older releases, but not their clients.
 func TestOptIntoDaemonFeature(t *testing.T) {
 	begin(t)
 	oldest, old, now := v01.programs(t), v02.programs(t), current.programs(t)
@@ -126,7 +126,7 @@ func TestOptIntoDaemonFeature(t *testing.T) {
 	c.rejectsOldMonitor(old)
 }
 
-// rejectsOldMonitor stops mon.a, and checks that a released monitor does not open its data directory.
+// rejectsOldMonitor stops mon.a, and checks that a monitor of an older release does not open its data directory.
 func (c *cluster) rejectsOldMonitor(old programs) {
 	c.t.Helper()
 	must(c.t, c.Stop(c.t.Context(), "mon.a"))
@@ -135,8 +135,8 @@ func (c *cluster) rejectsOldMonitor(old programs) {
 		"needs a newer zeph-mon")
 }
 
-// fails runs a command that must exit with an error of its own accord, and print all the given texts. A client that
-// retried until its timeout does not count.
+// fails runs a command that must exit promptly with an error, and print all the given texts. A client that retried
+// until its timeout does not count.
 func (c *cluster) fails(cmd *exec.Cmd, texts ...string) {
 	c.t.Helper()
 	var out bytes.Buffer

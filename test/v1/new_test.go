@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_NewCluster starts a current cluster and uses it with what users of both releases have: scripts,
-// programs, the Python client of 0.1, and an OSD of each, which joins.
+// TestAttack38_NewCluster starts a current cluster and checks that it works with the scripts and programs of both older
+// releases, and with the Python client of 0.1. An OSD of each release also joins it.
 func TestAttack38_NewCluster(t *testing.T) {
 	begin(t)
 	oldest, previous := v01.programs(t), v02.programs(t)
@@ -27,7 +27,7 @@ func TestAttack38_NewCluster(t *testing.T) {
 	c.waitHealthy(2)
 }
 
-// join starts an OSD of a release that the lab does not know, with a new store.
+// join starts an OSD of the given release with a new store. The lab does not manage this OSD.
 func (c *cluster) join(p programs, name string) {
 	c.t.Helper()
 	cmd, _, log := c.osd(p, name, "--mkfs", "--id", strings.TrimPrefix(name, "osd."), "--crush-location", "host=other")

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// looks are commands that only read. Scripts parse what they print as JSON.
+// looks lists read-only commands whose JSON output scripts parse.
 var looks = []string{
 	"status", "health", "health detail", "df", "osd df", "osd tree", "osd ls", "osd dump", "osd ok-to-stop 1", "osd safe-to-destroy 1",
 	"pg ls", "pg dump", "pg map demo/x", "pg query 1.0", "pg list-inconsistent 1.0", "pg unfound list 1.0", "pool ls", "pool get demo", "heartbeat matrix",
@@ -17,10 +17,11 @@ var looks = []string{
 	"ls demo", "ls -l demo", "stat demo/x", "xattr ls demo/x", "omap ls demo/x", "gc demo --dry-run", "bench write demo --seconds 0.1",
 }
 
-// output is the structure of what all looks print: the type of each value, by command and keys.
+// output is the structure of the JSON that the commands in looks print: the type of each value, by command and key
+// path.
 type output map[string]string
 
-// output runs all looks with the command line of a release.
+// output runs all commands in looks with the command line of a release.
 func (c *cluster) output(p programs) output {
 	c.t.Helper()
 	o := make(output)
@@ -35,7 +36,7 @@ func (c *cluster) output(p programs) output {
 	return o
 }
 
-// add adds a value and all within it. Elements of a list that have names are told apart by them, such as settings.
+// add adds a value and everything nested in it. List elements that have names, such as settings, are keyed by name.
 func (o output) add(path string, v any) {
 	switch v := v.(type) {
 	case map[string]any:

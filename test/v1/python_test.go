@@ -72,8 +72,8 @@ func TestPythonAPIFindsChanges(t *testing.T) {
 	}
 }
 
-// TestPython02 runs the Python package of 0.2 against the current daemons, using its own tests of that release. They
-// cover objects, zeph.rados, a killed OSD, and a cluster that requires authentication.
+// TestPython02 runs the Python package of 0.2 against the current daemons, using that release's own tests. They cover
+// objects, zeph.rados, a killed OSD, and a cluster that requires authentication.
 func TestPython02(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography")

@@ -138,7 +138,7 @@ func build(module, pkg, file string) error {
 	return err
 }
 
-// compiling makes go commands take turns. Those that run side by side each compile the packages that they share.
+// compiling serializes go commands. Concurrent commands would each compile the packages that they share.
 var compiling sync.Mutex
 
 // goCommand runs the go command in a module, and returns its standard output. A release is compiled without inlining,

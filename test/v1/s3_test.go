@@ -13,8 +13,8 @@ import (
 )
 
 // TestBuckets02 fills buckets through the gateway of 0.2, with an access key of that release, in a cluster that
-// requires authentication. The current gateway must serve the same contents to the same key: beside the old gateway on
-// old daemons, after the daemons are upgraded, and after the secret keys are encrypted.
+// requires authentication. The current gateway must serve the same contents to the same key: first alongside the old
+// gateway on old daemons, after the daemons are upgraded, and after the secret keys are encrypted.
 func TestBuckets02(t *testing.T) {
 	begin(t)
 	needPython(t, "boto3")

@@ -11,8 +11,8 @@ import (
 )
 
 // TestAttack38_StrictCluster starts a cluster that requires authentication. It rejects the programs of release 0.1,
-// which print the reason. A 0.1 OSD does not print it, so the monitors log it instead. A program that is rebuilt works,
-// because its key is next to the cluster file.
+// which print the reason. A 0.1 OSD does not print the reason, so the monitors log it instead. A program that is
+// rebuilt with this tree works, because it finds its key next to the cluster file.
 func TestAttack38_StrictCluster(t *testing.T) {
 	begin(t)
 	old := v01.programs(t)

@@ -16,8 +16,9 @@ import (
 
 // TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and replaces its daemons one by one while two
 // programs work with it, one of each release. None of their operations may fail. The last OSD is replaced while the
-// cluster is down, and killed several times while its store migrates to the current format. A script works meanwhile,
-// and commands print the same JSON afterwards. Finally the cluster gets keys, as docs/operate/secure.md describes.
+// cluster is down, and killed several times while its store migrates to the current format. A user's script must keep
+// working throughout, and commands print the same JSON afterwards. Finally the cluster gets keys, as
+// docs/operate/secure.md describes.
 func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
 	begin(t)
 	old, now := v01.programs(t), current.programs(t)
@@ -80,8 +81,8 @@ func (c *cluster) refuseFolder(old programs, name string) {
 	must(c.t, c.Start(c.t.Context(), name))
 }
 
-// killWhileMoving starts an OSD without monitors, and kills it when its store has started to move old data to the block
-// file, or to a further part of it. The file grows by 16 MiB at a time, and the data is larger.
+// killWhileMoving starts an OSD without monitors, and kills it while its store migrates old data to the block file. It
+// does this three times, each at a later stage. The file grows by 16 MiB at a time, and the data is larger than that.
 func (c *cluster) killWhileMoving(name string) {
 	c.t.Helper()
 	for _, least := range []int64{1, 17 << 20, 33 << 20} {

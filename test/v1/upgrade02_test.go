@@ -71,7 +71,7 @@ func (c *cluster) checkAudit(p programs, mon, head string) {
 }
 
 // TestKilled02 kills all daemons of a 0.2 cluster, so that its data directories have journals to replay, and starts the
-// current daemons on them. Then it writes more and does the same to those.
+// current daemons on them. Then it writes more data and repeats the kill and restart with the current daemons.
 func TestKilled02(t *testing.T) {
 	begin(t)
 	old, now := v02.programs(t), current.programs(t)

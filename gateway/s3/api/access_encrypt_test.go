@@ -44,7 +44,7 @@ func inClear(t *testing.T, pool client.Pool, key api.Credentials) bool {
 	return bytes.Contains(entry, []byte(key.SecretKey))
 }
 
-// poolAs returns a pool as a new client with these OSD caps sees it.
+// poolAs opens a pool as a new client with the given OSD caps.
 func poolAs(t *testing.T, c *zephtest.Cluster, name, osd, pool string) client.Pool {
 	t.Helper()
 	key := auth.NewKey()
@@ -107,7 +107,7 @@ func TestKeyEncryption(t *testing.T) {
 			t.Errorf("after the migration, Get returned %+v, %v", got, err)
 		}
 
-		// Release 0.2 starts only with format 1, and parses entries as a Key.
+		// Release 0.2 would parse the entries as a Key. It starts only with format 1, so the format must have changed.
 		if format, err := pool.GetXattr(ctx, "runs", "s3.format"); err != nil || string(format) == "1" {
 			t.Errorf("the format is %q, %v", format, err)
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// source is a value that can be read, like the caps at the monitors.
+// source is a fake data source, standing in for data such as the caps that the monitors store.
 type source struct {
 	value int
 	delay time.Duration // delay of each read
@@ -67,7 +67,7 @@ func TestRecent(t *testing.T) {
 	})
 }
 
-// A read that started before the requested time does not count.
+// A caller does not reuse an in-flight read that started before the requested time.
 func TestRecentDuringRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &source{value: 1, delay: patience / 2}

@@ -102,7 +102,7 @@ func (c *requester) keys() []string {
 	return keys
 }
 
-// testIncompleteBody checks that an object does not appear if the client's connection has broken.
+// testIncompleteBody checks that an object does not appear if the client's connection breaks during the upload.
 func testIncompleteBody(c *requester) {
 	_, err := c.put("a", "hello", func(in *s3response.PutObjectInput) { in.ContentLength = new(int64(6)) })
 	c.wantCode(err, "IncompleteBody")
@@ -113,7 +113,8 @@ func testIncompleteBody(c *requester) {
 	}
 }
 
-// testCopyOntoItself checks that a copy of an object onto itself replaces its metadata, and makes it newer.
+// testCopyOntoItself checks that a copy of an object onto itself replaces its metadata, and updates its modification
+// time.
 func testCopyOntoItself(c *requester) {
 	_, err := c.put("a b", "hello", func(in *s3response.PutObjectInput) { in.Metadata = map[string]string{"color": "red"} })
 	c.check(err)
@@ -132,7 +133,7 @@ func testCopyOntoItself(c *requester) {
 	}
 }
 
-// testLifecyclePass checks that a pass removes what has expired, once, and leaves everything else.
+// testLifecyclePass checks that a lifecycle pass removes what has expired, once, and leaves everything else.
 func testLifecyclePass(c *requester) {
 	for _, key := range []string{"logs/1", "logs/2", "photo"} {
 		_, err := c.put(key, key)
@@ -145,7 +146,8 @@ func testLifecyclePass(c *requester) {
 	up, err := c.b.CreateMultipartUpload(c.Context(), s3response.CreateMultipartUploadInput{Bucket: &c.bucket, Key: new("big")})
 	c.check(err)
 
-	// Passes are due at midnight, so their times are relative to it. The clock may have passed one since the puts.
+	// Lifecycle passes are due at midnight, so their times are relative to the next midnight. It is computed after the
+	// puts, in case the date changed while they ran.
 	midnight := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 	pass := func(after time.Duration, want ...string) {
 		c.Helper()
@@ -164,8 +166,8 @@ func testLifecyclePass(c *requester) {
 	pass(72*time.Hour, "photo")
 }
 
-// testChangedSinceListing checks that a pass leaves an object that was replaced, locked or tagged after the pass has
-// listed it.
+// testChangedSinceListing checks that a lifecycle pass keeps an object that was replaced, locked or tagged after the
+// pass listed it.
 func testChangedSinceListing(c *requester) {
 	_, err := c.put("a", "x")
 	c.check(err)
@@ -193,7 +195,8 @@ func testChangedSinceListing(c *requester) {
 	}
 }
 
-// testLifecycleOfVersions checks that a pass adds delete markers, and removes noncurrent versions and orphaned markers.
+// testLifecycleOfVersions checks that a lifecycle pass adds delete markers, and removes noncurrent versions and
+// orphaned markers.
 func testLifecycleOfVersions(c *requester) {
 	c.check(c.b.PutBucketVersioning(c.Context(), c.bucket, types.BucketVersioningStatusEnabled))
 	for _, body := range []string{"1", "2", "3"} {

@@ -88,7 +88,7 @@ func TestExpiry(t *testing.T) {
 		want bool
 	}{
 		{log, "2026-12-03 23:59", false},
-		{log, "2026-12-04 00:00", true}, // the second day ends at the next midnight
+		{log, "2026-12-04 00:00", true}, // the two-day period is rounded up to the next midnight
 		{tagged, "2026-12-01 23:59", false},
 		{tagged, "2026-12-02 00:00", true},
 		{other, "2027-12-02 00:00", false},

@@ -45,7 +45,8 @@ func TestCheckPolicy(t *testing.T) {
 	}
 }
 
-// FuzzEnforceable checks that nothing is skipped in what is enforced for a policy that versitygw can parse.
+// FuzzEnforceable checks that, for any policy that versitygw can parse, enforceable returns only fully supported
+// statements.
 func FuzzEnforceable(f *testing.F) {
 	for statement := range statements {
 		f.Add([]byte(policyOf("photos", "{"+statement+"}")))

@@ -35,7 +35,7 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-// FuzzSchema checks that encoding/xml has nothing to skip in a document that passes.
+// FuzzSchema checks that a document that passes validation contains nothing that encoding/xml would ignore.
 func FuzzSchema(f *testing.F) {
 	for doc := range filterDocuments {
 		f.Add([]byte(doc))

@@ -39,7 +39,7 @@ type wire struct {
 	client  *http.Client // connects to the server, whatever the host
 	bucket  string
 	user    string
-	virtual bool // the bucket is in the host
+	virtual bool // the bucket name is part of the host name
 	presign bool
 }
 
@@ -50,7 +50,7 @@ type reply struct {
 	result string // the error code, or otherwise the status
 }
 
-// TestRequests runs tests over HTTP, each with a bucket of its own that has the object k, on one server.
+// TestRequests runs tests over HTTP, against one server. Each test has its own bucket, which contains the object k.
 func TestRequests(t *testing.T) {
 	base := serve(t)
 	for name, test := range map[string]func(*wire){
@@ -176,7 +176,7 @@ func (w *wire) intact() {
 
 func (w *wire) source(key string) string { return copySource + ": " + w.bucket + "/" + key }
 
-// post uploads a form with fields such as "key=a", signed with a policy that covers them unless the user is nobody.
+// post uploads a form with fields such as "key=a", signed with a policy that covers them unless the user is anonymous.
 // A field with the name file is sent without a file name, in the place of the usual file.
 func (w *wire) post(result string, fields ...string) {
 	w.Helper()
@@ -349,7 +349,7 @@ func testWriteConditions(w *wire) {
 	const future, past = "Thu, 01 Jan 2099 00:00:00 GMT", "Mon, 01 Jan 2001 00:00:00 GMT"
 	w.want("200", "PUT /from", "new")
 	head := w.send("HEAD /k", "").header
-	for _, from := range []string{"from", "k"} { // a copy onto itself takes another path
+	for _, from := range []string{"from", "k"} { // a copy onto itself takes a different code path
 		for _, h := range []string{"If-None-Match: *", `If-Match: "0123"`} {
 			w.want("PreconditionFailed", "PUT /k", "", w.source(from), "x-amz-metadata-directive: REPLACE", h)
 		}

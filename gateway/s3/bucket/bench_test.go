@@ -85,7 +85,7 @@ func BenchmarkList(b *testing.B) {
 		b.Fatal(err)
 	}
 	for began, first := time.Now(), len(bucket.Settings["filled"]); ; {
-		// The setting holds one byte per part, so that an interrupted run can be repeated.
+		// The setting gains one byte per completed part, so that an interrupted run can resume.
 		done := len(bucket.Settings["filled"])
 		if done == benchParts {
 			b.Logf("%d rows were written in %v", *objects/benchParts*(done-first), time.Since(began).Round(time.Millisecond))

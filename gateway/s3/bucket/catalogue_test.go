@@ -76,7 +76,7 @@ func testCatalogue(t *testing.T, a *Store) {
 	want(t, "a removed bucket", err, ErrNoBucket)
 	want(t, "creating a bucket after its removal", b.Create(ctx, Bucket{Name: "photos"}), nil)
 
-	// The other gateway must not use what it knew of a removed bucket.
+	// The other gateway must not use its cached state for a removed bucket.
 	want(t, "remove", a.Remove(ctx, "b"), nil)
 	_, err = b.Put(ctx, "b", Object{Key: "k"}, strings.NewReader("x"), Conditions{}, nil)
 	want(t, "put into a removed bucket", err, ErrNoBucket)

@@ -112,7 +112,7 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	return nil
 }
 
-// change sets an object's content in one of the ways that S3 offers.
+// change sets an object's content with one of the methods that S3 offers.
 func change(s *Store, key, text string) error {
 	ctx := context.Background()
 	if text == ErrNoKey.Error() {

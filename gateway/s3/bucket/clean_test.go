@@ -220,7 +220,7 @@ func testGarbage(t *testing.T, s *Store) {
 	want(t, "close", slow.Close(), nil)
 	waitClean(t, s)
 
-	// Finally, no run remains registered.
+	// Finally, no gateway incarnation remains registered.
 	want(t, "close", s.Close(), nil)
 	want(t, "set another format", pool.SetXattr(ctx, runsObject, attrFormat, []byte("2")), nil)
 	if _, err := Open(ctx, Config{Pool: pool}); err == nil || !strings.Contains(err.Error(), "newer release") {
@@ -239,8 +239,8 @@ func testGarbage(t *testing.T, s *Store) {
 	})
 }
 
-// testFull removes objects from a pool that has reached its quota. Their data must be removed at once, and puts must
-// fail at once.
+// testFull removes objects from a pool that has reached its quota. Their data must be removed immediately, and puts
+// must fail immediately.
 func testFull(t *testing.T, cluster *zephtest.Cluster) {
 	pool := cluster.Pool("full")
 	s := openFor(t, pool, time.Hour)

@@ -43,7 +43,7 @@ func TestCrashes(t *testing.T) {
 	waitClean(t, s)
 }
 
-// crashSteps are what a gateway does until it crashes, with the content that the object has afterwards.
+// crashSteps lists the operations that a gateway executes until it crashes, each with the object's resulting content.
 var crashSteps = []struct {
 	content string
 	do      func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error
@@ -123,7 +123,7 @@ func crashAt(t *testing.T, cluster *zephtest.Cluster, at int, key string) (answe
 type cutter struct {
 	messenger.Transport
 	mu    sync.Mutex
-	left  int // negative: writes do not count yet
+	left  int // writes left before the failure; negative until start is called
 	crash func()
 }
 

@@ -9,7 +9,8 @@ import (
 	"zeph/gateway/s3/index"
 )
 
-// TestPlaces checks that places put the newest version first, whether it has an ID or is the null version.
+// TestPlaces checks that the sort keys returned by place put the newest version first, whether it has an ID or is the
+// null version.
 func TestPlaces(t *testing.T) {
 	at := time.Date(2026, 12, 21, 1, 2, 3, 4, time.UTC)
 	places := []string{
@@ -26,7 +27,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestPlaceStays checks that a null version has the same place after its row was read again.
+// TestPlaceStays checks that a null version keeps its sort key (its place) when its index entry is read back.
 func TestPlaceStays(t *testing.T) {
 	o := Object{Modified: time.Now()}
 	value, err := json.Marshal(o)

@@ -205,7 +205,7 @@ func testSettings(t *testing.T, c *minio.Client, bucket string) {
 }
 
 // testChunks sends a body without a length, as minio-go does for empty objects. The server does not read all of it, so
-// it must not use the connection again.
+// it must not reuse the connection.
 func testChunks(t *testing.T, s server, bucket string) {
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, s.url+"/"+bucket+"/empty", io.MultiReader(strings.NewReader("x")))
 	check(t, err)

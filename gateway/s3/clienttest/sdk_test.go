@@ -16,8 +16,8 @@ import (
 	"zeph/gateway/s3/s3test"
 )
 
-// TestEveryOperation calls each operation of the SDK in go.mod, so that a newer SDK brings its new operations along.
-// Those that the docs do not list must fail with NotImplemented, and change nothing.
+// TestEveryOperation calls each operation of the SDK version in go.mod, so operations added by a newer SDK are covered
+// automatically. Operations that the docs do not list must fail with NotImplemented and change nothing.
 func TestEveryOperation(t *testing.T) {
 	s := start(t, s3test.OSDs(1))
 	c := s3.New(s3.Options{
@@ -45,7 +45,7 @@ func TestEveryOperation(t *testing.T) {
 	implemented, rejected := documentedOperations(t), 0
 	for method, call := range reflect.ValueOf(c).Methods() {
 		name := method.Name
-		if name == "Options" || name == "WriteGetObjectResponse" { // no operation; one for another host
+		if name == "Options" || name == "WriteGetObjectResponse" { // not an operation; sent to a different host
 			continue
 		}
 		if implemented[name] {

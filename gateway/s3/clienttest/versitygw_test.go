@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	runFlow()
 }
 
-// groups are the tests of the command versitygw test full-flow for a server with versions, except those that count
+// groups lists the tests that "versitygw test full-flow" runs on a server with versioning, except those that count
 // buckets.
 var groups = []func(*integration.TestState){
 	integration.TestAuthentication, integration.TestPresignedAuthentication, integration.TestCreateBucket, integration.TestHeadBucket,
@@ -53,9 +53,9 @@ var groups = []func(*integration.TestState){
 	integration.TestGatewayIAM, integration.TestServer,
 }
 
-// runFlow runs versitygw's tests in a few parallel flows, because some of them wait for seconds. Its own command runs
-// either one or a hundred at a time, and a hundred is too many for a busy machine, since a request times out after
-// 10 s.
+// runFlow runs versitygw's tests in a few parallel flows, because some of them wait for seconds. The versitygw command
+// runs either one test or a hundred at a time. A hundred would overload a busy machine, and requests time out after 10
+// s.
 func runFlow() {
 	state := integration.NewTestState(context.Background(), integration.NewS3Conf(
 		integration.WithEndpoint(os.Getenv("URL")), integration.WithRegion(os.Getenv("AWS_DEFAULT_REGION")),
@@ -82,7 +82,7 @@ var different string
 
 var verdict = regexp.MustCompile(`(PASS|FAIL) \x1b\[0m(\w+)(.*)`)
 
-// TestVersitygw runs the tests of the command versitygw test full-flow.
+// TestVersitygw runs the tests of "versitygw test full-flow".
 func TestVersitygw(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "runs versitygw's own suite")

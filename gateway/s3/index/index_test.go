@@ -19,7 +19,7 @@ import (
 
 const kind = 'c'
 
-// TestIndex runs all tests on one cluster, because it takes a second to start.
+// TestIndex runs all tests on one cluster, because a cluster takes a second to start.
 func TestIndex(t *testing.T) {
 	all := zephtest.Start(t, 1, 1).Pool("s3")
 	for name, test := range map[string]func(*testing.T, client.Pool){
@@ -123,7 +123,7 @@ func testScan(t *testing.T, pool client.Pool) {
 	}
 }
 
-// testRows checks what a change sees of the rows: those in the cluster, and its own writes.
+// testRows checks that a change sees both the entries stored in the cluster and its own writes.
 func testRows(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	sub := strings.Repeat("s", MaxSub)
@@ -190,8 +190,7 @@ func (c *counting) Apply(ctx context.Context, name string, w *client.Write) (cli
 	return c.pool.Apply(ctx, name, w)
 }
 
-// testMany queues changes while a read is in flight. They must go to the cluster in a few writes, although many are
-// large.
+// testMany queues changes while a read is in flight. They must be batched into a few writes, although many are large.
 func testMany(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	h := &held{x.pool, make(chan struct{})}
@@ -277,18 +276,18 @@ func testLeave(t *testing.T, pool client.Pool) {
 // faulty is a pool whose writes often get no reply.
 type faulty struct {
 	pool
-	late *sync.WaitGroup // writes that happen after their callers have an error
+	late *sync.WaitGroup // writes that are applied after their callers have received an error
 }
 
 func (f *faulty) Apply(ctx context.Context, name string, w *client.Write) (client.Version, error) {
 	unknown := fmt.Errorf("test: %w", client.ErrUnknown)
 	switch rand.N(6) {
-	case 0: // it happens
+	case 0: // the write is applied
 		f.pool.Apply(ctx, name, w)
 		return client.Version{}, unknown
-	case 1: // it does not happen
+	case 1: // the write is lost
 		return client.Version{}, unknown
-	case 2: // it happens later, if its conditions are still met
+	case 2: // the write is applied later, if its conditions still hold
 		f.late.Go(func() {
 			time.Sleep(rand.N(5 * time.Millisecond))
 			f.pool.Apply(ctx, name, w)
@@ -352,7 +351,7 @@ func remove(t *testing.T, x *Index, unless ...byte) error {
 	return x.Remove(t.Context(), name)
 }
 
-// testRemove checks that an index with rows stays, and that a removed one rejects changes.
+// testRemove checks that a non-empty index cannot be removed, and that a removed index rejects changes.
 func testRemove(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 3)
 	ctx := t.Context()
@@ -400,7 +399,7 @@ func testRemove(t *testing.T, pool client.Pool) {
 	if err := x.Remove(ctx, name); err != nil {
 		t.Fatal(err)
 	}
-	mustChange(t, x, "a", set("v")) // the late removal of the last index must not remove the new one
+	mustChange(t, x, "a", set("v")) // a delayed removal of the old index must not remove the new one
 }
 
 // testRace adds a row and removes the index concurrently from different gateways. Exactly one of the two must succeed.

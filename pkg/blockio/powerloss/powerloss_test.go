@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestLeave checks that a power failure keeps what was synced, and any part of the rest.
+// TestLeave checks that a power failure preserves all synced writes and an arbitrary subset of the unsynced ones.
 func TestLeave(t *testing.T) {
 	dir := t.TempDir()
 	r := New(dir)

@@ -90,7 +90,7 @@ func TestFlappingLink(t *testing.T) {
 	}
 }
 
-// TestPlanAcceptsLabels checks that both names of a kind give the same plan, and one that runStrikes can execute.
+// TestPlanAcceptsLabels checks that both names of a fault kind give the same plan, and one that runStrikes can execute.
 func TestPlanAcceptsLabels(t *testing.T) {
 	t.Parallel()
 	plan := func(kind string) []strike {

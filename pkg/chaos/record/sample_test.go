@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Health is ok only if a leader has reports from all OSDs and finds no problem in them.
+// Health is ok only if the leading monitor has reports from all OSDs and finds no problem in them.
 func TestHealthIsOK(t *testing.T) {
 	ok := scenario.Condition{Of: "health", Is: "ok"}
 	for _, test := range []struct {

@@ -110,8 +110,8 @@ func TestBridgeRules(t *testing.T) {
 	}
 }
 
-// If the engine wrongly counts endpoints in an empty network, removeNetworks keeps the network and reports it. A
-// network that is in use is an error.
+// If the engine wrongly counts endpoints in an empty network, removeNetworks leaves the network in place and reports
+// it. A network that is in use is an error.
 func TestEmptyNetworksCanStay(t *testing.T) {
 	dir := t.TempDir()
 	engine := `#!/bin/sh

@@ -221,7 +221,7 @@ func TestNoFaultsDoNotCount(t *testing.T) {
 		void  int
 	}{
 		{[]record.Mark{{What: "say", Step: 1}, end, {What: "say"}}, 1},
-		{[]record.Mark{{What: "say"}, end}, 0}, // such as an OSD that was taken out
+		{[]record.Mark{{What: "say"}, end}, 0}, // the fault was an operator command, such as marking an OSD out
 		{[]record.Mark{{What: "do"}, end}, 0},
 	} {
 		r := &run{Scenario: &scenario.Scenario{Faults: []scenario.Fault{{Kind: "out"}}}, Marks: c.marks}
@@ -327,9 +327,9 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 		Facts: record.Facts{FaultsEnd: 20 * s, Beside: map[string]string{"r0": "osd.1"}},
 		Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "cut", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}},
 		Ops: []record.Op{
-			// After the partition.
+			// These operations start after the partition.
 			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s},
-			// Slow without a fault.
+			// These operations are slow although no fault is active.
 			{Client: "w0.1.0", Begin: 4*s + s/2, End: 7*s + s/2}, {Client: "w0.1.0", Begin: 10 * s, End: 10*s + delayThreshold},
 		},
 	}
@@ -340,7 +340,7 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 	}
 }
 
-// An operation that times out was not served. The time of the timeout depends only on the client.
+// An operation that times out does not count as served, because the time at which it ends depends only on the client.
 func TestTimeoutIsNoAnswer(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -370,8 +370,8 @@ func TestTimeoutIsNoAnswer(t *testing.T) {
 	}
 }
 
-// Availability claims use PG states, not client waits. If the states were polled too rarely to check a claim, the run
-// is inconclusive.
+// A scenario's availability expectations are checked against PG states, not against client wait times. If the states
+// were polled too rarely to check an expectation, the run is inconclusive.
 func TestClaimsUsePGStates(t *testing.T) {
 	t.Parallel()
 	s := time.Second

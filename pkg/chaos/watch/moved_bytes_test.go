@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// The test follows one PG: osd.2 is away while an object is written, then osd.3 permanently replaces osd.1.
+// The test follows one PG: osd.2 is down while an object is written, then osd.3 permanently replaces osd.1.
 func TestMovedBytes(t *testing.T) {
 	var m movedBytes
 	second := 0
@@ -58,7 +58,7 @@ func TestMovedBytes(t *testing.T) {
 	}
 }
 
-// A PG moves, splits, and its child moves at once. Both moves count for the child's objects.
+// A PG moves, splits, and its child moves immediately. Both moves count for the child's objects.
 func TestMovedBytesAcrossSplit(t *testing.T) {
 	t.Parallel()
 	var m movedBytes

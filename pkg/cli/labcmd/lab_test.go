@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/cli/app"
 )
 
-// TestLabOfTheClusterFile checks that lab commands use the lab of the cluster file that other commands would use.
+// TestLabOfTheClusterFile checks that lab commands select the lab whose cluster file the other commands would use.
 func TestLabOfTheClusterFile(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // no lab is running
 	t.Setenv("XDG_STATE_HOME", t.TempDir())

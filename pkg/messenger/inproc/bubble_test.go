@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A process can use messengers inside and outside of synctest bubbles in turn, because nothing that was made in a
-// bubble is reused outside of it, or the other way round.
+// A process can alternate between messengers inside and outside synctest bubbles, because nothing created on one side
+// of a bubble is reused on the other.
 func TestCallsInAndOutOfBubbles(t *testing.T) {
 	call := func(t *testing.T) {
 		n := New()

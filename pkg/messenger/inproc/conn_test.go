@@ -76,7 +76,7 @@ func TestHandshakeEnds(t *testing.T) {
 	}
 }
 
-// If a peer does its handshake, writes and closes at once, everything that it wrote can still be read.
+// If a peer completes its handshake, writes and immediately closes, everything that it wrote can still be read.
 func TestHandshakeWithAPeerThatLeft(t *testing.T) {
 	t.Parallel()
 	near, far := connect("inproc://x", 1, messenger.Dealer, messenger.Router)

@@ -52,14 +52,14 @@ func ask(l *messenger.Link, bulk int, patience time.Duration) chan outcome {
 	return ended
 }
 
-// A call continues past its timeout while the peer reports that it is still working on it, up to its Patience.
+// A call continues past its timeout while the peer reports that it is still working on it, up to the call's Patience.
 func TestCallsWaitWhileThePeerWorks(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		assures  bool
 		patience time.Duration
 		takes    time.Duration
-		late     time.Duration // 0 means that it gets a reply
+		late     time.Duration // 0 if the call gets a reply
 	}{
 		{"assured", true, time.Minute, 20 * time.Second, 0},
 		{"not assured", false, time.Minute, 20 * time.Second, 5 * time.Second},

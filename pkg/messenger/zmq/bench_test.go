@@ -49,7 +49,7 @@ func stream(b *testing.B, from, to messenger.Conn, bufs [][]byte) {
 	}
 }
 
-// writeAll writes all of bufs. It changes rest, which must have the same length.
+// writeAll writes all of bufs. The slice rest is scratch space and must be as long as bufs.
 func writeAll(c messenger.Conn, rest, bufs [][]byte) error {
 	rest = rest[:copy(rest, bufs)]
 	for len(rest) > 0 {

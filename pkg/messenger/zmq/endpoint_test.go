@@ -107,7 +107,7 @@ func TestDialTimeout(t *testing.T) {
 	}
 }
 
-// Every kind of endpoint can be dialled as the listener names it.
+// Every kind of endpoint can be dialled at the address that the listener reports.
 func TestEndpoints(t *testing.T) {
 	tests := []struct{ endpoint, remote string }{
 		{"tcp://127.0.0.1:0", "tcp://127.0.0.1:"},

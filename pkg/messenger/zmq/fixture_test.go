@@ -53,7 +53,7 @@ func dial(t testing.TB, s Settings, endpoint string, p messenger.Pattern) messen
 	return c
 }
 
-// handshakes does the handshakes of all connections at the same time.
+// handshakes runs the handshakes of all connections concurrently.
 func handshakes(t testing.TB, conns ...messenger.Conn) {
 	t.Helper()
 	errs := make(chan error)

@@ -211,8 +211,8 @@ func TestHandshakeOnce(t *testing.T) {
 	}
 }
 
-// handshakeWithin does a handshake with a deadline after d. If the machine is too slow for that, it tries
-// again with a longer one.
+// handshakeWithin runs a handshake with timeout d. If the machine is too slow for that, it retries with a longer
+// timeout.
 func handshakeWithin(t *testing.T, d time.Duration) (net.Conn, messenger.Conn, time.Time) {
 	t.Helper()
 	nc, router := dialRaw(t)
@@ -274,7 +274,7 @@ func TestHandshakeAfterClose(t *testing.T) {
 	}
 }
 
-// Each of our socket types accepts only the types of ZMTP that match it.
+// Each of our socket types accepts only the matching ZMTP socket types.
 func TestSocketTypes(t *testing.T) {
 	welcome := []string{
 		"DEALER ROUTER", "ROUTER DEALER", "SUB PUB", "SUB XPUB", "PUB SUB", "PUB XSUB", "PUSH PULL", "PULL PUSH",

@@ -176,7 +176,7 @@ func (raw *rawClient) flood(n int, next func() []byte) (ended <-chan struct{}) {
 	return done
 }
 
-// rawStats returns the numbers of the only session with a rawClient.
+// rawStats returns the statistics of the daemon's only session with a rawClient.
 func (s *target) rawStats() messenger.LinkStats {
 	for _, l := range s.sessions(rawName) {
 		return l

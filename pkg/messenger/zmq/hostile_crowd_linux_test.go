@@ -23,8 +23,8 @@ func openDescriptors(t testing.TB) int {
 	return len(entries)
 }
 
-// A thousand connections send nothing. The oldest of them are closed. Honest clients from the same address
-// keep their sessions, and new ones get in.
+// A thousand connections send nothing. The oldest of them are closed. Honest clients from the same address keep their
+// sessions, and new clients can connect.
 func TestHostileSilentCrowd(t *testing.T) {
 	const n, most = 1000, 256
 	s := startTarget(t, messenger.Limits{Hello: 10 * maxWait, Strangers: most})
@@ -62,8 +62,8 @@ func TestHostileIdleCrowd(t *testing.T) {
 	})
 }
 
-// Hundreds of honest clients connect at the same time, and the daemon accepts only a few at a time. Between
-// them are connections that send nothing. Each client is served by its first connection.
+// Hundreds of honest clients connect at the same time, and the daemon accepts only a few at a time. Silent connections
+// are mixed in. Each client must succeed on its first connection.
 func TestCrowd(t *testing.T) {
 	const clients, mute, most = 300, 100, 16
 	s := startTarget(t, messenger.Limits{Hello: 10 * maxWait, Strangers: most})
@@ -121,7 +121,7 @@ func TestHostileIdleSessions(t *testing.T) {
 func TestHostileConnectAndClose(t *testing.T) {
 	const n = 1000
 	s := startTarget(t, messenger.Limits{Hello: 10 * maxWait})
-	s.connectAndClose(t, 10) // this also allocates what exists once in a process
+	s.connectAndClose(t, 10) // warm up, so that one-time allocations are not counted
 	before, goroutines, open := heap(), runtime.NumGoroutine(), openDescriptors(t)
 	s.whileServing(func() { s.connectAndClose(t, n) })
 	waitFor(t, "the goroutines have ended", func() bool { return runtime.NumGoroutine() <= goroutines })
@@ -129,7 +129,7 @@ func TestHostileConnectAndClose(t *testing.T) {
 	waitFor(t, "the memory is free", func() bool { return heap() < before+1<<20 })
 }
 
-// connectAndClose makes n connections, lets each get to a certain stage, and closes them.
+// connectAndClose makes n connections, advances each to some stage of the handshake, and closes them.
 func (s *target) connectAndClose(t *testing.T, n int) {
 	t.Run("visits", func(t *testing.T) { // the end of this subtest closes the clients' ends
 		for k := range n {

@@ -156,7 +156,7 @@ func TestHostileDaemonBeforeSession(t *testing.T) {
 	})
 }
 
-// A daemon that breaks the protocol within a session loses this session. The open call ends.
+// A daemon that breaks the protocol within a session loses that session, and the pending call fails.
 func TestHostileDaemonInSession(t *testing.T) {
 	t.Parallel()
 	answer := func(raw *rawClient) wire.Header {

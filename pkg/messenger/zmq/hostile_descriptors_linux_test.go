@@ -17,11 +17,11 @@ import (
 // fewDescriptorsVar makes this test binary the daemon of TestHostileDescriptors.
 const fewDescriptorsVar = "ZEPH_TEST_FEW_DESCRIPTORS"
 
-// spareDescriptors is the number of descriptors that the daemon can open in addition.
+// spareDescriptors is the number of additional descriptors that the daemon may open.
 const spareDescriptors = 30
 
-// Sessions use all descriptors of a daemon. The daemon keeps serving them, and accepts new connections when there are
-// descriptors again. It runs in its own process, because the limit applies to a process.
+// Sessions exhaust a daemon's file descriptors. The daemon keeps serving them, and accepts new connections once
+// descriptors are free again. It runs in its own process, because the limit applies per process.
 func TestHostileDescriptors(t *testing.T) {
 	if os.Getenv(fewDescriptorsVar) != "" {
 		fewDescriptors(t)
@@ -112,7 +112,7 @@ func fewDescriptors(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
-	limit.Cur = uint64(openDescriptors(t) - 1 + spareDescriptors) // counting has used one
+	limit.Cur = uint64(openDescriptors(t) - 1 + spareDescriptors) // minus the one used for counting
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}

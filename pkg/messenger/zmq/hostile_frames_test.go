@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// smallData returns limits with the given longest message for class data.
+// smallData returns limits with the given maximum message size for class data.
 func smallData(longest int) messenger.Limits {
 	var l messenger.Limits
 	l.Class[wire.Data].Message = longest
@@ -54,7 +54,7 @@ func TestHostileFrameLengths(t *testing.T) {
 			raw.wantClosed()
 		})
 	}
-	s.whileServing(func() { // a message of exactly the longest length is allowed
+	s.whileServing(func() { // a message of exactly the maximum size is allowed
 		raw := s.dialRaw("data").openSession()
 		bulk := bulkOf(longest-wire.HeaderSize-len(echoAsk("max")), 3)
 		_ = raw.write(raw.echo("max", bulk))
@@ -106,7 +106,7 @@ func TestHostileFrames(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// more sets the flag that says that another frame follows.
+// more sets the flag indicating that another frame follows.
 func more(frame []byte) []byte {
 	frame[0] |= zmtpMore
 	return frame
@@ -160,7 +160,7 @@ func TestHostileHalfAFrameThenSilence(t *testing.T) {
 			raw.wantClosed()
 		}
 	})
-	// halves built messages with quiet but did not send them, so restart the numbering after the hello.
+	// halves used up sequence numbers of quiet without sending anything, so reset them to their values after the hello.
 	quiet.counter, quiet.request = 1, 1
 	quiet.wantEcho()
 	quiet.close()

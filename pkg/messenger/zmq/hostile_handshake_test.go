@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/messenger/zmq"
 )
 
-// stages returns what a peer can send before it stops, without opening a session.
+// stages returns the incomplete sequences that a peer can send without opening a session.
 func stages(raw *rawClient) map[string][]byte {
 	greeting, ready, hello := zmtpGreeting(), raw.ready(), raw.hello()
 	all := func(parts ...[]byte) []byte { return slices.Concat(parts...) }
@@ -107,7 +107,7 @@ func TestHostileSlowHello(t *testing.T) {
 	})
 }
 
-// PINGs before the hello do not extend the time for it.
+// PINGs before the hello do not extend the hello timeout.
 func TestHostilePingsBeforeHello(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Hello: 200 * time.Millisecond})

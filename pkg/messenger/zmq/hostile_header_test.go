@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// badMessage describes what is wrong with a message that is valid otherwise.
+// badMessage describes one defect in an otherwise valid message.
 type badMessage struct {
 	header        func(*wire.Header)
 	raw           func([]byte) // changes the encoded header, including the lengths
@@ -63,8 +63,8 @@ var badMessages = map[string]badMessage{
 	"an unknown field":        {header: func(h *wire.Header) { h.Flags = wire.MustUnderstand }, want: wire.UnknownField, sessionGoesOn: true},
 }
 
-// The error names what is wrong with a message. If the header does not fit the session, the session ends. If only the
-// request is invalid, the session continues.
+// The error names what is wrong with a message. If the header is inconsistent with the session, the session ends. If
+// only the request is invalid, the session continues.
 func TestHostileHeaders(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	s.whileServing(func() {

@@ -50,7 +50,7 @@ func connectHonest(t testing.TB, daemon *messenger.Messenger, gid wire.GID) *hon
 	return c
 }
 
-// minCalls is the smallest number of calls that work makes.
+// minCalls is the smallest number of calls that the work method makes.
 const minCalls = 20
 
 // work makes calls until stop is closed.

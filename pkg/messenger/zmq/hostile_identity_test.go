@@ -70,7 +70,8 @@ func wantOwnAnswers(s *target, a, b *rawClient) {
 	b.wantEcho()
 }
 
-// A new session of the same incarnation and class replaces the earlier one, and gets none of its replies.
+// A new session of the same incarnation and class replaces the earlier one, and receives none of the earlier session's
+// replies.
 func TestReplacedSession(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	s.whileServing(func() {

@@ -15,18 +15,18 @@ const memoryLimit = 128 << 20
 // eighth is the bulk of a message that needs an eighth of memoryLimit.
 const eighth = memoryLimit/8 - wire.HeaderSize
 
-// memoryLimits returns limits with memoryLimit and the default for the longest message.
+// memoryLimits returns limits with memoryLimit and the default maximum message size.
 func memoryLimits(stall time.Duration) messenger.Limits {
 	l := messenger.Limits{Stall: stall}
 	l.Class[wire.Data].Receive = memoryLimit
 	return l
 }
 
-// unpoisoned switches off the overwriting of released memory, which would take most of the test's time.
+// unpoisoned disables the overwriting of released memory, which would take most of the test's time.
 func unpoisoned(cfg *messenger.Config) { cfg.Poison = false }
 
-// Many peers send the start of a long message, and so use all the memory of the class. The honest client still gets
-// some, and the others are disconnected.
+// Many peers send the start of a long message, and so use all the memory of the class. The honest client must still get
+// memory, and the other peers are disconnected.
 func TestHostileHalfMessages(t *testing.T) {
 	const n = 200
 	s := startTarget(t, memoryLimits(time.Second), unpoisoned)
@@ -34,7 +34,7 @@ func TestHostileHalfMessages(t *testing.T) {
 	for k := range n {
 		raw := s.dialRaw("data").openSession()
 		head, sent := halfFrame(raw.next(wire.TypeEcho), eighth, 0), half
-		if k%10 != 0 { // only some must really send the rest, because memory is reserved for the whole message
+		if k%10 != 0 { // most send only a little, because memory is reserved for the whole message anyway
 			sent = half[:256<<10]
 		}
 		go func() { _ = raw.write(head, sent) }()
@@ -57,7 +57,7 @@ func TestHostileHalfMessages(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Peers cannot keep the memory by sending just enough to count as alive.
+// Peers cannot hold on to memory by sending just enough to count as alive.
 func TestHostileSlowMessages(t *testing.T) {
 	const n = 10 // two of them must wait for memory
 	s := startTarget(t, memoryLimits(500*time.Millisecond), unpoisoned)
@@ -92,7 +92,7 @@ func (raw *rawClient) writeSlowly(b []byte, stop <-chan struct{}) {
 	}
 }
 
-// Credits, and replies without a request, do not count like requests. Even so, they must not take more memory.
+// Credits and unsolicited replies are accounted differently from requests, but they must not use more memory.
 func TestHostileHalfAnswersAndCredits(t *testing.T) {
 	const n = 24
 	for name, change := range map[string]func(*wire.Header){

@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// rawClient is a plain TCP connection to an endpoint of the daemon. Its methods follow the protocol as far as
-// a test needs, and can break it.
+// rawClient is a plain TCP connection to an endpoint of the daemon. Its methods implement as much of the protocol as
+// the tests need, and can violate it.
 type rawClient struct {
 	t        testing.TB
 	conn     *net.TCPConn
@@ -46,7 +46,7 @@ const (
 	zmtpCommand = 4
 )
 
-// partnerOf has the socket type that each endpoint expects.
+// partnerOf maps each endpoint to the peer socket type that it expects.
 var partnerOf = map[string]string{"control": "DEALER", "data": "DEALER", "hints": "SUB", "reports": "PUSH"}
 
 // dialRaw connects to an endpoint, and sends nothing.
@@ -70,10 +70,10 @@ func dialRawAt(t testing.TB, address, endpoint string) *rawClient {
 	return raw
 }
 
-// setDeadline limits the time for everything that follows.
+// setDeadline sets the deadline for all further I/O.
 func (raw *rawClient) setDeadline() { _ = raw.conn.SetDeadline(time.Now().Add(maxWait)) }
 
-// close closes the connection at once, so that the kernel keeps nothing of it.
+// close closes the connection immediately, so that the kernel keeps no state for it.
 func (raw *rawClient) close() {
 	_ = raw.conn.SetLinger(0)
 	_ = raw.conn.Close()

@@ -10,8 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// openReports returns a client with a session of class control, and a connection for reports that names this
-// session.
+// openReports returns a client with a control session, and a connection for reports that names this session.
 func (s *target) openReports() (control, reports *rawClient) {
 	s.t.Helper()
 	control = s.dialRaw("control").openSession()
@@ -42,7 +41,7 @@ func (s *target) wantReport(raw *rawClient) {
 	}
 }
 
-// Reports without a session are dropped, and their connection is closed like a stranger's.
+// Reports without a session are dropped, and their connection is closed like any other connection without a session.
 func TestHostileReportsWithoutSession(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Hello: 300 * time.Millisecond})
@@ -90,7 +89,7 @@ func TestHostileReports(t *testing.T) {
 		for name, change := range forged {
 			before := s.m.Stats().ReportsUnheard
 			_ = reports.write(reports.report(name, change))
-			reports.counter += 2 // the next counter must be higher in any case
+			reports.counter += 2 // stay above any counter that a forged report has used
 			s.wantReport(reports)
 			if n := s.m.Stats().ReportsUnheard - before; n != 1 {
 				t.Errorf("%s: %d reports were dropped", name, n)

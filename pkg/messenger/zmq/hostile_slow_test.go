@@ -22,7 +22,7 @@ func smallLimits(stall time.Duration) messenger.Limits {
 func heap() int64 {
 	var m runtime.MemStats
 	runtime.GC()
-	runtime.GC() // twice, because a sync.Pool keeps its content for one collection
+	runtime.GC() // twice, because a sync.Pool keeps its contents for one GC cycle
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }
@@ -41,7 +41,7 @@ func (raw *rawClient) requestWithoutReading(size int) {
 	}()
 }
 
-// withSmallBuffer makes the kernel's buffer small for what the client does not read.
+// withSmallBuffer shrinks the kernel's receive buffer for the client's connection.
 func (raw *rawClient) withSmallBuffer() *rawClient {
 	_ = raw.conn.SetReadBuffer(4 << 10)
 	return raw
@@ -91,7 +91,7 @@ func (s *target) connect(gid wire.GID) *honestClient {
 	return connectHonest(s.t, s.m, gid)
 }
 
-// A peer that does not read is disconnected after a time, and leaves nothing behind.
+// A peer that does not read is disconnected after a timeout, and leaves nothing behind.
 func TestHostileNeverReadsIsCut(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, smallLimits(300*time.Millisecond))
@@ -154,7 +154,7 @@ func TestHostileReadsByteByByte(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Peers that grant no credit keep their replies waiting. They are disconnected only when these replies fill the queue
+// Replies to peers that grant no credit stay queued. Those peers are disconnected only when the replies fill the queue
 // of the class.
 func TestHostileNoCreditForAnswers(t *testing.T) {
 	const n = 12
@@ -164,7 +164,7 @@ func TestHostileNoCreditForAnswers(t *testing.T) {
 		raw := s.dialRaw("data")
 		raw.window = 1
 		raw.openSession()
-		go func() { // this does not fill its own queue
+		go func() { // too few replies to fill this session's own queue
 			for range 35 {
 				_ = raw.write(raw.ask(100 << 10))
 			}
@@ -179,8 +179,8 @@ func TestHostileNoCreditForAnswers(t *testing.T) {
 	s.wantWithinLimits(n, limits.Class[wire.Data])
 }
 
-// Peers that grant no credit keep replies waiting, and these refer to the memory of the requests. So received bytes are
-// held, too.
+// Replies to peers that grant no credit stay queued. Echo replies reference the buffers of their requests, so receive
+// memory is held as well.
 func TestHostileNoCreditForEchoes(t *testing.T) {
 	const n = 12
 	limits := smallLimits(10 * maxWait)

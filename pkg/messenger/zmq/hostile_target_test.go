@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// target is a daemon under attack, with an honest client that it must serve all the time.
+// target is a daemon under attack, with an honest client that it must serve throughout.
 type target struct {
 	t      testing.TB
 	m      *messenger.Messenger
@@ -44,7 +44,7 @@ func startTarget(t testing.TB, limits messenger.Limits, change ...func(*messenge
 	s := &target{t: t}
 	cfg := messenger.Config{
 		Entity: entityNamed(t, daemonName), GID: daemonGID, FSID: clusterID,
-		// Limits alone decide when a peer is disconnected.
+		// The TCP timeout is long, so that only the messenger's Limits disconnect peers.
 		Transport: zmq.New(zmq.Settings{Unacknowledged: 10 * maxWait}),
 		Listen: map[string]string{
 			"control": "tcp://127.0.0.1:0", "data": "tcp://127.0.0.1:0",
@@ -62,7 +62,7 @@ func startTarget(t testing.TB, limits messenger.Limits, change ...func(*messenge
 	t.Cleanup(func() { _ = s.m.Close(context.Background()) })
 	t.Cleanup(s.answerHeld)
 	s.client = connectHonest(t, s.m, 1)
-	if err := s.client.call(0); err != nil { // so the daemon has counted the session
+	if err := s.client.call(0); err != nil { // ensures that the daemon has counted the session
 		t.Fatal(err)
 	}
 	return s

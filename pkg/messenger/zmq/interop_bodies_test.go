@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// validBodies use everything that a body may contain.
+// validBodies cover everything that a body may contain.
 var validBodies = []any{
 	&wire.Hello{Class: wire.Bulk, FSID: osdmap.UUID{1, 2, 3}, Features: 1 << 63, Max: 1 << 20, Window: 1 << 32, To: "osd.3", ToGID: 1<<64 - 1, Software: "zéph 1.0"},
 	&wire.Welcome{Session: wire.SessionID{9}, Max: 23, Window: 24, Replies: 65536},

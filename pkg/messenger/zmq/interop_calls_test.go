@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// bulks are sizes of bulk. Some are at the limit between lengths of one byte and of eight, for the bulk and
-// for the frame, which has 133 bytes more.
+// bulks lists the bulk sizes to test. Some lie at the boundary between one-byte and eight-byte ZMTP lengths, either for
+// the bulk itself or for its frame, which is 133 bytes longer.
 var bulks = []int{0, 1, 255 - 133, 256 - 133, 255, 256, 4 << 10, 1 << 20, 5 << 20, 16 << 20}
 
 // eachScheme runs a test with each kind of endpoint and each foreign implementation.
@@ -76,14 +76,14 @@ func TestForeignRouter(t *testing.T) {
 	})
 }
 
-// These calls fit into our queue of class control (16 MiB). They exceed our window (8 MiB) and that of the
-// foreign implementations (4 MiB).
+// These calls fit into our control queue (16 MiB). They exceed our window (8 MiB) and the foreign implementations'
+// window (4 MiB).
 const (
 	atOnce = 30
 	each   = 500_000
 )
 
-// A foreign DEALER must wait for our credit, and our replies for its credit.
+// A foreign DEALER must wait for our credit, and our replies must wait for its credit.
 func TestCreditForForeigners(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"control": "tcp://127.0.0.1:0"})
@@ -96,7 +96,7 @@ func TestCreditForForeigners(t *testing.T) {
 	})
 }
 
-// Our calls wait for the credit of a foreign ROUTER, and its replies for ours.
+// Our calls wait for the credit of a foreign ROUTER, and its replies wait for our credit.
 func TestCreditOfForeigners(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := start(t, "bind", "mon.a", 7, settings{"control": "tcp://127.0.0.1:0"})
@@ -118,8 +118,8 @@ func TestCreditOfForeigners(t *testing.T) {
 	})
 }
 
-// An empty frame ends the session of a foreign DEALER and disturbs no other. The DEALER connects again and
-// opens a new session. libzmq does this by itself.
+// An empty frame ends the session of a foreign DEALER and affects no other session. The DEALER reconnects, which libzmq
+// does automatically, and opens a new session.
 func TestForeignPeerSendsEmptyFrame(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := startZeph(t, "osd.1", 7, map[string]string{"data": "tcp://127.0.0.1:0"})

@@ -11,7 +11,7 @@ import (
 // eventually is the timeout of every wait in a test.
 const eventually = 20 * time.Second
 
-// eventLog is what happened at one side, in order and with a line for each event.
+// eventLog records the events on one side in order, one line per event.
 type eventLog struct {
 	mu      sync.Mutex
 	lines   []string

@@ -29,7 +29,7 @@ func (f *foreignPeer) do(t testing.TB, format string, args ...any) {
 	}
 }
 
-// settings map the names of endpoints to addresses. They also have options.
+// settings map the names of endpoints to addresses. They may also hold options.
 type settings map[string]string
 
 // starter starts a foreign peer. The role is bind for a daemon, or connect for a client.

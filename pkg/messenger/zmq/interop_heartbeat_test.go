@@ -12,14 +12,14 @@ const (
 	pong = "\x04PONG"
 
 	everyTenth = "100" // interval of libzmq's PINGs in ms; it closes the connection after three times that
-	idle       = 12    // number of PINGs that take more than a second
+	idle       = 12    // this many PINGs span more than a second
 )
 
 var allEndpoints = map[string]string{
 	"control": "tcp://127.0.0.1:0", "data": "tcp://127.0.0.1:0", "hints": "tcp://127.0.0.1:0", "reports": "tcp://127.0.0.1:0",
 }
 
-// A libzmq that sends PINGs stays connected to all our endpoints while nothing else is sent.
+// A libzmq peer that sends PINGs stays connected to all our endpoints while nothing else is sent.
 func TestHeartbeatsOfDialler(t *testing.T) {
 	t.Parallel()
 	retry(t, func(t testing.TB) *foreignPeer {
@@ -45,7 +45,7 @@ func TestHeartbeatsOfDialler(t *testing.T) {
 	})
 }
 
-// A libzmq that sends PINGs also stays connected if we have dialled.
+// A libzmq peer that sends PINGs also stays connected when we are the dialling side.
 func TestHeartbeatsOfListener(t *testing.T) {
 	t.Parallel()
 	retry(t, func(t testing.TB) *foreignPeer {
@@ -58,7 +58,7 @@ func TestHeartbeatsOfListener(t *testing.T) {
 		to := messenger.Peer{Entity: named(t, "mon.a"), GID: 7, Addrs: addrs}
 		client := startZeph(t, "osd.3", 9, nil)
 		link := client.Link(to, wire.Data)
-		// This must not end before the test knows which connections were closed.
+		// The subscription must stay open until the test has checked which connections were closed.
 		t.Cleanup(client.Subscribe(to, wire.TypeNote).Close)
 		daemon.repeatUntil(t, "report", func() { client.report(t, to, "first") })
 		taps.waitForHeartbeats(t, endpoint, dialler)
@@ -77,7 +77,7 @@ func TestHeartbeatsOfListener(t *testing.T) {
 }
 
 // retry runs a test again if libzmq has closed a connection. On a busy machine our replies can take longer than three
-// of its PINGs. If we sent no replies, every attempt would fail.
+// PING intervals. If we sent no replies, every attempt would fail.
 func retry(t *testing.T, test func(t testing.TB) *foreignPeer) {
 	const tries = 5
 	for range tries {

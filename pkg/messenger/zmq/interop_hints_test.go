@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// wantInOrder waits for n lines that start with the given text and end with the numbers from 0 on.
+// wantInOrder waits for n lines that start with the given text and end with consecutive numbers from 0.
 func (l *eventLog) wantInOrder(t testing.TB, begin string, n int) {
 	t.Helper()
 	for i := range n {
@@ -77,8 +77,8 @@ func (p *zephPeer) publish(t testing.TB, typ wire.Type, text string) {
 	}
 }
 
-// We send only hints that a SUB has subscribed to. When libzmq thinks that we speak ZMTP 3.1, it subscribes
-// by commands instead of messages.
+// We send only hints that a SUB has subscribed to. If our greeting announces ZMTP 3.1, libzmq subscribes with commands
+// instead of messages.
 func TestSubscriptionsAsMessagesAndCommands(t *testing.T) {
 	const subscribe, cancel = "\x09SUBSCRIBE", "\x06CANCEL"
 	for _, newer := range []bool{false, true} {

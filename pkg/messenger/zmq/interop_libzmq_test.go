@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// libzmqReceives has the text that libzmq receives and prints in each dialogue.
+// libzmqReceives holds the text that libzmq receives and prints in each dialogue.
 var libzmqReceives = map[string]string{
 	"ROUTER": "ping", "DEALER": "pong", "SUB": "news", "XSUB": "news", "PULL": "news",
 }
@@ -57,7 +57,7 @@ func TestLibzmqREQIsRefused(t *testing.T) {
 	peer.finish(t, "")
 }
 
-// pythonWithZMQ returns a Python that has the binding of libzmq.
+// pythonWithZMQ returns a Python interpreter that has the libzmq binding.
 func pythonWithZMQ(t testing.TB) string {
 	t.Helper()
 	return testenv.Python(t, "zmq", "python3-zmq")

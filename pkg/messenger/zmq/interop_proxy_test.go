@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// proxy passes TCP connections on to an endpoint, and counts how often certain words are sent.
+// proxy forwards TCP connections to an endpoint, and counts how often certain words are sent.
 type proxy struct {
 	listener   net.Listener
 	to         string

@@ -13,7 +13,7 @@ func TestForeignReporter(t *testing.T) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"control": "tcp://127.0.0.1:0", "reports": "tcp://127.0.0.1:0"})
 		client := start(t, "connect", "osd.3", 9, daemon.Addrs())
 		client.waitFor(t, "session control mon.a")
-		// Reports are dropped until the daemon has the session, too.
+		// Reports are dropped until the daemon has registered the session.
 		daemon.repeatUntil(t, "note osd.3 first", func() { client.do(t, "report first") })
 		before := daemon.Stats().ReportsUnheard
 		for i := range 50 {

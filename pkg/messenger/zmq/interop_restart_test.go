@@ -27,8 +27,8 @@ func eachRestart(t *testing.T, test func(t *testing.T, at map[string]string, sta
 	}
 }
 
-// Our daemon exits, and another one starts at the same endpoints. A foreign client sees its connections end, connects
-// again, and opens a new session. libzmq connects again by itself.
+// Our daemon exits, and another one starts at the same endpoints. A foreign client sees its connections end, reconnects
+// (libzmq does so automatically), and opens a new session.
 func TestOurDaemonRestarts(t *testing.T) {
 	eachRestart(t, func(t *testing.T, at map[string]string, start starter) {
 		daemon := startZeph(t, "mon.a", 7, at)
@@ -53,8 +53,8 @@ func TestOurDaemonRestarts(t *testing.T) {
 	})
 }
 
-// A foreign daemon is killed and started again at the same endpoints. Our links, subscription and reports
-// connect again by themselves.
+// A foreign daemon is killed and restarted at the same endpoints. Our links, subscription and reports reconnect
+// automatically.
 func TestForeignDaemonRestarts(t *testing.T) {
 	eachRestart(t, func(t *testing.T, at map[string]string, start starter) {
 		names := []string{"control", "data", "hints", "reports"}
@@ -83,8 +83,7 @@ func TestForeignDaemonRestarts(t *testing.T) {
 	})
 }
 
-// A foreign client is killed and started again with the same name. Our daemon ends its sessions, and opens
-// new ones.
+// A foreign client is killed and restarted with the same name. Our daemon ends its sessions, and opens new ones.
 func TestForeignClientRestarts(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := startZeph(t, "mon.a", 7, endpointsOf(t, "IPv4"))

@@ -30,7 +30,7 @@ type wireMessage struct {
 
 func (u *wireMessage) size() uint64 { return uint64(wire.HeaderSize + len(u.body) + len(u.bulk)) }
 
-// limitsOf returns the longest message that foreign peers accept of a class, and their window.
+// limitsOf returns the maximum message size and the window of foreign peers for a class.
 func limitsOf(c wire.Class) (longest uint32, window uint64) {
 	if c == wire.Control {
 		return 1 << 20, 4 << 20

@@ -46,7 +46,7 @@ func runDialogue(t *testing.T, c messenger.Conn, p messenger.Pattern) {
 	}
 }
 
-// foreignTypes has the foreign socket types that each of our types must work with.
+// foreignTypes lists the foreign socket types that each of our types must work with.
 var foreignTypes = []struct {
 	ours   messenger.Pattern
 	theirs string

@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// zephPeer is a daemon or client that uses package messenger. It replies to echo requests. Its eventLog has the other
-// messages, and the events of its sessions.
+// zephPeer is a daemon or client that uses package messenger. It replies to echo requests. Its eventLog records all
+// other messages and its session events.
 type zephPeer struct {
 	*eventLog
 	*messenger.Messenger

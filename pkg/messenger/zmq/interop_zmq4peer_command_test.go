@@ -26,8 +26,7 @@ func (p *zmq4Peer) command(line string) error {
 	case "note":
 		return p.note(p.endpoints[w[1]], w[2])
 	case "blank":
-		// This writes a complete frame. The peer may close the connection before zmq4 has written the empty
-		// rest.
+		// This writes a complete frame. The peer may close the connection before zmq4 has written the empty remainder.
 		_ = p.endpoints[w[1]].send("", nil)
 		return nil
 	case "publish":

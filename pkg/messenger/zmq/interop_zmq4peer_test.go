@@ -41,7 +41,7 @@ type zmq4Endpoint struct {
 	sessions map[string]*wireSession // by the peer's routing id; "" if this side dialled
 }
 
-// callBatch is the calls of one command.
+// callBatch tracks the calls started by one command.
 type callBatch struct{ size, count, left int }
 
 func startZMQ4(t testing.TB, role, name string, gid int, s settings) *foreignPeer {
@@ -60,7 +60,7 @@ func startZMQ4(t testing.TB, role, name string, gid int, s settings) *foreignPee
 	return &foreignPeer{eventLog: p.eventLog, command: p.command, kill: p.close}
 }
 
-// connect makes all sockets. The library's sockets do not connect again in a way that is useful here.
+// connect creates all sockets. The tests cannot rely on the library's automatic reconnection.
 func (p *zmq4Peer) connect() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -80,7 +80,7 @@ func TestLiveSocketIsKept(t *testing.T) {
 			t.Errorf("%s: got %v", endpoint, err)
 		}
 		if path := strings.TrimPrefix(endpoint, "ipc://"); path[0] != '@' {
-			accept(t, l) // the connection by which Listen has checked whether a process listens
+			accept(t, l) // discard the connection with which Listen probed for a live listener
 		}
 		dealer := dial(t, Settings{}, endpoint, messenger.Dealer)
 		router := accept(t, l)
@@ -107,7 +107,7 @@ func TestCloseKeepsAnotherListenersSocket(t *testing.T) {
 	path := socketPath(t)
 	ours := listen(t, Settings{}, "ipc://"+path, messenger.Router)
 	if err := os.Rename(path, path+".old"); err != nil {
-		// A renamed file keeps its inode number, so the new one gets another.
+		// A renamed file keeps its inode number, so the new one gets a different one.
 		t.Fatal(err)
 	}
 	listen(t, Settings{}, "ipc://"+path, messenger.Router)

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// openCalls is the number of open calls when something happens to the server.
+// openCalls is the number of open calls when the server is killed or stopped.
 const openCalls = 100
 
 // The server is killed, and started again later. Open calls end with a reset. Calls fail with ErrDown while
@@ -63,7 +63,7 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// The server is killed, but its listening socket stays open, because another process has it, too. Dialling still
+// The server is killed, but its listening socket stays open, because another process holds it too. Dialling still
 // succeeds, but the handshake must wait for the next incarnation of the server.
 func TestKilledButNotItsSocket(t *testing.T) {
 	if serving(t) {
@@ -117,8 +117,8 @@ func (p *zephPeer) hold(l *messenger.Link, timeout time.Duration, n int) {
 	}
 }
 
-// endingOf returns the messenger's error that err wraps. It must be only one, because callers choose their
-// next step by it.
+// endingOf returns the messenger's error that err wraps. There must be exactly one, because callers use it to decide
+// what to do next.
 func (p *zephPeer) endingOf(err error) (ending error) {
 	for _, e := range []error{messenger.ErrReset, messenger.ErrDown, messenger.ErrClosed, context.DeadlineExceeded} {
 		if errors.Is(err, e) && ending != nil {
@@ -134,7 +134,7 @@ func (p *zephPeer) endingOf(err error) (ending error) {
 	return ending
 }
 
-// wantEnded checks that all open calls have ended with the given error before the event of the reset.
+// wantEnded checks that all open calls have ended with the given error before the reset event.
 func (p *zephPeer) wantEnded(t testing.TB, want error) {
 	t.Helper()
 	all := p.all("")

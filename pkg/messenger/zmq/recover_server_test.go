@@ -20,12 +20,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// serveVar makes this test binary the server osd.1. It has the server's gid and the endpoint of its class
-// data.
+// serveVar makes this test binary the server osd.1. Its value holds the server's gid and data endpoint.
 const serveVar = "ZEPH_TEST_SERVE"
 
-// serving runs osd.1 if this process was started as the server, until its input ends, and returns true. It
-// prints what happens. Every test that starts a server must call it first.
+// serving checks whether this process was started as the server. If so, it runs osd.1 until its input ends, prints the
+// server's events, and returns true. Every test that starts a server must call it first.
 func serving(t *testing.T) bool {
 	var gid int
 	var endpoint string
@@ -74,7 +73,7 @@ func startServer(t *testing.T, gid int, endpoint string, sockets ...*os.File) *s
 			s.endpoint = at
 			return s
 		}
-		t.Log("another process has the address for a moment") // between the end of our previous run and now
+		t.Log("another process has the address for a moment") // it was free between two incarnations
 	}
 	t.Fatal("another process keeps ", endpoint)
 	return nil
@@ -143,7 +142,7 @@ func (s *server) stop(t *testing.T) {
 
 func (s *server) resume() { _ = s.process.Signal(syscall.SIGCONT) }
 
-// peer returns the peer to dial; run 0 accepts any run.
+// peer returns the peer to dial; run is the gid of its incarnation, or 0 for any incarnation.
 func (s *server) peer(t *testing.T, run int) messenger.Peer {
 	return messenger.Peer{Entity: named(t, "osd.1"), GID: wire.GID(run), Addrs: map[string]string{"data": s.endpoint}}
 }

@@ -38,9 +38,8 @@ func TestStopped(t *testing.T) {
 	}
 }
 
-// The client resets the session with a stopped server, as a missed heartbeat would make it do. Open calls end with the
-// reset. The link dials again, and gets a session when the server continues. Replies to calls of the old session are
-// lost.
+// The client resets the session with a stopped server, as it would after a missed heartbeat. Open calls end with the
+// reset. The link redials, and gets a session when the server resumes. Replies to calls of the old session are lost.
 func TestStoppedAndReset(t *testing.T) {
 	if serving(t) {
 		return

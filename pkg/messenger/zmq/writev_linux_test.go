@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// One call writes at most maxBytes, however much data and space there is.
+// One call writes at most maxBytes, however much data and buffer space are available.
 func TestWritevBounds(t *testing.T) {
 	const enough = 4 << 20
 	large := make([]byte, enough)

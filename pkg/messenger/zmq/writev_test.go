@@ -78,7 +78,7 @@ func TestWritevWaitsForSpace(t *testing.T) {
 	})
 }
 
-// Writev returns after the first progress.
+// Writev returns as soon as it has written any bytes.
 func TestWritevWaits(t *testing.T) {
 	everywhere(t, func(t *testing.T, from, to messenger.Conn) {
 		written := fill(t, from)
@@ -145,7 +145,8 @@ func TestCloseEndsRead(t *testing.T) {
 	})
 }
 
-// After the peer has closed, Writev returns an error as soon as the kernel knows, with or without wait.
+// After the peer has closed, Writev returns an error as soon as the kernel has detected that, in both blocking and
+// non-blocking mode.
 func TestWritevAfterPeerClosed(t *testing.T) {
 	for _, wait := range []bool{false, true} {
 		everywhere(t, func(t *testing.T, from, to messenger.Conn) {

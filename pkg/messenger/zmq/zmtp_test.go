@@ -17,7 +17,7 @@ func greeting() []byte {
 	return g
 }
 
-// greetingWith returns a greeting with some bytes replaced, start at an offset.
+// greetingWith returns a greeting with some bytes replaced, starting at an offset.
 func greetingWith(offset int, bytes ...byte) []byte {
 	g := greeting()
 	copy(g[offset:], bytes)
@@ -70,7 +70,7 @@ var goodReadys = map[string][]byte{
 	"largest":          ready(dealer, property("X", strings.Repeat("v", maxReady-6-len(dealer)-6))),
 }
 
-// badReadys are rejected by a ROUTER, with the given words.
+// badReadys are rejected by a ROUTER, with an error that contains the given words.
 var badReadys = map[string]struct {
 	sent []byte
 	want string
@@ -128,7 +128,7 @@ var badReadys = map[string]struct {
 	"a long socket type":               {ready(property("Socket-Type", strings.Repeat("D", 3000))), "does not match"},
 }
 
-// badGreetings are rejected by a ROUTER, with the given words.
+// badGreetings are rejected by a ROUTER, with an error that contains the given words.
 var badGreetings = map[string]struct {
 	sent []byte
 	want string

@@ -188,7 +188,7 @@ var checkCases = []struct {
 		[]string{"WARN PG_NO_PLACE 2: CRUSH finds too few OSDs for the copies of 2 PGs"}, []string{"for 2 of 3 copies", "zeph osd in 1 2"}},
 }
 
-// pauseResize gives the pool targets that it cannot move to.
+// pauseResize gives the pool pg_num and pgp_num targets, and sets the flag that blocks changes to them.
 func pauseResize(c *cluster) {
 	c.Edit(func(ch *osdmap.Change) { ch.Require = osdmap.FeatureSplit })
 	c.EditPool(func(p *osdmap.Pool) { p.PGNumTarget, p.PGPNumTarget, p.Flags = 8, 8, osdmap.PoolNoPGChange })
@@ -300,8 +300,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestSince checks that a health check is dated from when it was first raised, and gets a new date if it clears and
-// returns. Using a clone does not affect the original.
+// TestSince checks that a health check keeps the time at which it was first raised, and gets a new timestamp if it
+// clears and returns. Using a clone does not affect the original.
 func TestSince(t *testing.T) {
 	t.Parallel()
 	c := softtest.New()

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// growing returns a cluster whose pool has the given number of PGs, each with the given objects of 1 MiB, and a target.
+// growing returns a cluster whose pool has the given number of PGs, each with the given number of 1 MiB objects, and a
+// pg_num target.
 func growing(pgs, target uint32, objects uint64) *softtest.Cluster {
 	c := softtest.New()
 	c.Edit(func(ch *osdmap.Change) {
@@ -24,7 +25,7 @@ func growing(pgs, target uint32, objects uint64) *softtest.Cluster {
 	return c
 }
 
-// fill lets all PGs report that they are clean, with the given objects of 1 MiB.
+// fill makes all PGs report that they are clean and hold the given number of 1 MiB objects.
 func fill(c *softtest.Cluster, objects uint64) {
 	pool, _ := c.Map.Pool(1)
 	c.PGs = nil
@@ -97,7 +98,8 @@ func TestSplitLimitsObjectsPerOSD(t *testing.T) {
 	}
 }
 
-// The target's average is exactly mon_max_pg_per_osd, so some OSDs have to end up above it.
+// At the target pg_num, the average number of PGs per OSD is exactly mon_max_pg_per_osd, so some OSDs have to end up
+// above it.
 func TestFullOSDsSpreadTheirPGsBeforeMoreSplit(t *testing.T) {
 	t.Parallel()
 	c := growing(2, 64, 0)

@@ -21,7 +21,7 @@ func TestCompact(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
-	const objects, left = 3000, 30 // every left-th object stays
+	const objects, left = 3000, 30 // one object in every 30 is kept
 	for n := uint64(0); n < objects; n += 100 {
 		do(t, s, func(t *store.Txn) {
 			for i := range uint64(100) {

@@ -353,7 +353,7 @@ func (s *Store) checkPages(report func(store.Finding)) error {
 	if s.running != nil {
 		select {
 		case result := <-s.running:
-			s.running <- result // for the committer
+			s.running <- result // put the result back for the committer
 		case <-s.indexWaits:
 			return nil // the checkpoint retries until the disk has space, and bbolt cannot check pages meanwhile
 		}
@@ -493,7 +493,7 @@ func TestTruncatedBlocks(t *testing.T) {
 	if err := os.Truncate(filepath.Join(dir, blockName), 10*store.BlockSize); err != nil {
 		t.Fatal(err)
 	}
-	s = reopen(t, dir, Config{Size: 8 << 20}) // so small that the file grows only within the lost part at first
+	s = reopen(t, dir, Config{Size: 8 << 20}) // so small that the file at first grows only within the truncated range
 	want := bytes.Repeat([]byte("b"), groupBytes)
 	do(t, s, func(t *store.Txn) { t.Write(keyB, 0, want) })
 	do(t, s, func(t *store.Txn) {

@@ -154,8 +154,8 @@ func TestFolderDamaged(t *testing.T) {
 	for _, tt := range []struct {
 		file   string
 		damage func(name string) error
-		want   string // a problem
-		osd    bool   // the identity is known
+		want   string // an expected problem
+		osd    bool   // the OSD's identity is still readable
 		pgs    int
 	}{
 		{"super", os.Remove, "no store", true, 1},

@@ -155,7 +155,7 @@ func waitMoved(t *testing.T, s *Store) {
 		} else if next == nil {
 			return
 		}
-		do(t, s, func(*store.Txn) {}) // the migration's next transaction is ahead of this one, or soon will be
+		do(t, s, func(*store.Txn) {}) // wait behind the migration's next transaction, if it is queued yet
 	}
 }
 

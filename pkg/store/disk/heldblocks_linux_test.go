@@ -29,7 +29,7 @@ func TestRejectedBlocksAreHeld(t *testing.T) {
 		}
 		smalldisk.Fill(t, other)
 
-		k, want := store.Key{Name: "osdmap"}, noise(10_000, 1) // pool 0 is accepted by a full store
+		k, want := store.Key{Name: "osdmap"}, noise(10_000, 1) // a full store still accepts writes to pool 0
 		do(t, s, func(t *store.Txn) { t.WriteFull(k, want) })
 		do(t, s, func(t *store.Txn) { t.Write(k, 5000, []byte("changed")) })
 		want = bytes.Clone(want)
@@ -57,7 +57,7 @@ func TestRejectedBlocksAreHeld(t *testing.T) {
 		if err := os.Remove(other); err != nil {
 			t.Fatal(err)
 		}
-		for s.Stats().Full(1) { // without a further transaction
+		for s.Stats().Full(1) { // must clear without another transaction
 			time.Sleep(time.Millisecond)
 		}
 		check(false)

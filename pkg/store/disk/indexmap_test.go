@@ -27,7 +27,7 @@ func TestMapSize(t *testing.T) {
 	}
 }
 
-// TestIndexOutgrowsMap checks that the store stops with advice instead of hanging, and has lost nothing after a
+// TestIndexOutgrowsMap checks that the store stops with advice instead of hanging, and that no data is missing after a
 // restart.
 func TestIndexOutgrowsMap(t *testing.T) {
 	t.Parallel()

@@ -93,7 +93,7 @@ func TestLocations(t *testing.T) {
 	}
 }
 
-// TestLocationFile reads what text has written, and files from earlier releases, which have no volume.
+// TestLocationFile parses the output of the text method, and files from earlier releases, which record no volume.
 func TestLocationFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

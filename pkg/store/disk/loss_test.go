@@ -57,7 +57,7 @@ func remove(name string) fault {
 
 func both(a, b fault) fault { return func(dir string) error { return errors.Join(a(dir), b(dir)) } }
 
-// powerFailure loses the part of the state that is never synced.
+// powerFailure loses the part of the state file that is never synced.
 var powerFailure = zeroFrom(stateName, durableAt)
 
 const page = blockio.Align
@@ -181,7 +181,7 @@ func TestHarmlessFaults(t *testing.T) {
 	})
 }
 
-// TestUncleanStops checks that nothing hides an unclean stop, and that the count never falls.
+// TestUncleanStops checks that nothing hides an unclean stop, and that the count never decreases.
 func TestUncleanStops(t *testing.T) {
 	t.Parallel()
 	idle := killed(t, openNew(t, t.TempDir(), Config{}))

@@ -97,7 +97,7 @@ func TestRestartOnFullDisk(t *testing.T) {
 				t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: last}, Entry: noise(2000, last)})
 			})
 			for s.Stats().Checkpointing && !s.indexFull.Load() {
-				// A later write might wait for this checkpoint, and so for space.
+				// Wait, because a later write might block on this checkpoint, and thus on free space.
 				time.Sleep(time.Millisecond)
 			}
 		}

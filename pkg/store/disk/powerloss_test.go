@@ -110,7 +110,7 @@ func checkLeft(t *testing.T, work workload, left string, acked uint64, event int
 	}
 }
 
-// recorded is a recording of a store that was durable up to event first.
+// recorded is a recording of a store's I/O. Everything up to the event with index first is known to be durable.
 type recorded struct {
 	*powerloss.Recording
 	first int

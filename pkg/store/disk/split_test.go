@@ -7,7 +7,7 @@ import (
 )
 
 // TestSplitKeepsLostWrite splits a PG after the disk has lost a write to one of its objects. Every checksum is valid,
-// so only the PG's sum shows the loss, and the split computes new sums.
+// so only the PG's sum of object hashes reveals the loss. The split computes new sums, and must not hide the loss.
 func TestSplitKeepsLostWrite(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -57,8 +57,8 @@ func batch(n uint64) string {
 	return fmt.Sprint(n, " ") + string(bytes.Repeat([]byte{byte(n)}, length))
 }
 
-// TestReopen appends, trims and reopens at random. Each time the journal must replay the batches that are not covered,
-// and reuse its segments.
+// TestReopen appends, trims and reopens at random. Each time the journal must replay the batches that are not covered
+// by a checkpoint, and reuse its segments.
 func TestReopen(t *testing.T) {
 	draw := rand.New(rand.NewPCG(1, 1))
 	dir := create(t, small)
@@ -107,7 +107,7 @@ func TestPowerLoss(t *testing.T) {
 	first := recording.Len()
 	cfg.Recorder = recording
 	j, _ := reopen(t, dir, cfg, 0)
-	covered := map[int]uint64{0: 0} // by event
+	covered := map[int]uint64{0: 0} // by event: the last batch covered by a checkpoint
 	for n := uint64(1); n <= 60; n++ {
 		add(t, j, batch(n))
 		recording.Mark(n)
@@ -212,7 +212,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestShrink removes segments whose batches are all covered, and continues.
+// TestShrink removes segments whose batches are all covered by a checkpoint, and continues.
 func TestShrink(t *testing.T) {
 	dir := create(t, small)
 	j, _ := reopen(t, dir, small, 0)
@@ -238,8 +238,8 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// TestDamageAroundCheckpoint corrupts both the last covered batch and the next one. The batches after them are durable,
-// so the journal must not open without them.
+// TestDamageAroundCheckpoint corrupts both the last batch covered by a checkpoint and the next one. The batches after
+// them are durable, so the journal must not open without them.
 func TestDamageAroundCheckpoint(t *testing.T) {
 	dir := create(t, small)
 	j, _ := reopen(t, dir, small, 0)

@@ -65,8 +65,7 @@ func TestCommit(t *testing.T) {
 	}
 }
 
-// TestSubmitFromOutcome checks that a transaction submitted from an outcome waits for a later
-// Commit.
+// TestSubmitFromOutcome checks that a transaction submitted from a completion callback waits for a later Commit.
 func TestSubmitFromOutcome(t *testing.T) {
 	s, outcomes := stepped(t, 1)
 	err := s.Submit(&store.Txn{}, func(error) {
