@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// Condition is a state of the cluster that steps and claims refer to.
+// Condition is a predicate on the cluster's state, used in steps and in expectations (see Claim).
 //
 //	pg 1.0 [not] active       the PG's state contains this word; a PG without a primary has no state
 //	all pgs [not] clean       the same for every PG; with "not", at least one PG is not clean
@@ -100,8 +100,8 @@ type State interface {
 	HealthCodes() (codes []string, known bool) // known is false while no monitor reports health
 }
 
-// GrowthState is a State that also knows about resizing and balancing. Conditions about resizing or the balancer never
-// hold in any other State.
+// GrowthState is a State that also reports on resizing and balancing. Conditions about resizing or the balancer never
+// hold in a State that does not implement this interface.
 type GrowthState interface {
 	State
 	AllResized() bool

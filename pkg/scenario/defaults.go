@@ -72,7 +72,8 @@ func (w *Workload) fill() {
 	w.Think = cmp.Or(w.Think, 100*time.Millisecond)
 }
 
-// stepSeconds returns the maximum duration of the steps in seconds, plus ten. It returns 30 if there are no steps.
+// stepSeconds returns the default length of the fault phase, in seconds: the longest time that the steps can take plus
+// ten, or 30 if there are no steps.
 func (s *Scenario) stepSeconds() int {
 	if len(s.Steps) == 0 {
 		return 30

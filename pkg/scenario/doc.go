@@ -2,8 +2,9 @@
 // simulator (pkg/sim) runs scenarios in virtual time, and pkg/chaos runs them against real processes.
 //
 // This package is the catalog that both runners share. Kinds lists the random faults and Verbs the steps, each with its
-// description, its keys and the targets that support it. A runner maps these entries to its own actions, and tests that
-// it implements exactly the entries that list it as a target. The semantics of a scenario are also defined here:
+// description, its keys and the targets that support it. Each runner maps these entries to its own actions, and has a
+// test that it implements exactly the entries marked as supported on its targets. The semantics of a scenario are also
+// defined here:
 //
 //	a runner supplies  and gets
 //	a Layout           the daemons that a selector matches; the commands for an operator step

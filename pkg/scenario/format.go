@@ -100,7 +100,7 @@ func flowValue(v reflect.Value) string {
 	case reflect.Struct:
 		return flowMapping(v, "")
 	case reflect.Slice:
-		if v.Len() == 1 && v.Type().Elem().Kind() != reflect.Struct { // Parse accepts a scalar as a list
+		if v.Len() == 1 && v.Type().Elem().Kind() != reflect.Struct { // Parse treats a scalar as a list of one
 			return flowValue(v.Index(0))
 		}
 		var all []string

@@ -9,13 +9,14 @@ import (
 type Kind struct {
 	// Name is the kind's permanent short name. Random generators are derived from it, so it must never change.
 	Name string
-	// Label is a descriptive name for a kind whose Name is opaque, and empty for the others. It is shown to users in
-	// place of Name, and both are accepted wherever a kind is expected.
+	// Label is a descriptive name for a kind whose Name is cryptic, and is empty for all other kinds. It is shown to
+	// users in place of Name, and both are accepted wherever a kind is expected.
 	Label string
 	Doc   string
 	Where []string // targets that can inject it
-	// OnlyOnRequest kinds are never chosen by a seed. They either violate an assumption that the cluster relies on, in
-	// order to test that the checkers notice, or are newer than the recorded seeds, whose runs must not change.
+	// OnlyOnRequest kinds are never chosen by a seed. Some of them violate an assumption that the cluster relies on, to
+	// test that the checkers detect the result. Others were added after seeds had been recorded, and choosing them
+	// would change the runs of those seeds.
 	OnlyOnRequest bool
 
 	// Deprecated: use OnlyOnRequest.
@@ -32,14 +33,14 @@ var Kinds = []Kind{
 	{Name: "balance", Where: onlySim, OnlyOnRequest: true, Doc: "the balancer is on, while operators set upmaps, drain OSDs and change a rule; never picked by a seed"},
 	{Name: "bereave", Label: "wipe-last-replica", Where: onlySim, Doc: "an OSD gets an empty disk while the PG's other replicas are down"},
 	{Name: "blackout", Where: onlySim, Doc: "all OSDs crash, one disk loses its latest durable writes, and they restart one by one"},
-	{Name: "block", Where: notInContainers, Doc: "a firewall blocks one port of an OSD, which gets no data but still responds to pings"},
+	{Name: "block", Where: notInContainers, Doc: "a firewall blocks one port of an OSD, so that the OSD receives no data but still responds to pings"},
 	{Name: "choke", Label: "full-queues", Where: notInContainers, Doc: "an OSD's send queues are full for a while"},
 	{Name: "churn", Where: everywhere, Doc: "operators move OSDs between hosts and change their CRUSH weights"},
 	{Name: "client", Where: everywhere, Doc: "a client crashes with operations in flight, and a new one takes its place"},
 	{Name: "crash", Where: everywhere, Doc: "an OSD crashes and restarts after a random delay"},
 	{Name: "cut", Where: everywhere, Doc: "an OSD is silently partitioned, in one direction or both"},
 	{Name: "decay", Label: "corrupt-pg-metadata", Where: onlySim, Doc: "a PG's metadata is corrupted on one OSD, which detects it at its next start"},
-	{Name: "deceive", Label: "rollback-all-disks", Where: onlySim, OnlyOnRequest: true, Doc: "every disk loses durable writes in a power failure; data is lost, but none may be invented"},
+	{Name: "deceive", Label: "rollback-all-disks", Where: onlySim, OnlyOnRequest: true, Doc: "every disk loses durable writes in a power failure; data is lost, but reads must never return data that was not written"},
 	{Name: "delay", Where: everywhere, Doc: "messages from one OSD to another are delayed"},
 	{Name: "disk", Where: everywhere, Doc: "an OSD's disk hangs or becomes slow"},
 	{Name: "double", Where: everywhere, Doc: "two OSDs crash in quick succession"},
@@ -50,8 +51,8 @@ var Kinds = []Kind{
 	{Name: "gone", Where: onlySim, Doc: "an OSD crashes and never comes back; operators mark it out"},
 	{Name: "grow", Where: onlySim, Doc: "an empty OSD joins"},
 	{Name: "hang", Where: onlySim, Doc: "an OSD's event loop stalls, but it still responds to pings"},
-	{Name: "hles", Label: "crash-after-activation", Where: onlySim, Doc: "a primary activates, the next members learn of it, and then it stays down for a long time"},
-	{Name: "isolate", Where: everywhere, Doc: "a primary is partitioned from all but clients; its replicas restart during its lease"},
+	{Name: "hles", Label: "crash-after-activation", Where: onlySim, Doc: "a primary activates, the next interval's members learn of the activation, and the primary then stays down for a long time"},
+	{Name: "isolate", Where: everywhere, Doc: "a primary is partitioned from everything except clients; its replicas restart during its lease"},
 	{Name: "late", Label: "late-timers", Where: onlySim, Doc: "timers on an OSD or monitor fire late"},
 	{Name: "lie", Label: "rollback-disk", Where: onlySim, Doc: "a disk loses writes that it reported as durable, reverting to an older state after a crash"},
 	{Name: "link", Where: onlySim, Doc: "the link between two OSDs, or every link of one OSD, flaps"},

@@ -18,7 +18,7 @@ type Layout struct {
 	PGs       []string                 // ids of all placement groups, such as 1.0
 	Acting    func(pg string) []string // returns the acting set in the newest map, primary first
 
-	Rand interface{ IntN(int) int } // picks `any osd`
+	Rand interface{ IntN(int) int } // picks the OSD for `any osd`
 }
 
 // OSD is an OSD in a Layout.
@@ -106,7 +106,7 @@ func partOf(acting []string, t Selector) []string {
 }
 
 // OtherSide returns the far side of a network step such as cut. own is the near side, selected by the step's `on` key.
-// A daemon appears twice if `from` both names it and includes `others`.
+// A daemon is listed twice if the `from` key names it explicitly and also matches it through `others`.
 func (l *Layout) OtherSide(s *Step, own []string) []string {
 	from := l.Select(s.From...)
 	if s.IsFromOthers() {

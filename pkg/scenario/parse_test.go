@@ -178,7 +178,8 @@ func TestTables(t *testing.T) {
 	}
 }
 
-// TestParseAsSaved checks a file with a byte-order mark, CRLF and an alias, and that no document is dropped.
+// TestParseAsSaved checks that Parse handles a byte-order mark, CRLF line endings and a YAML alias, and that it never
+// silently ignores a YAML document.
 func TestParseAsSaved(t *testing.T) {
 	const text = "\xef\xbb\xbfname: a\r\ncluster: {mons: &n 3, osds: *n}\r\n"
 	if s, err := Parse("f.yaml", []byte(text)); err != nil || s.OSDs != 3 {

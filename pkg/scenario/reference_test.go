@@ -77,7 +77,7 @@ func reference(t *testing.T) string {
 	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
 	fmt.Fprintf(&b, "\n## Expectations: `expect`\n\nThese are in addition to the built-in checks, such as that no acknowledged write is lost.\n\n```\n%s```\n", indented(docs["Claim"]))
 	b.WriteString("\n## Kinds of random faults\n\nA target skips the kinds that it does not support. " +
-		"An alias is accepted wherever a kind is, and is the name under which JSON reports list a kind that the seed picked." +
+		"An alias can be used in place of the kind's name. JSON reports use the alias for kinds that the seed picked." +
 		"\n\n| kind | what it does | targets | alias |\n|---|---|---|---|\n")
 	for _, label := range KindLabels() {
 		k, alias := KindNamed(label), ""

@@ -11,7 +11,7 @@ type Scenario struct {
 	Name string `json:"name" yaml:"name"`
 	// A one-line summary of what the scenario demonstrates.
 	About string `json:"about,omitempty" yaml:"about"`
-	// Generate every value that the file does not set from the seed, as in a run without a scenario.
+	// Use the seed to generate every value that the file does not set, as in a run without a scenario.
 	Swarm bool `json:"swarm,omitempty" yaml:"swarm"`
 
 	// Number of monitors, which must be odd. Default 3.
@@ -30,8 +30,8 @@ type Scenario struct {
 	MinSize int `json:"min_size" yaml:"cluster.min_size"`
 	// A list of pools, as an alternative to pg_num, size and min_size.
 	Pools []Pool `json:"pools,omitempty" yaml:"cluster.pools"`
-	// Lease duration in all pools, which is how long a primary may serve without hearing from its replicas. Default
-	// 800ms, or 0.4 times osd_heartbeat_grace if that is less.
+	// Lease duration in all pools, which is how long a primary may serve reads without a reply from its replicas.
+	// Default 800ms, or 0.4 times osd_heartbeat_grace if that is less.
 	Lease time.Duration `json:"read_lease_interval" yaml:"cluster.read_lease_interval"`
 
 	// Interval between pings. Default 500ms.
@@ -44,7 +44,7 @@ type Scenario struct {
 	MinLog int `json:"osd_min_pg_log_entries" yaml:"settings.osd_min_pg_log_entries"`
 	// Number of old maps that the monitors keep. Default 500.
 	MinMaps int `json:"mon_min_osdmap_epochs" yaml:"settings.mon_min_osdmap_epochs"`
-	// Maximum share of all bytes that pgp_num steps and the balancer may have waiting to move. Default 5 %.
+	// Maximum share of all bytes that pgp_num increases and the balancer may leave misplaced at a time. Default 5 %.
 	MaxMisplaced Percent `json:"target_max_misplaced_ratio,omitempty" yaml:"settings.target_max_misplaced_ratio"`
 	// Time between two rounds of the balancer. Default 10s.
 	BalancerInterval time.Duration `json:"balancer_interval,omitempty" yaml:"settings.balancer_interval"`
@@ -52,7 +52,8 @@ type Scenario struct {
 	// What the clients do during the run.
 	Workload Workload `json:"workload" yaml:"workload"`
 
-	// Duration of the fault phase. Default 30, or until ten seconds after the last step.
+	// Duration of the fault phase, in seconds. By default it ends ten seconds after the last step, or after 30 seconds
+	// if there are no steps.
 	Seconds int `json:"seconds" yaml:"seconds"`
 	// Random faults, each kind at its own rate.
 	Faults []Fault `json:"faults,omitempty" yaml:"faults"`
@@ -66,7 +67,7 @@ type Scenario struct {
 	End End `json:"end" yaml:"end"`
 	// How soon after the faults end the cluster must be healthy again, in seconds. Default 90.
 	Heal int `json:"heal" yaml:"heal"`
-	// Additional claims that the run must satisfy; see below.
+	// Additional expectations that the run must meet; see below.
 	Expect []Claim `json:"expect,omitempty" yaml:"expect"`
 }
 
@@ -86,20 +87,21 @@ type Pool struct {
 
 // Workload describes what clients do.
 type Workload struct {
-	// Number of clients that mostly write and receive each new map immediately. Default 2.
+	// Number of clients that mostly write. They receive each new map immediately. Default 2.
 	Writers int `json:"writers" yaml:"writers"`
-	// Number of clients that mostly read and keep their map until an OSD sends a newer one. Default 2.
+	// Number of clients that mostly read. They keep using their map until an OSD sends them a newer one. Default 2.
 	Readers int `json:"readers" yaml:"readers"`
-	// Number of clients that may access only some objects but try all of them. A nonzero value enables authentication.
-	// Simulator only.
+	// Number of clients that are authorized for only some objects but try to access all of them. A nonzero value
+	// enables authentication. Simulator only.
 	Tenants int `json:"tenants,omitempty" yaml:"tenants"`
-	// Number of concurrent operations per client. Default 1.
+	// Number of concurrent streams of operations (lanes) per client. Default 1.
 	Lanes int `json:"lanes" yaml:"lanes"`
-	// Number of objects that clients write and swap. Another 25 % on top of these are used for appends. Default 16.
+	// Number of objects for writes and compare-and-swap. Appends go to a separate set of objects, a quarter as large.
+	// Default 16.
 	Objects int `json:"objects" yaml:"objects"`
-	// Share of operations that go to a tenth of the objects. By default, access is uniform.
+	// Share of operations that go to the hot objects, which are a tenth of all objects. By default, access is uniform.
 	Hot Percent `json:"hot,omitempty" yaml:"hot"`
-	// Longest pause between two operations in a lane. Default 100ms.
+	// Longest pause between the end of an operation and the start of the next one in the same lane. Default 100ms.
 	Think time.Duration `json:"think" yaml:"think"`
 	// Approximate total operations per second, as an alternative to think.
 	Rate int `json:"rate,omitempty" yaml:"rate"`

@@ -56,7 +56,7 @@ type Step struct {
 	Size int `json:"size,omitempty" yaml:"size"`
 	// For pool: the number of replicas that must be available to serve clients.
 	Min int `json:"min_size,omitempty" yaml:"min_size"`
-	// For pool: a higher number of PGs. They split in steps, and pgp_num follows.
+	// For pool: the new, higher number of PGs. The PGs split in steps, and pgp_num is then raised to match.
 	PGs int `json:"pg_num,omitempty" yaml:"pg_num"`
 	// For pool: the lease duration.
 	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`

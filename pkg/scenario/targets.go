@@ -21,7 +21,8 @@ var (
 const defaultMinLog = 1000
 
 // Unsupported returns the parts of a valid scenario that a target does not support. A scenario with unsupported steps
-// is rejected. Unsupported random faults are merely skipped, as is the one simulator-only OSD setting.
+// is rejected. Unsupported random faults are merely skipped. The simulator-only setting osd_min_pg_log_entries is
+// skipped too, and is returned among the faults.
 func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 	for i := range s.Steps {
 		verb := VerbNamed(s.Steps[i].Do)

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestValidateStep checks that a step without a scenario may refer to anything, but must have its verb's keys.
+// TestValidateStep checks that a standalone step may name any daemon or PG, but must still have the keys that its verb
+// requires.
 func TestValidateStep(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

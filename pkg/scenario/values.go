@@ -50,7 +50,8 @@ func ParseDuration(text string) (time.Duration, error) {
 	return d, err
 }
 
-// unknownWord returns an error for a word that is not among names. It suggests a similar name, or lists all.
+// unknownWord returns an error for a word that is not among names. The error suggests a similar name, or else lists all
+// the names.
 func unknownWord(what, word string, names []string) error {
 	err := fmt.Errorf("%s %q: expected one of: %s", what, word, strings.Join(names, ", "))
 	if near := Nearest(word, names); near != "" {

@@ -37,7 +37,7 @@ var Verbs = []Verb{
 		Needs: []string{"on"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere, ByHand: true},
 	{Name: "delay", Doc: "messages between two sides are delayed", Undo: "heal",
 		Needs: []string{"on", "by"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere},
-	{Name: "down", Doc: "OSDs are marked down; running ones come back automatically",
+	{Name: "down", Doc: "OSDs are marked down; those that are still running rejoin automatically",
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByCommand: true},
 	{Name: "fill", Doc: "OSD disks are filled to the percentage in `to`", Undo: "make space again",
 		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere},

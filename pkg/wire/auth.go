@@ -22,7 +22,7 @@ const TicketLife = 72
 // Claims is the content of a ticket: which entity owns a key, and what it may do on OSDs.
 type Claims struct {
 	Entity string    `cbor:"1,keyasint"`           // such as client.app
-	Key    PublicKey `cbor:"2,keyasint"`           // public key of the entity, or of its login
+	Key    PublicKey `cbor:"2,keyasint"`           // the entity's public key, or the key used for a login
 	OSD    string    `cbor:"3,keyasint,omitempty"` // OSD caps
 	// Auth database version at signing; 0: self-signed with the cluster key.
 	Version uint64 `cbor:"4,keyasint,omitzero"`
@@ -75,7 +75,8 @@ type AuthNews struct {
 	Changed []AuthChanged `cbor:"5,keyasint,omitempty"`
 }
 
-// AuthChanged identifies an entity that was removed, or whose key or caps changed, since the OSD's last known version.
+// AuthChanged identifies an entity that was removed, or whose key or caps changed, since the auth database version that
+// the OSD last reported.
 type AuthChanged struct {
 	Entity  string `cbor:"1,keyasint"`
 	Version uint64 `cbor:"2,keyasint"` // tickets with a lower version are revoked
@@ -94,7 +95,7 @@ type Use struct {
 // missing key or insufficient caps.
 type Refusal struct {
 	Entity string `cbor:"1,keyasint"`           // empty: unauthenticated senders, whose names cannot be trusted
-	Login  string `cbor:"2,keyasint,omitempty"` //
+	Login  string `cbor:"2,keyasint,omitempty"` // the person or role that logged in, if any
 	Reason string `cbor:"3,keyasint"`
 	Count  uint64 `cbor:"4,keyasint"`
 }

@@ -30,8 +30,8 @@ type Welcome struct {
 // FeatureSealed is set in Welcome.Features if all further messages in the session are sealed.
 const FeatureSealed = 1
 
-// Credit allows its receiver to send more. Done is the number of bytes processed since the session started, including
-// message headers but excluding credit messages.
+// Credit is a flow-control message that lets the peer send more data. Done is the number of bytes processed since the
+// session started, including message headers but excluding credit messages.
 type Credit struct {
 	Done uint64 `cbor:"1,keyasint"`
 	// Ids of requests still in progress, which the peer should neither abandon nor resend.
@@ -45,11 +45,11 @@ type Ping struct {
 	Sent uint64 `cbor:"1,keyasint"` // sender's monotonic clock in microseconds, echoed in the reply
 }
 
-// Pong is the reply to a Ping. A daemon whose event loop or disk is hung still replies, but Turn or Commit keeps
-// growing.
+// Pong is the reply to a Ping. A daemon whose event loop or disk is hung still replies, but the value of Turn or Commit
+// grows with each reply.
 type Pong struct {
 	Sent uint64 `cbor:"1,keyasint"`
-	Turn uint64 `cbor:"2,keyasint,omitzero"` // time spent in the core's current turn, in microseconds; 0: idle
+	Turn uint64 `cbor:"2,keyasint,omitzero"` // microseconds spent in the current event loop iteration; 0: idle
 	// Time since the current disk write last made progress, in microseconds; 0: idle.
 	Commit uint64 `cbor:"3,keyasint,omitzero"`
 	Clock  uint64 `cbor:"4,keyasint,omitzero"` // this daemon's monotonic clock in microseconds, for measuring drift

@@ -26,7 +26,7 @@ type CommandReply struct {
 	Size uint64 `cbor:"3,keyasint,omitzero"`
 }
 
-// Forward forwards a request and its bulk to the leading monitor.
+// Forward wraps a request that a monitor relays to the leader, along with the request's bulk.
 type Forward struct {
 	Type   Type   `cbor:"1,keyasint"`
 	Body   []byte `cbor:"2,keyasint"`
@@ -46,7 +46,7 @@ type Login struct {
 	Until  uint64  `cbor:"2,keyasint"` // token expiry, in seconds since 1970
 }
 
-// Claim is a claim of a token, with its values. Most claims have one.
+// Claim is one claim of an OIDC token. Most claims have a single value.
 type Claim struct {
 	Name   string   `cbor:"1,keyasint"`
 	Values []string `cbor:"2,keyasint"`
@@ -66,7 +66,7 @@ type LogCall struct {
 	Body []byte `cbor:"5,keyasint,omitempty"` // request fields; large payloads go in the bulk
 	Pad  []byte `cbor:"6,keyasint,omitempty"` // zeros that pad a heartbeat to a full packet
 
-	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // features in use; if nonzero, the call sets MustUnderstand
+	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // required features; if nonzero, MustUnderstand is set
 }
 
 // MaxLogAnswer is the maximum size of a LogReply's bulk, in bytes.
@@ -93,7 +93,7 @@ type LogLine struct {
 	Epoch   osdmap.Epoch     `cbor:"6,keyasint,omitzero"`  // epoch of the resulting osdmap
 	Channel string           `cbor:"7,keyasint,omitempty"` // cluster, audit
 	Login   string           `cbor:"8,keyasint,omitempty"` // the person or role that was logged in as Who
-	// How Who authenticated: key, login, cluster key, none; empty: not a request.
+	// Authentication method: key, login, cluster key or none; empty if no request caused the line.
 	Proof string `cbor:"9,keyasint,omitempty"`
 	Head  []byte `cbor:"10,keyasint,omitempty"` // SHA-256 of the previous line's Head and this line's JSON
 }
@@ -117,8 +117,8 @@ type Cursor struct {
 	Name      string `cbor:"3,keyasint,omitempty"` // empty: before all objects with this hash
 }
 
-// ListReply is the reply to a List. If More is false, Next is zero for the last PG in hash order. It is also zero in
-// that case for every PG in releases up to 0.2, whose PGs never split.
+// ListReply is the reply to a List. On a PG's last page, More is false and Next is the start of the next PG in hash
+// order, or zero if there is none. Releases up to 0.2, whose PGs never split, always leave Next zero on a last page.
 type ListReply struct {
 	Objects []Listed `cbor:"1,keyasint,omitempty"`
 	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue; if More is false, the start of the next PG

@@ -11,7 +11,7 @@ import (
 var tableRow = regexp.MustCompile(`(?m)^\s+(\d+)\s+(\d+)  (\w+) `)
 
 // TestHeaderTable compares the table in the package comment with the bytes of a header. The table in
-// docs/reference/wire.md is generated from it.
+// docs/reference/wire.md is generated from that comment.
 func TestHeaderTable(t *testing.T) {
 	t.Parallel()
 	file, err := parser.ParseFile(token.NewFileSet(), "doc.go", nil, parser.ParseComments)

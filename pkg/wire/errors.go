@@ -18,12 +18,12 @@ const (
 	WrongPeer      Code = 9  // the hello was meant for another entity or incarnation
 	BadSession     Code = 10 // the header does not match the session
 	WrongClass     Code = 11 // messages of this type are not allowed in this class
-	OverCredit     Code = 12 // the sender sent more than the receiver allowed
+	OverCredit     Code = 12 // the sender exceeded the receiver's flow-control window
 	NoHandler      Code = 13 // this daemon does not serve that type
 	Busy           Code = 14 // the daemon is overloaded
 	Closing        Code = 15 // the daemon is shutting down
 	Internal       Code = 16 // the daemon failed while executing the request
-	Replaced       Code = 17 // a newer session of the same incarnation replaced this one
+	Replaced       Code = 17 // a newer session from the same incarnation replaced this session
 )
 
 // Errors of object reads and writes.
@@ -48,12 +48,12 @@ const (
 	Lost         Code = 31 // the leader changed during the proposal
 	Damaged      Code = 32 // the data is corrupt in every replica that could be read
 	WrongStore   Code = 33 // an OSD asked to boot with a store that is not the one in the osdmap
-	Excluded     Code = 34 // the sender is a monitor that a recovery has excluded
+	Excluded     Code = 34 // the sender is a monitor that was dropped during disaster recovery
 	NoAccess     Code = 35 // the sender's key or caps do not permit the request
 	LogInAgain   Code = 36 // the sender's ticket has expired or its caps have changed: get a new ticket and retry
 )
 
-// Outcome says whether a failed request may have taken effect, so that a client knows whether to retry it.
+// Outcome indicates whether a failed request may have taken effect, and thus whether a client can retry it.
 type Outcome uint8
 
 // The outcomes.

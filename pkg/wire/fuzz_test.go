@@ -75,9 +75,9 @@ func FuzzHotSubWrite(f *testing.F)      { fuzzHot(f, new(SubWrite)) }
 func FuzzHotSubWriteReply(f *testing.F) { fuzzHot(f, new(SubWriteReply)) }
 func FuzzHotEntry(f *testing.F)         { fuzzHot(f, new(PGEntry)) }
 
-// fuzzHot compares the hand-written codec for a body with the library. ParseCBOR accepts the same input as the library,
-// and decodes it to the same body, even into a reused struct. The library accepts all input that scan accepts.
-// AppendCBOR writes the same bytes as the library, and scan accepts them.
+// fuzzHot compares the hand-written codec for a body with the CBOR library. ParseCBOR must accept the same input as the
+// library and decode it to the same body, even into a reused struct. The fast path (scan) must accept nothing that the
+// library rejects. AppendCBOR must write the same bytes as the library, and scan must accept those bytes.
 func fuzzHot(f *testing.F, kind hot) {
 	f.Add(kind.AppendCBOR(nil))
 	for _, body := range exampleHot() {

@@ -14,7 +14,7 @@ const HeaderSize = 128
 // TopicSize is the length of a hint's topic: the leading bytes of the header, which include the message type.
 const TopicSize = 8
 
-// Version is the version of the message format. There is no other yet.
+// Version is the version of the message format. Only one version exists so far.
 const Version = 1
 
 // magic starts every header.
@@ -160,7 +160,7 @@ const (
 	None      Mode = 0 // unprotected
 	Sign      Mode = 1 // reserved, and currently rejected
 	Sealed    Mode = 2 // body and bulk are encrypted, each followed by a tag that also covers the header
-	Published Mode = 3 // a hint to all subscribers; its session is the publisher's gid
+	Published Mode = 3 // a hint to all subscribers; the session id is the publisher's gid
 )
 
 func (m Mode) known() bool { return m == None || m == Sealed || m == Published }
@@ -197,7 +197,7 @@ type Flags uint16
 
 // The flags.
 const (
-	Reply          Flags = 1 << iota // replies to the request whose id it carries
+	Reply          Flags = 1 << iota // the message is the reply to the request with the same id
 	Failed                           // the body is an Error; always set together with Reply
 	Origin                           // sent on behalf of another entity, which the body names; unused
 	MustUnderstand                   // the receiver must reject the request if its body has an unknown key

@@ -106,7 +106,7 @@ func set(at int, to byte) func([]byte) ([]byte, int) {
 	return func(b []byte) ([]byte, int) { b[at] = to; return b, 5128 }
 }
 
-// ParseHeader returns the fields even of a header that it rejects, because the error reply needs the request id.
+// ParseHeader returns a header's fields even when it rejects the header, because the error reply needs the request id.
 func TestRefusedHeaderHasItsFields(t *testing.T) {
 	t.Parallel()
 	h := exampleHeader()

@@ -49,7 +49,7 @@ func BenchmarkHot(b *testing.B) {
 	}
 }
 
-// BenchmarkLibrary measures the same with the library, for comparison.
+// BenchmarkLibrary measures encoding and decoding with the CBOR library, for comparison with BenchmarkHot.
 func BenchmarkLibrary(b *testing.B) {
 	for _, body := range exampleHot() {
 		b.Run(nameOf(body), func(b *testing.B) {

@@ -41,9 +41,9 @@ type SubWriteReply struct {
 	Used     uint64       `cbor:"8,keyasint,omitzero"`  // bytes in use on the replica's store
 	Size     uint64       `cbor:"9,keyasint,omitzero"`  // size of the store in bytes
 	Coming   uint64       `cbor:"10,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
-	// Replica's clock when it sampled these values, in microseconds; the latest wins.
+	// Replica's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
 	At uint64 `cbor:"11,keyasint,omitzero"`
-	// For an applied write: only the log entry was stored, as the base version is missing.
+	// With AckApplied: only the log entry was stored, because the replica is missing the object's prior version.
 	Lacks bool   `cbor:"12,keyasint,omitzero"`
 	Times *Times `cbor:"13,keyasint,omitempty"` // latency breakdown, if the request was traced
 }
@@ -55,7 +55,7 @@ type Ack uint8
 const (
 	AckApplied Ack = 1 // the replica has stored the write
 	AckResend  Ack = 2 // earlier writes are missing: resend all writes after Version
-	AckRefused Ack = 3 // the replica's object (Version) is newer than the write's base: the primary has lost a write
+	AckRefused Ack = 3 // the replica has a newer object (Version) than the write expects: the primary lost a write
 )
 
 // String returns the ack's name.

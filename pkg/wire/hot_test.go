@@ -33,7 +33,8 @@ func TestHotBodiesIsComplete(t *testing.T) {
 	}
 }
 
-// The hand-written codec encodes a body to the same bytes as the library, and decodes them without it.
+// The hand-written codec encodes a body to the same bytes as the CBOR library, and decodes those bytes without falling
+// back to the library.
 func TestHotEqualsLibrary(t *testing.T) {
 	t.Parallel()
 	for _, body := range hotBodies() {
@@ -76,7 +77,8 @@ func TestScanAcceptsLongIntegers(t *testing.T) {
 	}
 }
 
-// scan declines everything that AppendCBOR does not write. The library then decides whether the input is valid.
+// scan declines input in any form that AppendCBOR does not produce. The CBOR library then decides whether the input is
+// valid.
 func TestScanDeclines(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

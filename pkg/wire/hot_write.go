@@ -14,7 +14,8 @@ type Write struct {
 	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
 	Timeout Millis `cbor:"5,keyasint,omitzero"`
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // changes and conditions
-	// Greater of the newest PG version seen and (map epoch, 0), as of the client's first send.
+	// Lower bound on the write's version: the greater of the newest PG version seen and (map epoch, 0) at the first
+	// send.
 	Floor  PGVersion `cbor:"7,keyasint"`
 	Resend bool      `cbor:"8,keyasint,omitzero"` // the request was sent before and got no reply
 }

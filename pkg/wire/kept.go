@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Kept is the cluster information held in an OSD's store. If all monitors are lost, they can be rebuilt from it.
+// Kept is the cluster information held in an OSD's store. If all monitors are lost, their state can be rebuilt from it.
 type Kept struct {
 	FSID   osdmap.UUID  `cbor:"1,keyasint"`
 	OSD    osdmap.OSDID `cbor:"2,keyasint"`
@@ -22,7 +22,7 @@ type Kept struct {
 	Damage  string   `cbor:"7,keyasint,omitempty"` // if Base and Changes stop short of Newest, the reason
 
 	Settings *AllSettings `cbor:"8,keyasint,omitempty"` // nil if written by an older release, which did not store them
-	Monmap   Monmap       `cbor:"9,keyasint,omitzero"`  // the monitors; the daemon keeps this list beside the store
+	Monmap   Monmap       `cbor:"9,keyasint,omitzero"`  // the monitors; the daemon saves this list outside the store
 }
 
 // keptMagic starts an export file.

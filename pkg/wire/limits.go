@@ -10,13 +10,13 @@ const (
 	MaxHeartbeatFrame = 4 << 10         // a message of class heartbeat
 	MaxHintFrame      = 64 << 10        // a hint or a report
 	MaxCommand        = 512             // a ZMTP command after the handshake
-	MaxSubscriptions  = 64              // prefixes that a connection subscribes to
-	MaxTopic          = 64              // length of such a prefix
+	MaxSubscriptions  = 64              // topic prefixes that one connection may subscribe to
+	MaxTopic          = 64              // length of a topic prefix
 	ReplyAllowance    = 4 << 10         // size of a reply beyond its header and the requested bulk
 
 	HelloTimeout = 2 * time.Second // from the start of a connection to its hello
-	StallTimeout = 5 * time.Second // a peer that reads fewer than the stall bytes within this time is dropped
-	StallBytes   = 4 << 10         // see the stall timeout
+	StallTimeout = 5 * time.Second // a peer is dropped if it reads less than the stall bytes limit in this time
+	StallBytes   = 4 << 10         // minimum that a peer must read within the stall timeout
 )
 
 // FullPacket is the size in bytes, including the header, to which pings are padded with zeros. It exceeds the Ethernet

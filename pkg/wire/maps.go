@@ -8,7 +8,7 @@ type Maps struct {
 	Newest  osdmap.Epoch `cbor:"2,keyasint"`           // epoch of the sender's map
 	Changes [][]byte     `cbor:"3,keyasint,omitempty"` // one per epoch, in order and without gaps
 
-	Made osdmap.UnixMilli `cbor:"4,keyasint,omitzero"` // when the map before the first change was made, in milliseconds since 1970
+	Made osdmap.UnixMilli `cbor:"4,keyasint,omitzero"` // creation time of the map before Changes, in ms since 1970
 }
 
 // GetMaps requests the changes after an epoch, or a full map.
@@ -31,8 +31,8 @@ type GetMapsReply struct {
 	Monmap  Monmap       `cbor:"6,keyasint,omitzero"`  // sent by monitors if the requester's monmap is older
 
 	// Made is the creation time of the map of epoch After, in milliseconds since 1970, or 0 if unknown. If the
-	// requester's map of that epoch has a different creation time, it comes from monitors with a diverged history, and
-	// these changes do not apply to it.
+	// requester's map of that epoch has a different creation time, that map belongs to a diverged history, and these
+	// changes do not apply to it.
 	Made osdmap.UnixMilli `cbor:"7,keyasint,omitzero"`
 }
 
@@ -55,9 +55,9 @@ func (m Monmap) IsZero() bool { return m.Version == 0 && len(m.Mons) == 0 }
 
 // MonInfo is one monitor of a Monmap.
 type MonInfo struct {
-	Name    string      `cbor:"1,keyasint"`           // such as a
+	Name    string      `cbor:"1,keyasint"`           // monitor name, such as "a"
 	Store   osdmap.UUID `cbor:"2,keyasint"`           // name and store together identify the monitor
 	Control string      `cbor:"3,keyasint"`           // endpoint of class control
 	Bulk    string      `cbor:"4,keyasint,omitempty"` // endpoint of class bulk
-	Hints   string      `cbor:"5,keyasint,omitempty"` // endpoint of the hints
+	Hints   string      `cbor:"5,keyasint,omitempty"` // endpoint that publishes hints
 }

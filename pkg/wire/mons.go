@@ -4,21 +4,21 @@ import "zeph/pkg/osdmap"
 
 // Follow is the heartbeat that a monitor sends to the leader every second.
 type Follow struct {
-	Name  string           `cbor:"1,keyasint"`           // name of the monitor, such as a
+	Name  string           `cbor:"1,keyasint"`           // monitor name, such as "a"
 	Epoch osdmap.Epoch     `cbor:"2,keyasint,omitzero"`  // epoch of its newest map
 	Clock osdmap.UnixMilli `cbor:"3,keyasint"`           // wall clock of its machine, in milliseconds since 1970
 	Term  uint64           `cbor:"4,keyasint,omitzero"`  // its current Raft term
-	Hears []HeardMon       `cbor:"5,keyasint,omitempty"` // its pings to the other monitors
+	Hears []HeardMon       `cbor:"5,keyasint,omitempty"` // results of its pings to the other monitors
 
 	Software string `cbor:"6,keyasint,omitempty"` // binary name and version
-	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // it supports pool keys
+	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // the monitor supports pool keys
 
 	OldClients []OldClient `cbor:"8,keyasint,omitempty"` // clients of older releases that it served in the last hour
 }
 
-// HeardMon is the state of the pings to another monitor.
+// HeardMon reports how another monitor is responding to the sender's pings.
 type HeardMon struct {
-	Name string `cbor:"1,keyasint"`          // such as a
+	Name string `cbor:"1,keyasint"`          // monitor name, such as "a"
 	RTT  uint32 `cbor:"2,keyasint,omitzero"` // round-trip time of the last ping, in microseconds
 	Age  Millis `cbor:"3,keyasint"`          // time since the last reply, or since the first ping, in milliseconds
 }

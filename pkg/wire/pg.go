@@ -5,7 +5,7 @@ import "zeph/pkg/osdmap"
 // Messages between the OSDs of a PG, other than sub-writes. They are one-way and may be repeated. The receiver ignores
 // any that belong to another interval, round or incarnation.
 
-// PGHead starts every body that the OSDs of a PG exchange. The message's header names the sender.
+// PGHead is the common prefix of all bodies that the OSDs of a PG exchange. The message's header names the sender.
 type PGHead struct {
 	PG       PG           `cbor:"1,keyasint"`
 	Interval osdmap.Epoch `cbor:"2,keyasint"`          // first epoch of the message's interval
@@ -44,9 +44,9 @@ type PGInfo struct {
 	Created    osdmap.Epoch `cbor:"2,keyasint,omitzero"` // epoch in which the pool was created
 	LastUpdate PGVersion    `cbor:"3,keyasint,omitzero"` // newest entry of its log
 	LogTail    PGVersion    `cbor:"4,keyasint,omitzero"` // newest entry that was trimmed from its log
-	// Last_epoch_started: start of the last interval in which it was activated.
+	// First epoch of the last interval in which this replica was activated (last_epoch_started).
 	LES osdmap.Epoch `cbor:"5,keyasint,omitzero"`
-	// Start of the last interval known to have activated all members.
+	// First epoch of the last interval in which all members are known to have activated.
 	HistoryLES osdmap.Epoch `cbor:"6,keyasint,omitzero"`
 	LEC        osdmap.Epoch `cbor:"7,keyasint,omitzero"`   // last_epoch_clean: earlier intervals no longer matter
 	Incomplete bool         `cbor:"8,keyasint,omitzero"`   // the replica is being backfilled
@@ -55,20 +55,20 @@ type PGInfo struct {
 	Past       []PGInterval `cbor:"11,keyasint,omitempty"` // intervals since last_epoch_clean, oldest first
 	Cleared    osdmap.Epoch `cbor:"12,keyasint,omitzero"`  // Past omits intervals that ended before this
 	DupTail    PGVersion    `cbor:"13,keyasint,omitzero"`  // newest entry whose result is no longer kept
-	// Objects in the log that the replica is missing; only in messages.
+	// Number of logged objects that the replica is missing; set only in messages.
 	Missing      uint64 `cbor:"14,keyasint,omitzero"`
-	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num from which the replica's hash range follows
+	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num that determines the replica's hash range
 	Objects      uint64 `cbor:"16,keyasint,omitzero"` // only in messages
 	Bytes        uint64 `cbor:"17,keyasint,omitzero"` // only in messages
 	Scrubbed     uint64 `cbor:"18,keyasint,omitzero"` // time of the last scrub, in milliseconds since 1970
 	DeepScrubbed uint64 `cbor:"19,keyasint,omitzero"` // time of the last deep scrub, in milliseconds since 1970
 	Inconsistent uint64 `cbor:"20,keyasint,omitzero"` // number of inconsistent objects in the last scrub
-	BeingRemoved bool   `cbor:"21,keyasint,omitzero"` // its objects are being deleted
-	// The replica was unreadable; until it is rebuilt, it does not count for past intervals.
+	BeingRemoved bool   `cbor:"21,keyasint,omitzero"` // the replica's objects are being deleted
+	// The replica was unreadable; until it is rebuilt, peering does not count it as a survivor of past intervals.
 	Damaged     bool   `cbor:"22,keyasint,omitzero"`
 	Unsure      bool   `cbor:"23,keyasint,omitzero"` // its store may have lost objects; only in messages
 	Confirmed   uint64 `cbor:"24,keyasint,omitzero"` // the store's count of unclean stops when peering last confirmed the log; only in the store
-	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // its store has stopped uncleanly since, so its newest writes may be lost; only in messages
+	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // an unclean stop may have lost the log's newest writes; only in messages
 }
 
 // PGBound is an upper bound on how much longer an incarnation may use a lease.
@@ -87,7 +87,7 @@ type PGObject struct {
 // PGEntry is one entry of a PG's log.
 type PGEntry struct {
 	Version  PGVersion        `cbor:"1,keyasint"`
-	Object   PGObject         `cbor:"2,keyasint"`          // empty: the entry stands in for entries removed by a split
+	Object   PGObject         `cbor:"2,keyasint"`          // empty: a placeholder for entries removed by a split
 	Prior    PGVersion        `cbor:"3,keyasint,omitzero"` // version of the object before this write; zero: the object did not exist
 	Delete   bool             `cbor:"4,keyasint,omitzero"` // the write removed the object
 	Asker    Asker            `cbor:"5,keyasint"`

@@ -9,7 +9,7 @@ type PGQuery struct {
 	After PGVersion `cbor:"6,keyasint,omitzero"` // requests log entries after this version
 }
 
-// PGNotify carries a replica's info, in reply to a query or unsolicited from a stray (round 0).
+// PGNotify carries a replica's info. It is the reply to a query, but strays also send it unsolicited, with round 0.
 type PGNotify struct {
 	PGHead
 	Info   PGInfo    `cbor:"5,keyasint"`
@@ -36,8 +36,8 @@ type PGActivate struct {
 	// The replica's log ends before Entries starts, so backfill it from scratch.
 	Restart bool      `cbor:"9,keyasint,omitzero"`
 	Target  bool      `cbor:"10,keyasint,omitzero"`  // the replica is a backfill target outside the acting set
-	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` //
-	Lease   PGLease   `cbor:"12,keyasint,omitempty"` // the first grant
+	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` // upper bounds on older leases
+	Lease   PGLease `cbor:"12,keyasint,omitempty"` // the interval's first lease request
 	// Entries is the whole log; the replica finds the last common entry itself.
 	Full bool `cbor:"13,keyasint,omitzero"`
 }
@@ -48,12 +48,12 @@ type PGActivated struct {
 	Info    PGInfo      `cbor:"5,keyasint"`
 	Missing []PGMissing `cbor:"6,keyasint,omitempty"`
 	Apart   bool        `cbor:"7,keyasint,omitzero"`  // the logs have no entry in common, so nothing was changed
-	Bounds  []PGBound   `cbor:"8,keyasint,omitempty"` //
-	Lease   PGLease     `cbor:"9,keyasint,omitempty"` // the first grant, acknowledged
+	Bounds  []PGBound   `cbor:"8,keyasint,omitempty"` // upper bounds on older leases
+	Lease   PGLease     `cbor:"9,keyasint,omitempty"` // acknowledges the first lease request
 	Used    uint64      `cbor:"10,keyasint,omitzero"` // bytes in use on its store
 	Size    uint64      `cbor:"11,keyasint,omitzero"` // size of the store in bytes
 	Coming  uint64      `cbor:"12,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
-	// Sender's clock when it sampled these values, in microseconds; the latest wins.
+	// Sender's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
 	At uint64 `cbor:"13,keyasint,omitzero"`
 }
 
@@ -65,11 +65,11 @@ type PGLeases struct {
 	Used   uint64    `cbor:"3,keyasint,omitzero"` // bytes in use on the sender's store
 	Size   uint64    `cbor:"4,keyasint,omitzero"` // size of the sender's store in bytes
 	Coming uint64    `cbor:"5,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
-	// Sender's clock when it sampled these values, in microseconds; the latest wins.
+	// Sender's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
 	At uint64 `cbor:"6,keyasint,omitzero"`
 }
 
-// PGLease asks a replica not to accept another primary for a given duration, or acknowledges such a request.
+// PGLease is a primary's request for a read lease of a given duration, or a replica's acknowledgment of that request.
 type PGLease struct {
 	PG       PG           `cbor:"1,keyasint"`
 	Interval osdmap.Epoch `cbor:"2,keyasint"`

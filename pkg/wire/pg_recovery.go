@@ -47,7 +47,7 @@ type PGPushed struct {
 	Go      uint64    `cbor:"12,keyasint,omitzero"` // attempt, as in the PGPush
 }
 
-// Reserving is the step of the reservation protocol that a PGReserve performs.
+// Reserving is the action that a PGReserve performs: ask, grant, refuse or release.
 type Reserving uint8
 
 // The steps of a reservation.

@@ -1,6 +1,7 @@
 package wire
 
-// PGScrub requests the checksums of a replica's objects in one chunk. The primary blocks writes to the chunk meanwhile.
+// PGScrub requests the checksums of a replica's objects in one chunk. The primary blocks writes to the chunk until it
+// has been scrubbed.
 type PGScrub struct {
 	PGHead
 	Chunk uint64 `cbor:"5,keyasint"` // chunk number; this message starts the chunk
@@ -30,7 +31,7 @@ type PGScrubObj struct {
 	Damage  []PGDamage `cbor:"8,keyasint,omitempty"` // parts that fail their checksum
 }
 
-// PGDamage is a corrupt part of an object, one that fails its checksum.
+// PGDamage is a part of an object that fails its checksum.
 type PGDamage struct {
 	Part   string `cbor:"1,keyasint"`
 	Offset uint64 `cbor:"2,keyasint,omitzero"` // offset in the data

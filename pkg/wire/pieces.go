@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// PiecesNamespace is the namespace for the chunks (pieces) of large objects. Objects outside the default namespace keep
-// their chunks in PiecesNamespace followed by a slash and their own namespace. See docs/reference/striping.md.
+// PiecesNamespace is the namespace for the chunks (pieces) of large objects. For an object in a non-default namespace
+// NS, the chunks are in PiecesNamespace + "/" + NS. See docs/reference/striping.md.
 const PiecesNamespace = ".zeph.pieces"
 
 const generationSize = 32

@@ -6,10 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-// The most frequent bodies are encoded and decoded without reflection. Each has an AppendCBOR method, and a scan method
-// that decodes its output but accepts integers of any length. On any other input (an unknown key, keys out of order,
-// null, malformed bytes) scan returns false and the CBOR library decodes the body, so only the library decides what is
-// valid.
+// The most frequent bodies are encoded and decoded without reflection. Each has an AppendCBOR method and a scan method.
+// scan decodes what AppendCBOR writes, and also accepts integers that are not in their shortest form. On any other
+// input (an unknown key, keys out of order, null, malformed bytes) scan returns false and the CBOR library decodes the
+// body, so only the library decides what is valid.
 
 // Major types of CBOR, as the upper bits of the first byte, and its two booleans.
 const (
@@ -119,8 +119,8 @@ func (s *scanner) decline() uint64 {
 	return 0
 }
 
-// peek returns the major type of the next item. At the end of the input it returns the tag type, which no caller
-// expects.
+// peek returns the major type of the next item. At the end of the input it returns the major type for CBOR tags, which
+// every caller rejects.
 func (s *scanner) peek() byte {
 	if s.at >= len(s.b) {
 		return 6 << 5

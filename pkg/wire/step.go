@@ -33,15 +33,15 @@ const (
 	StepIsVersion   StepOp = 15 // fails unless the object has the given version
 	StepIsXattr     StepOp = 16 // fails unless the attribute has the given value
 	StepRead        StepOp = 17 // reads a range, stopping at the end of the object; length 0: read to the end
-	StepStat        StepOp = 18 // reads only what every reply carries: version, size and time
+	StepStat        StepOp = 18 // reads only the version, size and modification time, which every reply carries
 	StepGetXattr    StepOp = 19 // reads an attribute
 	StepListXattrs  StepOp = 20 // reads all attributes, as Pairs
 	StepGetOmap     StepOp = 21 // reads the value of an omap key
 	StepListOmap    StepOp = 22 // reads up to length omap entries after the name, as Pairs; length 0: as many as fit
-	StepCountXattrs StepOp = 23 // fails unless exactly length attributes have the name as a prefix
+	StepCountXattrs StepOp = 23 // fails unless the number of attributes with the prefix name equals length
 )
 
-// Uses is a set of flags that says which requests may contain a step and which fields the step uses.
+// Uses is a set of flags that specifies which requests may contain a step and which fields the step uses.
 type Uses uint8
 
 // The flags in Uses.

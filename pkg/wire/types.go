@@ -11,9 +11,9 @@ type Type uint16
 // The types.
 const (
 	TypeHello    Type = 1 // opens a session
-	TypeCredit   Type = 2 // allows the other side to send more
+	TypeCredit   Type = 2 // flow control: allows the peer to send more data
 	TypePing     Type = 3 // checks that a daemon is alive, or that the message's class gets through
-	TypeEcho     Type = 4 // asks for its own bytes back; for tests and benchmarks
+	TypeEcho     Type = 4 // asks the receiver to send the message back; for tests and benchmarks
 	TypeNote     Type = 5 // a one-way line of text; for tests and benchmarks
 	TypeWrite    Type = 6 // changes one object
 	TypeRead     Type = 7 // reads one object
@@ -50,9 +50,9 @@ const (
 	TypePGActivate   Type = 53 // activates a replica for an interval
 	TypePGActivated  Type = 54 // confirms that the replica has stored the activation
 	TypePGLeases     Type = 55 // grants and acknowledges leases
-	TypePGHistory    Type = 56 // progress of a PG: which past intervals may be forgotten
-	TypePGHistoryAck Type = 57 // confirms that a replica has stored the progress
-	TypePGRemove     Type = 58 // a stray may be removed
+	TypePGHistory    Type = 56 // updates a PG's history, including which past intervals may be discarded
+	TypePGHistoryAck Type = 57 // confirms that a replica has stored the history
+	TypePGRemove     Type = 58 // tells a stray to remove its replica
 	TypePGPull       Type = 59 // requests an object
 	TypePGPush       Type = 60 // part of an object
 	TypePGPushed     Type = 61 // confirms that the replica has stored a part of an object
@@ -64,7 +64,7 @@ const (
 	TypePGScrub      Type = 67 // requests the checksums of a chunk of objects
 	TypePGScrubbed   Type = 68 // the checksums of a chunk of objects
 	TypePGRepair     Type = 69 // tells a replica that its copy of an object is bad
-	TypePGRepaired   Type = 70 // confirms that the replica has stored the repair
+	TypePGRepaired   Type = 70 // confirms that the replica has recorded its copy as bad
 )
 
 // row describes a type.
