@@ -37,7 +37,7 @@ type PGActivate struct {
 	Restart bool      `cbor:"9,keyasint,omitzero"`
 	Target  bool      `cbor:"10,keyasint,omitzero"`  // the replica is a backfill target outside the acting set
 	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` // upper bounds on older leases
-	Lease   PGLease `cbor:"12,keyasint,omitempty"` // the interval's first lease request
+	Lease   PGLease   `cbor:"12,keyasint,omitempty"` // the interval's first lease request
 	// Entries is the whole log; the replica finds the last common entry itself.
 	Full bool `cbor:"13,keyasint,omitzero"`
 }
