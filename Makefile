@@ -45,8 +45,11 @@ test: ## run the quick tests; needs only Go
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
+# make lint builds these before its checks start, because a binary cannot run while another check is writing it.
+BUILD_LINTERS = go build -ldflags='-s -w' -o bin/lint/ ./scripts/testsum honnef.co/go/tools/cmd/staticcheck
+
 lint: ## run the static checks, and cross-compile
-	@go build -ldflags='-s -w' -o bin/lint/ ./scripts/testsum
+	@$(BUILD_LINTERS)
 	@bin/lint/testsum $(CHECKS:%=-- make %)
 
 # make test-all sorts the packages by what their tests do:
@@ -154,10 +157,10 @@ metrics-vet: ## vet the metrics' tests
 	@go vet -C test/metrics ./...
 
 staticcheck: ## run the version of staticcheck that go.mod pins
-	@go tool staticcheck ./...
+	@$(BUILD_LINTERS) && bin/lint/staticcheck ./...
 
 s3-staticcheck: ## run staticcheck on the S3 gateway
-	@staticcheck=$$(go tool -n staticcheck) && cd gateway/s3 && $$staticcheck ./...
+	@$(BUILD_LINTERS) && cd gateway/s3 && ../../bin/lint/staticcheck ./...
 
 # These builds are thrown away, so they skip optimization.
 CROSS = go build -gcflags='all=-dwarf=false -N -l' -ldflags='-s -w' -o /dev/null
