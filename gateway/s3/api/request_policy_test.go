@@ -1,0 +1,117 @@
+package api
+
+import (
+	"strings"
+
+	"github.com/versity/versitygw/auth"
+)
+
+// policyOf returns a policy with statements in which ARN stands for the bucket.
+func policyOf(bucket string, statements ...string) string {
+	doc := `{"Version":"2012-10-17","Statement":[` + strings.Join(statements, ",") + `]}`
+	return strings.ReplaceAll(doc, "ARN", auth.ResourceArnPrefix+bucket)
+}
+
+func (w *wire) policy(statements ...string) {
+	w.Helper()
+	w.want("204", "PUT /?policy", policyOf(w.bucket, statements...))
+}
+
+const allowAll = `{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":["ARN","ARN/*"]}`
+
+func testDeny(w *wire) {
+	deny := func(action, more string) {
+		w.Helper()
+		w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"`+action+`","Resource":"ARN/k"`+more+`}`)
+	}
+	deny("s3:PutObject", "")
+	for _, user := range []string{alice, nobody} {
+		w.as(user).post("AccessDenied", "key=k")
+		w.as(user).post("204", "key=other")
+	}
+	w.as(alice).want("AccessDenied", "PUT /k", "", w.source("other"))
+	deny("s3:PutObjectTagging", "")
+	w.as(alice).post("AccessDenied", "key=k", "tagging=<Tagging><TagSet/></Tagging>")
+	w.as(nobody).want("AccessDenied", "PUT /k", "new", "x-amz-tagging: a=1")
+
+	part := "PUT /copy?partNumber=1&uploadId=" + w.begin("copy")
+	const nullOnly = `,"Condition":{"StringEquals":{"s3:VersionId":"null"}}`
+	for _, c := range [][2]string{{"s3:GetObject", ""}, {"s3:GetObjectVersion", ""}, {"s3:GetObjectVersion", nullOnly}} {
+		deny(c[0], c[1])
+		w.as(alice).want("AccessDenied", "PUT /copy", "", w.source("k?versionId=null"))
+		w.as(alice).want("AccessDenied", part, "", w.source("k?versionId=null"))
+		w.as(alice).want("200", "PUT /copy", "", w.source("other?versionId=null"))
+	}
+	w.as(nobody).want("AccessDenied", "GET /k?versionId=null", "")
+	deny("s3:DeleteObjectVersion", nullOnly)
+	w.as(nobody).want("AccessDenied", "DELETE /k?versionId=null", "")
+	w.as(alice).want("AccessDenied", "POST /?delete", "<Delete><Object><Key>k</Key><VersionId>null</VersionId></Object></Delete>")
+	w.intact()
+
+	w.want("200", "PUT /secret/*a", "precious")
+	w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"s3:*","Resource":"ARN/secret/*"}`)
+	for _, user := range []string{alice, nobody} {
+		w.as(user).want("AccessDenied", "GET /secret/*a", "")
+		w.as(user).want("AccessDenied", "PUT /secret/**b", "new")
+		w.as(user).want("AccessDenied", "PUT /copy", "", w.source("secret/*a"))
+		w.as(user).want("AccessDenied", "DELETE /secret/*a", "")
+		w.as(user).want("AccessDenied", "POST /?delete", "<Delete><Object><Key>secret/*a</Key></Object></Delete>")
+		w.as(user).post("AccessDenied", "key=secret/*c")
+		w.as(user).want("200", "PUT /open/*a", "new")
+	}
+	w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"s3:ListBucket","Resource":"ARN",`+
+		`"Condition":{"StringLike":{"s3:prefix":"secret/*"}}}`)
+	w.as(alice).want("AccessDenied", "GET /?prefix=secret%2Fa", "")
+	w.as(alice).want("NotImplemented", "GET /?prefix=secret%2F%2Aa", "")
+	w.as(alice).want("200", "GET /?prefix=open&delimiter=%2A", "")
+	w.want("204", "DELETE /?policy", "")
+	w.want("200", "GET /?prefix=%2A", "")
+
+	w.policy(`{"Effect":"Allow","Principal":{"AWS":"alice"},"Action":"s3:PutObject","Resource":"ARN/up/*"}`)
+	w.as(alice).post("204", "key=up/a")
+	w.as(alice).post("AccessDenied", "key=down/a")
+	w.want("MalformedPolicy", "PUT /?policy",
+		policyOf(w.bucket, `{"Effect":"Deny","NotPrincipal":{"AWS":"alice"},"Action":"s3:*","Resource":"ARN/*"}`))
+}
+
+// testStoredPolicy checks policies that release 0.2 accepted.
+func testStoredPolicy(w *wire) {
+	const get = `"Action":"s3:GetObject"`
+	for _, c := range []struct {
+		statements []string
+		result     string
+	}{
+		{[]string{allowAll, `{"Effect":"Deny","NotPrincipal":{"AWS":"root"},` + get + `,"Resource":"ARN/*"}`}, "AccessDenied"},
+		{[]string{allowAll, `{"Effect":"Deny","Principal":"*","NotAction":"s3:PutObject","Resource":"ARN/*"}`}, "AccessDenied"},
+		{[]string{allowAll, `{"Effect":"Deny","Principal":"*",` + get + `,"Resource":"ARN/${aws:username}"}`}, "AccessDenied"},
+		{[]string{allowAll, `{"Effect":"Deny","Principal":"*",` + get + `,"Resource":"ARN/*",` +
+			`"Condition":{"StringEquals":{"aws:username":"alice"}}}`}, "AccessDenied"},
+		{[]string{`{"Effect":"Allow","Principal":"*",` + get + `,"Resource":"ARN/*","Conditions":{}}`}, "AccessDenied"},
+		{[]string{allowAll, `{"Effect":"Deny","NotPrincipal":{"AWS":"root"},` + get + `,"Resource":"ARN/other"}`}, "200"},
+	} {
+		doc := policyOf(w.bucket, c.statements...)
+		if err := w.server.backend.set(w.bucket, settingPolicy, []byte(doc)); err != nil {
+			w.Fatal(err)
+		}
+		w.as(alice).want(c.result, "GET /k", "")
+		w.as(nobody).want(c.result, "GET /k", "")
+		w.has(w.want("200", "GET /?policy", "").body, doc)
+	}
+}
+
+func testPrivateObjects(w *wire) {
+	const enforce = "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>"
+	w.want("204", "DELETE /?ownershipControls", "")
+	w.want("200", "PUT /?acl", "", "x-amz-acl: public-read-write")
+	w.want("InvalidBucketAclWithObjectOwnership", "PUT /?ownershipControls", enforce)
+	w.want("200", "PUT /secret", "x", "x-amz-acl: private")
+	for _, user := range []string{alice, nobody} {
+		w.as(user).want("200", "GET /k", "")
+		w.as(user).want("AccessDenied", "GET /secret", "")
+	}
+	w.as(alice).want("AccessDenied", "PUT /copy", "", w.source("secret"))
+	w.as(alice).want("200", "PUT /hers", "x", "x-amz-acl: private")
+	w.as(alice).want("200", "GET /hers", "")
+	w.policy(allowAll)
+	w.as(nobody).want("200", "GET /secret", "")
+}
