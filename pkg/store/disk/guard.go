@@ -33,7 +33,7 @@ func (s *Store) checkFile(name string) error {
 	if repaired.Freelist {
 		s.damaged.Add(1)
 	}
-	if panicked := (*boltmeta.PanicError)(nil); errors.Is(err, boltmeta.ErrDamaged) || errors.As(err, &panicked) {
+	if isCorruptIndex(err) {
 		return fmt.Errorf("%w; %s", err, replaceAdvice)
 	}
 	if err == nil && noted {
@@ -42,9 +42,15 @@ func (s *Store) checkFile(name string) error {
 	return err
 }
 
-// noteDamage makes the next Open check the whole index if a commit failed because of corruption.
+// isCorruptIndex reports whether an error was caused by a corrupt or unreadable page of the index.
+func isCorruptIndex(err error) bool {
+	var panicked *boltmeta.PanicError
+	return errors.Is(err, boltmeta.ErrDamaged) || errors.As(err, &panicked)
+}
+
+// noteDamage makes the next Open check the whole index if a batch or a checkpoint failed because of corruption.
 func (s *Store) noteDamage(err error) error {
-	if panicked := (*boltmeta.PanicError)(nil); errors.Is(err, boltmeta.ErrDamaged) || errors.As(err, &panicked) {
+	if isCorruptIndex(err) && !isSuspect(s.dir) {
 		return errors.Join(err, noteSuspect(s.dir, err))
 	}
 	return err

@@ -21,7 +21,7 @@ import (
 // the whole index and retries.
 func open(dir string, cfg Config) (*Store, error) {
 	s, err := openOnce(dir, cfg)
-	if errors.Is(err, boltmeta.ErrDamaged) && !isSuspect(dir) {
+	if isCorruptIndex(err) && !isSuspect(dir) {
 		if err := noteSuspect(dir, err); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -42,6 +43,7 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 	if err := s.Store.Close(); err != nil {
 		t.Fatal(err)
 	}
+	rewriteIndex(t, name)
 	whole, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
@@ -88,6 +90,29 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 		}
 		return sub, where, open()
 	}
+}
+
+// rewriteIndex rewrites an index so that the same entries always end up in the same pages, and a seed therefore always
+// hits the same structure. Within one commit, bbolt assigns pages to buckets in map iteration order, so each bucket gets
+// a commit of its own. Every bucket is written twice, to leave free pages.
+func rewriteIndex(t *testing.T, name string) {
+	from, err := bbolt.Open(name, 0o644, nil)
+	must(t, err)
+	to, err := bbolt.Open(name+".ordered", 0o644, &bbolt.Options{NoSync: true, FreelistType: bbolt.FreelistArrayType})
+	must(t, err)
+	must(t, from.View(func(source *bbolt.Tx) error {
+		for _, bucket := range slices.Concat(buckets, buckets) {
+			must(t, to.Update(func(tx *bbolt.Tx) error {
+				b, err := tx.CreateBucketIfNotExists(bucket)
+				if err != nil {
+					return err
+				}
+				return source.Bucket(bucket).ForEach(b.Put)
+			}))
+		}
+		return nil
+	}))
+	must(t, os.Rename(to.Path(), name), from.Close(), to.Close())
 }
 
 // livePages returns the pages in the tree of a file, and its freelist page.

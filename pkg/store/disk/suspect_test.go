@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -12,9 +13,23 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestSuspect corrupts a leaf that a large store does not read when it opens. The first write to one of its entries
-// must stop the store, and the next open must repair it.
+// TestSuspect corrupts a leaf that a large store does not read when it opens. Whatever finds the corruption first must
+// stop the store, and the next open must repair it.
 func TestSuspect(t *testing.T) {
+	t.Run("found by a write", func(t *testing.T) {
+		testSuspect(t, "omap row", func(s *Store, k store.Key) error {
+			return try(s, func(t *store.Txn) { t.SetOmap(k, store.Row{Key: "omap row", Value: []byte("more")}) })
+		})
+	})
+	t.Run("found by the last checkpoint", func(t *testing.T) { // setting a PG's row does not read the old value
+		testSuspect(t, "pg row", func(s *Store, k store.Key) error {
+			return try(s, func(t *store.Txn) { t.SetRows(pgOne, store.Row{Key: "pg row of " + k.Name}) })
+		})
+	})
+}
+
+// testSuspect corrupts a leaf that contains the given text, and calls write for each object.
+func testSuspect(t *testing.T, text string, write func(*Store, store.Key) error) {
 	dir, large := t.TempDir(), Config{checkWhole: 1}
 	s := openNew(t, dir, large)
 	const objects = 400
@@ -23,13 +38,14 @@ func TestSuspect(t *testing.T) {
 		t.MakePG(pgOne, 1)
 		for i := range objects {
 			t.SetOmap(key(i), store.Row{Key: "omap row"})
+			t.SetRows(pgOne, store.Row{Key: "pg row of " + key(i).Name})
 		}
 	})
 	name := s.db.Path()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	leaf := leafBeforeLeaf(t, name)
+	leaf := leafBeforeLeaf(t, name, text)
 	file, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err == nil {
 		err = errors.Join(flip(file, leaf*os.Getpagesize()+12, 0), file.Close()) // the overflow count in its header
@@ -40,12 +56,11 @@ func TestSuspect(t *testing.T) {
 	s = reopen(t, dir, large)
 	var dead error
 	for i := 0; i < objects && dead == nil; i++ {
-		dead = try(s, func(t *store.Txn) { t.SetOmap(key(i), store.Row{Key: "omap row", Value: []byte("more")}) })
+		dead = write(s, key(i))
 	}
-	if !errors.Is(dead, store.ErrDead) || !errors.Is(dead, boltmeta.ErrDamaged) {
+	if dead = cmp.Or(dead, s.Close()); !errors.Is(dead, store.ErrDead) || !errors.Is(dead, boltmeta.ErrDamaged) {
 		t.Fatalf("written to a leaf with a wrong length: %v", dead)
 	}
-	_ = s.Close()
 	if _, err := os.Stat(filepath.Join(dir, suspectName)); err != nil {
 		t.Fatal(err)
 	}
@@ -64,9 +79,9 @@ func TestSuspect(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// leafBeforeLeaf returns the page of a leaf of omap entries whose next page is a leaf, too. If the next page were a
-// branch or free, opening the store would notice that both nodes claim it.
-func leafBeforeLeaf(t *testing.T, name string) int {
+// leafBeforeLeaf returns the page of a leaf that contains text and whose next page is a leaf, too. If the next page
+// were a branch or free, opening the store would notice that both nodes claim it.
+func leafBeforeLeaf(t *testing.T, name, text string) int {
 	t.Helper()
 	all, err := os.ReadFile(name)
 	if err != nil {
@@ -75,7 +90,7 @@ func leafBeforeLeaf(t *testing.T, name string) int {
 	isLeaf := func(page int) bool { return all[page*os.Getpagesize()+8] == 2 }
 	pages, _ := livePages(t, name)
 	for i, page := range pages[:len(pages)-1] {
-		if isLeaf(page) && pages[i+1] == page+1 && isLeaf(page+1) && bytes.Contains(all[page*os.Getpagesize():][:os.Getpagesize()], []byte("omap row")) {
+		if isLeaf(page) && pages[i+1] == page+1 && isLeaf(page+1) && bytes.Contains(all[page*os.Getpagesize():][:os.Getpagesize()], []byte(text)) {
 			return page
 		}
 	}
