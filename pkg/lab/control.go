@@ -77,6 +77,9 @@ func (l *Lab) Start(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
+		if d.currentState() == Paused {
+			return fmt.Errorf("%s is already running, but paused; resume it: zeph lab %s resume %s", name, d.Kind, d.ID())
+		}
 		if !d.hasExited() {
 			return fmt.Errorf("%s is already running: it is %s, pid %d", name, d.currentState(), d.Pid)
 		}

@@ -62,6 +62,9 @@ type Going struct {
 	Why        string       `json:"reason,omitempty"`  // why it was marked down
 	Waits      string       `json:"waits,omitempty"`   // why the OSD, though running, has not yet asked to be marked up
 	Goodbye    bool         `json:"goodbye,omitempty"` // the OSD shut down gracefully
+
+	// Silent is set if the OSD may have stopped responding without exiting, as when it is paused or its host is down.
+	Silent bool `json:"silent,omitempty"`
 }
 
 // Data summarizes the cluster's stored data and capacity.

@@ -19,7 +19,7 @@ func JudgeFrame(f *Frame) Verdict {
 	if f.Status == nil {
 		return t.withoutLeader()
 	}
-	v := Judge(f.Status)
+	v := judge(f.Status, f.Daemons)
 	if len(f.Daemons) == 0 || f.Tree == nil || f.PGs == nil {
 		return v
 	}
@@ -36,7 +36,7 @@ func JudgeFrame(f *Frame) Verdict {
 	if len(t.unnoticed) > 0 {
 		known := ""
 		if len(missing(f.Status)) > 0 {
-			known = v.Headline
+			known = headline(f.Status).Headline // without the claim that the data is safe
 		}
 		v.Level, v.Headline, v.Detail, v.Next = Warn, t.headline(known), "The map does not show this yet", t.next()
 	} else if v.Level == Good {

@@ -64,6 +64,10 @@ func TestJudgeFrame(t *testing.T) {
 		{"healthy", lab(waiting(3)), [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
 		{"an OSD is dead", lab(state("osd.3", Dead)), [4]string{"osd.3 is dead", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"}},
 		{"the map shows it", lab(state("osd.3", Dead), noticed(3)), [4]string{"osd.3 is down", "Safe", "Served", "Recovery starts in 23 s"}},
+		{
+			"one is out, and the map does not show the next", lab(state("osd.3", Dead), noticed(3), noticed(2), state("osd.1", Dead), func(f *Frame) { firstIsOut(f.Status) }),
+			[4]string{"osd.1 is dead, osd.2 is down", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"},
+		},
 		{"two are dead", lab(state("osd.3", Dead), state("osd.0", Dead)), [4]string{"osd.0 and osd.3 are dead", "Unavailable in 1 of 4 PGs", "Blocked in 3 of 4 PGs", "Other OSDs will report it"}},
 		{
 			"the map shows one of them", lab(state("osd.3", Dead), noticed(3), state("osd.1", Paused)),
@@ -91,6 +95,13 @@ func TestJudgeFrame(t *testing.T) {
 		v := JudgeFrame(c.frame)
 		if got := [4]string{v.Headline, v.Data.Text, v.Clients.Text, v.Next.Text}; got != c.want {
 			t.Errorf("%s:\ngot  %q\nwant %q", c.name, got, c.want)
+		}
+	}
+	for process, want := range map[State]string{Paused: "resume osd.3", Dead: "start osd.3"} {
+		f := lab(state("osd.3", process), noticed(3))
+		f.Status.OSDs.NoPlace, f.Status.OSDs.Down[0].Silent = true, true
+		if got := JudgeFrame(f).Next.Detail; got != want+": CRUSH finds no other OSDs for their copies" {
+			t.Errorf("a silent OSD that is %s: got %q, want %q", process, got, want)
 		}
 	}
 	needTwo := func(f *Frame) {

@@ -53,10 +53,14 @@ func NoLeader(why string) Verdict {
 }
 
 // Judge returns the verdict for the status that the leading monitor reported.
-func Judge(s *status.Status) Verdict {
+func Judge(s *status.Status) Verdict { return judge(s, nil) }
+
+// judge is Judge with the state of the daemons' processes, which only labs and the simulator know.
+func judge(s *status.Status, daemons []Daemon) Verdict {
 	v := headline(s)
-	v.Data, v.Clients, v.Next = dataOf(s), clientsOf(s), nextOf(s)
+	v.Data, v.Clients, v.Next = dataOf(s), clientsOf(s), nextOf(s, daemons)
 	v.matchAnswers()
+	v.addStillDown(s, daemons)
 	if sentence(v.Clients.Detail) == v.Headline {
 		v.Clients.Detail = "" // avoid printing the same detail twice
 	}
@@ -85,11 +89,7 @@ func headline(s *status.Status) Verdict {
 	case len(s.OSDs.HostsDown) > 0 && len(down) > 0:
 		return Verdict{Level: Warn, Headline: subject("Host", "Hosts", s.OSDs.HostsDown) + " down", Detail: sinceText(down, false)}
 	case len(down) > 0:
-		var names []string
-		for _, g := range down {
-			names = append(names, g.OSD.String())
-		}
-		return Verdict{Level: Warn, Headline: subject("", "", names) + " down", Detail: sinceText(down, true)}
+		return Verdict{Level: Warn, Headline: subject("", "", namesOf(down)) + " down", Detail: sinceText(down, true)}
 	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || agree(s) && checks[0].Code == "PG_AVAILABILITY"):
 		r := &s.Resizing[0]
 		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
@@ -256,7 +256,7 @@ func clientsOf(s *status.Status) Answer {
 }
 
 // nextOf answers what happens next: what the cluster does on its own, or else what the operator should do.
-func nextOf(s *status.Status) Answer {
+func nextOf(s *status.Status, daemons []Daemon) Answer {
 	down := missing(s)
 	soonest := -1
 	for i, g := range down {
@@ -273,12 +273,13 @@ func nextOf(s *status.Status) Answer {
 	}
 	switch {
 	case len(down) > 0 && s.OSDs.NoPlace && !isMuted(s, "OSD_DOWN"):
-		return startOSDs(down, "CRUSH finds no other OSDs for their copies")
+		return startOSDs(down, daemons, "CRUSH finds no other OSDs for their copies")
 	case soonest >= 0:
 		g := &down[soonest]
 		return Answer{Level: Busy, Text: "Recovery starts in " + units.SecondsText(g.OutSeconds), Detail: g.OSD.String() + " will then be marked out", Seconds: g.OutSeconds}
 	case len(down) > 0 && !isMuted(s, "OSD_DOWN"):
-		return startOSDs(down, "recovery will not start, because "+down[0].Held)
+		why := fmt.Sprintf("recovery waits because %s (override: zeph osd out %s)", down[0].Held, idsOf(down))
+		return startOSDs(down, daemons, why)
 	}
 	checks := checksOf(s)
 	if agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err) {
@@ -311,19 +312,6 @@ func nextStep(r *status.Resize) Answer {
 		a.Detail = "the next step waits " + r.Waits
 	}
 	return a
-}
-
-// startOSDs asks the operator to start the OSDs that are down. why explains why the cluster is not rebuilding their
-// replicas.
-func startOSDs(down []status.Going, why string) Answer {
-	var names []string
-	for _, g := range down {
-		if g.Waits != "" {
-			return Answer{Level: Warn, Text: "Waiting for " + g.OSD.String(), Detail: "it is running but waiting: " + g.Waits}
-		}
-		names = append(names, g.OSD.String())
-	}
-	return Answer{Level: Warn, Text: "Needs your action", Detail: "start " + listOf(names, "OSDs") + ": " + why}
 }
 
 // copies reports whether the cluster is creating replicas, or is about to. While an OSD is down but not out, replicas

@@ -28,6 +28,8 @@ func down(ids ...osdmap.OSDID) func(*status.Status) {
 	}
 }
 
+func firstIsOut(s *status.Status) { s.OSDs.Down[0].In = false }
+
 func states(counts ...status.StateCount) func(*status.Status) {
 	return func(s *status.Status) { s.PGs.States = counts }
 }
@@ -114,8 +116,20 @@ func TestJudge(t *testing.T) {
 			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
 		},
 		{
-			"an OSD that is out does not matter", cluster(down(3), func(s *status.Status) { s.OSDs.Down[0].In = false }),
-			[4]string{"All is well", "Safe", "Served", "Nothing to do"},
+			"an OSD is down and out", cluster(down(3), firstIsOut),
+			[4]string{"osd.3 is still down, but the data is safe", "Safe", "Served", "Needs your action"},
+		},
+		{
+			"a second OSD is down", cluster(down(3, 4), firstIsOut, degraded),
+			[4]string{"osd.4 is down and osd.3 is still down, but the data is safe", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
+		},
+		{
+			"a second OSD is down, and data is at risk", cluster(down(3, 4), firstIsOut, func(s *status.Status) { s.PGs.LastCopy = 8 }),
+			[4]string{"osd.4 is down and osd.3 is still down", "Only one copy left in 8 of 32 PGs", "Served", "Recovery starts in 23 s"},
+		},
+		{
+			"the data of an out OSD is being recovered", cluster(down(3), firstIsOut, moving, degraded),
+			[4]string{"Data is being recovered", "Safe, with fewer copies", "Served", "Whole again in 25 s"},
 		},
 		{
 			"one copy is left", cluster(down(3, 4), degraded, states(status.StateCount{State: "peered+undersized+degraded", Count: 32}), func(s *status.Status) { s.PGs.LastCopy = 8 }),
@@ -203,7 +217,12 @@ func TestNextTellsWhatHelps(t *testing.T) {
 		{"there is no place", func(s *status.Status) { s.OSDs.NoPlace = true }, "start osd.2: CRUSH finds no other OSDs for their copies"},
 		{
 			"it stays in", func(s *status.Status) { s.OSDs.Down[0].OutSeconds, s.OSDs.Down[0].Held = -1, "the noout flag is set" },
-			"start osd.2: recovery will not start, because the noout flag is set",
+			"start osd.2: recovery waits because the noout flag is set (override: zeph osd out 2)",
+		},
+		{"it is out", firstIsOut, "start osd.2; if permanently lost: zeph osd purge 2"},
+		{
+			"it may be paused", func(s *status.Status) { firstIsOut(s); s.OSDs.Down[0].Silent = true },
+			"resume osd.2 if paused, otherwise restart; if permanently lost: zeph osd purge 2",
 		},
 		{
 			"it runs already", func(s *status.Status) { s.OSDs.NoPlace, s.OSDs.Down[0].Waits = true, "its clock is wrong" },

@@ -84,6 +84,7 @@ interface Going {
   reason?: string
   waits?: string
   goodbye?: boolean
+  silent?: boolean
 }
 
 interface Health {

@@ -27,7 +27,8 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 }
 
 func showStatus(w *bufio.Writer, s *status.Status) {
-	showVerdict(w, view.Judge(s))
+	verdict := view.Judge(s)
+	showVerdict(w, verdict)
 	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
 	if s.Auth != "" { // release 0.1 monitors do not report it
 		fmt.Fprintf(w, "   auth %s", render.Plain(s.Auth))
@@ -38,7 +39,7 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 		newLeaderNote(w, s.Waiting)
 	}
 	fmt.Fprintf(w, "mon  %s   osd  %s   pools %d   objects %s   %s\n",
-		monsText(&s.Mons), osdsCount(&s.OSDs), s.Data.Pools, render.Count(s.Data.Objects), render.Size(s.Data.StoredBytes))
+		monsText(&s.Mons), osdsCount(&s.OSDs, verdict.Next.Detail), s.Data.Pools, render.Count(s.Data.Objects), render.Size(s.Data.StoredBytes))
 	if len(s.Flags) > 0 {
 		fmt.Fprintf(w, "flags  %s\n", strings.Join(s.Flags, ","))
 	}
@@ -129,7 +130,8 @@ func monsText(m *status.Mons) string {
 	return text
 }
 
-func osdsCount(o *status.OSDCounts) string {
+// osdsCount summarizes the OSDs. It names each limit that keeps OSDs in once, unless the text in said already has.
+func osdsCount(o *status.OSDCounts, said string) string {
 	text := fmt.Sprintf("%d up, %d in", o.Up, o.In)
 	if o.Total != o.Up {
 		text = fmt.Sprintf("%d of %d up, %d in", o.Up, o.Total, o.In)
@@ -142,7 +144,10 @@ func osdsCount(o *status.OSDCounts) string {
 			going = append(going, fmt.Sprintf("%v is running but waiting: %s", d.OSD, render.OneLine(d.Waits)))
 		case d.OutSeconds >= 0:
 			going = append(going, fmt.Sprintf("%v goes out in %s", d.OSD, units.SecondsText(d.OutSeconds)))
+		case d.Held != "" && strings.Contains(said, d.Held):
+			going = append(going, fmt.Sprintf("%v stays in", d.OSD))
 		case d.Held != "":
+			said += "\n" + d.Held
 			going = append(going, fmt.Sprintf("%v stays in: %s", d.OSD, render.OneLine(d.Held)))
 		}
 	}

@@ -84,7 +84,11 @@ var checkCases = []struct {
 	{"OSD down", func(c *cluster) { c.Down(3); c.Pass(20 * time.Second) },
 		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"has been down for 20 s; will be marked out in 40 s", "start osd.3 again on host h3"}},
 	{"two OSDs down", func(c *cluster) { c.Down(0, 3) },
-		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"will not be marked out: 2 of 4 OSDs would be automatically out"}},
+		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"will not be marked out: mon_osd_max_auto_out_ratio allows 1 of 4 OSDs out"}},
+	{"two OSDs held by one limit", func(c *cluster) { c.Down(0, 3); c.Settings.DownOutInterval = 0 },
+		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"interval is 0\nosd.3 (host h3) has been down for 0 s; will not be marked out either\n"}},
+	{"OSD down before the election", func(c *cluster) { c.Down(3); c.Pass(time.Second); c.State.Since = c.Now.Mono },
+		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"zeph lab osd resume 3"}},
 	{name: "OSD down and out", setup: func(c *cluster) { c.Down(3); c.Out(3) }},
 	{"most OSDs silent", silent(10*time.Second, 1, 2, 3),
 		[]string{"WARN OSD_SILENT 3: 3 OSDs are sending no beacons but are still marked up: osd.1, osd.2, osd.3"}, []string{"only 1 of 4 OSDs would stay up", "zeph osd down 1 2 3"}},
@@ -242,14 +246,14 @@ func TestDownAdvice(t *testing.T) {
 	}{
 		{0, "", "start osd.3 again:"},
 		{0, "for maps", "wait: osd.3 will rejoin automatically"},
-		{wire.Silent, "", "is its process running?"},
+		{wire.Silent, "", "if osd.3 is paused, resume it"},
 		{wire.Silent, "for peers", "check the network between osd.3 and its peers: it will rejoin"},
 		{wire.Blocked, "", "check the network between osd.3 and its peers: do full-size packets get through"},
 		{wire.Refused, "", "if its process is running, find out what is refusing"},
 		{wire.NoProgress, "for peers", "check the log and disk of osd.3"},
 	} {
 		v := &soft.View{Facts: soft.Facts{OSDs: map[osdmap.OSDID]*soft.OSD{3: {Reason: tc.reason}}}}
-		if got := downAdvice(v, &status.Going{OSD: 3, Waits: tc.waits}); !strings.HasPrefix(got, tc.want) {
+		if got := downAdvice(v, &status.Going{OSD: 3, Waits: tc.waits, Silent: tc.reason == wire.Silent}); !strings.HasPrefix(got, tc.want) {
 			t.Errorf("%v, waits %q: got %q, want %q", tc.reason, tc.waits, got, tc.want)
 		}
 	}

@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"zeph/pkg/mon/soft"
@@ -31,7 +32,7 @@ func checkDown(v *soft.View) *status.Check {
 	var d details
 	for i := range in {
 		if d.next() {
-			d.lines = append(d.lines, downText(&in[i]))
+			d.lines = append(d.lines, downText(&in[i], in[:i]))
 		}
 	}
 	c.Detail = d.list()
@@ -54,8 +55,9 @@ func checkDown(v *soft.View) *status.Check {
 	return c
 }
 
-// downText describes an OSD that is down: since when, why, and what the monitors will do about it.
-func downText(g *status.Going) string {
+// downText describes an OSD that is down: since when, why, and what the monitors will do about it. A limit that
+// also holds one of the earlier OSDs is not named again.
+func downText(g *status.Going, earlier []status.Going) string {
 	text := fmt.Sprintf("%v (host %s) has been down for %s", g.OSD, cmp.Or(g.Host, "unknown"), units.SecondsText(g.Seconds))
 	if g.Why != "" {
 		text += ": " + g.Why
@@ -65,6 +67,9 @@ func downText(g *status.Going) string {
 	}
 	if g.OutSeconds >= 0 {
 		return text + "; will be marked out in " + units.SecondsText(g.OutSeconds)
+	}
+	if slices.ContainsFunc(earlier, func(o status.Going) bool { return o.Held == g.Held }) {
+		return text + "; will not be marked out either"
 	}
 	return text + "; will not be marked out: " + g.Held
 }
@@ -85,8 +90,9 @@ func downAdvice(v *soft.View, g *status.Going) string {
 		return fmt.Sprintf("wait: %v will rejoin automatically", g.OSD)
 	case reason == wire.Blocked:
 		return fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets)
-	case reason == wire.Silent:
-		return "is its process running? It may be suspended, or its host or network may be down. If it has exited, " + start
+	case g.Silent:
+		return fmt.Sprintf("if %v is paused, resume it: kill -CONT its process, or in a lab: zeph lab osd resume %d; "+
+			"otherwise check its host and network, and restart it if it has exited", g.OSD, id)
 	case reason == wire.Refused:
 		return "if its process is running, find out what is refusing connections to it; otherwise " + start
 	}

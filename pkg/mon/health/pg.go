@@ -88,7 +88,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	case agreeing == d.all && len(needed) == 0:
 		c.Next = append(c.Next, "wait a few seconds: the PGs are peering")
 	case len(needed) > 0:
-		c.Next = append(c.Next, "start the OSDs that they are waiting for: "+status.OSDNames(needed))
+		c.Next = append(c.Next, startOrResume(v, needed)+" the OSDs that they are waiting for: "+status.OSDNames(needed))
 	default:
 		c.Next = append(c.Next, startDown(v, ""))
 	}
@@ -109,7 +109,15 @@ func startDown(v *soft.View, why string) string {
 	if len(ids) == 0 {
 		return "wait: all OSDs are running"
 	}
-	return "start the OSDs that are down" + why + ": " + status.OSDNames(ids)
+	return startOrResume(v, ids) + " the OSDs that are down" + why + ": " + status.OSDNames(ids)
+}
+
+// startOrResume returns the verb for bringing back OSDs that are down.
+func startOrResume(v *soft.View, ids []osdmap.OSDID) string {
+	if slices.ContainsFunc(ids, v.MayBePaused) {
+		return "resume or start"
+	}
+	return "start"
 }
 
 // answers reports whether a PG's primary can serve queries about the PG, meaning that it is up and has reported the PG.

@@ -56,7 +56,7 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	}
 	most := v.Settings.MaxAutoOutRatio
 	if automatic*uint64(osdmap.Whole) > all*uint64(most) {
-		return fmt.Sprintf("%d of %d OSDs would be automatically out, which exceeds mon_osd_max_auto_out_ratio (%v)", automatic, all, most)
+		return fmt.Sprintf("mon_osd_max_auto_out_ratio allows %d of %d OSDs out", all*uint64(most)/uint64(osdmap.Whole), all)
 	}
 	kind, t := v.Settings.SubtreeLimit, v.Tree.Of(m.Crush())
 	bucket, ok := t.ancestor(id, kind)

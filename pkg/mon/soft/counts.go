@@ -51,6 +51,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		g := status.Going{
 			OSD: id, Host: host, In: o.Weight > 0, OutSeconds: int64((left + time.Second - 1) / time.Second), Held: held,
 			Seconds: int64((v.Now.Mono - v.Down[id].Since) / time.Second), Why: s.WhyDown, Waits: s.BootWaitReason(v.Now.Mono), Goodbye: o.Goodbye,
+			Silent: v.MayBePaused(id),
 		}
 		if held != "" {
 			g.OutSeconds = -1

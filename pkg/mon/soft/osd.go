@@ -85,6 +85,17 @@ func (s *OSD) BootWaitReason(now time.Duration) string {
 	return s.BootWaits
 }
 
+// MayBePaused reports whether a down OSD may still have a process: it was marked down for being silent, or an earlier
+// leader marked it down and the reason is unknown.
+func (v *View) MayBePaused(id osdmap.OSDID) bool {
+	o, _ := v.Map.OSD(id)
+	if o.Up || o.Goodbye || o.Destroyed || o.UpFrom == 0 {
+		return false
+	}
+	s := v.OSD(id)
+	return s.Reason == wire.Silent || s.WhyDown == "" && v.Down[id].Since < v.Since
+}
+
 // LastContact returns the latest of three times: when the OSD's last beacon arrived, when the OSD came up, and when
 // this leader started.
 func (v *View) LastContact(s *OSD) time.Duration {

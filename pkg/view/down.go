@@ -1,0 +1,107 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"zeph/pkg/status"
+)
+
+// This file covers OSDs that are down: the headline about them, and how to bring them back.
+
+// stillDown returns the OSDs that are down and have been marked out. No health check reports them, as in Ceph, because
+// they no longer hold data. It returns nil if the operator has muted OSD_DOWN.
+func stillDown(s *status.Status) []status.Going {
+	if slices.ContainsFunc(s.Health.Mutes, func(m status.Mute) bool { return m.Code == "OSD_DOWN" }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.OSDs.Down), func(g status.Going) bool { return g.In })
+}
+
+// addStillDown adds the OSDs that are down and out to a headline that would otherwise report good health or only the
+// other down OSDs.
+func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
+	out := stillDown(s)
+	if len(out) == 0 {
+		return
+	}
+	still := subject("", "", namesOf(out)) + " still down"
+	switch {
+	case len(missing(s)) > 0:
+		v.Headline += " and " + still
+	case v.Level == Good:
+		v.Level, v.Headline, v.Detail = Warn, still, "marked out, down "+sinceText(out, false)
+		if len(out) > 1 {
+			v.Detail = "marked out"
+		}
+		advice := fmt.Sprintf("%s; if permanently lost: zeph osd purge %s", revive(out, daemons), idsOf(out))
+		v.Next = orWaiting(out, Answer{Level: Warn, Text: "Needs your action", Detail: advice})
+	default:
+		return
+	}
+	if strings.HasPrefix(v.Data.Text, "Safe") && v.Clients.Level != Bad { // an inactive PG may not know what it is missing
+		v.Headline += ", but the data is safe"
+	}
+}
+
+// orWaiting returns a, unless one of the down OSDs is already running and waits to rejoin.
+func orWaiting(down []status.Going, a Answer) Answer {
+	for _, g := range down {
+		if g.Waits != "" {
+			return Answer{Level: Warn, Text: "Waiting for " + g.OSD.String(), Detail: "it is running but waiting: " + g.Waits}
+		}
+	}
+	return a
+}
+
+// startOSDs asks the operator to bring back the OSDs that are down. why explains why the cluster is not rebuilding
+// their replicas.
+func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
+	return orWaiting(down, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
+}
+
+// revive says how to bring back OSDs that are down, such as "resume osd.1, start osd.2". The monitors cannot tell a
+// paused process from a dead host, so the advice covers both unless daemons has the state of the process.
+func revive(down []status.Going, daemons []Daemon) string {
+	var resume, either, start []string
+	for _, g := range down {
+		name := g.OSD.String()
+		i := slices.IndexFunc(daemons, func(d Daemon) bool { return d.Name == name })
+		switch {
+		case i >= 0 && (daemons[i].State == Paused || daemons[i].State == Hung):
+			resume = append(resume, name)
+		case i < 0 && g.Silent:
+			either = append(either, name)
+		default:
+			start = append(start, name)
+		}
+	}
+	var steps []string
+	if resume != nil {
+		steps = append(steps, "resume "+listOf(resume, "OSDs"))
+	}
+	if either != nil {
+		steps = append(steps, "resume "+listOf(either, "OSDs")+" if paused, otherwise restart")
+	}
+	if start != nil {
+		steps = append(steps, "start "+listOf(start, "OSDs"))
+	}
+	return strings.Join(steps, "; ")
+}
+
+func namesOf(down []status.Going) []string {
+	var names []string
+	for _, g := range down {
+		names = append(names, g.OSD.String())
+	}
+	return names
+}
+
+// idsOf formats OSDs as command arguments. A long list is replaced by a placeholder.
+func idsOf(down []status.Going) string {
+	if len(down) > maxNamed {
+		return "ID"
+	}
+	return strings.ReplaceAll(strings.Join(namesOf(down), " "), "osd.", "")
+}
