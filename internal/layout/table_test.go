@@ -20,6 +20,7 @@ pkg/placement        pure  osdmap                                            -
 internal/balance     core  placement,units                                   -
 pkg/wire             core  osdmap                                            cbor
 pkg/store            core  osdmap                                            -
+internal/headroom    core  store                                             -
 pkg/store/mem        core  store                                             -
 pkg/store/storetest  core  store                                             -
 pkg/caps             pure  -                                                 -
@@ -28,9 +29,9 @@ pkg/mapsync          core  wire,placement                                    -
 pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
-pkg/pg               core  core,placement,status,units                       -
+pkg/pg               core  core,placement,status,units,internal/headroom     -
 internal/compat      core  core                                              -
-pkg/mon/soft         core  core,status,internal/balance                      -
+pkg/mon/soft         core  core,status,internal/balance,internal/headroom    -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -

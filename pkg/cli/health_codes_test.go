@@ -19,13 +19,14 @@ import (
 
 // healthScript triggers a health check. testdata/health.yaml explains the fields.
 type healthScript struct {
-	About   string         `yaml:"about"`
-	Cluster map[string]any `yaml:"cluster"`
-	Run     []string       `yaml:"run"`
-	Restore bool           `yaml:"restore"`
-	Steps   []any          `yaml:"steps"`
-	Faults  []any          `yaml:"faults"`
-	Says    string         `yaml:"says"`
+	About    string         `yaml:"about"`
+	Cluster  map[string]any `yaml:"cluster"`
+	Settings map[string]any `yaml:"settings"`
+	Run      []string       `yaml:"run"`
+	Restore  bool           `yaml:"restore"`
+	Steps    []any          `yaml:"steps"`
+	Faults   []any          `yaml:"faults"`
+	Says     string         `yaml:"says"`
 }
 
 // healthScripts returns the scripts keyed by health code. Each code has one.
@@ -50,6 +51,9 @@ func (s *healthScript) start(t *testing.T) simulated {
 	cluster := map[string]any{"osds": 3, "pg_num": 4}
 	maps.Copy(cluster, s.Cluster)
 	file := map[string]any{"name": "health", "about": s.About, "cluster": cluster, "workload": map[string]any{"writers": 1, "readers": 1, "think": "300ms"}}
+	if s.Settings != nil {
+		file["settings"] = s.Settings
+	}
 	if s.Steps != nil {
 		file["steps"] = s.Steps
 	}

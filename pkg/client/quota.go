@@ -40,11 +40,11 @@ func (p Pool) withQuota(ctx context.Context, err error) error {
 		if pool.ID != p.id {
 			continue
 		}
-		if pool.QuotaBytes > 0 {
+		if pool.QuotaBytes > 0 && pool.StoredBytes >= pool.QuotaBytes {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
 				err, units.CountText(int(pool.StoredBytes), "byte"), pool.QuotaBytes)
 		}
-		if pool.QuotaCount > 0 {
+		if pool.QuotaCount > 0 && pool.Objects >= pool.QuotaCount {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
 				err, units.CountText(int(pool.Objects), "object"), pool.QuotaCount)
 		}

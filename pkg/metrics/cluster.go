@@ -74,7 +74,7 @@ func (out output) mons(l *status.MonList) {
 var pgWords = []string{
 	"active", "peered", "peering", "activating", "down", "incomplete", "unknown", "stale", "clean", "wait", "laggy",
 	"recovering", "recovery_wait", "recovery_unfound", "undersized", "degraded", "remapped", "backfilling", "backfill_wait",
-	"backfill_toofull", "scrubbing", "deep", "repair", "inconsistent",
+	"backfill_toofull", "recovery_toofull", "scrubbing", "deep", "repair", "inconsistent",
 }
 
 // pgs emits PG counts by pool and state.

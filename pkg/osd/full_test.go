@@ -3,6 +3,8 @@ package osd
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,7 +51,7 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 		for i, err := range m.burst(names, wire.StepWriteFull, object) {
 			if err == nil {
 				kept = append(kept, names[i])
-			} else if refused++; !errors.Is(err, wire.Full) {
+			} else if refused++; !errors.Is(err, wire.Full) || !strings.Contains(err.Error(), ": osd.") {
 				t.Fatalf("%s: %v", names[i], err)
 			}
 		}
@@ -59,6 +61,9 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 		if used > size/100*97 || used < size/2 {
 			t.Errorf("osd.%d: %d of %d bytes in use", o.id, used, size)
 		}
+	}
+	if !slices.ContainsFunc(m.osds, func(o *miniOSD) bool { return len(o.core.space.Rejected(o.core.now.Mono)) > 0 }) {
+		t.Error("no OSD reports a rejected write")
 	}
 	if got := m.ask(kept[0], nil); len(got) != len(object) {
 		t.Errorf("%d bytes of an object of %d in a full store", len(got), len(object))
@@ -76,8 +81,8 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 	}
 }
 
-// A backfill target is too full and later regains space. It exchanges no leases or writes that could report this, but
-// its primaries still learn of the space and accept writes again.
+// A backfill target is too full and later regains space. Meanwhile it rejects no writes, because it only logs them. It
+// exchanges no leases or writes that could report the new space, but its primary still learns of it and resumes.
 func TestFullTargetHasSpaceAgain(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)
@@ -101,26 +106,16 @@ func TestFullTargetHasSpaceAgain(t *testing.T) {
 	m.write(1)
 	m.write(2)
 	last.store.SetSize(max(1000, last.store.Stats().Used))
-	m.atlas.change(func(c *osdmap.Change) { c.SetFlags = osdmap.FlagNoBackfill })
 	m.pass(time.Second)
 	weigh(crush.One)
 	m.pass(5 * time.Second)
-	var names []string
-	for i := range miniObjects {
-		names = append(names, fmt.Sprintf("o%d", i))
-	}
-	refused := 0
-	for _, err := range m.burst(names, wire.StepWriteFull, text(0, 2)) {
-		if errors.Is(err, wire.Full) {
-			refused++
-		}
-	}
-	if refused == 0 {
-		t.Fatal("no write was refused: no target is full")
+	m.write(3)
+	m.pass(10 * time.Second)
+	if m.clean() {
+		t.Fatal("clean although the target is full")
 	}
 	last.store.SetSize(1 << 40)
-	m.pass(2 * time.Second)
-	m.write(3)
+	m.run("backfill resumes", 10*time.Second, m.clean)
 	m.check(3)
 }
 

@@ -234,7 +234,7 @@ func (f *backfill) handleScanned(from osdmap.OSDID, s *wire.PGScanned) {
 	}
 	if s.NoRoom {
 		f.abandonBatch(b)
-		f.recovery.reservations.backOff(b.target)
+		f.recovery.reservations.backOff(b.target, 0)
 		return
 	}
 	b.targetObjects = append(b.targetObjects, s.Objects...)

@@ -12,7 +12,7 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	}
 	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
 	sendReply := func() { rr.send(rr.iv.Primary, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
-	if rr.isTooFullFor(0) {
+	if rr.isTooFullFor(0, false) {
 		reply.NoRoom = true
 		sendReply()
 		return

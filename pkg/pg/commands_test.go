@@ -186,8 +186,8 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 	case "wipe":
 		*o = testOSD{id: o.id, store: mem.New(mem.Config{Stepped: true}), uuid: o.uuid, gid: o.gid, reqs: o.reqs, printed: o.printed}
 		o.uuid[0]++
-	case "full", "empty":
-		o.full = args[0] == "full"
+	case "full", "tight", "empty":
+		o.used = map[string]uint64{"full": 960_000, "tight": 910_000}[args[0]]
 	case "lost":
 		w.lostWrite(o, args[1], args[2], args[3])
 	}

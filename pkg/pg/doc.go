@@ -97,7 +97,7 @@
 //	subwrite.go         writes on the other replicas
 //	read.go, list.go    reads and listings
 //	steps.go            the steps of a write; the steps of a read are in readsteps.go
-//	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects
+//	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects; full stores
 //	unfound.go          objects that no replica has
 //	backfill*.go        rebuilds replicas that cannot be recovered from the log
 //	pace.go             rate limit for recovery and backfill

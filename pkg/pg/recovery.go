@@ -31,7 +31,8 @@ type recovery struct {
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
 	pushRounds    uint64                      // last value assigned to transfer.round
-	tooFullUntil  time.Duration               // no pulls start before this time, because the local store was too full
+	rejectedPart  uint64                      // growth of the last pulled part if it did not fit into the local store, else 0
+	tooFullUntil  time.Duration               // after such a part, no background pulls start before this time
 	commands      []core.Request              // operator commands that are waiting for the store
 }
 
@@ -57,6 +58,7 @@ type transfer struct {
 	current      part           // the part in flight
 	next         part           // the next part to transfer
 	bytes        uint64         // bytes sent so far
+	growth       uint64         // growth of the last part that was pushed
 	began        time.Duration  // when the transfer started
 	sent         time.Duration  // when the last message was sent
 	reading      bool           // the store is being read
@@ -91,7 +93,9 @@ func (rec *recovery) proceed() {
 		rec.wanted = rec.wanted[1:]
 		rec.recoverObject(k, true)
 	}
-	if !rec.m.Has(osdmap.FlagNoRecover) {
+	if rec.onlyWaitsForSpace() {
+		rec.reservations.release() // other PGs may need them, for example to move data off a full OSD (H62)
+	} else if !rec.m.Has(osdmap.FlagNoRecover) {
 		rec.reservations.request()
 		if rec.reservations.mayStart() {
 			rec.recoverOwn()
@@ -137,7 +141,7 @@ func (rec *recovery) recoverOthers() {
 // it and is not already receiving it.
 func (rec *recovery) recoverObject(k store.Key, client bool) {
 	if m, ok := rec.own.missing.need[k]; ok {
-		if rec.findTransfer(k, nil) == nil && rec.now.Mono >= rec.tooFullUntil {
+		if rec.findTransfer(k, nil) == nil && !rec.isOwnStoreFull(client) {
 			delete(rec.unfound, k)
 			tr := &transfer{key: k, need: m.Need, from: osdmap.NoOSD, client: client, began: rec.now.Mono}
 			rec.active = append(rec.active, tr)

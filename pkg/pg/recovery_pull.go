@@ -118,13 +118,16 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pull(tr)
 		return
 	}
-	if id != rec.cfg.OSD && rec.isTooFullFor(len(bulk)) { // a later transfer will overwrite the parts stored so far
-		rec.endTransfer(tr)
-		rec.tooFullUntil = rec.now.Mono + rec.settings.RetryFull
-		return
-	}
 	var t store.Txn
 	if id != rec.cfg.OSD {
+		if growth := partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
+			rec.endTransfer(tr) // a later transfer will overwrite the parts stored so far
+			rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull
+			return
+		}
+		if !tr.client {
+			rec.rejectedPart = 0
+		}
 		rec.pace.spend(len(bulk))
 		rec.counts.recovered += uint64(len(bulk))
 		tr.bytes += uint64(len(bulk))

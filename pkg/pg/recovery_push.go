@@ -58,6 +58,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 // sendPush sends a part of an object, or a request to delete it.
 func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
+	push.Urgent, tr.growth = tr.client, partGrowth(tr.key, push, data)
 	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
 	rec.pace.spend(len(data))
 	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
@@ -105,7 +106,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 	switch {
 	case a.NoRoom:
 		rec.endTransfer(tr)
-		rec.reservations.backOff(q)
+		rec.reservations.backOff(q, tr.growth)
 		if tr.batch != 0 {
 			rec.backfill.batches[id].pushFailed(tr)
 		}

@@ -57,7 +57,7 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		rr.afterDurable(sendAck)
 		return
 	}
-	if !p.Delete && rr.isTooFullFor(len(bulk)) {
+	if !p.Delete && rr.isTooFullFor(partGrowth(k, p, bulk), p.Urgent) {
 		ack.NoRoom = true
 		sendAck()
 		return

@@ -1,6 +1,8 @@
 package pg
 
 import (
+	"slices"
+
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 )
@@ -17,9 +19,13 @@ func (rec *recovery) states() states {
 		s |= sUnfound
 	}
 	if rec.group.someMissing() {
-		if rec.reservations.mayStart() || len(rec.active) > 0 {
+		waitsForSpace := func(q *peer) bool { return q.missing.len() > 0 && rec.isTooFull(q) }
+		switch {
+		case rec.pullsWaitForSpace() || slices.ContainsFunc(rec.group.members(), waitsForSpace):
+			s |= sRecoveryFull
+		case rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoRecover) || len(rec.active) > 0:
 			s |= sRecovering
-		} else {
+		default:
 			s |= sRecoveryWait
 		}
 	}
@@ -61,16 +67,19 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 	return degraded + uint64(short)*rec.own.stats.Objects, misplaced
 }
 
-// waitsFor returns what an operation on a locally missing or corrupt object is waiting for. It returns false for any
-// other object.
+// waitsFor returns what an operation on an object is waiting for if the object is locally missing or corrupt, or cannot
+// be pushed for lack of space. It returns false for any other object.
 func (rec *recovery) waitsFor(k store.Key) (Waits, bool) {
 	switch {
 	case rec.isUnfound(k):
 		return Waits{Text: "for an OSD that has the object", OSDs: rec.mayHaveUnfound()}, true
-	case rec.own.missing.has(k) && rec.now.Mono < rec.tooFullUntil:
+	case rec.own.missing.has(k) && rec.isOwnStoreFull(true):
 		return Waits{Text: "for space on its own disk, to recover the object"}, true
 	case rec.own.missing.has(k), rec.repairing[k]:
 		return Waits{Text: "for the recovery of the object"}, true
+	}
+	if full := rec.group.membersWhere(func(q *peer) bool { return q.missing.has(k) && rec.isTooFull(q) }); len(full) > 0 {
+		return Waits{Text: "for space on " + namesOf(full) + ", to recover the object", OSDs: full}, true
 	}
 	return Waits{}, false
 }

@@ -35,6 +35,7 @@ var (
 const (
 	reservationRenew    = 2 * time.Second  // interval between renewals
 	reservationLifetime = 10 * time.Second // a reservation expires after this long without a renewal
+	longestRefusal      = time.Minute      // after this long, a full member is asked again, since the next object may be smaller
 )
 
 // reservations tracks the reservations that a primary has requested for one kind of work.
@@ -53,6 +54,7 @@ type reservation struct {
 	granted      bool
 	sent         time.Duration // when it was last requested or renewed
 	refusedUntil time.Duration // after a rejection, the earliest time to ask again
+	refusedBytes uint64        // growth of the push that was rejected; 0 if the request itself was
 }
 
 // newReservations returns an empty set of reservations.
@@ -83,8 +85,7 @@ func (rs *reservations) request() {
 // ask requests or renews a member's reservation.
 func (rs *reservations) ask(q *peer) {
 	r := rs.remote[q.id]
-	r.requested, r.sent = true, rs.now.Mono
-	rs.set(q, r)
+	rs.set(q, reservation{requested: true, granted: r.granted, sent: rs.now.Mono})
 	rs.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveAsk, Backfill: q.target, Scrub: rs.policy.scrub}, nil)
 }
 
@@ -131,10 +132,10 @@ func (rs *reservations) releaseAt(q *peer) {
 	}
 }
 
-// backOff releases the reservation of a member whose store is too full. It is requested again after Settings.RetryFull.
-func (rs *reservations) backOff(q *peer) {
+// backOff releases the reservation of a member whose store is too full for the given number of bytes.
+func (rs *reservations) backOff(q *peer, bytes uint64) {
 	rs.releaseAt(q)
-	rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull})
+	rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull, refusedBytes: bytes})
 }
 
 // handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.
@@ -173,8 +174,13 @@ func (rs *reservations) isIdle() bool { return !rs.local.requested }
 // isGrantedBy reports whether a member has granted its reservation.
 func (rs *reservations) isGrantedBy(q *peer) bool { return rs.remote[q.id].granted }
 
-// isRefusedBy reports whether a member recently rejected the reservation request.
-func (rs *reservations) isRefusedBy(q *peer) bool { return rs.now.Mono < rs.remote[q.id].refusedUntil }
+// isRefusedBy reports whether a member's rejection still stands. It stands for Settings.RetryFull, and then for as long
+// as the member reports that it is too full, so that the PG's state does not change with every retry.
+func (rs *reservations) isRefusedBy(q *peer) bool {
+	r, now := rs.remote[q.id], rs.now.Mono
+	return now < r.refusedUntil ||
+		r.refusedUntil > 0 && now < r.refusedUntil+longestRefusal && rs.isPeerTooFullFor(q.id, r.refusedBytes)
+}
 
 // describe returns the state of a member's reservation for "pg query": granted, asked, refused, or empty.
 func (rs *reservations) describe(q *peer) string {

@@ -23,7 +23,7 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 	switch {
 	case v.Step == wire.ReserveRelease:
 		g.release()
-	case v.Step == wire.ReserveAsk && g.policy.takesSpace && (g.isTooFullFor(0) || g.buggify(30)):
+	case v.Step == wire.ReserveAsk && g.policy.takesSpace && (g.isTooFullFor(0, false) || g.buggify(30)):
 		g.release()
 		g.answer(wire.ReserveRefuse)
 	case v.Step == wire.ReserveAsk:

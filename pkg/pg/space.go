@@ -3,7 +3,9 @@ package pg
 import (
 	"cmp"
 	"slices"
+	"time"
 
+	"zeph/internal/headroom"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -32,8 +34,8 @@ type SpaceTracker struct {
 	stores []*peerSpace // sorted by id; the local OSD's entry only uses unacked
 	news   uint64       // incremented on every update, so that writes waiting for space are retried
 
-	m       *osdmap.Map
-	writers uint64 // number of OSDs that are up in m, each of which may write to any store
+	m      *osdmap.Map
+	limits headroom.Limits // derived from m
 }
 
 // StoreSpace describes a store's space usage, as reported by its OSD.
@@ -55,6 +57,9 @@ type peerSpace struct {
 	gid      wire.GID
 	reported StoreSpace
 	unacked  uint64 // growth from this OSD's writes that the peer has not acknowledged
+
+	rejected   uint64        // growth of the last write that was rejected because it did not fit; 0 if there was none
+	rejectedAt time.Duration // when that write was rejected
 }
 
 // verdict is the result of a free-space check.
@@ -88,14 +93,11 @@ func (r *SpaceTracker) SetOwn(st store.Stats) {
 // store counts them all.
 func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 	r.submitted++
-	if n := withOverhead(t.Growth()); n > 0 {
+	if n := headroom.WithOverhead(t.Growth()); n > 0 {
 		r.coming = append(r.coming, growth{r.submitted, n})
 		r.comingSum += n
 	}
 }
-
-// withOverhead estimates the disk space that the given number of new bytes occupies, including partly filled pages.
-func withOverhead(growth uint64) uint64 { return growth + growth/4 }
 
 // Own returns the local store's space usage, as reported to other OSDs.
 func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
@@ -148,13 +150,12 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	if s.reported.Size == 0 {
 		return enoughSpace
 	}
-	if exceedsRatio(s.reported.Used+n, s.reported.Size, m.Ratios().Full) {
+	limits := r.limitsOf(m)
+	if limits.IsFull(s.reported.Used+n, s.reported.Size) {
 		return noSpace
 	}
-	limit := s.reported.Size / 1_000_000 * store.FullAt
-	left := limit - min(limit, s.reported.Used+s.reported.Coming)
 	switch {
-	case s.unacked+n <= left/(2*r.writersBy(m)):
+	case s.unacked+n <= limits.Share(s.reported.Used+s.reported.Coming, s.reported.Size):
 		return enoughSpace
 	case s.unacked > 0 || s.reported.Coming > 0 || id == self && r.comingSum > 0:
 		return spaceLater
@@ -162,38 +163,60 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	return noSpace
 }
 
-// writersBy returns the number of OSDs that may write to a store, which is every OSD that is up, since any of them may
-// be a primary. The count is cached per map.
-func (r *SpaceTracker) writersBy(m *osdmap.Map) uint64 {
+// limitsOf returns the space limits under a map. They are cached per map.
+func (r *SpaceTracker) limitsOf(m *osdmap.Map) headroom.Limits {
 	if r.m != m {
-		r.m, r.writers = m, 0
-		for _, o := range m.OSDs() {
-			if o.Up {
-				r.writers++
-			}
+		r.m, r.limits = m, headroom.Of(m)
+	}
+	return r.limits
+}
+
+// reportOf returns the last known usage of an OSD's store. self is this OSD's id.
+func (r *SpaceTracker) reportOf(id, self osdmap.OSDID) StoreSpace {
+	if id == self {
+		return r.Own(0)
+	}
+	if i, found := r.findStore(id); found {
+		return r.stores[i].reported
+	}
+	return StoreSpace{}
+}
+
+// noteRejected records that a write was rejected because it did not fit into an OSD's store.
+func (r *SpaceTracker) noteRejected(id osdmap.OSDID, growth uint64, now time.Duration) {
+	s := r.addStore(id)
+	s.rejected, s.rejectedAt = growth, now
+}
+
+// rejectionMemory is how long a rejected write is reported to the monitors.
+const rejectionMemory = 10 * time.Minute
+
+// Rejected returns, for each store, the last write that this OSD has recently rejected because it did not fit.
+func (r *SpaceTracker) Rejected(now time.Duration) []wire.RejectedWrite {
+	var list []wire.RejectedWrite
+	for _, s := range r.stores {
+		if s.rejected > 0 && now < s.rejectedAt+rejectionMemory {
+			list = append(list, wire.RejectedWrite{OSD: s.osd, Bytes: s.rejected})
 		}
 	}
-	return max(1, r.writers)
-}
-
-// exceeds reports whether adding n bytes would fill this OSD's store to the given ratio or beyond.
-func (r *SpaceTracker) exceeds(n uint64, ratio osdmap.Ratio) bool {
-	return exceedsRatio(r.stats.Used+r.comingSum+n, r.stats.Size, ratio)
-}
-
-// exceedsRatio reports whether used/size has reached the ratio. It returns false if the size or the ratio is zero.
-func exceedsRatio(used, size uint64, r osdmap.Ratio) bool {
-	return size > 0 && r > 0 && used/1000*1000 >= size/1000*uint64(r)/1000
-}
-
-// isMarkedFull reports whether the map marks the cluster or the pool as full.
-func (h *host) isMarkedFull() bool {
-	return h.m.Has(osdmap.FlagFull) || h.pool.Flags&(osdmap.PoolFull|osdmap.PoolFullQuota) != 0
+	return list
 }
 
 // isTooFullFor reports whether the local store is too full to accept the given number of bytes from recovery (7.4).
-func (h *host) isTooFullFor(bytes int) bool {
-	return h.space.exceeds(withOverhead(uint64(bytes)), h.m.Ratios().BackfillFull)
+// urgent means that a client is waiting for the object.
+func (h *host) isTooFullFor(bytes uint64, urgent bool) bool {
+	s := h.space.Own(0)
+	used, limits := s.Used+s.Coming+headroom.WithOverhead(bytes), h.space.limitsOf(h.m)
+	if urgent {
+		return limits.StopsUrgentRecovery(used, s.Size)
+	}
+	return limits.StopsRecovery(used, s.Size)
+}
+
+// isPeerTooFullFor is like isTooFullFor, for another OSD's store as last reported.
+func (h *host) isPeerTooFullFor(id osdmap.OSDID, bytes uint64) bool {
+	s := h.space.reportOf(id, h.cfg.OSD)
+	return h.space.limitsOf(h.m).StopsRecovery(s.Used+headroom.WithOverhead(bytes), s.Size)
 }
 
 // ownSpace returns the local store's space usage, as reported to the primary.

@@ -24,6 +24,7 @@ const (
 	sLaggy
 	sRecovering
 	sRecoveryWait
+	sRecoveryFull
 	sUndersized
 	sDegraded
 	sRemapped
@@ -39,7 +40,7 @@ const (
 
 var stateNames = [...]string{
 	"active", "peered", "peering", "activating", "down", "incomplete", "replica", "stray", "removing", "unknown",
-	"clean", "wait", "laggy", "recovering", "recovery_wait", "undersized", "degraded", "remapped",
+	"clean", "wait", "laggy", "recovering", "recovery_wait", "recovery_toofull", "undersized", "degraded", "remapped",
 	"backfilling", "backfill_wait", "backfill_toofull", "recovery_unfound", "scrubbing", "deep", "repair", "inconsistent",
 }
 

@@ -28,6 +28,7 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
+	s.TooFull = pg.pri.recovery.tooFullOSDs()
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
 	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
 	if s.Objects > 0 {

@@ -61,11 +61,11 @@ type testOSD struct {
 	reqs              map[core.Request]*message
 	rate              int64
 	missed            time.Duration // how long its monotonic clock was stopped
-	full              bool
-	ownReservation    bool    // local recovery reservation, held as primary
-	remoteReservation bool    // remote recovery reservation, held as a replica
-	scrubs            [2]bool // the same two reservations for scrubs
-	noScrub           bool    // it grants no reservations for scrubs
+	used              uint64        // reported usage of a store of 1,000,000 bytes; 0: nearly empty
+	ownReservation    bool          // local recovery reservation, held as primary
+	remoteReservation bool          // remote recovery reservation, held as a replica
+	scrubs            [2]bool       // the same two reservations for scrubs
+	noScrub           bool          // it grants no reservations for scrubs
 	wantScrub         []ReservationGranted
 }
 
@@ -449,11 +449,13 @@ func (w *world) wait(d time.Duration) {
 			if o.pg != nil {
 				st := o.store.Stats()
 				st.Size = 1_000_000
-				st.Used = 1000
-				if o.full {
-					st.Used = 960_000
-				}
+				st.Used = max(o.used, 1000)
 				o.queue = append(o.queue, core.StoreStats{Stats: st}, Tick{})
+				for _, other := range w.osds { // an OSD shares its usage with its peers
+					if other != o && other.pg != nil {
+						other.pg.space.SetPeer(o.id, o.gid, o.pg.ownSpace())
+					}
+				}
 			}
 		}
 		w.settle()

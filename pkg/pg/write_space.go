@@ -1,7 +1,14 @@
 package pg
 
 import (
+	"fmt"
+	"strings"
+
+	"zeph/internal/headroom"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/store"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -21,34 +28,63 @@ func (ws *writer) mayContinue() bool {
 // unthrottle records that the throttled writes are being retried.
 func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false }
 
-// throttle decides whether a write may be ordered now, must wait, or must be rejected. If it must wait, throttle
-// records the reason for mayContinue. For a write that may be ordered, growth is the result of growthOf.
-func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growth uint64, v verdict) {
+// throttle decides whether a write may be ordered now, must wait, or must be rejected with err. If it must wait,
+// throttle records the reason for mayContinue. For a write that may be ordered, growth is the result of growthOf.
+func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growth uint64, v verdict, err *wire.Error) {
 	if ws.laggingBytes > maxLaggingBytes {
 		ws.throttled, ws.targetsCaughtUp = true, false
-		return 0, spaceLater
+		return 0, spaceLater, nil
 	}
 	growth = growthOf(k, changes, bulk)
-	switch {
-	case !grows(changes):
-		return growth, enoughSpace
-	case ws.isMarkedFull():
-		return 0, noSpace
+	if !grows(changes) {
+		return growth, enoughSpace, nil
+	}
+	if ws.pool.Flags&osdmap.PoolFullQuota != 0 {
+		return 0, noSpace, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name)
 	}
 	ws.spaceNews = ws.space.news
-	v = ws.spaceFor(growth)
+	v, full := ws.spaceFor(k, growth)
+	switch {
+	case v == noSpace:
+		return 0, noSpace, ws.rejectFor(full, growth)
+	case ws.m.Has(osdmap.FlagFull):
+		return 0, noSpace, wire.Full.Errorf("the cluster is full; zeph health names the full OSDs")
+	case ws.pool.Flags&osdmap.PoolFull != 0:
+		return 0, noSpace, wire.Full.Errorf("pool '%s' is full", ws.pool.Name)
+	}
 	ws.throttled = ws.throttled || v == spaceLater
-	return growth, v
+	return growth, v, nil
 }
 
-// spaceFor decides whether every member's store has room for a write.
-func (ws *writer) spaceFor(growth uint64) verdict {
-	n := withOverhead(growth)
-	v := ws.space.check(ws.cfg.OSD, ws.cfg.OSD, n, ws.m)
-	for _, q := range ws.group.members() {
-		v = max(v, ws.space.check(q.id, ws.cfg.OSD, n, ws.m))
+// spaceFor decides whether every store that applies a write has room for it, and returns the OSDs that do not. A
+// backfill target needs no room for an object beyond its cursor, because it only logs the write.
+func (ws *writer) spaceFor(k store.Key, growth uint64) (v verdict, full []osdmap.OSDID) {
+	check := func(id osdmap.OSDID) {
+		one := ws.space.check(id, ws.cfg.OSD, headroom.WithOverhead(growth), ws.m)
+		if v = max(v, one); one == noSpace {
+			full = append(full, id)
+		}
 	}
-	return v
+	check(ws.cfg.OSD)
+	for _, q := range ws.group.members() {
+		if !q.target || !isBeyondCursor(q.info, k) {
+			check(q.id)
+		}
+	}
+	return v, full
+}
+
+// rejectFor records that a write does not fit on some OSDs, and returns the error for the client.
+func (ws *writer) rejectFor(full []osdmap.OSDID, growth uint64) *wire.Error {
+	var texts []string
+	for _, id := range full {
+		ws.space.noteRejected(id, growth, ws.now.Mono)
+		s := ws.space.reportOf(id, ws.cfg.OSD)
+		texts = append(texts, fmt.Sprintf("%v has used %s %% of %s and accepts writes of at most %s", id,
+			status.Share(s.Used, s.Size).Percent(), units.SizeText(s.Size),
+			units.SizeText(ws.space.limitsOf(ws.m).LargestWrite(s.Used, s.Size))))
+	}
+	return wire.Full.Errorf("pg %v has no space for %s: %s", ws.cfg.PG, units.SizeText(growth), strings.Join(texts, "; "))
 }
 
 // addUnacked charges a write's growth as unacknowledged against the local store and every member's store.
@@ -69,7 +105,7 @@ func (ws *writer) recountUnacked(q *peer) {
 	var sum uint64
 	for _, w := range ws.inFlight {
 		if w.sub.Version.Compare(q.acked) > 0 {
-			sum += withOverhead(w.growth)
+			sum += headroom.WithOverhead(w.growth)
 		}
 	}
 	ws.space.setUnacked(q.id, q.unackedGrowth, sum)

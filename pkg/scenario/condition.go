@@ -29,7 +29,8 @@ type Condition struct {
 
 // PGStates lists the words that a placement group's state can contain.
 var PGStates = []string{"active", "peered", "peering", "activating", "down", "incomplete", "unknown", "clean", "wait", "laggy", "recovering", "recovery_wait",
-	"undersized", "degraded", "remapped", "backfilling", "backfill_wait", "backfill_toofull", "recovery_unfound", "scrubbing", "inconsistent"}
+	"undersized", "degraded", "remapped", "backfilling", "backfill_wait", "backfill_toofull", "recovery_unfound", "scrubbing", "inconsistent",
+	"recovery_toofull"}
 
 var balancerStates = []string{status.BalancerOff, status.BalancerWaiting, status.BalancerWorking, status.BalancerResting}
 

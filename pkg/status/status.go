@@ -111,4 +111,7 @@ type Moving struct {
 	LeftBytes  uint64 `json:"left_bytes"`
 	Rate       uint64 `json:"bytes_per_second"`
 	ETASeconds int64  `json:"eta_seconds"` // -1 if unknown, as when nothing is moving
+
+	Stalled string `json:"stalled,omitempty"` // why some or all of the data cannot move; empty if nothing holds it back
+	Next    string `json:"next,omitempty"`    // what the operator should do about Stalled
 }

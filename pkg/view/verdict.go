@@ -85,6 +85,9 @@ func headline(s *status.Status) Verdict {
 	if isMuted(s, "OSD_DOWN") {
 		down = nil
 	}
+	if v, ok := stallHeadline(s); ok && (len(down) == 0 || activeCheck(s, "OSD_WRITEFULL") != nil) {
+		return v
+	}
 	switch {
 	case len(s.OSDs.HostsDown) > 0 && len(down) > 0:
 		return Verdict{Level: Warn, Headline: subject("Host", "Hosts", s.OSDs.HostsDown) + " down", Detail: sinceText(down, false)}
@@ -242,6 +245,8 @@ func clientsOf(s *status.Status) Answer {
 		return a
 	case check(s, "OSD_FULL") != nil || check(s, "POOL_FULL") != nil:
 		return Answer{Level: Bad, Text: "Can read but not write", Detail: "out of space"}
+	case check(s, "OSD_WRITEFULL") != nil:
+		return Answer{Level: Bad, Text: "Some writes are rejected", Detail: check(s, "OSD_WRITEFULL").Summary}
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
 	}
@@ -257,6 +262,9 @@ func clientsOf(s *status.Status) Answer {
 
 // nextOf answers what happens next: what the cluster does on its own, or else what the operator should do.
 func nextOf(s *status.Status, daemons []Daemon) Answer {
+	if a, ok := stallNext(s); ok {
+		return a
+	}
 	down := missing(s)
 	soonest := -1
 	for i, g := range down {
@@ -341,7 +349,7 @@ func recovery(s *status.Status) (Answer, bool) {
 	if left == 0 || !copies(s) {
 		return Answer{}, false
 	}
-	a := Answer{Level: Busy, Text: "Whole again soon", Detail: fmt.Sprintf("%s left, %s/s", units.SizeText(left), units.SizeText(rate))}
+	a := Answer{Level: Busy, Text: "Time left not known yet", Detail: fmt.Sprintf("%s left, %s/s", units.SizeText(left), units.SizeText(rate))}
 	if seconds > 0 {
 		a.Text, a.Seconds = "Whole again in "+units.SecondsText(seconds), seconds
 	}

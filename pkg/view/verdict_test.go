@@ -110,6 +110,24 @@ func TestJudge(t *testing.T) {
 		},
 		{"recovery", cluster(moving, degraded), [4]string{"Data is being recovered", "Safe, with fewer copies", "Served", "Whole again in 25 s"}},
 		{
+			"recovery is held back", cluster(moving, degraded, func(s *status.Status) {
+				s.Moving[0].ETASeconds, s.Moving[0].Stalled, s.Moving[0].Next = -1, "the flag norecover is set", "unset it"
+			}),
+			[4]string{"Data movement is blocked", "Safe, with fewer copies", "Served", "Needs your action"},
+		},
+		{
+			"backfill has no space", cluster(moving, checks(status.Check{
+				Code: "PG_BACKFILL_FULL", Severity: status.Warn, Summary: "backfill has stopped", Next: []string{"zeph osd df", "make space"},
+			})),
+			[4]string{"Backfill has stopped", "Safe", "Served", "Needs your action"},
+		},
+		{
+			"an OSD rejects writes", cluster(moving, checks(status.Check{
+				Code: "OSD_WRITEFULL", Severity: status.Err, Summary: "osd.1 is too full", Next: []string{"zeph osd df", "make space"},
+			})),
+			[4]string{"osd.1 is too full", "Safe", "Some writes are rejected", "Needs your action"},
+		},
+		{
 			"nowhere to copy to", cluster(down(3), degraded, func(s *status.Status) {
 				s.Moving = []status.Moving{{Cause: "osd.3 down", LeftBytes: 17 << 20, ETASeconds: -1}}
 			}),

@@ -137,6 +137,14 @@ type Beacon struct {
 	Slowest  []SlowOp  `cbor:"22,keyasint,omitempty"` // the oldest of the slow operations, at most 3
 
 	OldClients []OldClient `cbor:"23,keyasint,omitempty"` // clients of older releases that it served in the last hour
+
+	Rejected []RejectedWrite `cbor:"24,keyasint,omitempty"` // writes that it has rejected for lack of space in the last 10 minutes
+}
+
+// RejectedWrite is the last write that a primary rejected because it did not fit into an OSD's store.
+type RejectedWrite struct {
+	OSD   osdmap.OSDID `cbor:"1,keyasint"` // the OSD that had no space
+	Bytes uint64       `cbor:"2,keyasint"` // space that the write needed
 }
 
 // OldClient is a client that does not support all client features of the reporting daemon's release.
@@ -223,6 +231,8 @@ type PGStat struct {
 	Uncounted bool `cbor:"27,keyasint,omitzero"`
 	// The PG is down because these OSDs' logs are unconfirmed after an unclean stop.
 	Unconfirmed []osdmap.OSDID `cbor:"28,keyasint,omitempty"`
+	// OSDs on which recovery or backfill is waiting for space.
+	TooFull []osdmap.OSDID `cbor:"29,keyasint,omitempty"`
 }
 
 // Equal reports whether two PGStats are equal. It must be fast, because an OSD calls it for every PG every second.
@@ -233,7 +243,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.ReadOps == o.ReadOps && s.ReadBytes == o.ReadBytes && s.WriteOps == o.WriteOps && s.WriteBytes == o.WriteBytes &&
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Scrubbed == o.Scrubbed &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
-		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) &&
+		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed)
 }
 

@@ -32,6 +32,7 @@ type PGPush struct {
 	Damaged  bool             `cbor:"18,keyasint,omitzero"`  // reply to a pull: this replica is corrupt
 	Pulled   bool             `cbor:"19,keyasint,omitzero"`  // this is the reply to a pull
 	Go       uint64           `cbor:"20,keyasint,omitzero"`  // attempt number; each new attempt restarts from part 0
+	Urgent   bool             `cbor:"21,keyasint,omitzero"`  // a client is waiting, so a higher space limit applies
 }
 
 // PGPushed acknowledges one part of a push once it is stored.

@@ -142,6 +142,8 @@ interface Moving {
   left_bytes: number
   bytes_per_second: number
   eta_seconds: number
+  stalled?: string
+  next?: string
 }
 
 interface Mute {

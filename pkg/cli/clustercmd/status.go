@@ -169,6 +169,9 @@ func statesText(states []status.StateCount) string {
 func movingText(m *status.Moving) string {
 	text := fmt.Sprintf("%s: %s left of %s in %s, %s/s", render.OneLine(m.Cause), render.Size(m.LeftBytes), render.Size(m.LeftBytes+m.DoneBytes),
 		render.Plural(m.PGs, "PG"), render.Size(m.Rate))
+	if m.Stalled != "" {
+		return text + ", blocked: " + render.OneLine(m.Stalled)
+	}
 	if m.ETASeconds >= 0 {
 		return text + ", done in " + units.SecondsText(m.ETASeconds)
 	}

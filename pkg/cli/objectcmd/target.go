@@ -11,6 +11,7 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
+	"zeph/pkg/wire"
 )
 
 // target is an object as the user writes it: POOL/NAME. The name may contain slashes, or be empty.
@@ -102,6 +103,9 @@ func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *clie
 func withLibraryAdvice(err error) error {
 	if cmdline.Advice(err) != "" {
 		return err
+	}
+	if e := new(wire.Error); errors.As(err, &e) && e.Code == wire.Full && !strings.Contains(e.Text, "its quota") {
+		return cmdline.WithAdvice(err, "remove objects or add OSDs; to see which OSDs are full: zeph osd df")
 	}
 	for _, e := range []struct {
 		is   error

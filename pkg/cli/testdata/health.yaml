@@ -3,6 +3,7 @@
 #
 #   about     what has happened
 #   cluster   the cluster, as in a scenario; default: three OSDs, each with a replica of every PG
+#   settings  settings, as in a scenario
 #   run       commands, before the steps
 #   restore   the monitors' directories are replaced by a backup
 #   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
@@ -109,10 +110,21 @@ OSD_UNREACHABLE:
   steps: [{at: 1s, do: cut, on: primary of pg 1.0, from: clients}]
   says: clients cannot reach osd.…
 
+OSD_WRITEFULL:
+  about: A small disk is below the full ratio, but a client's write exceeds one OSD's share of the free space.
+  steps: [{at: 2s, do: fill, osd: 1, to: 92 %}]
+  says: osd.1 is too full for large writes
+
 PG_AVAILABILITY:
   about: Two of three OSDs die. One replica is left, and min_size is 2.
   steps: [{at: 1s, do: kill, osd: [1, 2]}]
   says: 4 PGs are not serving clients
+
+PG_BACKFILL_FULL:
+  about: A disk is replaced by one that has no space, and the logs are too short to recover it.
+  settings: {osd_min_pg_log_entries: 1}
+  steps: [{at: 8s, do: kill, on: clients}, {at: 9s, do: flag, flag: norecover, for: 5s}, {at: 10s, do: lose, osd: 1}, {at: 13s, do: fill, osd: 1, to: 92 %}]
+  says: backfill of … has stopped because osd.1 is too full
 
 PG_COPY_DAMAGED:
   about: A record of a PG is corrupt, and its OSD detects that at startup.
@@ -140,6 +152,15 @@ PG_NO_PLACE:
   about: An operator marks an OSD out, and no other host is left for its replicas.
   steps: [{at: 1s, do: out, osd: 2}]
   says: CRUSH finds too few OSDs for the copies of 4 PGs
+
+PG_RECOVERY_FULL:
+  about: An OSD misses some writes, and its disk is too full to receive them when it returns.
+  steps:
+    - {at: 3s, do: stop, osd: 1}
+    - {at: 7s, do: kill, on: clients}
+    - {at: 8s, do: fill, osd: 1, to: 92 %}
+    - {at: 9s, do: start, osd: 1}
+  says: recovery of … has stopped because osd.1 is too full
 
 POOL_FULL:
   about: Clients store more objects than the pool's quota allows.

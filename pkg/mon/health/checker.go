@@ -42,12 +42,13 @@ func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) b
 
 // findFaults runs all checks and returns the problems found, most severe first. A check that passes returns nil.
 func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) []status.Check {
-	faults := []status.Check{}
+	faults, blocking := []status.Check{}, blockingOSDs(v, pgs)
 	for _, c := range []*status.Check{
 		checkOutdated(v), checkMonsDown(v), checkMonNetsplit(v), checkMonClocks(v),
 		checkDown(v), checkSilent(v), checkFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
 		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
-		checkFull(v), checkBackfillFull(v), checkNearFull(v), checkPoolFull(v),
+		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v, blocking), checkPoolFull(v),
+		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs),
 		checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamaged(v, pgs), checkDamagedCopies(v, pgs),
 		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v), checkResizes(v), checkTooFewPGs(v),

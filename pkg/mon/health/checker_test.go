@@ -37,6 +37,15 @@ func commits(ms ...uint32) func(*cluster) {
 	}
 }
 
+// rejected returns a setup in which osd.0 has rejected a write of 3 MiB that did not fit on osd.1. osd.1 has a disk of
+// 82 MiB, of which used MiB are in use.
+func rejected(used uint64) func(*cluster) {
+	return func(c *cluster) {
+		c.Beacons[0].Rejected = []wire.RejectedWrite{{OSD: 1, Bytes: 3 * softtest.MiB}}
+		c.Beacons[1].Size, c.Beacons[1].Used = 82*softtest.MiB, used*softtest.MiB
+	}
+}
+
 // silent returns a setup in which some OSDs have sent no beacon for d.
 func silent(d time.Duration, ids ...osdmap.OSDID) func(*cluster) {
 	return func(c *cluster) {
@@ -132,6 +141,21 @@ var checkCases = []struct {
 	{"too full for backfill", used(94), []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill"}, nil},
 	{"nearly full", used(85), []string{"WARN OSD_NEARFULL 1: osd.1 is nearly full"}, nil},
 	{name: "not nearly full", setup: used(84)},
+	{"replica rejects a write", rejected(55),
+		[]string{"ERR OSD_WRITEFULL 1: osd.1 is too full for large writes"}, []string{"accepts writes of at most 2.4 MiB", "make space on osd.1"}},
+	{name: "rejected write would fit now", setup: rejected(40)},
+	{"backfill waits for space", func(c *cluster) {
+		c.PGs[0].State, c.PGs[0].TooFull = "active+remapped+backfill_toofull", []osdmap.OSDID{3}
+	}, []string{"WARN OSD_BACKFILLFULL 1: osd.3 is too full for backfill", "WARN PG_BACKFILL_FULL 1: backfill of 1 PG has stopped because osd.3 is too full"},
+		[]string{"waiting for space on osd.3"}},
+	{"backfill waits for space under an old primary", func(c *cluster) {
+		used(91)(c)
+		c.PGs[0].State, c.PGs[0].Up = "active+remapped+backfill_toofull", []osdmap.OSDID{0, 1, 2}
+	}, []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill", "WARN PG_BACKFILL_FULL 1: backfill of 1 PG has stopped because osd.1 is too full"}, nil},
+	{"recovery waits for space", func(c *cluster) {
+		c.PGs[0].State, c.PGs[0].TooFull = "active+recovery_toofull+degraded", []osdmap.OSDID{2}
+	}, []string{"ERR PG_RECOVERY_FULL 1: recovery of 1 PG has stopped because osd.2 is too full", "WARN OSD_BACKFILLFULL 1: osd.2 is too full for backfill",
+		"WARN PG_DEGRADED 1: 1 PG has fewer copies than it should"}, []string{"make space on osd.2"}},
 	{"quota", func(c *cluster) {
 		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxObjects, p.Flags = 20, osdmap.PoolFullQuota })
 	},

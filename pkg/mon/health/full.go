@@ -2,6 +2,8 @@ package health
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"zeph/pkg/mon/soft"
@@ -10,16 +12,19 @@ import (
 	"zeph/pkg/units"
 )
 
-// fullCheck fills in c with the OSDs at the given fullness level. The how argument is the text that describes this
-// level in the message.
-func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *status.Check {
+// fullCheck fills in c with the OSDs at the given fullness level. The how argument describes that level for the
+// message. The OSDs in blocking hold back a PG, so they count as at least too full for backfill.
+func fullCheck(v *soft.View, blocking []osdmap.OSDID, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
-		s := v.OSDs[id]
-		if v.Fullness(s) == level {
+		is := v.Fullness(v.OSDs[id])
+		if slices.Contains(blocking, id) {
+			is = max(is, soft.BackfillFull)
+		}
+		if is == level {
 			ids = append(ids, id)
-			d.add("%s has used %s %% of %s", withHost(v, id), status.Share(s.Beacon.Used, s.Beacon.Size).Percent(), units.SizeText(s.Beacon.Size))
+			d.add("%s", usedText(v, id))
 		}
 	}
 	if len(ids) == 0 {
@@ -35,19 +40,93 @@ func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *s
 	return &c
 }
 
+// usedText describes how full an OSD is.
+func usedText(v *soft.View, id osdmap.OSDID) string {
+	b := &v.OSD(id).Beacon
+	return fmt.Sprintf("%s has used %s %% of %s", withHost(v, id), status.Share(b.Used, b.Size).Percent(), units.SizeText(b.Size))
+}
+
 func checkFull(v *soft.View) *status.Check {
-	return fullCheck(v, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err,
+	return fullCheck(v, nil, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err,
 		Why: "writes that need space are rejected across the whole cluster until space is freed"})
 }
 
-func checkBackfillFull(v *soft.View) *status.Check {
-	return fullCheck(v, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
-		Why: "backfill to these OSDs is paused; once an OSD is full, all writes that need space are rejected"})
+func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
+	return fullCheck(v, blocking, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
+		Why: "recovery and backfill to these OSDs are paused; once an OSD is full, all writes that need space are rejected"})
 }
 
-func checkNearFull(v *soft.View) *status.Check {
-	return fullCheck(v, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
+func checkNearFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
+	return fullCheck(v, blocking, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
 		Why: "once any OSD is full, all writes that need space are rejected"})
+}
+
+// checkWriteFull finds OSDs that reject writes although they are below the full ratio (protocol 7.4).
+func checkWriteFull(v *soft.View) *status.Check {
+	limits := v.WriteLimits()
+	if len(limits) == 0 {
+		return nil
+	}
+	ids := slices.Sorted(maps.Keys(limits))
+	var d details
+	for _, id := range ids {
+		d.add("%s and accepts writes of at most %s", usedText(v, id), units.SizeText(limits[id]))
+	}
+	return &status.Check{
+		Code: "OSD_WRITEFULL", Severity: status.Err, Detail: d.list(),
+		Summary: aboutOSDs(ids, "is too full for large writes", "are too full for large writes"),
+		Why:     "clients' writes have been rejected, because each may take only a small share of an OSD's free space",
+		Next:    []string{"zeph osd df", soft.MakeSpaceOn(ids[0])},
+	}
+}
+
+// blockingOSDs returns the OSDs on which some PG is waiting for space, in ascending order.
+func blockingOSDs(v *soft.View, pgs []pgWithState) []osdmap.OSDID {
+	var ids []osdmap.OSDID
+	for _, one := range pgs {
+		if strings.Contains(one.state, "_toofull") {
+			ids = append(ids, v.TooFullFor(one.pg)...)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// tooFullCheck fills in c with the PGs whose work, recovery or backfill, is waiting for space.
+func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c status.Check) *status.Check {
+	var waiting []pgWithState
+	var d details
+	word := work + "_toofull"
+	for _, one := range pgs {
+		if !status.HasState(one.state, word) {
+			continue
+		}
+		waiting = append(waiting, one)
+		if d.next() {
+			text, _ := pgText(v, one.pool, one.pg, one.state)
+			if ids := v.TooFullFor(one.pg); len(ids) > 0 {
+				text += ", waiting for space on " + status.OSDNames(ids)
+			}
+			d.lines = append(d.lines, text)
+		}
+	}
+	if d.all == 0 {
+		return nil
+	}
+	stall := soft.SpaceStall(blockingOSDs(v, waiting))
+	c.Summary = fmt.Sprintf("%s of %s has stopped because %s", work, units.CountText(d.all, "PG"), stall.Why)
+	c.Detail, c.Next = d.list(), []string{"zeph osd df", stall.Next}
+	return &c
+}
+
+func checkRecoveryFull(v *soft.View, pgs []pgWithState) *status.Check {
+	return tooFullCheck(v, pgs, "recovery", status.Check{Code: "PG_RECOVERY_FULL", Severity: status.Err,
+		Why: "copies stay missing, and clients may be blocked on those objects, until there is space; recovery then resumes by itself"})
+}
+
+func checkPGBackfillFull(v *soft.View, pgs []pgWithState) *status.Check {
+	return tooFullCheck(v, pgs, "backfill", status.Check{Code: "PG_BACKFILL_FULL", Severity: status.Warn,
+		Why: "the remaining space is kept for clients; backfill resumes by itself once there is more"})
 }
 
 func checkPoolFull(v *soft.View) *status.Check {

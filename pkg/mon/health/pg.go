@@ -136,6 +136,7 @@ func pgText(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, state string) (stri
 func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
 	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
+	advice := "" // for the first PG whose recovery is stalled
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -147,6 +148,9 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 			lacking = p.Degraded
 		}
 		copies += lacking
+		if advice == "" {
+			advice = v.Stall(pg).Next
+		}
 		if v.Mappings.HasTooFewDomains(pool.ID) {
 			tooFew++
 		}
@@ -183,7 +187,7 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
 		c.Next = append(c.Next, startDown(v, ", which is faster than recovering their data"))
 	default:
-		c.Next = append(c.Next, "wait: recovery is in progress")
+		c.Next = append(c.Next, cmp.Or(advice, "wait: recovery is in progress"))
 	}
 	all := v.PGCounts().Copies
 	if copies == 0 { // the PGs are empty, or recovery is just finishing

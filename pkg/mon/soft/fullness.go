@@ -1,6 +1,11 @@
 package soft
 
-import "zeph/pkg/osdmap"
+import (
+	"slices"
+
+	"zeph/internal/headroom"
+	"zeph/pkg/osdmap"
+)
 
 // Fullness is how full an OSD is.
 type Fullness uint8
@@ -31,6 +36,37 @@ func (v *View) Fullness(s *OSD) Fullness {
 		return NearFull
 	}
 	return NotFull
+}
+
+// TooFullFor returns the OSDs on which a PG's recovery or backfill is waiting for space. Releases 0.1 and 0.2 do not
+// report them, so for such a primary they are inferred from the usage of the OSDs in the up set.
+func (v *View) TooFullFor(pg osdmap.PGID) []osdmap.OSDID {
+	p := v.PGs[pg]
+	switch {
+	case p == nil || !hasAny(v.PGState(pg), "recovery_toofull", "backfill_toofull"):
+		return nil
+	case len(p.TooFull) > 0:
+		return p.TooFull
+	}
+	return slices.DeleteFunc(slices.Clone(p.Up), func(id osdmap.OSDID) bool { return v.Fullness(v.OSD(id)) < NearFull })
+}
+
+// WriteLimits returns the OSDs that are not full, but have recently caused a write to be rejected and would reject it
+// again. Each value is the size of the largest write that the OSD still accepts, in bytes.
+func (v *View) WriteLimits() map[osdmap.OSDID]uint64 {
+	largest, limits := make(map[osdmap.OSDID]uint64), headroom.Of(v.Map)
+	for _, primary := range v.OSDs {
+		for _, r := range primary.Beacon.Rejected {
+			s := v.OSD(r.OSD)
+			if !s.Up || s.Beacon.Size == 0 || v.Fullness(s) == Full {
+				continue
+			}
+			if n := limits.LargestWrite(s.Beacon.Used, s.Beacon.Size); r.Bytes > n {
+				largest[r.OSD] = n
+			}
+		}
+	}
+	return largest
 }
 
 // Use is a pool's usage. Each object counts once, not once per replica.

@@ -74,7 +74,7 @@ func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 		s.WhyDown, s.WhyNotOut, s.Reason, s.BootWaits = "", "", 0, ""
 		s.UpAt, s.BeaconAt, s.Complete, s.Beacon = now.Mono, 0, false, wire.Beacon{}
 	}
-	s.GID, s.Up, s.Reports, s.Heartbeats = wire.GID(o.GID), o.Up, nil, nil
+	s.GID, s.Up, s.Reports, s.Heartbeats, s.Beacon.Rejected = wire.GID(o.GID), o.Up, nil, nil, nil
 }
 
 // BootWaitReason returns the OSD's reason for not asking to be marked up, or "" if it has not sent a reason recently.

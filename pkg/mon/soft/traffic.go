@@ -16,6 +16,7 @@ type traffic struct {
 	recovered    average                 // bytes copied by recovery and backfill, for all causes
 	movedByCause map[string]*movedData   // data moved so far, by cause
 	causes       map[osdmap.Epoch]string // cause descriptions, by epoch
+	progressAt   time.Duration           // when any PG last reported progress in recovery or backfill
 }
 
 func newTraffic() *traffic {
@@ -43,6 +44,9 @@ func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
 	t.io.writeBytes.add(now, more(old.WriteBytes, n.WriteBytes))
 	pushed := more(old.Recovered, n.Recovered)
 	t.recovered.add(now, pushed)
+	if pushed > 0 || n.Degraded+n.Misplaced < old.Degraded+old.Misplaced {
+		t.progressAt = now
+	}
 	cause := n.Cause
 	if cause == "" {
 		cause = old.Cause // the data has just finished moving
@@ -71,7 +75,8 @@ func (v *View) ClientIO() status.IO {
 // Moving returns why data is moving, how much of it has moved, and how long the rest will take.
 func (v *View) Moving() []status.Moving {
 	by := make(map[string]*status.Moving)
-	for _, p := range v.PGs {
+	pgs := make(map[string][]osdmap.PGID)
+	for pg, p := range v.PGs {
 		if p.ToRecover == 0 {
 			continue
 		}
@@ -81,6 +86,7 @@ func (v *View) Moving() []status.Moving {
 			mv = &status.Moving{Cause: cause}
 			by[cause] = mv
 		}
+		pgs[cause] = append(pgs[cause], pg)
 		mv.PGs++
 		mv.LeftBytes += p.ToRecover
 	}
@@ -93,6 +99,7 @@ func (v *View) Moving() []status.Moving {
 		if mv.Rate > 0 && v.traffic.movedByCause[cause].meter.isCredible(v.Now.Mono) {
 			mv.ETASeconds = int64((mv.LeftBytes + mv.Rate - 1) / mv.Rate)
 		}
+		v.noteStalls(mv, pgs[cause])
 		list = append(list, *mv)
 	}
 	slices.SortFunc(list, func(a, b status.Moving) int {

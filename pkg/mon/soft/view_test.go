@@ -142,6 +142,39 @@ func TestMoving(t *testing.T) {
 	})
 }
 
+// TestMovingStalls checks that a data movement has no estimate while any of its PGs cannot finish.
+func TestMovingStalls(t *testing.T) {
+	type result struct {
+		ETA     bool
+		Stalled string
+	}
+	// PG 1.1 makes steady progress for four seconds, and PG 1.0 has the given state.
+	beside := func(state string, then func(*cluster)) func(*cluster) {
+		return func(c *cluster) {
+			c.PGs[0].State, c.PGs[0].ToRecover, c.PGs[1].State, c.PGs[1].ToRecover = state, mib, "active+recovering", 10*mib
+			for range 4 {
+				c.Pass(time.Second)
+				c.PGs[1].Recovered += mib
+			}
+			then(c)
+		}
+	}
+	flag := func(f osdmap.Flags) func(*cluster) { return func(c *cluster) { c.SetFlags(f) } }
+	silence := func(c *cluster) { c.Pass(31 * time.Second) }
+	run(t, func(v *soft.View) result { m := v.Moving()[0]; return result{m.ETASeconds >= 0, m.Stalled} }, []row[result]{
+		{"waits for its turn", beside("active+backfill_wait", healthy), result{ETA: true}},
+		{"no space", beside("active+backfill_toofull", func(c *cluster) { c.PGs[0].TooFull = []osdmap.OSDID{2} }), result{Stalled: "osd.2 is too full"}},
+		{"unfound", beside("active+recovering", func(c *cluster) { c.PGs[0].Unfound = 1 }), result{Stalled: "pg 1.0 has unfound objects"}},
+		{"norecover", beside("active+recovery_wait", flag(osdmap.FlagNoRecover)), result{Stalled: "the flag norecover is set"}},
+		{"nobackfill", beside("active+backfill_wait", flag(osdmap.FlagNoBackfill)), result{Stalled: "the flag nobackfill is set"}},
+		{"nobackfill lets recovery run", beside("active+recovery_wait", flag(osdmap.FlagNoBackfill)), result{ETA: true}},
+		{"norebalance", beside("active+backfill_wait", flag(osdmap.FlagNoRebalance)), result{Stalled: "the flag norebalance is set"}},
+		{"nowhere to copy to", beside("active+undersized+degraded", healthy), result{}},
+		{"stuck peer", beside("active+backfilling", silence), result{Stalled: "nothing has been copied for 31 s"}},
+		{"just resumed", beside("active+backfill_wait", func(c *cluster) { silence(c); c.SetFlags(osdmap.FlagNoOut) }), result{}},
+	})
+}
+
 func TestGrace(t *testing.T) {
 	flaps := func(n int, ago time.Duration) func(*cluster) {
 		return func(c *cluster) { c.State.OSD(0).Flaps = slices.Repeat([]time.Duration{c.Now.Mono - ago}, n) }

@@ -1,0 +1,97 @@
+package soft
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// Stall explains why recovery or backfill is not progressing. The zero value means that nothing holds it back.
+type Stall struct {
+	Why  string // a clause, such as "osd.3 is too full"
+	Next string // what the operator should do
+}
+
+// stallAfter is how long recovery may go without any progress before it is reported as stalled.
+const stallAfter = 30 * time.Second
+
+// Stall returns what keeps a PG's data from moving.
+func (v *View) Stall(pg osdmap.PGID) Stall {
+	p := v.PGs[pg]
+	if p == nil {
+		return Stall{}
+	}
+	state := v.PGState(pg)
+	recovers, backfills := hasAny(state, "recovering", "recovery_wait"), hasAny(state, "backfilling", "backfill_wait")
+	flag := func(name string) Stall {
+		return Stall{"the flag " + name + " is set", "unset the flag to let the data move: zeph flag unset " + name}
+	}
+	mapAge := time.Duration(v.Now.Wall-v.Map.Modified()) * time.Millisecond // a new map may have just unset a flag
+	switch idle := min(v.Now.Mono-max(v.traffic.progressAt, p.Since), mapAge); {
+	case hasAny(state, "recovery_toofull", "backfill_toofull"):
+		return SpaceStall(v.TooFullFor(pg))
+	case p.Unfound > 0:
+		return Stall{fmt.Sprintf("pg %v has unfound objects", pg),
+			fmt.Sprintf("start the OSDs that may have the unfound objects: zeph pg unfound list %v", pg)}
+	case !recovers && !backfills:
+		return Stall{}
+	case v.Map.Has(osdmap.FlagNoRecover):
+		return flag("norecover")
+	case !recovers && v.Map.Has(osdmap.FlagNoBackfill):
+		return flag("nobackfill")
+	case !recovers && v.Map.Has(osdmap.FlagNoRebalance) && !status.HasState(state, "undersized"):
+		return flag("norebalance")
+	case idle >= stallAfter:
+		return Stall{"nothing has been copied for " + units.SecondsText(int64(idle/time.Second)),
+			fmt.Sprintf("find out which OSD is not responding: zeph pg query %v", pg)}
+	}
+	return Stall{}
+}
+
+// SpaceStall returns the Stall for OSDs that have no space.
+func SpaceStall(ids []osdmap.OSDID) Stall {
+	if len(ids) == 0 {
+		return Stall{"an OSD is too full", "add OSDs or delete data"}
+	}
+	verb := " is"
+	if len(ids) > 1 {
+		verb = " are"
+	}
+	return Stall{status.OSDNames(ids) + verb + " too full", MakeSpaceOn(ids[0])}
+}
+
+// MakeSpaceOn returns advice for an OSD that is running out of space.
+func MakeSpaceOn(id osdmap.OSDID) string {
+	return fmt.Sprintf("make space on %v: add OSDs, delete data, or lower its weight with zeph osd reweight", id)
+}
+
+// isStranded reports whether a PG's missing replicas have no OSD to be copied to or from, so that no estimate of the
+// time left can include them.
+func isStranded(state string) bool {
+	return hasAny(state, "down", "incomplete", "stale") || status.HasState(state, "undersized") &&
+		!hasAny(state, "recovering", "recovery_wait", "backfilling", "backfill_wait", "peering", "activating")
+}
+
+// noteStalls withdraws the estimate of a data movement that cannot finish, and records the reason. pgs lists the PGs
+// that the movement affects.
+func (v *View) noteStalls(mv *status.Moving, pgs []osdmap.PGID) {
+	slices.SortFunc(pgs, osdmap.PGID.Compare)
+	for _, pg := range pgs {
+		if s := v.Stall(pg); s.Why != "" {
+			mv.ETASeconds, mv.Stalled, mv.Next = -1, s.Why, s.Next
+			return
+		}
+		if isStranded(v.PGState(pg)) {
+			mv.ETASeconds = -1
+		}
+	}
+}
+
+// hasAny reports whether a PG state contains any of the words.
+func hasAny(state string, words ...string) bool {
+	return slices.ContainsFunc(words, func(w string) bool { return status.HasState(state, w) })
+}

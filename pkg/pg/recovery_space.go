@@ -1,0 +1,60 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// Recovery and backfill pause while the receiving store is too full, and resume once it has space (7.4, 10.3).
+
+// partGrowth returns an upper bound on the bytes that a part of an object adds to a store.
+func partGrowth(k store.Key, p *wire.PGPush, bulk []byte) uint64 {
+	var t store.Txn
+	addPart(&t, k, p, bulk, false)
+	return t.Growth()
+}
+
+// isOwnStoreFull reports whether pulls are paused because a part did not fit into the local store. If urgent is set, it
+// applies the higher limit for objects that clients are waiting for.
+func (rec *recovery) isOwnStoreFull(urgent bool) bool {
+	if rec.rejectedPart == 0 {
+		return false
+	}
+	return !urgent && rec.now.Mono < rec.tooFullUntil || rec.isTooFullFor(rec.rejectedPart, urgent)
+}
+
+// pullsWaitForSpace reports whether the primary is missing objects that it has no space for.
+func (rec *recovery) pullsWaitForSpace() bool {
+	return rec.own.missing.len() > 0 && rec.isOwnStoreFull(false)
+}
+
+// isTooFull reports whether a member needs objects that it has no space for.
+func (rec *recovery) isTooFull(q *peer) bool {
+	return forRecovery.needs(q) && rec.reservations.isRefusedBy(q)
+}
+
+// tooFullOSDs returns the OSDs on which recovery or backfill is waiting for space.
+func (rec *recovery) tooFullOSDs() []osdmap.OSDID {
+	ids := rec.group.membersWhere(rec.isTooFull)
+	if rec.pullsWaitForSpace() {
+		ids = append(ids, rec.cfg.OSD)
+	}
+	return ids
+}
+
+// onlyWaitsForSpace reports whether all remaining work depends on a store that is too full.
+func (rec *recovery) onlyWaitsForSpace() bool {
+	members := rec.group.members()
+	if !rec.pullsWaitForSpace() {
+		return rec.own.missing.len() == 0 && slices.ContainsFunc(members, rec.isTooFull) &&
+			!slices.ContainsFunc(members, func(q *peer) bool { return forRecovery.needs(q) && !rec.isTooFull(q) })
+	}
+	// Backfill waits for the pulls, but the objects that the primary does have can still be pushed.
+	canPush := func(k store.Key) bool { return !rec.own.missing.has(k) }
+	return !slices.ContainsFunc(members, func(q *peer) bool {
+		return !rec.isTooFull(q) && slices.ContainsFunc(q.missing.keys, canPush)
+	})
+}

@@ -1,0 +1,55 @@
+package view
+
+import (
+	"slices"
+
+	"zeph/pkg/status"
+)
+
+// stalled returns the largest data movement that something holds back, or nil.
+func stalled(s *status.Status) *status.Moving {
+	i := slices.IndexFunc(s.Moving, func(m status.Moving) bool { return m.Stalled != "" })
+	if i < 0 {
+		return nil
+	}
+	return &s.Moving[i]
+}
+
+// activeCheck returns the first of the given checks that is raised and not muted, or nil.
+func activeCheck(s *status.Status, codes ...string) *status.Check {
+	for _, code := range codes {
+		if c := check(s, code); c != nil && !c.Muted {
+			return c
+		}
+	}
+	return nil
+}
+
+// stallHeadline returns the headline for a cluster that rejects writes for lack of space, or whose data movement is
+// held back. It returns false if neither is the case.
+func stallHeadline(s *status.Status) (Verdict, bool) {
+	mv := stalled(s)
+	c := activeCheck(s, "OSD_FULL", "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL")
+	if checks := checksOf(s); mv != nil && c == nil && len(checks) > 0 && checks[0].Severity == status.Err {
+		c = &checks[0]
+	}
+	switch {
+	case c != nil:
+		return Verdict{Level: levelOf(c.Severity), Headline: sentence(c.Summary), Detail: c.Why}, true
+	case mv != nil:
+		return Verdict{Level: Warn, Headline: "Data movement is blocked", Detail: mv.Stalled}, true
+	}
+	return Verdict{}, false
+}
+
+// stallNext answers what the operator must do before writes or data movement can continue. It returns false if nothing
+// holds them back.
+func stallNext(s *status.Status) (Answer, bool) {
+	a := Answer{Level: Warn, Text: "Needs your action"}
+	if c := activeCheck(s, "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL"); c != nil && len(c.Next) > 1 {
+		a.Detail = c.Next[1] // the first step only inspects the problem
+	} else if mv := stalled(s); mv != nil {
+		a.Detail = mv.Next
+	}
+	return a, a.Detail != ""
+}
