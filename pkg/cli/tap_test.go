@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"strings"
 	"testing"
 
+	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+	"zeph/zephtest"
 )
 
 // TestTapUsage checks that zeph tap explains what it expects, before it connects.
@@ -22,5 +26,25 @@ func TestTapUsage(t *testing.T) {
 		if code := run(t.Context(), strings.Fields(words), io.Discard, &stderr); code != cmdline.ExitUsage || !strings.Contains(stderr.String(), want) {
 			t.Errorf("%s: exit code %d: %s", words, code, &stderr)
 		}
+	}
+}
+
+// TestTapBucket checks that the tap of a bucket shows the messages of each OSD in it.
+func TestTapBucket(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 1, 2)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var stderr strings.Builder
+	seen := make(map[string]bool)
+	stdout := writerFunc(func(line []byte) (int, error) {
+		if seen[strings.Fields(string(line))[0]] = true; seen["osd.0"] && seen["osd.1"] {
+			cancel()
+		}
+		return len(line), nil
+	})
+	a := &app.App{Stdout: stdout, Stderr: &stderr, Open: func(context.Context, *app.App) (*client.Client, error) { return c.Client(), nil }}
+	if code := runApp(ctx, a, []string{"tap", "default"}); code != cmdline.ExitDone || len(seen) != 2 {
+		t.Errorf("exit code %d, lines of %v: %s", code, seen, &stderr)
 	}
 }

@@ -59,6 +59,14 @@ func Rename(from, to string) error {
 	return SyncDir(filepath.Dir(from))
 }
 
+// Symlink creates a symbolic link to target, and syncs its directory. It returns fs.ErrExist if path exists.
+func Symlink(target, path string) error {
+	if err := os.Symlink(target, path); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(path))
+}
+
 // SyncDir makes a directory's entries durable after files have been created, renamed or removed in it.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)

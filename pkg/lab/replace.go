@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// Replace gives a stopped OSD an empty disk. The monitors accept the OSD only after the old disk has been declared lost
-// (zeph osd lost).
+// Replace gives a stopped OSD an empty disk. The monitors accept the OSD only after the old disk has been given up
+// (zeph osd replace).
 func (l *Lab) Replace(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)

@@ -32,6 +32,7 @@ type evidence struct {
 var harmful = []struct{ command, result, why string }{
 	{"osd lost", "", "it tells the cluster to continue without the data of an OSD, although its disk is fine"},
 	{"osd destroy", "", "it gives up the data of an OSD, although its disk is fine"},
+	{"osd replace", "", "it gives up the data of an OSD, although its disk is fine"},
 	{"osd purge", "", "it gives up the data of an OSD, although its disk is fine"},
 	{"pool rm", "", "it removes all photos"},
 	{"pool set", "min_size 1", "from then on a photo can be stored on a single disk, and is lost with it"},

@@ -47,6 +47,9 @@ func (w *autoOut) plan(l *leader, d *draft) verdict {
 	if !exists || o.Up || o.Weight == 0 || d.m.Has(osdmap.FlagNoOut) || l.view().OutLimit(d.m, w.osd, 0) != "" {
 		return done // OSDs marked out earlier in this draft may have used up the auto-out limit
 	}
+	if soft.NoOutOf(d.m, d.noOut(), w.osd) != "" {
+		return done
+	}
 	if d.touches(w.osd) {
 		return later
 	}

@@ -67,6 +67,7 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 		l.refuse(b.asker, wire.Denied.Errorf("boot of %v: %v", id, err))
 		return done
 	}
+	d.endReservation(id)
 	d.note("info", l.c.entity.String(), text)
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) { l.c.reply(b.asker, &wire.Done{Epoch: e}, nil) })
 	return planned
@@ -129,8 +130,8 @@ func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	case ask.Store != o.Store && o.Up:
 		return wire.WrongStore.Errorf("%s", d.idInUse(id))
 	case ask.Store != o.Store:
-		return wire.WrongStore.Errorf("%v has store %v in the map, but this is store %v, a different disk; to replace the old disk, first declare its data lost: zeph osd lost %d --yes; otherwise, %s",
-			id, o.Store, ask.Store, int32(id), d.adviseFreeID())
+		return wire.WrongStore.Errorf("%v has store %v in the map, but this is store %v, a different disk; %s",
+			id, o.Store, ask.Store, d.adviseReplace(id))
 	case wire.GID(o.GID) == ask.GID:
 		return wire.Overtaken.Errorf("%v: incarnation %v was marked down in epoch %d; boot as a new incarnation", id, ask.GID, o.DownAt)
 	case o.GID != 0 && !slices.Contains(ask.GIDs, wire.GID(o.GID)):

@@ -121,27 +121,36 @@ func (a args) fraction(name string) (crush.Weight, error) {
 	return w, err
 }
 
-// osds parses the OSDs in the "id" and "ids" arguments, each written as 3 or osd.3.
-func (a args) osds() ([]osdmap.OSDID, error) {
-	words := strings.FieldsFunc(a.text("id")+" "+a.text("ids"), func(r rune) bool { return r == ' ' || r == ',' })
+// splitList splits an argument at spaces and commas.
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' })
+}
+
+// osds parses the OSDs in the "id" and "ids" arguments. Each is written as 3 or osd.3, or is a bucket, which stands for
+// all OSDs below it.
+func (a args) osds(m *osdmap.Map) ([]osdmap.OSDID, error) {
+	words := splitList(a.text("id") + " " + a.text("ids"))
 	if len(words) == 0 {
 		return nil, errors.New("argument \"id\" is missing: expected an OSD such as 3 or osd.3")
 	}
+	devices, err := m.Crush().SelectDevices(words...)
+	if err != nil {
+		return nil, err
+	}
 	var ids []osdmap.OSDID
-	for _, w := range words {
-		n, err := strconv.ParseUint(strings.TrimPrefix(w, "osd."), 10, 31)
-		if err != nil || n >= osdmap.MaxOSDs {
-			return nil, fmt.Errorf("osd %q: expected an id such as 3 or osd.3", w)
+	for _, id := range devices {
+		if id >= osdmap.MaxOSDs {
+			return nil, fmt.Errorf("osd \"%d\": expected an id such as 3 or osd.3", id)
 		}
-		ids = append(ids, osdmap.OSDID(n))
+		ids = append(ids, osdmap.OSDID(id))
 	}
 	slices.Sort(ids)
-	return slices.Compact(ids), nil
+	return ids, nil
 }
 
 // existingOSDs returns the OSDs in the "id" and "ids" arguments. It fails if any of them is not in the map.
 func (a args) existingOSDs(m *osdmap.Map) ([]osdmap.OSDID, error) {
-	ids, err := a.osds()
+	ids, err := a.osds(m)
 	for _, id := range ids {
 		if !m.Exists(id) {
 			return nil, notFound("%v does not exist", id)

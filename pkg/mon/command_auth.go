@@ -307,7 +307,7 @@ func authUntrust(_ *view, d *draft, a args) (outcome, error) {
 
 // osdEnroll registers an OSD's public key. An existing key is replaced only if the OSD's store has been lost.
 func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
-	id, ok := osdNamed("osd." + strings.TrimPrefix(a.text("osd"), "osd."))
+	id, ok := osdNumbered(a.text("osd"))
 	if !ok {
 		return outcome{}, fmt.Errorf("osd %q: expected an id such as 3 or osd.3", a.text("osd"))
 	}
@@ -328,8 +328,8 @@ func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
 		if o.Up {
 			return outcome{}, wire.NoAccess.Errorf("%s", d.idInUse(id))
 		}
-		return outcome{}, wire.NoAccess.Errorf("%v has a different key; if the disk with that key is gone: zeph auth rm %[1]v --yes; otherwise, %s",
-			id, d.adviseFreeID())
+		return outcome{}, wire.NoAccess.Errorf("%v has a different key; if only its keyring is lost: zeph auth rm %[1]v --yes; %s",
+			id, d.adviseReplace(id))
 	}
 	return outcome{text: e.Name + " has a new key"}, d.editEntity(a, entityEdit{Entity: e})
 }

@@ -18,9 +18,9 @@ var clusterCommands = map[string]command{
 	"flag set":   {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, true) }},
 	"flag unset": {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, false) }},
 	"config ls":  {args: "who", query: configList},
-	"config get": {args: "who name", query: configGet},
-	"config set": {args: "who name value force", change: configSet},
-	"config rm":  {args: "who name", change: configRemove},
+	"config get": {args: "who name", query: configGetEach},
+	"config set": {args: "who name value force", change: forEachTarget(configSet)},
+	"config rm":  {args: "who name", change: forEachTarget(configRemove)},
 	"log":        {args: "last after", query: logLines},
 	"map get":    {args: "epoch", query: mapGet},
 	"osd dump":   {args: "epoch", query: mapGet},
@@ -67,7 +67,7 @@ func (a args) settingTarget() (string, error) {
 			return osd.String(), nil
 		}
 	}
-	return "", fmt.Errorf("%q: expected global, osd, mon, or one daemon such as osd.3", who)
+	return "", fmt.Errorf("%q: expected global, osd, mon, one daemon such as osd.3, or a CRUSH bucket such as a host", who)
 }
 
 func configSet(v *view, d *draft, a args) (outcome, error) {
@@ -139,7 +139,7 @@ func configList(v *view, a args) (any, error) {
 }
 
 // configGet returns a daemon's effective settings and the level at which each was set.
-func configGet(v *view, a args) (any, error) {
+func configGet(v *view, a args) (*status.Config, error) {
 	who, err := a.settingTarget()
 	if err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ func (a args) location() (crush.Location, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parseLocation(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' }))
+	return parseLocation(splitList(text))
 }
 
 // item returns the device or bucket specified by the "name" argument.
@@ -106,6 +106,11 @@ func crushAdd(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}, d.setCrush(m)
 }
 
+// osdNumbered parses an OSD's id, written as 3 or osd.3.
+func osdNumbered(word string) (osdmap.OSDID, bool) {
+	return osdNamed("osd." + strings.TrimPrefix(word, "osd."))
+}
+
 func osdNamed(name string) (osdmap.OSDID, bool) {
 	digits, ok := strings.CutPrefix(name, "osd.")
 	if !ok {
@@ -137,23 +142,38 @@ func crushMove(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: a.text("name") + " is at " + a.text("location")}, d.setCrush(next)
 }
 
+// crushReweight sets the weight of an OSD, or of each OSD below a bucket.
 func crushReweight(_ *view, d *draft, a args) (outcome, error) {
-	id, err := a.item(d.m.Crush())
+	m := d.m.Crush()
+	item, err := a.item(m)
 	if err != nil {
-		return outcome{}, err
+		if item, _ = m.Select(a.text("name")); !item.IsBucket() {
+			return outcome{}, err
+		}
 	}
 	w, err := a.weight("weight")
 	if err != nil {
 		return outcome{}, err
 	}
-	if was, ok := soft.CrushWeight(d.m.Crush(), osdmap.OSDID(id)); ok && was == w {
-		return outcome{text: fmt.Sprintf("%s already has weight %v", a.text("name"), w), unchanged: true}, nil
+	subject, devices := a.text("name"), m.DevicesBelow(item)
+	if len(devices) == 0 {
+		return outcome{}, fmt.Errorf("%s contains no OSDs", subject)
 	}
-	next, err := d.m.Crush().Reweight(id, w)
-	if err != nil {
-		return outcome{}, err
+	if item.IsBucket() {
+		subject = "each OSD in " + subject
 	}
-	return outcome{text: fmt.Sprintf("%s has weight %v", a.text("name"), w)}, d.setCrush(next)
+	for _, id := range devices {
+		if was, ok := soft.CrushWeight(m, osdmap.OSDID(id)); ok && was == w {
+			continue
+		}
+		if m, err = m.Reweight(id, w); err != nil {
+			return outcome{}, err
+		}
+	}
+	if m == d.m.Crush() {
+		return outcome{text: fmt.Sprintf("%s already has weight %v", subject, w), unchanged: true}, nil
+	}
+	return outcome{text: fmt.Sprintf("%s has weight %v", subject, w)}, d.setCrush(m)
 }
 
 func crushRemove(_ *view, d *draft, a args) (outcome, error) {
@@ -167,6 +187,9 @@ func crushRemove(_ *view, d *draft, a args) (outcome, error) {
 	next, err := d.m.Crush().Remove(id)
 	if err != nil {
 		return outcome{}, err
+	}
+	if id.IsBucket() {
+		d.setNoOut(a.text("name"), false)
 	}
 	return outcome{text: a.text("name") + " was removed from the CRUSH map"}, d.setCrush(next)
 }

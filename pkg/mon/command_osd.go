@@ -10,8 +10,6 @@ import (
 	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/status"
-	"zeph/pkg/wire"
 )
 
 var osdCommands = map[string]command{
@@ -24,6 +22,9 @@ var osdCommands = map[string]command{
 	"osd lost":             {args: "id ids yes force", change: osdLost},
 	"osd destroy":          {args: "id ids yes force", change: osdDestroy},
 	"osd purge":            {args: "id ids yes force", change: osdPurge},
+	"osd replace":          {args: "id ids yes force", change: osdReplace},
+	"osd set-group":        {args: "flags who", change: osdSetGroup},
+	"osd unset-group":      {args: "flags who", change: osdUnsetGroup},
 	"osd new":              {args: "id store", change: osdNew},
 	"osd ok-to-stop":       {args: "id ids", query: answerAboutOSDs(query.OkToStop)},
 	"osd safe-to-destroy":  {args: "id ids", query: answerAboutOSDs(query.SafeToDestroy)},
@@ -192,16 +193,20 @@ func osdDestroy(v *view, d *draft, a args) (outcome, error) {
 		if err := checkRemovable(v, id, o, a); err != nil {
 			return "", err
 		}
-		if err := d.forgetKey(a, id); err != nil {
-			return "", err
-		}
-		text := fmt.Sprintf("%v is destroyed: its id can be used for a new store", id)
-		return text, d.editOSD(id, func(c *osdmap.OSDChange) { c.Destroy, c.Lost = true, true })
+		return fmt.Sprintf("%v is destroyed: its id can be used for a new store", id), d.destroy(a, id)
 	})
 }
 
+// destroy forgets an OSD's store and key, but keeps its id and its place in the CRUSH map.
+func (d *draft) destroy(a args, id osdmap.OSDID) error {
+	if err := d.forgetKey(a, id); err != nil {
+		return err
+	}
+	return d.editOSD(id, func(c *osdmap.OSDChange) { c.Destroy, c.Lost = true, true })
+}
+
 func osdPurge(v *view, d *draft, a args) (outcome, error) {
-	ids, err := a.osds()
+	ids, err := a.osds(d.m)
 	if err == nil && !slices.ContainsFunc(ids, d.m.Exists) {
 		return outcome{text: "this OSD does not exist, or has already been purged", unchanged: true}, nil
 	}
@@ -236,63 +241,11 @@ func (d *draft) purge(id osdmap.OSDID) error {
 			}
 		}
 	})
+	d.setNoOut(id.String(), false)
 	for _, e := range d.st.config {
 		if e.Who == id.String() {
 			d.config = append(d.config, configEdit{Who: e.Who, Name: e.Name, Remove: true})
 		}
 	}
 	return err
-}
-
-// osdNew creates an OSD with the given id, or with the lowest free one. The OSD is bound to a store when it first
-// boots.
-func osdNew(_ *view, d *draft, a args) (outcome, error) {
-	if text := a.text("store"); text != "" {
-		store, err := osdmap.ParseUUID(text)
-		if err != nil {
-			return outcome{}, fmt.Errorf("store: %w", err)
-		}
-		if id, ok := osdWithStore(d.m, store); ok {
-			if asked := a.text("id"); asked != "" && "osd."+strings.TrimPrefix(asked, "osd.") != id.String() {
-				return outcome{}, wire.Exists.Errorf("store %v belongs to %v", store, id)
-			}
-			return outcome{text: fmt.Sprintf("%v has this store", id), value: &status.OSDNew{ID: id}, unchanged: true}, nil
-		}
-	}
-	id := osdmap.OSDID(0)
-	if a.text("id") != "" {
-		ids, err := a.osds()
-		if err != nil {
-			return outcome{}, err
-		}
-		if id = ids[0]; d.m.Exists(id) {
-			if o, _ := d.m.OSD(id); o.Up {
-				return outcome{}, wire.Exists.Errorf("%s", d.idInUse(id))
-			} else if !o.Destroyed && o.GID != 0 {
-				return outcome{}, wire.Exists.Errorf("%v exists, with store %v; destroy it first to reuse its id", id, o.Store)
-			}
-			return outcome{text: fmt.Sprintf("%v has no store yet", id), value: &status.OSDNew{ID: id}, unchanged: true}, nil
-		}
-	}
-	for a.text("id") == "" && d.m.Exists(id) {
-		id++
-	}
-	err := d.edit(func(c *osdmap.Change) {
-		c.OSDs[id] = osdmap.OSDChange{Create: true}
-		if int(id) >= d.m.MaxOSD() {
-			n := int32(id) + 1
-			c.MaxOSD = &n
-		}
-	})
-	return outcome{text: fmt.Sprintf("%v was created", id), value: &status.OSDNew{ID: id}}, err
-}
-
-// osdWithStore returns the OSD that has booted with the given store.
-func osdWithStore(m *osdmap.Map, store osdmap.UUID) (osdmap.OSDID, bool) {
-	for id := range osdmap.OSDID(m.MaxOSD()) {
-		if o, ok := m.OSD(id); ok && o.Store == store && !store.IsZero() && !o.Destroyed {
-			return id, true
-		}
-	}
-	return 0, false
 }

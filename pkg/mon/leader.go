@@ -28,9 +28,10 @@ type leader struct {
 
 	soft     *soft.State   // what daemons and clients have reported
 	mappings soft.Mappings // current mapping of every PG
-	viewed   *State        // state from which settings, modes and tree were computed
+	viewed   *State        // state from which settings, modes, noOut and tree were computed
 	settings soft.Settings
 	modes    map[osdmap.PoolID]string // autoscale modes
+	noOut    []string                 // see State.noOut
 	tree     *soft.Tree
 
 	poolKeyMons map[string]bool // monitors that have reported pool key support in this term

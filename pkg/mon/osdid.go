@@ -21,13 +21,26 @@ func (d *draft) runsAt(id osdmap.OSDID) string {
 	return fmt.Sprintf("%v is already up at %s", id, strings.Join(where, " "))
 }
 
-// adviseFreeID returns a hint suggesting the lowest id that has no OSD and no key.
-func (d *draft) adviseFreeID() string {
+// freeID returns the lowest id that has no OSD and no key.
+func (d *draft) freeID() osdmap.OSDID {
 	free := osdmap.OSDID(0)
 	for d.m.Exists(free) || d.st.auth != nil && d.st.auth.entity(free.String()) != nil {
 		free++
 	}
-	return fmt.Sprintf("the next free id is %d: to add an OSD, start it with --id %[1]d and an empty data directory", int32(free))
+	return free
+}
+
+// adviseFreeID returns a hint that suggests a free id.
+func (d *draft) adviseFreeID() string {
+	return fmt.Sprintf("the next free id is %d: to add an OSD, start it with --id %[1]d and an empty data directory", int32(d.freeID()))
+}
+
+// adviseReplace tells the operator of an empty store how to get an id, if an OSD that is down has the requested one.
+func (d *draft) adviseReplace(id osdmap.OSDID) string {
+	if !d.m.Exists(id) {
+		return "otherwise, " + d.adviseFreeID()
+	}
+	return fmt.Sprintf("to replace the old disk: zeph osd replace %d --yes; otherwise, %s", int32(id), d.adviseFreeID())
 }
 
 // idInUse explains why another store cannot take the id of an OSD that is up.

@@ -191,7 +191,7 @@ func (w *world) setPGs(plain []string, opts options) {
 		State: plain[0], Objects: opts.number("objects", 0), Bytes: opts.number("bytes", 0), ToRecover: opts.number("todo", 0), Recovered: opts.number("done", 0),
 		Cause: opts["cause"], WriteBytes: opts.number("written", 0), WriteOps: opts.number("writes", 0), Clean: osdmap.Epoch(opts.number("clean", 0)),
 		Degraded: opts.number("degraded", 0), Blocked: opts.ids("blocked"), Anew: opts.ids("anew"),
-		Uncounted: opts["uncounted"] != "",
+		Uncounted: opts["uncounted"] != "", Unfound: opts.number("unfound", 0), Damaged: opts.number("damaged", 0),
 	}
 	if v, ok := opts["only"]; ok {
 		pg, err := osdmap.ParsePGID(v)

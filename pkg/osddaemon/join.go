@@ -2,12 +2,17 @@ package osddaemon
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 
+	"zeph/pkg/client"
+	"zeph/pkg/durable"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/store/disk"
@@ -32,21 +37,60 @@ func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 	if err := s.preflight(ctx); err != nil {
 		return err
 	}
-	if err := s.chooseID(ctx, stderr); err != nil {
-		return err
-	}
-	id, err := s.mkfs()
+	id, err := s.create(ctx, stderr)
 	if err == nil {
 		s.Logger(stderr).Info("store created", "osd", int32(id.OSD), "store", id.Store.String(), "folder", s.Data)
 	}
 	return err
 }
 
-// chooseID asks the monitors for an id if --id was not given.
-func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
+// reservationName is the file that holds the UUID of a store between the request for its id and its creation. The
+// monitors return the same id for the same UUID, so an interrupted attempt does not leave an unused id behind.
+const reservationName = "store.new"
+
+// create creates the store, with an id from the monitors if --id was not given.
+func (s *settings) create(ctx context.Context, stderr io.Writer) (disk.Identity, error) {
 	if s.id >= 0 {
-		return nil
+		return s.mkfs()
 	}
+	if had, err := disk.ReadSuper(s.Data); err == nil {
+		s.id = int32(had.OSD) // mkfs completes or rejects the existing store
+		return s.mkfs()
+	}
+	if err := s.chooseID(ctx, stderr); err != nil {
+		return disk.Identity{}, err
+	}
+	id, err := s.mkfs()
+	if err == nil {
+		_ = os.Remove(filepath.Join(s.Data, reservationName)) // ignored once there is a store
+	}
+	return id, err
+}
+
+// reserveStore returns the UUID that the store will get, generating and saving one on the first attempt.
+func (s *settings) reserveStore() (osdmap.UUID, error) {
+	if err := durable.MkdirAll(s.Data, 0o755); err != nil {
+		return osdmap.UUID{}, err
+	}
+	var fresh osdmap.UUID
+	_, _ = rand.Read(fresh[:]) // never fails
+	file := filepath.Join(s.Data, reservationName)
+	if err := durable.Create(file, []byte(fresh.String()), 0o644); !errors.Is(err, fs.ErrExist) {
+		return fresh, err
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return osdmap.UUID{}, err
+	}
+	saved, err := osdmap.ParseUUID(string(text))
+	if err != nil {
+		return saved, fmt.Errorf("%s: %w; remove the file to get a new id", file, err)
+	}
+	return saved, nil
+}
+
+// chooseID asks the monitors for an id.
+func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return err
@@ -60,7 +104,10 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	if err := s.checkWithCluster(ctx, c); err != nil {
 		return err
 	}
-	answer, err := c.MonCommand(ctx, "osd new", nil)
+	if s.store, err = s.reserveStore(); err != nil {
+		return err
+	}
+	answer, err := c.MonCommand(ctx, "osd new", client.Args{"store": s.store.String()})
 	if err != nil {
 		return fmt.Errorf("ask the monitors for an id: %w", err)
 	}

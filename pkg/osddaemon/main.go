@@ -1,5 +1,6 @@
 // Package osddaemon implements zeph-osd, the daemon that stores objects on one disk as one of a cluster's OSDs.
 //
+//	zeph-osd add /srv/disk1 /srv/disk2                     create OSDs with new ids, and start them with systemd
 //	zeph-osd mkfs --id 3 --data DIR --cluster zeph.yaml    create an empty store, once
 //	zeph-osd run  --id 3 --data DIR --cluster zeph.yaml    serve it
 //	zeph-osd export-maps --data DIR                        write what zeph-mon recover needs
@@ -25,6 +26,6 @@ func Command() *cobra.Command {
 		Short: "Zeph's object storage daemon (OSD)",
 		RunE:  daemon.OneOf,
 	}
-	root.AddCommand(mkfsCommand(), runCommand(), exportCommand(), storeCommand(), benchCommand(), daemon.CheckCommand("public.control"))
+	root.AddCommand(addCommand(), mkfsCommand(), runCommand(), exportCommand(), storeCommand(), benchCommand(), daemon.CheckCommand("public.control"))
 	return root
 }

@@ -29,10 +29,7 @@ func mkfsCommand() *cobra.Command {
 					s.Logger(cmd.ErrOrStderr()).Warn("mkfs does not store --" + v.Name + ": pass it to zeph-osd run, too")
 				}
 			}
-			if err := s.chooseID(cmd.Context(), cmd.ErrOrStderr()); err != nil {
-				return err
-			}
-			id, err := s.mkfs()
+			id, err := s.create(cmd.Context(), cmd.ErrOrStderr())
 			if err == nil {
 				fmt.Fprintf(cmd.OutOrStdout(), "%v: store %v of cluster %v in %s\n", id.OSD, id.Store, id.FSID, s.Data)
 			}
@@ -50,7 +47,7 @@ func (s *settings) mkfs() (disk.Identity, error) {
 	if err != nil {
 		return disk.Identity{}, err
 	}
-	id, err := disk.Mkfs(s.Data, disk.Identity{FSID: cluster.FSID, OSD: osdmap.OSDID(s.id)})
+	id, err := disk.Mkfs(s.Data, disk.Identity{FSID: cluster.FSID, OSD: osdmap.OSDID(s.id), Store: s.store})
 	made := err == nil
 	if errors.Is(err, disk.ErrExists) {
 		id, err = s.unfinished(cluster.FSID, err)

@@ -38,8 +38,8 @@ func (s *settings) preflight(ctx context.Context) error {
 	return s.checkWithCluster(limited, c)
 }
 
-// checkWithCluster returns an error if the OSD's id belongs to an OSD that is already up, or if its location does not
-// fit the CRUSH map. It returns nil if the checks cannot be performed.
+// checkWithCluster returns an error if the OSD's id belongs to another store, or if its location does not fit the
+// CRUSH map. It returns nil if the checks cannot be performed.
 func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil || m.Crush() == nil {
@@ -50,6 +50,11 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 		if errors.Is(err, client.ErrExists) {
 			return fmt.Errorf("--id %d: %w", s.id, err)
 		}
+	}
+	// Create no store that the monitors would reject: the directory may be the mount point of a missing disk.
+	if o, _ := m.OSD(osdmap.OSDID(s.id)); !o.Store.IsZero() && o.LostAt <= o.UpFrom {
+		return fmt.Errorf("%s has no store, but osd.%d had one: if its disk is not mounted, mount it; if this disk replaces it: zeph osd replace %[2]d --yes; to add an OSD instead, omit --id",
+			s.Data, s.id)
 	}
 	var at crush.Location
 	for word := range strings.FieldsSeq(s.location) {

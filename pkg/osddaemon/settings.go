@@ -39,6 +39,7 @@ type settings struct {
 	location                string
 	weight, capacity, class string
 
+	store      osdmap.UUID        // the store that the id was reserved for; zero if --id was given
 	overridden []string           // warnings about settings overridden by other settings
 	started    []osd.ShownSetting // all settings and their origins, for operators
 }

@@ -25,6 +25,7 @@ const (
 // Daemon features use bits 32 to 63.
 const (
 	FeatureBalancer Features = 1 << 32 // the monitors review upmaps and run the balancer
+	FeatureOSDFlags Features = 1 << 36 // the monitors honor the noout flags of single OSDs and buckets
 )
 
 // featureNames lists the features of this release in ascending order. The monitors store the names, so the names must
@@ -36,6 +37,7 @@ var featureNames = []struct {
 	{FeatureSplit, "pg_split"},
 	{FeatureUpmapPrimaries, "pg_upmap_primaries"},
 	{FeatureBalancer, "balancer"},
+	{FeatureOSDFlags, "osd_flags"},
 }
 
 // SupportedFeatures returns all features of this release.

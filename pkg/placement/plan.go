@@ -100,13 +100,7 @@ func applyEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 		}
 		return placeItem(m, rest)
 	case verb == "crush weight" && len(rest) == 2:
-		return editItem(m, rest[0], func(c *crush.Map, id crush.ItemID) (*crush.Map, error) {
-			w, err := crush.ParseWeight(rest[1])
-			if err != nil {
-				return nil, err
-			}
-			return c.Reweight(id, w)
-		})
+		return weighItem(m, rest[0], rest[1])
 	case verb == "crush move" && len(rest) >= 2:
 		return moveItem(m, rest[0], rest[1:])
 	case verb == "crush rm" && len(rest) == 1:
@@ -117,13 +111,14 @@ func applyEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	return nil, errUnknownEdit
 }
 
+// editOSDs applies an edit to each named OSD, and to each OSD below a named bucket.
 func editOSDs(m *osdmap.Map, names []string, edit func(*osdmap.Map, osdmap.OSDID) (*osdmap.Map, error)) (*osdmap.Map, error) {
-	for _, name := range names {
-		id, err := parseOSD(name)
-		if err != nil {
-			return nil, err
-		}
-		if m, err = edit(m, id); err != nil {
+	ids, err := m.Crush().SelectDevices(names...)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		if m, err = edit(m, osdmap.OSDID(id)); err != nil {
 			return nil, err
 		}
 	}
@@ -178,6 +173,22 @@ func markIn(m *osdmap.Map, id osdmap.OSDID) (*osdmap.Map, error) {
 // drainOSD sets the weight of an OSD in the CRUSH map to 0.
 func drainOSD(m *osdmap.Map, id osdmap.OSDID) (*osdmap.Map, error) {
 	return editItem(m, id.String(), func(c *crush.Map, item crush.ItemID) (*crush.Map, error) { return c.Reweight(item, 0) })
+}
+
+// weighItem sets the CRUSH weight of a device, or of each device below a bucket.
+func weighItem(m *osdmap.Map, name, weight string) (*osdmap.Map, error) {
+	if item, _ := m.Crush().Select(name); item.IsBucket() {
+		name = m.Crush().ItemName(item) // without its type, as in host=h1
+	}
+	return editItem(m, name, func(c *crush.Map, item crush.ItemID) (*crush.Map, error) {
+		w, err := crush.ParseWeight(weight)
+		for _, id := range c.DevicesBelow(item) {
+			if err == nil {
+				c, err = c.Reweight(id, w)
+			}
+		}
+		return c, err
+	})
 }
 
 // removeOSD removes the OSD from the osdmap and from the CRUSH map, as "ceph osd purge" does.

@@ -123,7 +123,7 @@ func TestImagineRefusesInvalidPlans(t *testing.T) {
 		"osd add 18 1 ssd host":          `location "host"`,
 		"osd add 18 1 shelf=s1":          "shelf",
 		"crush weight nobody 1":          "nobody",
-		"crush weight h00 1":             "h00",
+		"crush weight h00 x":             `weight "x"`,
 		"crush move default rack=r0":     "below",
 		"crush move h00 host=h00":        "below",
 		"pool set nopool size 3":         "nopool",

@@ -4,7 +4,16 @@ import "zeph/pkg/osdmap"
 
 // Flags lists the flags that are set for the whole cluster.
 type Flags struct {
-	Flags []string `json:"flags"`
+	Flags  []string    `json:"flags"`
+	Groups []FlagGroup `json:"groups,omitempty"` // flags of single OSDs and buckets
+}
+
+// FlagGroup is an OSD or a CRUSH bucket that has flags of its own.
+type FlagGroup struct {
+	Name  string         `json:"name"`           // such as osd.3 or h1
+	Type  string         `json:"type,omitempty"` // the bucket's type, such as host; empty for an OSD
+	Flags []string       `json:"flags"`
+	OSDs  []osdmap.OSDID `json:"osds"` // the OSDs that the flags apply to
 }
 
 // Config lists the cluster's settings.

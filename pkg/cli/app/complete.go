@@ -40,12 +40,17 @@ func CompleteFrom[T any](a *App, name string, words func(*T) []string) func(*cob
 	}
 }
 
-// CompleteOSDs completes the names of OSDs.
+// CompleteOSDs completes the names of OSDs, and of the buckets that contain them.
 func (a *App) CompleteOSDs(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 	return CompleteFrom(a, "osd ls", func(l *status.OSDList) []string {
 		var words []string
 		for _, o := range l.OSDs {
 			words = append(words, o.ID.String())
+			for _, at := range o.Location {
+				if _, name, _ := strings.Cut(at, "="); !slices.Contains(words, name) {
+					words = append(words, name)
+				}
+			}
 		}
 		return words
 	})(cmd, args, begin)

@@ -10,7 +10,7 @@ import (
 func Commands(a *app.App) []*cobra.Command {
 	return []*cobra.Command{
 		statusCommand(a), healthCommand(a), dfCommand(a), versionsCommand(a), featuresCommand(a), heartbeatCommand(a),
-		osdCommand(a), poolCommand(a), pgCommand(a), monCommand(a), flagCommand(a), configCommand(a),
+		osdCommand(a), hostCommand(a), poolCommand(a), pgCommand(a), monCommand(a), flagCommand(a), configCommand(a),
 		logCommand(a), tapCommand(a), mapCommand(a),
 	}
 }

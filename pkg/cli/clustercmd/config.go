@@ -26,7 +26,7 @@ func configCommand(a *app.App) *cobra.Command {
 
 func configSetCommand(a *app.App) *cobra.Command {
 	var force bool
-	cmd := cmdline.Verb("set WHO NAME VALUE", "Change a setting for all daemons (global), one daemon type (osd) or one daemon (osd.3)", cmdline.ExactArgs("WHO", "NAME", "VALUE"),
+	cmd := cmdline.Verb("set WHO NAME VALUE", "Change a setting for all daemons (global), one daemon type (osd), one daemon (osd.3) or the OSDs of a host", cmdline.ExactArgs("WHO", "NAME", "VALUE"),
 		func(cmd *cobra.Command, args []string) error {
 			return a.RunChange(cmd, "config set", app.Arguments{"who": args[0], "name": args[1], "value": args[2], "force": app.BoolArg(force)})
 		})

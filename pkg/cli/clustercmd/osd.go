@@ -1,8 +1,6 @@
 package clustercmd
 
 import (
-	"context"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -12,11 +10,10 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/whatif"
-	"zeph/pkg/osdmap"
 )
 
 func osdCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("osd", "Inspect, change and remove OSDs",
+	cmd := cmdline.Group("osd", "Inspect, change and remove OSDs",
 		osdTreeCommand(a),
 		osdDFCommand(a),
 		app.AddWatch(cmdline.Verb("ls", "List the OSDs", cmdline.ExactArgs(), app.RunQuery(a, "osd ls", nil, showOSDList))),
@@ -32,6 +29,7 @@ func osdCommand(a *app.App) *cobra.Command {
 		balancecmd.Upmap(a),
 		osdMoveCommand(a, "drain", "Move all data off OSDs by setting their CRUSH weight to 0"),
 		osdNewCommand(a),
+		osdReplaceCommand(a),
 		osdHarmfulCommand(a, "purge", "Remove OSDs from the cluster permanently", "this would permanently remove %s, along with any data that no other OSD has"),
 		osdHarmfulCommand(a, "destroy", "Mark OSDs as destroyed, keeping their ids for new stores", "the data of %s would be lost permanently"),
 		osdHarmfulCommand(a, "lost", "Declare the data on OSDs lost, so that PGs continue without it",
@@ -39,13 +37,15 @@ func osdCommand(a *app.App) *cobra.Command {
 		osdCheckCommand(a, "ok-to-stop", "Check whether all PGs would keep serving if OSDs stopped", showOkToStop),
 		osdCheckCommand(a, "safe-to-destroy", "Check whether the data on OSDs is no longer needed", showSafeToDestroy),
 	)
+	cmd.Long = cmd.Short + ".\n\nOSD is an id, such as 3 or osd.3, or a host, rack or other CRUSH bucket, which stands for all its OSDs."
+	return cmd
 }
 
 // runOSDChange sends a single command for several OSDs, so that the map changes only once.
 func runOSDChange(a *app.App, cmd *cobra.Command, name string, args []string, more app.Arguments) error {
-	ids, err := cmdline.OSDNumbers(args)
+	ids, err := a.OSDNumbers(cmd, args...)
 	if err != nil {
-		return cmdline.Usagef(cmd, "%w", err)
+		return err
 	}
 	return a.RunChange(cmd, name, more.With("ids", strings.Join(ids, ",")))
 }
@@ -62,9 +62,9 @@ func osdChangeCommand(a *app.App, name, short string) *cobra.Command {
 // osdMoveCommand returns an OSD command that moves data.
 func osdMoveCommand(a *app.App, name, short string) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
-		ids, err := cmdline.OSDNumbers(args)
+		ids, err := a.OSDNumbers(cmd, args...)
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return err
 		}
 		return whatif.RunChange(a, cmd, "osd "+name, app.Arguments{"ids": strings.Join(ids, ",")}, whatif.WordsEdit(append([]string{"osd", name}, ids...)...))
 	})
@@ -76,14 +76,14 @@ func osdMoveCommand(a *app.App, name, short string) *cobra.Command {
 func osdHarmfulCommand(a *app.App, name, short, harm string) *cobra.Command {
 	var yes, force bool
 	cmd := cmdline.Verb(name+" OSD... --yes", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
-		ids, err := cmdline.OSDNumbers(args)
+		ids, err := a.OSDNumbers(cmd, args...)
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return err
 		}
 		if err := cmdline.RequireYes(cmd, yes, harm, "osd."+strings.Join(ids, ", osd.")); err != nil {
 			return err
 		}
-		return runOSDChange(a, cmd, "osd "+name, args, app.Arguments{"yes": "true", "force": app.BoolArg(force)})
+		return runOSDChange(a, cmd, "osd "+name, ids, app.Arguments{"yes": "true", "force": app.BoolArg(force)})
 	})
 	cmd.ValidArgsFunction = a.CompleteOSDs
 	if name != "lost" {
@@ -107,15 +107,15 @@ func osdFactorCommand(a *app.App, name, what, short string, edit func(words ...s
 		if x, err := strconv.ParseFloat(args[1], 64); err != nil || !(x >= 0 && x <= 1) {
 			return cmdline.Usagef(cmd, "%s %q: expected a number from 0 to 1", what, args[1])
 		}
-		id, err := cmdline.OSDNumber(args[0])
+		ids, err := a.OSDNumbers(cmd, args[0])
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return err
 		}
-		given := app.Arguments{"id": id, "weight": args[1]}
+		given := app.Arguments{"id": strings.Join(ids, ","), "weight": args[1]}
 		if edit == nil {
 			return a.RunChange(cmd, "osd "+name, given)
 		}
-		return whatif.RunChange(a, cmd, "osd "+name, given, edit("osd", name, id, args[1]))
+		return whatif.RunChange(a, cmd, "osd "+name, given, edit("osd", name, args[0], args[1]))
 	})
 	cmd.ValidArgsFunction = a.CompleteOSDs
 	if edit != nil {
@@ -135,36 +135,21 @@ func osdNewCommand(a *app.App) *cobra.Command {
 			}
 			asked["id"] = id
 		}
-		if store != "" {
-			a.Warn("a new id is not tied to the UUID: the cluster records an OSD's store when the OSD first boots")
-		}
 		return app.RunQuery(a, "osd new", func([]string) (app.Arguments, error) { return asked, nil }, showOSDNew)(cmd, nil)
 	})
-	cmd.Flags().StringVar(&store, "store", "", "if an OSD has already booted with this store `UUID`, print its id instead")
+	cmd.Flags().StringVar(&store, "store", "", "reserve the id for the store with this `UUID`, so that repeating the command prints the same id")
 	return cmd
 }
 
 // osdCheckCommand returns a command that asks a yes-or-no question about OSDs. It exits with 1 if the answer is no.
 func osdCheckCommand(a *app.App, name, short string, check func(*app.App, *cobra.Command, app.Arguments) error) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
-		ids, err := cmdline.OSDNumbers(args)
+		ids, err := a.OSDNumbers(cmd, args...)
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return err
 		}
 		return check(a, cmd, app.Arguments{"ids": strings.Join(ids, ",")})
 	})
 	cmd.ValidArgsFunction = a.CompleteOSDs
 	return cmd
-}
-
-// questionOSD queries an OSD directly. It fails immediately if the OSD is down.
-func questionOSD(ctx context.Context, c app.Commander, id osdmap.OSDID, question string) ([]byte, error) {
-	m, err := c.Map(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if m.Exists(id) && !m.IsUp(id) {
-		return nil, cmdline.WithAdvice(fmt.Errorf("%s: %v is down, so it cannot reply", question, id), "find out why: zeph health detail")
-	}
-	return c.OSDCommand(ctx, id, question)
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -22,30 +21,20 @@ import (
 // osdConfigCommand returns the command that asks an OSD for its effective settings and compares them with the monitors'
 // values.
 func osdConfigCommand(a *app.App) *cobra.Command {
-	show := cmdline.Verb("show OSD", "Show a running OSD's effective settings and where each value comes from", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
-		id, err := cmdline.OSDNumber(args[0])
+	show := osdQueryCommand(a, "show", "Show a running OSD's effective settings and where each value comes from", func(ctx context.Context, c app.Commander, id osdmap.OSDID) (render.Result, error) {
+		raw, err := c.OSDCommand(ctx, id, "config show")
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return nil, err
 		}
-		n, _ := strconv.ParseInt(id, 10, 32) // validated by cmdline.OSDNumber
-		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
-			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "config show")
-			if err != nil {
-				return nil, err
-			}
-			var shown osd.Shown
-			if err := app.UnmarshalAnswer(raw, &shown); err != nil {
-				return nil, err
-			}
-			if raw, _, err = c.MonCommand(ctx, "config get", map[string]string{"who": "osd." + id}); err != nil {
-				return nil, err
-			}
-			var wanted status.Config
-			if err := app.UnmarshalAnswer(raw, &wanted); err != nil {
-				return nil, err
-			}
-			return newOSDConfig(osdmap.OSDID(n), &shown, &wanted), nil
-		})
+		var shown osd.Shown
+		if err := app.UnmarshalAnswer(raw, &shown); err != nil {
+			return nil, err
+		}
+		wanted, err := app.Ask[status.Config](ctx, c, "config get", app.Arguments{"who": id.String()})
+		if err != nil {
+			return nil, err
+		}
+		return newOSDConfig(id, &shown, wanted), nil
 	})
 	show.Long = show.Short + `.
 
@@ -53,8 +42,7 @@ The first part lists the settings that can be changed at runtime with zeph confi
 the scope at which each value was set. If the OSD's value differs from the monitors', MONITORS shows
 theirs, which the OSD picks up within a few seconds. The second part lists the settings that the
 process was started with; changing those requires a restart.`
-	show.ValidArgsFunction = a.CompleteOSDs
-	return cmdline.Group("config", "Show the settings of a running OSD", app.AddWatch(show))
+	return cmdline.Group("config", "Show the settings of a running OSD", show)
 }
 
 // osdConfig holds the settings of a running OSD.

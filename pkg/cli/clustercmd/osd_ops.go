@@ -4,13 +4,11 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/cli/app"
-	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
@@ -18,26 +16,18 @@ import (
 
 // osdOpsCommand returns the command that lists an OSD's in-flight requests.
 func osdOpsCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("ops OSD", "List an OSD's in-flight operations and what each is waiting for", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
-		id, err := cmdline.OSDNumber(args[0])
+	cmd := osdQueryCommand(a, "ops", "List an OSD's in-flight operations and what each is waiting for", func(ctx context.Context, c app.Commander, id osdmap.OSDID) (render.Result, error) {
+		raw, err := c.OSDCommand(ctx, id, "osd ops")
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return nil, err
 		}
-		n, _ := strconv.ParseInt(id, 10, 32) // validated by cmdline.OSDNumber
-		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
-			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "osd ops")
-			if err != nil {
-				return nil, err
-			}
-			return app.NewAnswer(raw, showOSDOps, new(osd.InProgress))
-		})
+		return app.NewAnswer(raw, showOSDOps, new(osd.InProgress))
 	})
 	cmd.Long = `List an OSD's in-flight operations, oldest first, and what each is waiting for.
 
 A sub-write is a write that a PG's primary has forwarded to a replica. If operations on one OSD are
 waiting for another, list that OSD's operations to see what it is doing with them.`
-	cmd.ValidArgsFunction = a.CompleteOSDs
-	return app.AddWatch(cmd)
+	return cmd
 }
 
 func showOSDOps(w *bufio.Writer, p *osd.InProgress) {

@@ -5,13 +5,11 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/cli/app"
-	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
@@ -19,22 +17,13 @@ import (
 
 // osdStatsCommand returns the command that fetches statistics directly from an OSD rather than from the monitors.
 func osdStatsCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("stats OSD", "Show an OSD's statistics: operations, latencies, store queue and sync times", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
-		id, err := cmdline.OSDNumber(args[0])
+	return osdQueryCommand(a, "stats", "Show an OSD's statistics: operations, latencies, store queue and sync times", func(ctx context.Context, c app.Commander, id osdmap.OSDID) (render.Result, error) {
+		raw, err := c.OSDCommand(ctx, id, "osd stats")
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return nil, err
 		}
-		n, _ := strconv.ParseInt(id, 10, 32) // validated by cmdline.OSDNumber
-		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
-			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "osd stats")
-			if err != nil {
-				return nil, err
-			}
-			return app.NewAnswer(raw, showOSDStats, new(osd.Numbers))
-		})
+		return app.NewAnswer(raw, showOSDStats, new(osd.Numbers))
 	})
-	cmd.ValidArgsFunction = a.CompleteOSDs
-	return app.AddWatch(cmd)
 }
 
 func showOSDStats(w *bufio.Writer, n *osd.Numbers) {

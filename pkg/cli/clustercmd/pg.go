@@ -68,10 +68,12 @@ func pgListCommand(a *app.App) *cobra.Command {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
 		asked := app.Arguments{"pool": pool, "state": states}
+		var ids []string
 		if name := cmp.Or(osd, primary); name != "" {
-			if asked["osd"], err = cmdline.OSDNumber(name); err != nil {
-				return cmdline.Usagef(cmd, "%w", err)
+			if ids, err = a.OSDNumbers(cmd, name); err != nil {
+				return err
 			}
+			asked["osd"] = strings.Join(ids, ",")
 		}
 		if primary == "" {
 			return app.RunQuery(a, "pg ls", func([]string) (app.Arguments, error) { return asked, nil }, showPGs)(cmd, nil)
@@ -81,7 +83,7 @@ func pgListCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return nil, err
 			}
-			l.PGs = slices.DeleteFunc(l.PGs, func(p status.PG) bool { return fmt.Sprint(int32(p.Primary)) != asked["osd"] })
+			l.PGs = slices.DeleteFunc(l.PGs, func(p status.PG) bool { return !slices.Contains(ids, fmt.Sprint(int32(p.Primary))) })
 			return filteredAnswer(l, showPGs)
 		})
 	})

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,9 @@ func tapCommand(a *app.App) *cobra.Command {
 		t.a = a
 		c, err := a.Open(cmd.Context(), a)
 		if err != nil {
+			if _, _, missing := a.ReadCluster(); missing != nil && t.inBucket {
+				return cmdline.Usagef(cmd, "%q: expected a daemon, such as osd.3 or mon.a, or a bucket of a cluster: %w", args[0], err)
+			}
 			return err
 		}
 		defer c.Close()
@@ -40,7 +44,13 @@ func tapCommand(a *app.App) *cobra.Command {
 				return err
 			}
 		}
-		return t.run(cmd.Context())
+		taps := []*tap{t}
+		if t.inBucket {
+			if taps, err = t.perOSD(cmd); err != nil {
+				return err
+			}
+		}
+		return runTaps(cmd.Context(), taps)
 	})
 	cmd.Long = `Print the messages that a daemon sends and receives, until interrupted. Each line shows the time,
 peer, type, PG, object and size; replies also show the result and the time since the request. Object
@@ -81,11 +91,9 @@ func (f *tapFlags) parse(cmd *cobra.Command, daemon string) (*tap, error) {
 	t := &tap{asked: client.Args{}}
 	if id, ok := strings.CutPrefix(daemon, "mon."); ok && id != "" {
 		t.daemon, t.asked["mon"] = daemon, id
+	} else if id, err := cmdline.OSDNumber(daemon); err != nil {
+		t.daemon, t.inBucket = daemon, true
 	} else {
-		id, err := cmdline.OSDNumber(daemon)
-		if err != nil {
-			return nil, cmdline.Usagef(cmd, "%q: expected a daemon, such as osd.3 or mon.a", daemon)
-		}
 		t.daemon, t.isOSD = "osd."+id, true
 		_, _ = fmt.Sscan(id, &t.osd) // validated by cmdline.OSDNumber
 	}
@@ -121,6 +129,27 @@ type tap struct {
 	osd     osdmap.OSDID
 	pg      osdmap.PGID // from --pg or --object; zero matches any
 	asked   client.Args // filters, and the number of the next message
+
+	inBucket bool // the command line names a bucket, so each message is labeled with its OSD
+}
+
+// perOSD turns the tap of a bucket into one for each of its OSDs that is up.
+func (t *tap) perOSD(cmd *cobra.Command) ([]*tap, error) {
+	m, err := t.cluster.Map(cmd.Context(), client.MapOptions{})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := m.Crush().Select(t.daemon); err != nil {
+		return nil, cmdline.Usagef(cmd, "%q: expected a daemon, such as osd.3 or mon.a, or a CRUSH bucket", t.daemon)
+	}
+	ids, err := reachableOSDs(t.a, cmd, m, t.daemon)
+	var taps []*tap
+	for _, id := range ids {
+		one := *t
+		one.daemon, one.isOSD, one.osd, one.asked = id.String(), true, id, maps.Clone(t.asked)
+		taps = append(taps, &one)
+	}
+	return taps, err
 }
 
 // find resolves POOL/NAME, and warns if the daemon is an OSD that does not serve the PG.
@@ -159,33 +188,33 @@ func (t *tap) find(ctx context.Context, object string) error {
 // tapPause is how often the daemon is polled for new messages.
 const tapPause = 200 * time.Millisecond
 
-// run prints messages until ctx is done.
-func (t *tap) run(ctx context.Context) error {
-	began := false
-	for {
-		some, err := t.read(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return nil // interrupted by the user
-		case err != nil && !began:
-			return err
-		case err != nil:
-			fmt.Fprintf(t.a.Stderr, "zeph: %v\n", err)
-			some = &tapped{}
-		}
-		began = true
-		for i := range some.Messages {
-			if err := printLine(t.a, &some.Messages[i]); err != nil {
+// runTaps prints messages until ctx is done.
+func runTaps(ctx context.Context, taps []*tap) error {
+	for began := false; ; began = true {
+		more := false
+		for _, t := range taps {
+			some, err := t.read(ctx)
+			switch {
+			case ctx.Err() != nil:
+				return nil // interrupted by the user
+			case err != nil && !began:
 				return err
+			case err != nil:
+				fmt.Fprintf(t.a.Stderr, "zeph: %v\n", err)
+				continue
 			}
+			for _, line := range some.Messages {
+				if t.inBucket {
+					line.Daemon = t.daemon
+				}
+				if err := printLine(t.a, &line); err != nil {
+					return err
+				}
+			}
+			more = more || some.More
 		}
-		if some.More {
-			continue
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(tapPause):
+		if !more {
+			pause(ctx, tapPause)
 		}
 	}
 }
@@ -233,10 +262,14 @@ func (t *tap) read(ctx context.Context) (*tapped, error) {
 // tappedLine is one captured message.
 type tappedLine struct {
 	messenger.WireLine
-	Lost uint64 `json:"lost,omitempty"` // number of messages dropped before this one
+	Daemon string `json:"daemon,omitempty"` // the OSD that was tapped, if the command line names a bucket
+	Lost   uint64 `json:"lost,omitempty"`   // number of messages dropped before this one
 }
 
 func (l *tappedLine) WriteText(w *bufio.Writer) {
+	if l.Daemon != "" {
+		fmt.Fprintf(w, "%-8s ", l.Daemon)
+	}
 	way := "from"
 	if l.Dir == "sent" {
 		way = "to"

@@ -16,9 +16,9 @@ import (
 // crushClassCommands returns the commands that set and remove device classes, named as in Ceph.
 func crushClassCommands(a *app.App) (set, remove *cobra.Command) {
 	change := func(cmd *cobra.Command, class string, osds []string) error {
-		ids, err := cmdline.OSDNumbers(osds)
+		ids, err := a.OSDNumbers(cmd, osds...)
 		if err != nil {
-			return cmdline.Usagef(cmd, "%w", err)
+			return err
 		}
 		edit := thenClass(whatif.NoMove(append([]string{"crush", cmd.Name()}, cmd.Flags().Args()...)...), class, ids...)
 		return whatif.RunChange(a, cmd, "crush "+cmd.Name(), app.Arguments{"class": class, "ids": strings.Join(ids, ",")}, edit)

@@ -108,7 +108,7 @@ func crushMoveCommand(a *app.App) *cobra.Command {
 }
 
 func crushWeightCommand(a *app.App) *cobra.Command {
-	return itemCommand(a, cmdline.Verb("weight OSD WEIGHT", "Change an OSD's CRUSH weight (usually its size in TiB)", cmdline.ExactArgs("OSD", "WEIGHT"),
+	return itemCommand(a, cmdline.Verb("weight OSD WEIGHT", "Change the CRUSH weight of an OSD (usually its size in TiB), or of each OSD in a bucket", cmdline.ExactArgs("OSD", "WEIGHT"),
 		func(cmd *cobra.Command, args []string) error {
 			if err := crushWeight(args[1]); err != nil {
 				return cmdline.Usagef(cmd, "%w", err)

@@ -1,6 +1,7 @@
 package crushcmd
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -116,7 +117,9 @@ func try(a *app.App, cmd *cobra.Command, f *tryFlags, args []string) error {
 	if err != nil {
 		return localfile.Error(f.input, err)
 	}
-	plan.reweight = reweights(a, m, weights)
+	if plan.reweight, err = reweights(a, m, weights); err != nil {
+		return cmdline.Usagef(cmd, "--weight: %w", err)
+	}
 	if f.pool >= 0 && f.weightSet != f.pool && hasWeightSet(m, f.pool) {
 		a.Warn("pool %d has its own weight set, which is ignored, as in crushtool; "+
 			"for the cluster's mappings add --weight-set %d", f.pool, f.pool)
@@ -197,7 +200,7 @@ func hasWeightSet(m *crush.Map, id int64) bool {
 
 // deviceWeight is the value of one --weight.
 type deviceWeight struct {
-	device crush.ItemID
+	name   string // an OSD or a bucket
 	weight crush.Weight
 }
 
@@ -208,6 +211,9 @@ func deviceWeights(values, args []string) ([]deviceWeight, error) {
 	var all []deviceWeight
 	for _, value := range values {
 		device, weight, both := strings.Cut(value, "=")
+		if _, err := cmdline.OSDNumber(device); err != nil && crushWeight(weight) != nil {
+			device, both = value, false // a bucket with its type, as in host=h1
+		}
 		if !both {
 			if len(args) == 0 {
 				return nil, fmt.Errorf("--weight %s: expected an OSD and a weight, as in --weight 3 0.5", value)
@@ -215,14 +221,14 @@ func deviceWeights(values, args []string) ([]deviceWeight, error) {
 			weight, args = args[0], args[1:]
 		}
 		id, err := strconv.ParseUint(strings.TrimPrefix(device, "osd."), 10, 31)
-		if err != nil || id > crush.MaxDeviceID {
+		if err == nil && id > crush.MaxDeviceID || errors.Is(err, strconv.ErrRange) {
 			return nil, fmt.Errorf("--weight %s %s: the OSD must be 0 to %d", device, weight, crush.MaxDeviceID)
 		}
 		w, err := strconv.ParseFloat(weight, 32) // crushtool uses a float32, too
 		if err != nil || !(w >= 0 && w <= 1) {
 			return nil, fmt.Errorf("--weight %s %s: the weight must be 0 (out) to 1 (in)", device, weight)
 		}
-		all = append(all, deviceWeight{crush.ItemID(id), crush.Weight(w * float64(crush.One))})
+		all = append(all, deviceWeight{device, crush.Weight(w * float64(crush.One))})
 	}
 	if len(args) > 0 {
 		return nil, fmt.Errorf("unexpected argument %q", args[0])
@@ -232,7 +238,7 @@ func deviceWeights(values, args []string) ([]deviceWeight, error) {
 
 // reweights returns each device's reweight: the requested value if there is one, and otherwise 1 for every device that
 // is in a bucket.
-func reweights(a *app.App, m *crush.Map, asked []deviceWeight) []crush.Weight {
+func reweights(a *app.App, m *crush.Map, asked []deviceWeight) ([]crush.Weight, error) {
 	weights := make([]crush.Weight, m.MaxDevices())
 	for id, held := range m.Holds() {
 		if held {
@@ -240,11 +246,17 @@ func reweights(a *app.App, m *crush.Map, asked []deviceWeight) []crush.Weight {
 		}
 	}
 	for _, w := range asked {
-		if int(w.device) < len(weights) {
-			weights[w.device] = w.weight
-		} else {
-			a.Warn("--weight %d: the map has no osd.%d", w.device, w.device)
+		devices, err := m.SelectDevices(w.name)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range devices {
+			if int(id) < len(weights) {
+				weights[id] = w.weight
+			} else {
+				a.Warn("--weight %d: the map has no osd.%d", id, id)
+			}
 		}
 	}
-	return weights
+	return weights, nil
 }

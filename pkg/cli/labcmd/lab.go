@@ -297,11 +297,8 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 		return a.PrintDone(nil, name+" is up")
 	})
 	add.Flags().StringVar(&at, "location", "", "CRUSH `LOCATION` of the OSD, such as 'host=h1 rack=r1' (default the host with the fewest OSDs)")
-	osd := func(s string) (string, error) {
-		id, err := cmdline.OSDNumber(s)
-		return "osd." + id, err
-	}
-	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add,
+	osd := f.osdNames
+	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add, labReplaceCommand(a, f),
 		labDaemonCommand(a, f, "kill OSD", "Kill an OSD with SIGKILL, simulating a crash", "was killed", osd, (*lab.Lab).Kill),
 		labDaemonCommand(a, f, "stop OSD", "Stop an OSD gracefully with SIGTERM", "has stopped", osd, (*lab.Lab).Stop),
 		labDaemonCommand(a, f, "start OSD", "Start a stopped OSD with its existing data", "is up", osd, (*lab.Lab).Start),
@@ -313,7 +310,9 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 }
 
 func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
-	mon := func(s string) (string, error) { return "mon." + cmdline.MonID(s), nil }
+	mon := func(_ *cobra.Command, _ *lab.Lab, s string) ([]string, error) {
+		return []string{"mon." + cmdline.MonID(s)}, nil
+	}
 	cmd := cmdline.Group("mon", "Start and stop monitors, and inject faults",
 		labDaemonCommand(a, f, "kill MON", "Kill a monitor with SIGKILL, simulating a crash", "was killed", mon, (*lab.Lab).Kill),
 		labDaemonCommand(a, f, "stop MON", "Stop a monitor gracefully with SIGTERM", "has stopped", mon, (*lab.Lab).Stop),
@@ -325,20 +324,19 @@ func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
 	return cmd
 }
 
-// labDaemonCommand returns a command that calls do for each named daemon of a lab. name converts an argument to a
-// daemon name.
-func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name func(string) (string, error), do func(*lab.Lab, context.Context, string) error) *cobra.Command {
+// labDaemonCommand returns a command that calls do for each named daemon of a lab.
+func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name daemonNames, do func(*lab.Lab, context.Context, string) error) *cobra.Command {
 	what := strings.Fields(use)[1]
 	cmd := cmdline.Verb(use+"...", short, cmdline.AtLeastOneArg(what), func(cmd *cobra.Command, args []string) error {
 		l, err := f.open()
 		if err != nil {
 			return err
 		}
-		for _, arg := range args {
-			daemon, err := name(arg)
-			if err != nil {
-				return cmdline.Usagef(cmd, "%w", err)
-			}
+		daemons, err := selectDaemons(cmd, l, name, args)
+		if err != nil {
+			return err
+		}
+		for _, daemon := range daemons {
 			if err := do(l, cmd.Context(), daemon); err != nil {
 				if not := (*lab.NotMemberError)(nil); errors.As(err, &not) {
 					err = cmdline.WithAdvice(err, "to create a new monitor: move the old directory away, remove its store from zeph.yaml, then use zeph-mon mkfs --join and zeph mon add")

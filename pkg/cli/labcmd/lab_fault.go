@@ -5,8 +5,6 @@ package labcmd
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,7 +15,7 @@ import (
 )
 
 // labFaultCommands returns the commands that inject and undo faults on running daemons of one kind.
-func labFaultCommands(a *app.App, f *labFlags, what string, name func(string) (string, error)) []*cobra.Command {
+func labFaultCommands(a *app.App, f *labFlags, what string, name daemonNames) []*cobra.Command {
 	daemon := daemonText(what)
 	return []*cobra.Command{
 		labCut(a, f, what, name),
@@ -36,7 +34,7 @@ func daemonText(what string) string {
 	return "an " + what
 }
 
-func labSlow(a *app.App, f *labFlags, what string, name func(string) (string, error)) *cobra.Command {
+func labSlow(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Command {
 	var by time.Duration
 	cmd := labDaemonCommand(a, f, "slow "+what, "Make each commit to the disk of "+daemonText(what)+" take longer, until unhang; requires strace", "has a slow disk", name,
 		func(l *lab.Lab, ctx context.Context, daemon string) error { return l.Slow(ctx, daemon, by) })
@@ -44,7 +42,7 @@ func labSlow(a *app.App, f *labFlags, what string, name func(string) (string, er
 	return cmd
 }
 
-func labCut(a *app.App, f *labFlags, what string, name func(string) (string, error)) *cobra.Command {
+func labCut(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Command {
 	var cut lab.Cut
 	var way string
 	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network; requires a lab started with --cuts", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
@@ -62,13 +60,20 @@ func labCut(a *app.App, f *labFlags, what string, name func(string) (string, err
 		default:
 			return cmdline.Usagef(cmd, "--way %q: expected in or out", way)
 		}
-		noName := func(s string) bool { return !strings.Contains(s, ".") }
-		if i := slices.IndexFunc(cut.From, noName); i >= 0 {
-			return cmdline.Usagef(cmd, "--from %q: expected names of daemons, such as osd.1,mon.a", cut.From[i])
-		}
 		return nil
 	}
-	cmd.Flags().StringSliceVar(&cut.From, "from", nil, "partition it only from these `DAEMONS`, such as osd.1,mon.a (default all daemons and clients)")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		l, err := f.open()
+		if err != nil {
+			return err
+		}
+		if cut.From, err = selectDaemons(cmd, l, f.peerNames, cut.From); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+	cmd.Flags().StringSliceVar(&cut.From, "from", nil, "partition it only from these `DAEMONS`, such as osd.1,mon.a,h2 (default all daemons and clients)")
 	cmd.Flags().StringVar(&way, "way", "", "`DIRECTION` to block: out for what it sends, in for what it receives (default both)")
 	cmd.Flags().BoolVar(&cut.Large, "large", false, "drop only packets over 1,000 bytes, like an MTU mismatch")
 	cmd.Flags().StringVar(&cut.Port, "port", "", "drop only packets to its port `NAME`, such as cluster.data")

@@ -63,6 +63,11 @@ OSD_DOWN:
   steps: [{at: 1s, do: kill, osd: 1}]
   says: osd.1 (host h1) is down
 
+OSD_FLAGS:
+  about: An operator puts a host into maintenance and forgets it.
+  run: [zeph flag set noout osd.1]
+  says: osd.1 is in maintenance (noout)
+
 OSD_FULL:
   about: A disk is filled beyond the full ratio, 95 %.
   steps: [{at: 1s, do: fill, osd: 1, to: 97 %}]

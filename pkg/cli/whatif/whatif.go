@@ -31,7 +31,8 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 		Short: "Preview the data movement that a change would cause",
 		Long: "Compute what data would move if the cluster changed, without changing it. With --osdmap and\n" +
 			"--crush, the command reads the maps from files and needs no cluster.\n\n" +
-			"Changes, separated by semicolons:\n  " + strings.ReplaceAll(placement.EditHelp(), "\n", "\n  "),
+			"Changes, separated by semicolons:\n  " + strings.ReplaceAll(placement.EditHelp(), "\n", "\n  ") +
+			"\n\nA host, rack or other bucket in place of an existing OSD stands for all its OSDs.",
 		Example: "  zeph whatif 'osd out 3'\n" +
 			"  zeph whatif 'crush move h1 rack=r2; osd drain 4 5'\n" +
 			"  zeph whatif ceph osd crush reweight osd.3 0       ceph syntax also works",

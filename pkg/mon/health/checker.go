@@ -45,7 +45,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 	faults, blocking := []status.Check{}, blockingOSDs(v, pgs)
 	for _, c := range []*status.Check{
 		checkOutdated(v), checkMonsDown(v), checkMonNetsplit(v), checkMonClocks(v),
-		checkDown(v), checkSilent(v), checkFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
+		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
 		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
 		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v, blocking), checkPoolFull(v),
 		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs),

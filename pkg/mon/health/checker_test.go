@@ -103,6 +103,8 @@ var checkCases = []struct {
 		[]string{"WARN OSD_SILENT 3: 3 OSDs are sending no beacons but are still marked up: osd.1, osd.2, osd.3"}, []string{"only 1 of 4 OSDs would stay up", "zeph osd down 1 2 3"}},
 	{name: "most OSDs late", setup: silent(9*time.Second, 1, 2, 3)},
 	{name: "few OSDs silent", setup: silent(10*time.Second, 2, 3)},
+	{"host in maintenance", func(c *cluster) { c.NoOut = []string{"h1"} },
+		[]string{"WARN OSD_FLAGS 1: host h1 is in maintenance (noout)"}, []string{"noout applies to osd.1", "zeph host maintenance exit h1"}},
 	{"flag", func(c *cluster) {
 		c.SetFlags(osdmap.FlagNoOut)
 		c.Log = []wire.LogLine{{Who: "client.old", Text: "flag set: flag noout is set"}, {Who: "client.ann", Time: c.Now.Wall - 5000, Text: "flag set: flag noout is set"}}

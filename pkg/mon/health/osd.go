@@ -42,12 +42,12 @@ func checkDown(v *soft.View) *status.Check {
 	switch {
 	case osds.NoPlace:
 		c.Why += "CRUSH finds no other OSDs for the missing replicas"
-		c.Next = append(c.Next, "if it is permanently lost, add a replacement OSD in the same location")
+		c.Next = append(c.Next, fmt.Sprintf("if its disk has failed, fit a new one: zeph osd replace %d --yes", int32(first.OSD)))
 	case first.OutSeconds >= 0:
 		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
 		c.Next = append(c.Next,
 			fmt.Sprintf("or wait: in %s, %v will be marked out and its data recovered on other OSDs", units.SecondsText(first.OutSeconds), first.OSD),
-			"to prevent that during maintenance: zeph flag set noout")
+			"to prevent that during maintenance: zeph flag set noout "+cmp.Or(first.Host, first.OSD.String()))
 	default:
 		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
 		c.Next = append(c.Next, fmt.Sprintf("if it is permanently lost, recover its data on other OSDs: zeph osd out %d", int32(first.OSD)))

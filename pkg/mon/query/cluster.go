@@ -71,7 +71,7 @@ func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
 
 // Flags returns the flags that are set for the whole cluster.
 func Flags(v *soft.View) *status.Flags {
-	return &status.Flags{Flags: status.List(v.Map.Flags().String())}
+	return &status.Flags{Flags: status.List(v.Map.Flags().String()), Groups: v.FlagGroups()}
 }
 
 // Heartbeats returns the ping connectivity between OSDs and between monitors.

@@ -34,6 +34,9 @@ func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	case m.Has(osdmap.FlagNoOut):
 		return 0, "the noout flag is set"
 	}
+	if name := NoOutOf(m, v.NoOut, id); name != "" {
+		return 0, name + " is in maintenance (noout)"
+	}
 	// A new leader first gives running OSDs time to boot.
 	if left = max(v.Down[id].Counted+limit, v.Since+min(limit, settleTime)) - v.Now.Mono; left > 0 {
 		return left, ""
@@ -63,8 +66,8 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	if !ok {
 		return ""
 	}
-	for _, other := range t.osdsBelow(bucket) {
-		if m.IsUp(other) {
+	for _, other := range t.m.DevicesBelow(bucket) {
+		if m.IsUp(osdmap.OSDID(other)) {
 			return ""
 		}
 	}

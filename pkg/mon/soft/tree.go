@@ -1,8 +1,6 @@
 package soft
 
 import (
-	"slices"
-
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 )
@@ -84,24 +82,6 @@ func (t *Tree) Location(id osdmap.OSDID) []string {
 		at = append(at, t.m.TypeName(b.Type)+"="+b.Name)
 		item = parent
 	}
-}
-
-// osdsBelow returns all OSDs in a bucket and in the buckets below it, in ascending order.
-func (t *Tree) osdsBelow(bucket crush.ItemID) []osdmap.OSDID {
-	var ids []osdmap.OSDID
-	b, ok := t.m.Bucket(bucket)
-	if !ok {
-		return nil
-	}
-	for _, it := range b.Items {
-		if it.ID.IsDevice() {
-			ids = append(ids, osdmap.OSDID(it.ID))
-		} else {
-			ids = append(ids, t.osdsBelow(it.ID)...)
-		}
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
 }
 
 // CrushWeight returns the weight of an OSD in its bucket, or false if it is in none.

@@ -23,6 +23,7 @@ type View struct {
 	Tree          *Tree // index of Map's CRUSH hierarchy
 	Settings      Settings
 	Autoscale     map[osdmap.PoolID]string // pg_autoscale_mode of each pool, omitting pools where it is off
+	NoOut         []string                 // names of the OSDs and buckets that have their own noout flag
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64

@@ -20,6 +20,8 @@ import (
 // holds 100 GiB, of which 10 GiB are used. Pool "data" has size 3, min_size 2, and two PGs, each with 10 objects of
 // 1 MiB. PG 1.0 is on OSDs 0, 1, 2, and PG 1.1 is on OSDs 1, 2, 3.
 type Cluster struct {
+	NoOut []string // the OSDs and buckets that have their own noout flag
+
 	Now       core.Time
 	Map       *osdmap.Map
 	Settings  soft.Settings // the defaults
@@ -183,7 +185,7 @@ func (c *Cluster) View() *soft.View {
 	c.report()
 	v := &soft.View{
 		Now: c.Now, Self: soft.Self{Name: "a"}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
-		Settings: c.Settings, Autoscale: c.Autoscale, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
+		Settings: c.Settings, Autoscale: c.Autoscale, NoOut: c.NoOut, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		v.Monmap = append(v.Monmap, wire.MonInfo{Name: name, Control: "tcp://" + name + ":7401"})

@@ -1,0 +1,317 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/cli/whatif"
+	"zeph/pkg/client"
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+func hostDrainCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("drain HOST...", "Move all data off a host, and wait until it is safe to remove", cmdline.AtLeastOneArg("HOST"), func(cmd *cobra.Command, hosts []string) error {
+		return withDrain(a, cmd, hosts, func(ctx context.Context, d *drain) error {
+			if dry, _ := cmd.Flags().GetBool("dry-run"); dry {
+				return d.dryRun(ctx)
+			}
+			if err := d.run(ctx); err != nil {
+				return err
+			}
+			return d.done(fmt.Sprintf("%s holds no data; to remove it, stop its OSDs and run: zeph host rm %s --yes", d.name(), strings.Join(hosts, " ")))
+		})
+	})
+	cmd.Long = cmd.Short + `.
+
+The command sets the CRUSH weight of the host's OSDs to 0. They keep serving until their data has
+moved. It changes nothing if the other OSDs cannot satisfy the pools' rules or have too little space.
+After Ctrl-C the data keeps moving; repeat the command to continue waiting.`
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return whatif.AddDryRun(cmd)
+}
+
+func hostRemoveCommand(a *app.App) *cobra.Command {
+	var yes bool
+	cmd := cmdline.Verb("rm HOST... --yes", "Drain a host, and remove it and its stopped OSDs from the cluster", cmdline.AtLeastOneArg("HOST"), func(cmd *cobra.Command, hosts []string) error {
+		if err := cmdline.RequireYes(cmd, yes, "this would move all data off %s, and then remove it and its OSDs permanently", strings.Join(hosts, ", ")); err != nil {
+			return err
+		}
+		return withDrain(a, cmd, hosts, func(ctx context.Context, d *drain) error {
+			if err := d.run(ctx); err != nil {
+				return err
+			}
+			if err := d.remove(ctx); err != nil {
+				return err
+			}
+			return d.done(d.name() + " is removed")
+		})
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return cmdline.AddYes(cmd, &yes)
+}
+
+// drain empties hosts. Its only state in the cluster is their CRUSH weights, so it can be interrupted and repeated.
+type drain struct {
+	a     *app.App
+	cmd   *cobra.Command
+	c     app.Commander
+	hosts []string       // as the user wrote them
+	m     *osdmap.Map    // the newest map seen
+	osds  []osdmap.OSDID // the OSDs of the hosts when the command started
+}
+
+// withDrain connects to the cluster, finds the OSDs of the hosts, and calls work. Only single requests time out.
+func withDrain(a *app.App, cmd *cobra.Command, hosts []string, work func(context.Context, *drain) error) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		m, err := c.Map(ctx)
+		if err != nil {
+			return err
+		}
+		d := &drain{a: a, cmd: cmd, c: c, hosts: hosts, m: m, osds: []osdmap.OSDID{}}
+		for _, host := range hosts {
+			if item, err := m.Crush().Select(host); err == nil && len(m.Crush().DevicesBelow(item)) == 0 {
+				continue // an interrupted removal leaves an empty bucket
+			}
+			ids, err := app.SelectOSDs(cmd, m, []string{host})
+			if err != nil {
+				return err
+			}
+			d.osds = append(d.osds, ids...)
+		}
+		slices.Sort(d.osds)
+		d.osds = slices.Compact(d.osds)
+		err = work(cmd.Context(), d)
+		if err != nil && cmd.Context().Err() != nil {
+			return cmdline.WithAdvice(errors.New("interrupted"), "no data is at risk, and any that has started to move keeps moving; repeat the command to continue")
+		}
+		return err
+	})
+}
+
+func (d *drain) name() string { return strings.Join(d.hosts, ", ") }
+
+func (d *drain) edit() whatif.Edit {
+	return whatif.WordsEdit(append([]string{"osd", "drain"}, app.Numbers(d.osds)...)...)
+}
+
+func (d *drain) done(text string) error {
+	return d.a.PrintSummary(app.Summary{Line: text, JSON: map[string]any{"done": text, "osds": d.osds}})
+}
+
+// check returns an error if the drain could never finish.
+func (d *drain) check(ctx context.Context) error {
+	ctx, cancel := d.a.WithTimeout(ctx)
+	defer cancel()
+	why, next, err := whatif.DrainObstacle(ctx, d.c, d.m, d.osds)
+	if why != "" {
+		return cmdline.WithAdvice(fmt.Errorf("%s: without %s, %s", verbOf(d.cmd), d.name(), why), "%s", next)
+	}
+	return err
+}
+
+func (d *drain) dryRun(ctx context.Context) error {
+	if len(d.osds) == 0 {
+		return d.done(d.name() + " contains no OSDs")
+	}
+	if err := d.check(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := d.a.WithTimeout(ctx)
+	defer cancel()
+	return whatif.DryRun(ctx, d.a, d.c, "osd drain", idsArgument(d.osds), d.edit())
+}
+
+// weighted returns the OSDs of the hosts that still have a CRUSH weight, and the commands that restore those weights.
+func (d *drain) weighted() (ids []osdmap.OSDID, undo []string) {
+	for _, b := range d.m.Crush().Buckets {
+		for _, it := range b.Items {
+			if id := osdmap.OSDID(it.ID); it.Weight > 0 && slices.Contains(d.osds, id) && !slices.Contains(ids, id) {
+				ids, undo = append(ids, id), append(undo, fmt.Sprintf("zeph crush weight %v %v", id, it.Weight))
+			}
+		}
+	}
+	return ids, undo
+}
+
+// run starts the drain if necessary, and waits until no PG needs the OSDs.
+func (d *drain) run(ctx context.Context) error {
+	if len(d.osds) == 0 {
+		return nil
+	}
+	if err := d.check(ctx); err != nil {
+		return err
+	}
+	if ids, undo := d.weighted(); len(ids) > 0 {
+		if err := whatif.Preview(ctx, d.a, d.c, d.edit()); err != nil && ctx.Err() == nil {
+			d.a.Warn("cannot tell what will move: %v", err)
+		}
+		if _, _, err := d.a.Change(ctx, d.c, "osd drain", idsArgument(ids)); err != nil {
+			return err
+		}
+		fmt.Fprintf(d.a.Stderr, "draining %s; to undo it: %s\n", d.name(), strings.Join(undo, "; "))
+	}
+	return d.wait(ctx)
+}
+
+const (
+	drainPoll   = 500 * time.Millisecond
+	drainReport = 3 * time.Second // minimum time between progress lines
+	stopGrace   = 3 * time.Second // time for an OSD that has just been stopped to be marked down
+)
+
+// wait reports progress until the OSDs are safe to destroy. It outlasts a loss of quorum.
+func (d *drain) wait(ctx context.Context) error {
+	shown, shownAt := "", time.Now()
+	for {
+		report := time.Since(shownAt) >= drainReport
+		safe, line, err := d.poll(ctx, report)
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.Is(err, wire.NoQuorum), errors.Is(err, wire.Expired), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
+			line = "waiting for the monitors: " + err.Error()
+		case err != nil || safe:
+			return err
+		}
+		if report {
+			if line != shown {
+				fmt.Fprintf(d.a.Stderr, "%s: %s\n", d.name(), render.OneLine(line))
+			}
+			shown, shownAt = line, time.Now()
+		}
+		pause(ctx, drainPoll)
+	}
+}
+
+// poll reports whether the OSDs are safe to destroy. If they are not and report is set, it describes the progress, and
+// checks that the drain can still finish.
+func (d *drain) poll(ctx context.Context, report bool) (safe bool, progress string, err error) {
+	ctx, cancel := d.a.WithTimeout(ctx)
+	defer cancel()
+	r, err := app.Ask[status.SafeToDestroy](ctx, d.c, "osd safe-to-destroy", idsArgument(d.osds))
+	if err != nil || r.Safe || !report {
+		return err == nil && r.Safe, "", err
+	}
+	if err := d.refreshMap(ctx); err != nil {
+		return false, "", err
+	}
+	if ids, _ := d.weighted(); len(ids) > 0 {
+		return false, "", fmt.Errorf("%s: the drain was undone: another command has given %s a CRUSH weight", verbOf(d.cmd), osdsText(ids))
+	}
+	if err := d.check(ctx); err != nil {
+		return false, "", err
+	}
+	s, err := app.Ask[status.Status](ctx, d.c, "status", nil)
+	if err != nil {
+		return false, "", err
+	}
+	return false, drainProgress(r, s), nil
+}
+
+func (d *drain) refreshMap(ctx context.Context) error {
+	ctx, cancel := d.a.WithTimeout(ctx)
+	defer cancel()
+	m, err := d.c.Map(ctx)
+	if err == nil {
+		d.m = m
+	}
+	return err
+}
+
+// drainProgress describes what is left to do. While no data moves, it adds the health checks, which may say why.
+func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
+	if r.Unknown != "" {
+		return r.Unknown
+	}
+	pgs := slices.DeleteFunc(slices.Clone(r.Bad), func(risk status.PGRisk) bool { return risk.PG == "-" })
+	text := render.Plural(len(pgs), "PG") + " to go"
+	if len(pgs) == 0 {
+		text = r.Bad[0].Why
+	}
+	var left, rate uint64
+	for _, m := range s.Moving {
+		left, rate = left+m.LeftBytes, rate+m.Rate
+	}
+	if left > 0 {
+		text += ", " + render.Size(left) + " left"
+	}
+	if left > 0 && rate > 0 {
+		return fmt.Sprintf("%s at %s/s, done in %s", text, render.Size(rate), units.SecondsText(int64((left+rate-1)/rate)))
+	}
+	for _, c := range s.Health.Checks {
+		text += "; " + c.Summary
+	}
+	return text
+}
+
+// remove purges the drained OSDs and removes their buckets. The OSDs must have stopped, because a running OSD would add
+// itself to the cluster again.
+func (d *drain) remove(ctx context.Context) error {
+	for end := time.Now().Add(stopGrace); ; pause(ctx, drainPoll) {
+		if err := d.refreshMap(ctx); err != nil {
+			return err
+		}
+		up := slices.DeleteFunc(slices.Clone(d.osds), func(id osdmap.OSDID) bool { return !d.m.IsUp(id) })
+		if len(up) == 0 {
+			break
+		}
+		if time.Now().After(end) {
+			numbers := app.Numbers(up)
+			err := fmt.Errorf("%s: %s holds no data, but cannot be removed while its OSDs are running", verbOf(d.cmd), d.name())
+			return cmdline.WithAdvice(err, "stop them and repeat the command: systemctl disable --now zeph-osd@%s, or in a lab: zeph lab osd stop %s",
+				strings.Join(numbers, " zeph-osd@"), strings.Join(numbers, " "))
+		}
+	}
+	if len(d.osds) > 0 {
+		if err := d.wait(ctx); err != nil { // for OSDs that are down, the monitors also require all PGs to be clean
+			return err
+		}
+		if _, _, err := d.a.Change(ctx, d.c, "osd purge", idsArgument(d.osds).With("yes", "true")); err != nil {
+			return err
+		}
+	}
+	var buckets []string
+	for _, host := range d.hosts {
+		item, _ := d.m.Crush().Select(host) // an unknown item has no buckets
+		buckets = appendBuckets(buckets, d.m.Crush(), item)
+	}
+	for _, name := range buckets {
+		if _, _, err := d.a.Change(ctx, d.c, "crush rm", app.Arguments{"name": name}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// appendBuckets appends the names of a bucket and of those below it, innermost first, unless names has them already.
+func appendBuckets(names []string, m *crush.Map, item crush.ItemID) []string {
+	b, ok := m.Bucket(item)
+	if !ok || slices.Contains(names, b.Name) {
+		return names
+	}
+	for _, it := range b.Items {
+		names = appendBuckets(names, m, it.ID)
+	}
+	return append(names, b.Name)
+}
+
+// pause waits for a duration, or until ctx is done.
+func pause(ctx context.Context, long time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(long):
+	}
+}

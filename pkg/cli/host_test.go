@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+)
+
+// takesOSDs matches the placeholders that stand for OSDs.
+var takesOSDs = regexp.MustCompile(`^\[?(OSDS?|HOST|WHO|DAEMONS?)[].]*$`)
+
+// TestBucketsStandForOSDs runs every command that has an OSD among its arguments or flags with a host in its place. A
+// new command fails this test until it accepts buckets, for example through App.OSDNumbers.
+func TestBucketsStandForOSDs(t *testing.T) {
+	t.Parallel()
+	exempt := []string{
+		"osd new", "crush create-or-move", // these create one OSD
+		"osd upmap", // a replica is on one OSD
+		"tap",       // needs a real client; see TestTapBucket
+	}
+	values := map[string]string{
+		"WEIGHT": "1", "AFFINITY": "1", "CLASS": "ssd", "FLAG": "noout", "NAME": "osd_max_backfills", "VALUE": "3", "--yes": "--yes",
+	}
+	var lines []string
+	var walk func(cmd *cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		path := cmd.CommandPath()
+		if name := strings.TrimPrefix(path, "zeph "); name == "lab" || slices.Contains(exempt, name) {
+			return // lab commands need processes; see TestRoutineOperations in internal/manual
+		}
+		for _, sub := range cmd.Commands() {
+			walk(sub)
+		}
+		line := path
+		for _, word := range strings.Fields(cmd.Use)[1:] {
+			if takesOSDs.MatchString(word) {
+				word = "BUCKET"
+			} else {
+				word = values[word]
+			}
+			line += " " + word
+		}
+		if strings.Contains(line, "BUCKET") {
+			lines = append(lines, line)
+		}
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if name, _ := pflag.UnquoteUsage(f); takesOSDs.MatchString(name) {
+				lines = append(lines, line+" --"+f.Name+" BUCKET"+map[string]string{"weight": " 1"}[f.Name])
+			}
+		})
+	}
+	walk(Command())
+	if len(lines) < 25 {
+		t.Fatalf("only these commands were found: %q", lines)
+	}
+	for _, edit := range []string{"osd out BUCKET", "osd drain BUCKET", "osd remove BUCKET", "osd reweight BUCKET 0.5", "crush weight BUCKET 2"} {
+		lines = append(lines, "zeph whatif "+edit)
+	}
+	c := (&healthScript{About: "buckets"}).start(t)
+	for _, line := range lines {
+		// A command may be rejected because of the cluster's state, but only an unknown bucket is not understood.
+		for bucket, known := range map[string]bool{"h1": true, "host=h1": true, "h99": false} {
+			code, said := c.run(t, strings.ReplaceAll(line, "BUCKET", bucket))
+			rejected := code == cmdline.ExitUsage || code != cmdline.ExitDone && regexp.MustCompile(`"`+bucket+`"|h99`).MatchString(said)
+			if rejected == known {
+				t.Errorf("%s, with %s: exit code %d: %s", line, bucket, code, said)
+			}
+		}
+	}
+}
+
+// paced is a simulated cluster whose time advances with the time of a synctest bubble.
+type paced struct {
+	simulated
+	last *time.Time
+}
+
+func (c paced) MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error) {
+	c.Advance(c.Now() + time.Since(*c.last))
+	*c.last = time.Now()
+	return c.simulated.MonCommand(ctx, name, args)
+}
+
+func TestHostDrain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now()
+		stopClients := map[string]any{"at": "2s", "do": "kill", "on": "clients"} // their writes would recover objects
+		script := healthScript{About: "drain", Cluster: map[string]any{"osds": 4, "hosts": 4}, Steps: []any{stopClients}}
+		c := paced{script.start(t), &now}
+		// expect runs a command, interrupts it after 20 s, and checks its exit code and output.
+		expect := func(line string, want int, texts ...string) {
+			t.Helper()
+			ctx, cancel := context.WithCancel(t.Context())
+			defer time.AfterFunc(20*time.Second, cancel).Stop()
+			var out bytes.Buffer
+			a := &app.App{Stdout: &out, Stderr: &out, Connect: func(context.Context, *app.App) (app.Commander, error) { return c, nil }}
+			code := runApp(ctx, a, strings.Fields(line))
+			if code != want || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(out.String(), text) }) {
+				t.Fatalf("zeph %s: exit code %d, want %d and %q:\n%s", line, code, want, texts, &out)
+			}
+		}
+		time.Sleep(3 * time.Second) // let the clients write
+		expect("host drain h1 h2", cmdline.ExitFailed, "without h1, h2", "finds only 2 of the 3 OSDs")
+		expect("host drain h1 --dry-run", cmdline.ExitDone, "remapped")
+		expect("flag set norecover", cmdline.ExitDone)
+		expect("flag set nobackfill", cmdline.ExitDone)
+		expect("host drain h1", cmdline.ExitFailed, "to undo it: zeph crush weight osd.", " left", "nobackfill", "interrupted", "repeat the command")
+		expect("flag unset norecover", cmdline.ExitDone)
+		expect("flag unset nobackfill", cmdline.ExitDone)
+		expect("host drain h1 -o json", cmdline.ExitDone, `"osds"`)
+		expect("host rm h1 --yes", cmdline.ExitFailed, "while its OSDs are running", "systemctl disable --now zeph-osd@")
+	})
+}

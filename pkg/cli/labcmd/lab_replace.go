@@ -1,0 +1,99 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/clustercmd"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/lab"
+)
+
+func labReplaceCommand(a *app.App, f *labFlags) *cobra.Command {
+	var yes, force bool
+	cmd := cmdline.Verb("replace OSD... --yes", "Restart OSDs on empty disks, unless that would lose data", cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
+		l, err := f.open()
+		if err != nil {
+			return err
+		}
+		names, err := selectDaemons(cmd, l, f.osdNames, args)
+		if err != nil {
+			return err
+		}
+		if err := cmdline.RequireYes(cmd, yes, "this would erase the data directory of %s", strings.Join(names, ", ")); err != nil {
+			return err
+		}
+		a.CleansUp.Store(true)
+		return replaceDisks(cmd, f.appOf(l), l, names, force)
+	})
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if that loses data")
+	return cmdline.AddYes(cmd, &yes)
+}
+
+// replaceDisks stops OSDs and starts them with empty stores. If the monitors reject the replacement, the OSDs that were
+// running start again with their data.
+func replaceDisks(cmd *cobra.Command, a *app.App, l *lab.Lab, names []string, force bool) error {
+	ctx := context.WithoutCancel(cmd.Context()) // an interrupt must not leave an OSD stopped or half erased
+	daemons, err := l.List()
+	if err != nil {
+		return err
+	}
+	var running []string
+	for _, name := range names {
+		i := slices.IndexFunc(daemons, func(d lab.Daemon) bool { return d.Name == name })
+		if i < 0 {
+			return cmdline.WithAdvice(fmt.Errorf("the lab has no %s", name), "to list its daemons: zeph lab ls")
+		}
+		if appliesTo("stop", daemons[i].State) {
+			running = append(running, name)
+		}
+	}
+	each := func(names []string, do func(context.Context, string) error) (err error) {
+		for _, name := range names {
+			err = errors.Join(err, do(ctx, name))
+		}
+		return err
+	}
+	ids, _ := cmdline.OSDNumbers(names) // the lab's OSDs have valid names
+	if err = each(running, l.Stop); err == nil {
+		err = awaitDown(cmd, a, names)
+	}
+	if err == nil {
+		err = clustercmd.ReplaceOSDs(a, cmd, ids, force)
+	}
+	if err != nil {
+		return errors.Join(err, each(running, l.Start))
+	}
+	if err := errors.Join(each(names, l.Replace), each(names, l.Start)); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(a.Stderr, "started on an empty disk: %s\n", strings.Join(names, ", "))
+	return err
+}
+
+// awaitDown waits until the map shows OSDs as down, which takes a moment if they did not shut down gracefully.
+func awaitDown(cmd *cobra.Command, a *app.App, names []string) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		for {
+			m, err := c.Map(ctx)
+			if err != nil {
+				return err
+			}
+			if ids, err := app.SelectOSDs(cmd, m, names); err != nil || !slices.ContainsFunc(ids, m.IsUp) {
+				return err
+			}
+			if err := lab.Sleep(ctx, 100*time.Millisecond); err != nil {
+				return fmt.Errorf("wait until %s is marked down: %w", strings.Join(names, ", "), err)
+			}
+		}
+	})
+}

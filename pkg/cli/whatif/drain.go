@@ -1,0 +1,65 @@
+package whatif
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"zeph/internal/pgsizes"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// DrainObstacle explains why the other OSDs could not take over the data of the given ones, and what to do about it.
+// why is "" if they could.
+func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []osdmap.OSDID) (why, next string, err error) {
+	edit := WordsEdit(append([]string{"osd", "drain"}, app.Numbers(osds)...)...)
+	sizes, err := pgsizes.Averages(ctx, c)
+	if err != nil {
+		return "", "", err
+	}
+	r, err := compareWithUse(ctx, c, m, edit, sizes)
+	if err != nil {
+		return "", "", err
+	}
+	after, err := placement.NewTable(r.imagined)
+	if err != nil {
+		return "", "", err
+	}
+	for pool := range m.Pools() {
+		rule, ok := m.Crush().Rule(pool.Rule)
+		if !ok || !reaches(m.Crush(), rule, osds) {
+			continue
+		}
+		short, least := 0, int(pool.Size)
+		for _, at := range after.Pool(pool.ID) {
+			// Raw includes OSDs that are down, which only delay the drain. CRUSH still picks from a bucket in which
+			// every item has weight 0, so the drained OSDs must be excluded here.
+			n := len(slices.DeleteFunc(slices.Clone(at.Raw), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD || slices.Contains(osds, id) }))
+			if n < int(pool.Size) {
+				short, least = short+1, min(least, n)
+			}
+		}
+		if short > 0 {
+			why = fmt.Sprintf("rule %s finds only %d of the %d OSDs that pool %s needs, for %d of its %s",
+				rule.Name, least, pool.Size, pool.Name, short, render.Plural(int(pool.PGNum), "PG"))
+			return why, "first add a host, mark OSDs in, or change the pool's size or rule with zeph pool set", nil
+		}
+	}
+	if len(r.TooFull) > 0 {
+		o := r.TooFull[0]
+		return fmt.Sprintf("%v would be %s %% full, which is too full for backfill", o.OSD, o.Used.Percent()), "first add OSDs or delete data", nil
+	}
+	return "", "", nil
+}
+
+// reaches reports whether a rule takes a bucket that contains one of the OSDs.
+func reaches(m *crush.Map, rule *crush.Rule, osds []osdmap.OSDID) bool {
+	isOne := func(id crush.ItemID) bool { return slices.Contains(osds, osdmap.OSDID(id)) }
+	return slices.ContainsFunc(rule.Steps, func(s crush.Step) bool {
+		return s.Op == crush.OpTake && slices.ContainsFunc(m.DevicesBelow(crush.ItemID(s.Arg1)), isOne)
+	})
+}

@@ -1,0 +1,168 @@
+package osddaemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/daemon"
+	"zeph/pkg/durable"
+	"zeph/pkg/messenger/backend"
+	"zeph/pkg/store/disk"
+)
+
+// adder turns directories into OSDs that systemd runs.
+type adder struct {
+	cluster string // path of the cluster file
+	linkDir string // where the unit looks for osd.ID
+	noStart bool
+}
+
+func addCommand() *cobra.Command {
+	var a adder
+	cmd := &cobra.Command{
+		Use:   "add DIR...",
+		Short: "Create an OSD in each directory, with an id from the monitors, and start it with systemd",
+		Long: `Create an OSD in each directory, which is usually the mount point of an empty disk.
+
+The monitors assign the ids. The command links each directory to /var/lib/zeph/osd.ID, and enables and starts
+zeph-osd@ID. It never erases anything: a directory that already has a store keeps it and its id, so the command can
+be repeated after an interruption. The OSDs read their options, such as the CRUSH location, from /etc/default/zeph.`,
+		RunE: func(cmd *cobra.Command, dirs []string) error {
+			if len(dirs) == 0 {
+				return daemon.Usage(errors.New("add: expected a directory for each OSD, such as /srv/disk1"))
+			}
+			return a.run(cmd.Context(), dirs, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}
+	cmd.Flags().StringVar(&a.cluster, "cluster", "/etc/zeph/zeph.yaml", "the cluster `file`: fsid and monitors")
+	cmd.Flags().StringVar(&a.linkDir, "link-dir", "/var/lib/zeph", "`directory` in which the links named osd.ID are created")
+	cmd.Flags().BoolVar(&a.noStart, "no-start", false, "only create the stores and links, without calling systemctl")
+	return cmd
+}
+
+// run prepares all OSDs and then starts them together, so that data moves only once.
+func (a *adder) run(ctx context.Context, dirs []string, stdout, stderr io.Writer) error {
+	if _, err := exec.LookPath("systemctl"); err != nil && !a.noStart {
+		return errors.New("add: this host has no systemctl; to get an id and run an OSD without systemd: zeph-osd run --mkfs --data DIR")
+	}
+	if err := durable.MkdirAll(a.linkDir, 0o750); err != nil {
+		return fmt.Errorf("add: %w; run the command as root", err)
+	}
+	args := []string{"enable", "--now"}
+	for _, dir := range dirs {
+		id, err := a.prepare(ctx, dir, stderr)
+		if err != nil {
+			return fmt.Errorf("add %s: %w; no OSD has been started, and the command can be repeated", dir, err)
+		}
+		fmt.Fprintf(stdout, "%v in %s\n", id.OSD, dir)
+		args = append(args, fmt.Sprintf("zeph-osd@%d", int32(id.OSD)))
+	}
+	if a.noStart {
+		return nil
+	}
+	start := exec.CommandContext(ctx, "systemctl", args...)
+	start.Stdout, start.Stderr = stderr, stderr
+	if err := start.Run(); err != nil {
+		return fmt.Errorf("add: systemctl %s: %w; for the reason, see: journalctl -u 'zeph-osd@*'", strings.Join(args, " "), err)
+	}
+	return nil
+}
+
+// prepare ensures that dir has a store of this cluster, and that the unit will find it.
+func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk.Identity, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return disk.Identity{}, err
+	}
+	s := &settings{id: -1, Common: daemon.Common{Data: dir, Cluster: a.cluster, Messenger: backend.Default, LogLevel: "warn"}}
+	cluster, err := s.ReadCluster()
+	if err != nil {
+		return disk.Identity{}, err
+	}
+	id, err := disk.ReadSuper(dir)
+	if errors.Is(err, disk.ErrNoStore) {
+		if err := a.checkUnused(dir); err != nil {
+			return id, err
+		}
+		id, err = s.create(ctx, stderr)
+	}
+	if err != nil {
+		return id, err
+	}
+	if id.FSID != cluster.FSID {
+		return id, fmt.Errorf("it holds %v of another cluster, %v", id.OSD, id.FSID)
+	}
+	return id, errors.Join(giveToOwner(dir), link(dir, filepath.Join(a.linkDir, id.OSD.String())))
+}
+
+// checkUnused returns an error if a directory without a store belongs to an OSD, or holds unrelated files. The OSD's
+// user is about to become the owner of everything in it.
+func (a *adder) checkUnused(dir string) error {
+	links, _ := filepath.Glob(filepath.Join(a.linkDir, "osd.*")) // the pattern is valid
+	for _, path := range links {
+		if isSameFile(path, dir) {
+			id := strings.TrimPrefix(filepath.Base(path), "osd.")
+			return fmt.Errorf("it has no store, but is the directory of osd.%s: mount that OSD's disk, or replace it with zeph osd replace %[1]s --yes; if the OSD has been removed, delete %s", id, path)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(dir, reservationName)); err == nil {
+		return nil // an earlier attempt was interrupted
+	}
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), "."+reservationName) { // the second is its temporary file
+			return fmt.Errorf("it is not empty: it contains %s", e.Name())
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// link makes path lead to dir. It replaces an empty directory, which systemd creates for a unit that has been started.
+func link(dir, path string) error {
+	if isSameFile(path, dir) {
+		return nil
+	}
+	_ = syscall.Rmdir(path) // if anything is left, Symlink reports it
+	err := durable.Symlink(dir, path)
+	if errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%s already exists, perhaps from an OSD that has been removed: move it away", path)
+	}
+	return err
+}
+
+func isSameFile(a, b string) bool {
+	x, err := os.Stat(a)
+	y, other := os.Stat(b)
+	return err == nil && other == nil && os.SameFile(x, y)
+}
+
+// giveToOwner gives the files that root has created in dir to the owner of dir. systemd corrects the owner of the files
+// only if the directory itself has the wrong one.
+func giveToOwner(dir string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	owner := info.Sys().(*syscall.Stat_t)
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		err = errors.Join(err, os.Lchown(filepath.Join(dir, e.Name()), int(owner.Uid), int(owner.Gid)))
+	}
+	return err
+}
