@@ -21,6 +21,3 @@ func writeDurable(*os.File, []byte, int64) (done bool, err error) { return false
 
 // Reserve returns errors.ErrUnsupported, because this platform cannot preallocate.
 func Reserve(*os.File, int64, int64) error { return errors.ErrUnsupported }
-
-// Punch returns errors.ErrUnsupported, because holes cannot be punched on this platform.
-func Punch(*os.File, int64, int64) error { return errors.ErrUnsupported }

@@ -21,8 +21,11 @@ func compactCommand() *cobra.Command {
 		Long: `Return the unused space in a stopped OSD's store to the file system.
 
 The command opens the store briefly, which converts a directory from release 0.1 just as the OSD would. It then
-copies kv.db without its free pages and truncates the other files. It needs enough space for the copy, and does
-not start without it. It is safe to interrupt at any time and to run again.`,
+moves data from the end of the block file into free space, copies kv.db without its free pages, and truncates the
+files. It needs enough space for the copy, and does not start without it. It is safe to interrupt at any time and to
+run again.
+
+A running OSD returns most unused space by itself, but keeps a reserve.`,
 		Example: "  zeph-osd store compact --data /var/lib/zeph/osd.3",
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

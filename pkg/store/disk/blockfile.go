@@ -33,8 +33,8 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	size := uint64(info.Size())
-	b := &blockFile{File: f, ownsSpace: allocated(info) >= size && diskspace.CopyOnWrite(f.Name()) == ""}
-	b.extend = func(blocks uint64) error { return f.Extend(int64(blocks * store.BlockSize)) }
+	b := &blockFile{File: f, ownsSpace: diskspace.CopyOnWrite(f.Name()) == ""}
+	b.file = f
 	b.disk = func() uint64 {
 		free, err := cfg.freeSpace(dir)
 		if err != nil {

@@ -1,16 +1,13 @@
 package disk
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"math/bits"
+	"math"
 	"os"
 	"path/filepath"
 	"syscall"
-
-	"go.etcd.io/bbolt"
 
 	"zeph/pkg/boltmeta"
 	"zeph/pkg/durable"
@@ -29,11 +26,11 @@ type Compacted struct {
 // Compact returns the unused space of a stopped store to the file system. It
 //
 //  1. opens the store, which migrates any remaining format 1 objects, and closes it;
-//  2. replaces the index with a copy that has no free pages;
-//  3. truncates the free tail of the block file, and removes all but two journal segments.
+//  2. checks the store, moves data from the end of the block file into free blocks, and truncates that file;
+//  3. replaces the index with a copy that has no free pages, and removes all but two journal segments.
 //
-// A crash at any point leaves an intact store: step 2 replaces the file atomically, and step 3 removes only
-// unreferenced data. Compact calls progress periodically with the current step and that step's progress.
+// A crash at any point leaves an intact store: step 2 commits ordinary batches, and step 3 replaces the index
+// atomically. Compact calls progress periodically with the current step and that step's progress.
 func Compact(ctx context.Context, dir string, progress func(step string, done, all uint64)) (c Compacted, err error) {
 	c.Folder = dir
 	if err := mayCompact(dir); err != nil {
@@ -44,6 +41,9 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 	}
 	if err := moveAll(ctx, dir, progress); err != nil {
 		return c, fmt.Errorf("directory %s: start the store: %w", dir, err)
+	}
+	if err := packBlockFile(ctx, dir, progress); err != nil {
+		return c, fmt.Errorf("directory %s: %w", dir, err)
 	}
 	lock, err := lockDir(dir)
 	if err != nil {
@@ -133,21 +133,34 @@ func moveAll(ctx context.Context, dir string, progress func(string, uint64, uint
 	return errors.Join(ctx.Err(), s.Close())
 }
 
-// compact performs all but the first step of Compact. The directory must be locked.
+// packBlockFile performs the second step of Compact.
+func packBlockFile(ctx context.Context, dir string, progress func(string, uint64, uint64)) (err error) {
+	s, err := openLocked(dir, Config{checkWhole: math.MaxInt64})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		go s.commitAll() // Close waits for the committer
+		err = errors.Join(err, s.Close())
+	}()
+	found := 0
+	checked := s.outOfAllObjects(func(done, all uint64) { progress("check objects", done, all) })
+	if err := s.fsck(ctx, store.Quick, func(store.Finding) { found++ }, checked); err != nil {
+		return err
+	}
+	if found > 0 { // a corrupt record's blocks look free, so compacting would destroy them
+		return fmt.Errorf("it has corrupt parts (%d), which zeph-osd store fsck lists: repair them first with zeph pg repair", found)
+	}
+	return s.pack(ctx, progress)
+}
+
+// compact performs the last step of Compact. The directory must be locked.
 func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint64)) error {
 	if len(f.problems) > 0 {
 		return errors.New(f.problems[0])
 	}
 	if f.pending > 0 {
 		return errors.New("another process has used the store in the meantime: try again")
-	}
-	found := 0
-	err := f.Fsck(ctx, store.Quick, func(store.Finding) { found++ }, func(done, all uint64) { progress("check objects", done, all) })
-	if err != nil {
-		return err
-	}
-	if found > 0 { // a corrupt record's blocks look free, so compacting would destroy them
-		return fmt.Errorf("it has corrupt parts (%d), which zeph-osd store fsck lists: repair them first with zeph pg repair", found)
 	}
 	pages, err := boltmeta.ReadUsage(filepath.Join(f.dir, dbName))
 	if err != nil {
@@ -156,104 +169,17 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 	if err := f.checkSpace(pages.Used()); err != nil {
 		return err
 	}
-	if err := f.copyIndex(ctx, progress); err != nil {
-		return fmt.Errorf("copy %s: %w", dbName, err)
+	name := filepath.Join(f.dir, dbName)
+	copied := name + durable.Suffix
+	err = f.store.copyIndex(ctx, f.store.shown, copied, func(done uint64) {
+		progress("copy "+dbName, done, max(done, pages.Used()))
+	})
+	if err == nil {
+		err = durable.Rename(copied, name)
 	}
-	progress("truncate the file "+blockName, 0, 0)
-	if err := f.cutBlocks(); err != nil {
-		return fmt.Errorf("truncate the file %s: %w", blockName, err)
+	if err != nil {
+		return fmt.Errorf("copy %s: %w", dbName, errors.Join(err, os.RemoveAll(copied)))
 	}
 	progress("shrink the journal", 0, 0)
 	return journal.Shrink(filepath.Join(f.dir, journalName))
-}
-
-// copyIndex replaces the index with a copy without free pages.
-func (f *Folder) copyIndex(ctx context.Context, progress func(string, uint64, uint64)) (err error) {
-	name := filepath.Join(f.dir, dbName)
-	copied := name + durable.Suffix
-	if err := os.RemoveAll(copied); err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.RemoveAll(copied))
-		}
-	}()
-	info, err := f.store.indexFile.Stat()
-	if err != nil {
-		return err
-	}
-	db, err := bbolt.Open(copied, info.Mode().Perm(), &bbolt.Options{NoSync: true, FreelistType: bbolt.FreelistMapType})
-	if err != nil {
-		return err
-	}
-	err = f.copyRows(ctx, db, func(done uint64) { progress("copy "+dbName, done, uint64(info.Size())) })
-	if err == nil {
-		err = db.Sync()
-	}
-	if err := errors.Join(err, db.Close()); err != nil {
-		return err
-	}
-	wrong, err := boltmeta.Examine(copied, asWritten)
-	if err == nil && (len(wrong.Bits) > 0 || wrong.Freelist) {
-		err = boltmeta.ErrDamaged
-	}
-	if err != nil {
-		return fmt.Errorf("the copy is corrupt and was discarded; check the disk and memory: %w", err)
-	}
-	return durable.Rename(copied, name)
-}
-
-// copyBytes is the number of bytes copied per bbolt transaction.
-const copyBytes = 4 << 20
-
-// copyRows copies all rows in order. progress receives the number of bytes copied so far.
-func (f *Folder) copyRows(ctx context.Context, db *bbolt.DB, progress func(done uint64)) error {
-	done := uint64(0)
-	for _, name := range buckets {
-		c := f.store.shown.cursor(name)
-		k, v := c.seek(nil)
-		for first := true; first || k != nil; first = false {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			err := db.Update(func(tx *bbolt.Tx) error {
-				b, err := tx.CreateBucketIfNotExists(name)
-				if err != nil {
-					return err
-				}
-				b.FillPercent = 0.9 // keys are inserted in order
-				for n := 0; k != nil && n < copyBytes; k, v = c.next() {
-					if err := b.Put(k, bytes.Clone(v)); err != nil {
-						return err
-					}
-					n += len(k) + len(v)
-					done += uint64(len(k) + len(v))
-				}
-				return c.err()
-			})
-			if err != nil {
-				return err
-			}
-			progress(done)
-		}
-	}
-	return nil
-}
-
-// cutBlocks truncates the unused blocks at the end of the block file.
-func (f *Folder) cutBlocks() error {
-	used := f.store.blocks.used
-	for len(used) > 0 && used[len(used)-1] == 0 {
-		used = used[:len(used)-1]
-	}
-	if len(used) == 0 {
-		return nil
-	}
-	end := len(used)*64 - bits.LeadingZeros64(used[len(used)-1])
-	file, err := os.OpenFile(filepath.Join(f.dir, blockName), os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(file.Truncate(int64(end)*store.BlockSize), file.Sync(), file.Close())
 }

@@ -50,6 +50,8 @@ type Config struct {
 	closePurge time.Duration
 	eagerBytes int // for tests: bytes of rows deleted per transaction without a tombstone; default 32 KiB
 	mostPurged int // for tests: maximum bytes of rows purged per batch; default 4 MiB
+	// For tests: how often the store looks for space to return; default 1 s.
+	reviewEvery time.Duration
 	// For tests: size of the index's memory map; default from mapSize.
 	mapBytes int
 	recorder recorder // for tests: observes all file changes; may be nil
@@ -107,6 +109,7 @@ func (c Config) withDefaults() Config {
 	}
 	c.eagerBytes = cmp.Or(c.eagerBytes, defaultEagerBytes)
 	c.closePurge = cmp.Or(c.closePurge, time.Second)
+	c.reviewEvery = cmp.Or(c.reviewEvery, time.Second)
 	c.mostPurged = cmp.Or(c.mostPurged, batchBytes)
 	if c.fullPause == 0 {
 		c.fullPause = 10 * time.Second

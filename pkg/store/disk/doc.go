@@ -37,12 +37,13 @@
 //   - location.go, volume.go, leftover.go: a moved directory, and one without a super file
 //   - submit.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go: how a batch changes objects and PGs
-//   - blockfile.go, space.go, blocks.go, measure.go: data blocks and their allocation
+//   - blockfile.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
+//   - release.go, holes.go, rebuild.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index
 //   - tombstone.go, purge.go: range deletes, and the incremental purging of deleted rows
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
-//   - folder.go, inspect.go, usage.go, compact.go: offline tools for operators
+//   - folder.go, inspect.go, usage.go, compact.go, pack.go: offline tools for operators
 //   - keys.go, record.go, seal.go: the format of keys and values
 //   - chunk.go, mover.go: migration of format 1 objects
 package disk

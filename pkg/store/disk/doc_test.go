@@ -20,7 +20,7 @@ func TestFormatIsDocumented(t *testing.T) {
 		fmt.Sprintf("groups of %d blocks", groupBlocks),
 		fmt.Sprintf("Chunks are %d KiB", chunkSize>>10),
 		fmt.Sprintf("at most %d transactions or %d MiB", batchTxns, batchBytes>>20),
-		fmt.Sprintf("many entries (%d)", batchRows),
+		fmt.Sprintf("change %d entries", batchRows),
 	}
 	for _, bucket := range buckets {
 		wanted = append(wanted, fmt.Sprintf("| `%s` |", bucket))

@@ -121,7 +121,8 @@ func (f *Folder) openIndex() error {
 	if err != nil {
 		return fmt.Errorf("open %s: %w", dbName, errors.Join(err, guard(db.Close), file.Close()))
 	}
-	s := &Store{dir: f.dir, cfg: Config{}.withDefaults(), id: f.id, start: time.Now(), working: newTable(), db: db, indexFile: file}
+	s := &Store{dir: f.dir, cfg: Config{}.withDefaults(), id: f.id, start: time.Now(), working: newTable()}
+	s.db, s.indexFile = db, file
 	s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
 	s.blocks = &blockFile{readOnly: true}
 	f.store = s
@@ -180,9 +181,14 @@ func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.
 	if wrong.Freelist {
 		report(store.Finding{Part: store.PartIndex, Text: dbName + ": the freelist is corrupt, and the next start will repair it"})
 	}
+	return f.store.fsck(ctx, depth, report, f.store.outOfAllObjects(progress))
+}
+
+// outOfAllObjects returns a function that passes its argument to progress, together with the number of objects.
+func (s *Store) outOfAllObjects(progress func(done, all uint64)) func(done uint64) {
 	all := uint64(0)
-	for _, p := range f.store.pgs.all {
+	for _, p := range s.pgs.all {
 		all += p.state.Stats.Objects
 	}
-	return f.store.fsck(ctx, depth, report, func(done uint64) { progress(done, max(all, done)) })
+	return func(done uint64) { progress(done, max(all, done)) }
 }

@@ -98,7 +98,9 @@ func (s *Store) reserveIndex(end int64) {
 		if err != nil {
 			return
 		}
-		if more := min(want-have, free/2) &^ (store.BlockSize - 1); more > 0 && s.extendIndex(int64(more)) {
+		more := min(want-have, free/2) &^ (store.BlockSize - 1)
+		if more > 0 && preallocate(s.db.Path(), s.indexOwned, int64(more)) == nil {
+			s.indexOwned += int64(more)
 			have += more
 		}
 		s.indexLow.Store(have < want/2 && free < want)
@@ -106,16 +108,12 @@ func (s *Store) reserveIndex(end int64) {
 	s.indexSpare.Store(have)
 }
 
-// extendIndex preallocates n more bytes for the index. It reports false if the file system cannot provide them.
-func (s *Store) extendIndex(n int64) bool {
-	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
+// preallocate preallocates a range of a file that holds no data.
+func preallocate(name string, off, n int64) error {
+	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
-		return false
+		return err
 	}
 	defer f.Close()
-	if blockio.Preallocate(f, s.indexOwned, n) != nil {
-		return false
-	}
-	s.indexOwned += n
-	return true
+	return blockio.Preallocate(f, off, n)
 }

@@ -21,6 +21,10 @@ func (s *Store) measure() {
 	used, waiting := s.blocks.counts()
 	total := used*store.BlockSize + s.indexBytes.Load()
 	s.used.Store(total)
+	if size := s.cfg.Size; size > 0 {
+		size -= min(size, s.indexDisk+min(size/keptShare, mostKept))
+		s.blocks.setLimit(max(1, size/store.BlockSize))
+	}
 	if at := s.measuredAt.Load(); at > 0 && s.sinceStart()-at < int64(measureEvery) {
 		return
 	}
@@ -40,7 +44,8 @@ func (s *Store) measure() {
 	}
 	s.diskLow.Store(free < margin/2)
 	free -= min(free, margin)
-	reserved := s.blocks.blocks() - min(s.blocks.blocks(), used+waiting) // free blocks within the block file
+	backed := s.blocks.backedBlocks()
+	reserved := backed - min(backed, used+waiting) // free blocks within the block file
 	most := total + free + (reserved+waiting)*store.BlockSize
 	keep := min(most/keptShare, mostKept)
 	s.blocks.setKeep((margin + keep - min(keep, s.indexSpare.Load())) / store.BlockSize)
@@ -57,6 +62,14 @@ const (
 	mostKept  = 256 << 20 // upper bound, in bytes
 )
 
+// noteIndexSize updates the figures about the index that measure uses. It must not be called during a checkpoint.
+func (s *Store) noteIndexSize() {
+	s.indexBytes.Store(s.measureIndex())
+	if info, err := s.indexFile.Stat(); err == nil {
+		s.indexDisk = allocated(info)
+	}
+}
+
 // measureIndex returns the space used by the index, excluding its reserve, free pages and holes. It must not be called
 // during a checkpoint.
 func (s *Store) measureIndex() uint64 {
@@ -67,9 +80,13 @@ func (s *Store) measureIndex() uint64 {
 	size := allocated(info)
 	size -= min(size, s.indexSpare.Load())
 	s.mu.Lock()
-	inTree := s.shown.index.Bytes()
+	inTree := uint64(s.shown.index.Bytes())
 	s.mu.Unlock()
+	return min(size, inTree-min(inTree, s.freeIndexBytes()))
+}
+
+// freeIndexBytes returns the size of the index's free pages. It must not be called during a checkpoint.
+func (s *Store) freeIndexBytes() uint64 {
 	st := s.db.Stats()
-	free := int64(st.FreePageN+st.PendingPageN) * int64(s.db.Info().PageSize)
-	return min(size, uint64(max(0, inTree-free)))
+	return uint64(st.FreePageN+st.PendingPageN) * uint64(s.db.Info().PageSize)
 }

@@ -141,6 +141,10 @@ func (b *batch) remove(o *object) error {
 			return err
 		}
 	}
+	b.s.releaser.deleted += row{key: o.row}.bytes()
+	for _, a := range o.record.attrs {
+		b.s.releaser.deleted += len(a.Name) + len(a.Value)
+	}
 	o.there, o.broken, o.lost, o.dirty = false, false, false, true
 	o.record, o.groups, o.longest = record{}, nil, 0
 	return nil

@@ -61,7 +61,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 
 // closeOpened closes the files of a store that could not be opened completely.
 func (s *Store) closeOpened() error {
-	err := errors.Join(s.shown.index.Close(), guard(s.db.Close), s.paths.Close(), s.indexFile.Close(), s.state.close())
+	err := errors.Join(s.shown.index.Close(), s.indexFiles.close(), s.state.close())
 	if s.journal != nil {
 		err = errors.Join(err, s.journal.Close())
 	}
@@ -78,7 +78,7 @@ func (s *Store) openIndex(isOld bool) (err error) {
 		return err // bbolt would create an empty file
 	}
 	if err := os.Remove(name + durable.Suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err // the file was left by an interrupted Compact
+		return err // the file was left by an interrupted Compact or rebuild
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err
@@ -91,30 +91,16 @@ func (s *Store) openIndex(isOld bool) (err error) {
 			return err
 		}
 	}
-	space := cmp.Or(s.cfg.mapBytes, mapSize(info.Size(), addressLimit()))
-	s.db, err = boltmeta.Open(name, fileMode, bbolt.Options{
-		Timeout:         time.Second, // the directory is already locked, so this should never wait
-		FreelistType:    bbolt.FreelistMapType,
-		InitialMmapSize: space,
-		MaxSize:         space,
-		OpenFile:        s.cfg.openFile,
-	})
-	if err != nil {
+	if s.indexFiles, err = openIndexFiles(name, info.Size(), s.cfg); err != nil {
 		return err
 	}
 	if isOld {
 		s.cfg.committing(name)
 		err = boltmeta.Update(s.db, makeBuckets)
 		s.cfg.committed(name)
-	}
-	if err == nil {
-		s.paths, err = boltmeta.OpenPaths(name, int(info.Size()))
-	}
-	if err != nil {
-		return errors.Join(err, guard(s.db.Close))
-	}
-	if s.indexFile, err = os.Open(name); err != nil {
-		return errors.Join(err, guard(s.db.Close), s.paths.Close())
+		if err != nil {
+			return errors.Join(err, s.indexFiles.close())
+		}
 	}
 	newest, err := openIndexCommit(s.db, s.indexFile)
 	if err == nil {
@@ -124,9 +110,46 @@ func (s *Store) openIndex(isOld bool) (err error) {
 		}
 	}
 	if err != nil {
-		return errors.Join(err, guard(s.db.Close), s.paths.Close(), s.indexFile.Close())
+		return errors.Join(err, s.indexFiles.close())
 	}
 	return nil
+}
+
+// indexFiles holds the handles of an open index.
+type indexFiles struct {
+	db        *bbolt.DB
+	paths     *boltmeta.Paths
+	indexFile *os.File // for reads
+}
+
+// openIndexFiles opens an index of the given size in bytes.
+func openIndexFiles(name string, size int64, cfg Config) (f indexFiles, err error) {
+	space := cmp.Or(cfg.mapBytes, mapSize(size, addressLimit()))
+	f.db, err = boltmeta.Open(name, fileMode, bbolt.Options{
+		Timeout:         time.Second, // the directory is already locked, so this should never wait
+		FreelistType:    bbolt.FreelistMapType,
+		InitialMmapSize: space,
+		MaxSize:         space,
+		OpenFile:        cfg.openFile,
+	})
+	if err != nil {
+		return f, err
+	}
+	if f.paths, err = boltmeta.OpenPaths(name, int(size)); err != nil {
+		return f, errors.Join(err, guard(f.db.Close))
+	}
+	if f.indexFile, err = os.Open(name); err != nil {
+		return f, errors.Join(err, guard(f.db.Close), f.paths.Close())
+	}
+	return f, nil
+}
+
+// close waits for all readers and closes the handles. It does nothing if f is nil.
+func (f *indexFiles) close() error {
+	if f == nil {
+		return nil
+	}
+	return errors.Join(guard(f.db.Close), f.paths.Close(), f.indexFile.Close())
 }
 
 // checkSelf returns an error if the index belongs to another store or is missing a bucket.
@@ -207,8 +230,14 @@ func (s *Store) readAll() (err error) {
 	if err := s.readRecords(); err != nil {
 		return err
 	}
+	if err := s.blocks.findHoles(); err != nil {
+		return err
+	}
+	s.releaser.replayed = s.working.tree.Len() > 0
+	s.noteIndexSize()
+	s.measure() // the index's reserve depends on the store's size
 	s.findReserve(s.shown.index.Bytes())
-	s.indexBytes.Store(s.measureIndex())
+	s.noteIndexSize()
 	s.measure()
 	return nil
 }
@@ -241,8 +270,6 @@ func (s *Store) readRecords() (err error) {
 			s.damaged.Add(1)
 		}
 	}
-	s.indexBytes.Store(s.measureIndex())
-	s.measure()
 	return nil
 }
 
@@ -258,12 +285,13 @@ func (s *Store) markObjects(counted map[osdmap.PGID]uint64) error {
 		}
 		version, payload, err := unsealedAs(bucketObjects, k, v)
 		if err != nil {
-			continue
-		}
-		if version == chunkedRecord {
+			s.releaser.corrupt = true
+		} else if version == chunkedRecord {
 			s.chunked++
 		} else if r, err := decodeRecord(version, payload); err == nil {
 			s.markGroup(&r.blocks)
+		} else {
+			s.releaser.corrupt = true
 		}
 	}
 	return c.err()
@@ -272,11 +300,11 @@ func (s *Store) markObjects(counted map[osdmap.PGID]uint64) error {
 func (s *Store) markGroups() error {
 	c := s.shown.cursor(bucketBlocks)
 	for k, v := c.seek(nil); k != nil; k, v = c.next() {
-		if payload, err := unsealed(bucketBlocks, k, v); err == nil {
-			var g blockGroup
-			if g.decode(payload) == nil {
-				s.markGroup(&g)
-			}
+		var g blockGroup
+		if payload, err := unsealed(bucketBlocks, k, v); err == nil && g.decode(payload) == nil {
+			s.markGroup(&g)
+		} else {
+			s.releaser.corrupt = true
 		}
 	}
 	return c.err()

@@ -116,3 +116,29 @@ func TestRestartOnFullDisk(t *testing.T) {
 		fsckClean(t, s)
 	})
 }
+
+// TestReserveSurvivesRelease lets another process take the space that a store has returned. Even after a restart, the
+// store must know which of its free blocks it still owns, and use those for osdmaps.
+func TestReserveSurvivesRelease(t *testing.T) {
+	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
+		data := filepath.Join(dir, "osd.3")
+		s := openWithObjects(t, data, byHand, 33)
+		removeObjects(t, s, 0, 32)
+		settle(t, s)
+		putObjects(t, s, 0, 5) // fills some holes, which leaves blocks that are preallocated but not written
+		smalldisk.Fill(t, filepath.Join(dir, "other"))
+		for round := range uint64(2) {
+			must(t, s.Close())
+			s = reopen(t, data, byHand)
+			for i := range uint64(40) {
+				do(t, s, func(t *store.Txn) { t.WriteFull(store.Key{Name: "osdmap"}, noise(20_000, i)) })
+			}
+			removeObjects(t, s, round, round+1)
+			if b := s.blocks; b.held.any.Load() || !b.ownsSpace || b.inHoles == 0 {
+				t.Fatalf("held blocks: %v, owns its space: %v, in holes: %d", b.held.any.Load(), b.ownsSpace, b.inHoles)
+			}
+		}
+		checkObjects(t, s, 2, 5)
+		fsckClean(t, s)
+	})
+}

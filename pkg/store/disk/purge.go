@@ -22,6 +22,7 @@ func (b *batch) deleteRange(bucket, from, to []byte) error {
 		return err
 	}
 	b.eager -= size
+	b.s.releaser.deleted += size
 	if more {
 		b.cover(tombstone{bucket[0], from, to})
 		return nil
@@ -100,6 +101,7 @@ func (b *batch) purge(room int) error {
 		} else {
 			b.dropTombstone(t)
 		}
+		b.s.releaser.deleted += size
 		if t.bucket == bucketOmap[0] {
 			b.s.purged += size
 		}

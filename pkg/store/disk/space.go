@@ -2,13 +2,32 @@ package disk
 
 import (
 	"fmt"
-	"math/bits"
+	"math"
 	"sync"
 	"syscall"
+
+	"zeph/pkg/store"
 )
 
 // extent is a range of adjacent blocks.
 type extent struct{ start, n uint64 }
+
+func between(start, end uint64) extent { return extent{start, end - start} }
+
+func (e extent) end() uint64 { return e.start + e.n }
+
+// bytes returns the extent's offset and length in bytes.
+func (e extent) bytes() (off, n int64) {
+	return int64(e.start * store.BlockSize), int64(e.n * store.BlockSize)
+}
+
+// sparseFile is the part of blockio.File that changes how much disk space a file takes.
+type sparseFile interface {
+	Extend(size int64) error
+	Shorten(size int64) error
+	Punch(off, n int64) error
+	Fill(off, n int64) error
+}
 
 // space tracks which blocks of a file are in use. It is not persisted but rebuilt from the object records at every
 // Open, so it cannot get out of sync with them.
@@ -18,13 +37,15 @@ type extent struct{ start, n uint64 }
 // checkpoint covers the transaction that released it.
 type space struct {
 	mu      sync.Mutex
-	used    []uint64 // bitmap of used blocks, including those waiting to be freed
-	size    uint64   // number of blocks in the file
-	inUse   uint64   // number of used blocks
-	reserve uint64   // number of free blocks that only allocateReserved may take
-	from    uint64   // where the next search for free blocks starts
-	step    uint64   // preferred number of blocks to grow the file by
-	extend  func(size uint64) error
+	file    sparseFile
+	used    blockSet      // blocks that cannot be allocated: those in use, waiting to be freed, or in holes
+	size    uint64        // number of blocks in the file
+	inUse   uint64        // number of blocks set in used
+	reserve uint64        // number of free blocks that only allocateReserved may take
+	from    uint64        // where the next search for free blocks starts
+	step    uint64        // preferred number of blocks to grow the file by
+	limit   uint64        // number of blocks that the file may take of the configured size; 0 if unlimited
+	taken   uint64        // number of blocks allocated since Open
 	disk    func() uint64 // returns how many blocks the file could grow by; nil if unlimited
 	keep    uint64        // free disk blocks to leave for the index and the journal
 	freed   []extent      // released blocks that are waiting for the next checkpoint
@@ -33,6 +54,11 @@ type space struct {
 	// shared holds the blocks that are claimed by two objects, or that lie past the end of a truncated file. They are
 	// never freed or overwritten.
 	shared map[uint64]struct{}
+
+	// Blocks that were returned to the file system; see holes.go.
+	holes     blockSet
+	inHoles   uint64 // number of blocks set in holes
+	firstHole uint64 // there is no hole below this address
 }
 
 // resize records that the file has grown to size blocks.
@@ -41,14 +67,14 @@ func (s *space) resize(size uint64) {
 		return
 	}
 	if s.size == 0 {
-		s.used, s.inUse = []uint64{1}, 1 // block 0
+		s.used, s.inUse = blockSet{1}, 1 // block 0
 	}
 	before := s.size
 	s.size = size
-	s.used = append(s.used, make([]uint64, int((size+63)/64)-len(s.used))...)
+	s.used, s.holes = s.used.resized(size), s.holes.resized(size)
 	for block := range s.shared {
 		if block >= before && block < size {
-			s.used[block/64] |= 1 << (block % 64)
+			s.used.set(extent{block, 1}, true)
 			s.inUse++
 		}
 	}
@@ -58,13 +84,13 @@ func (s *space) resize(size uint64) {
 func (s *space) mark(block uint64) {
 	switch {
 	case block >= lostBlock:
-	case block >= s.size || s.isUsed(block): // a truncated file may regrow over the block with other data
+	case block >= s.size || s.used.has(block): // a truncated file may regrow over the block with other data
 		if s.shared == nil {
 			s.shared = make(map[uint64]struct{})
 		}
 		s.shared[block] = struct{}{}
 	default:
-		s.used[block/64] |= 1 << (block % 64)
+		s.used.set(extent{block, 1}, true)
 		s.inUse++
 	}
 }
@@ -72,14 +98,12 @@ func (s *space) mark(block uint64) {
 // holdBack prevents the given blocks, if they are free, from being allocated until the next checkpoint.
 func (s *space) holdBack(blocks []uint64) {
 	for _, block := range blocks {
-		if !s.isUsed(block) {
+		if !s.used.has(block) {
 			s.mark(block)
 			s.free([]extent{{block, 1}})
 		}
 	}
 }
-
-func (s *space) isUsed(block uint64) bool { return s.used[block/64]>>(block%64)&1 == 1 }
 
 // isShared reports whether the block may also belong to another object.
 func (s *space) isShared(block uint64) bool {
@@ -92,8 +116,8 @@ func (s *space) allocate(n uint64) (extent, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	free := s.size - min(s.size, s.inUse+s.reserve)
-	for free <= s.size/8 {
-		err := s.grow(1, n, s.keep)
+	for free <= s.backed()/(slackShare+1) {
+		err := s.grow(1, s.growthFor(n), s.keep)
 		if free = s.size - min(s.size, s.inUse+s.reserve); free > 0 {
 			break
 		}
@@ -111,12 +135,12 @@ func (s *space) ensure(n uint64) error {
 	s.reserve = 0
 	for s.size-s.inUse < n {
 		free := s.size - s.inUse
-		if err := s.grow(n-free, n-free, s.keep/2); err != nil {
+		if err := s.grow(n-free, s.growthFor(n), s.keep/2); err != nil {
 			return err
 		}
 	}
 	if n > 0 && s.size-s.inUse < n+s.step/4 { // grow early, so that osdmaps still fit when the disk fills up
-		_ = s.grow(1, n, s.keep)
+		_ = s.grow(1, s.growthFor(n), s.keep)
 	}
 	s.reserve = n
 	return nil
@@ -127,7 +151,7 @@ func (s *space) allocateReserved(n uint64) (extent, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for s.inUse >= s.size {
-		if err := s.grow(1, n, 0); err != nil {
+		if err := s.grow(1, max(s.step, n+1), 0); err != nil {
 			return extent{}, err
 		}
 	}
@@ -159,42 +183,69 @@ func (s *space) kept() uint64 {
 	return s.keep
 }
 
-// grow tries to extend the file by step or wanted blocks, whichever is larger, while leaving keep blocks of the disk
-// free. It fails if it can add fewer than least blocks. Some of the new blocks may already be in use; see mark.
-func (s *space) grow(least, wanted, keep uint64) error {
-	more := max(s.step, wanted+1)
-	if s.disk != nil {
+// setLimit sets how many blocks the file may take of the configured size.
+func (s *space) setLimit(blocks uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.limit = blocks
+}
+
+// ceiling returns how many blocks the file may take when wanted more are needed. The limit only restricts free and
+// waiting blocks, so after a checkpoint there is always room for a transaction that Submit has accepted.
+func (s *space) ceiling(wanted uint64) uint64 {
+	if s.limit == 0 {
+		return math.MaxUint64
+	}
+	return max(s.limit, s.inUse-s.inHoles-s.waiting+s.reserve+max(s.step/2, wanted+1))
+}
+
+// growthFor returns how many blocks the file should grow by when wanted more are needed.
+func (s *space) growthFor(wanted uint64) uint64 {
+	most := s.ceiling(wanted)
+	return min(max(s.step, wanted+1), most-min(most, s.backed()))
+}
+
+// grow tries to add up to more free blocks by filling holes or, if there are none, by extending the file. It leaves
+// keep blocks of the disk free, and fails if that allows fewer than least blocks. Some of the new blocks may already be
+// in use; see mark.
+func (s *space) grow(least, more, keep uint64) (err error) {
+	if s.disk != nil && more > 0 {
 		free := s.disk()
 		more = min(more, free-min(free, keep))
 	}
-	size, err := s.size+more, error(syscall.ENOSPC)
-	if more >= least {
-		err = s.extend(size)
+	switch size := s.size + more; {
+	case more < least:
+		err = syscall.ENOSPC
+	case s.inHoles > 0:
+		err = s.fillHoles(more)
+	default:
+		if err = s.file.Extend(int64(size * store.BlockSize)); err == nil {
+			s.resize(size)
+		}
 	}
 	if err != nil {
-		return fmt.Errorf("extend the file %s from %d blocks by %d: %w", blockName, s.size, max(more, least), err)
+		return fmt.Errorf("extend the file %s from %d blocks by %d: %w", blockName, s.backed(), max(more, least), err)
 	}
-	s.resize(size)
 	return nil
 }
 
 // take takes the first run of up to n free blocks at or after from.
 func (s *space) take(from, n uint64) (extent, bool) {
-	for block := from; block < s.size; {
-		if rest := s.used[block/64] >> (block % 64); rest&1 == 1 {
-			block += uint64(bits.TrailingZeros64(^rest))
-			continue
-		}
-		e := extent{start: block}
-		for ; e.n < n && block < s.size && !s.isUsed(block); block++ {
-			s.used[block/64] |= 1 << (block % 64)
-			e.n++
-		}
-		s.inUse += e.n
-		s.from = block
-		return e, true
+	start := s.used.skip(from, s.size, true)
+	if start == s.size {
+		return extent{}, false
 	}
-	return extent{}, false
+	e := between(start, s.used.skip(start, min(s.size, start+n), false))
+	s.used.set(e, true)
+	s.inUse, s.taken, s.from = s.inUse+e.n, s.taken+e.n, e.end()
+	return e, true
+}
+
+// allocatedSoFar returns the number of blocks allocated since Open.
+func (s *space) allocatedSoFar() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.taken
 }
 
 // free releases blocks that objects no longer use. They become reusable after a checkpoint.
@@ -217,28 +268,23 @@ func (s *space) beginCheckpoint() {
 // endCheckpoint frees the blocks that the checkpoint covers.
 func (s *space) endCheckpoint() {
 	s.mu.Lock()
-	covered := s.covered
-	s.covered = nil
-	s.mu.Unlock()
-	for _, e := range covered {
-		s.release(e)
-		s.mu.Lock()
-		s.waiting -= e.n
-		s.mu.Unlock()
+	defer s.mu.Unlock()
+	for _, e := range s.covered {
+		s.used.set(e, false)
+		s.inUse, s.waiting = s.inUse-e.n, s.waiting-e.n
 	}
+	s.covered = nil
 }
 
 // release frees blocks immediately.
 func (s *space) release(e extent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for block := e.start; block < e.start+e.n; block++ {
-		s.used[block/64] &^= 1 << (block % 64)
-	}
+	s.used.set(e, false)
 	s.inUse -= e.n
 }
 
-// blocks returns the number of blocks in the file.
+// blocks returns the number of blocks in the file, including holes.
 func (s *space) blocks() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -249,5 +295,5 @@ func (s *space) blocks() uint64 {
 func (s *space) counts() (inUse, waiting uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.inUse - s.waiting, s.waiting
+	return s.inUse - s.inHoles - s.waiting, s.waiting
 }

@@ -41,6 +41,9 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 			}
 		}
 	}
+	if s.rebuilding {
+		return s.rebuildIndex()
+	}
 	return nil
 }
 

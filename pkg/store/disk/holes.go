@@ -1,0 +1,146 @@
+package disk
+
+import (
+	"os"
+
+	"zeph/pkg/store"
+)
+
+// Free blocks go back to the file system in two ways: the file is truncated if they are at its end, and otherwise they
+// become a hole. The allocator treats a hole as used until it has preallocated the space again, so every block that it
+// hands out can be written on a full disk. It sheds the highest free blocks first and fills the lowest holes first.
+
+const (
+	slackShare = 7    // the file keeps one free block for every 7 in use, which limits fragmentation
+	shedBlocks = 1024 // most blocks (4 MiB) shed per system call, because writes to the file wait for it
+)
+
+// backed returns the number of blocks that take disk space. mu must be held.
+func (s *space) backed() uint64 { return s.size - s.inHoles }
+
+// backedBlocks returns the number of blocks that take disk space.
+func (s *space) backedBlocks() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.backed()
+}
+
+// setHole turns free blocks into a hole, or a hole into free blocks.
+func (s *space) setHole(e extent, hole bool) {
+	s.used.set(e, hole)
+	s.holes.set(e, hole)
+	if hole {
+		s.inUse, s.inHoles, s.firstHole = s.inUse+e.n, s.inHoles+e.n, min(s.firstHole, e.start)
+	} else {
+		s.inUse, s.inHoles = s.inUse-e.n, s.inHoles-e.n
+	}
+}
+
+// fillHoles turns up to n blocks of the lowest holes into free blocks.
+func (s *space) fillHoles(n uint64) error {
+	for n > 0 && s.inHoles > 0 {
+		s.firstHole = s.holes.skip(s.firstHole, s.size, false)
+		e := between(s.firstHole, s.holes.skip(s.firstHole, min(s.size, s.firstHole+n), true))
+		if err := s.file.Fill(e.bytes()); err != nil {
+			return err
+		}
+		s.setHole(e, false)
+		n -= e.n
+	}
+	return nil
+}
+
+// forgetHoles turns all holes into free blocks without preallocating them.
+func (s *space) forgetHoles() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i, word := range s.holes {
+		s.used[i] &^= word
+	}
+	clear(s.holes)
+	s.inUse, s.inHoles = s.inUse-s.inHoles, 0
+}
+
+// excess returns how many free blocks the file does not need. demand is the number of blocks allocated recently.
+//
+// The file keeps the slack below which allocate grows it, two growth steps, and twice the demand. Half of the steps and
+// of the demand is for blocks that are waiting for a checkpoint (see holdsBack), so a steady workload never makes the
+// file shrink and grow in turn. The configured size takes precedence.
+func (s *space) excess(demand uint64) uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	busy, free := s.inUse-s.inHoles, s.size-s.inUse
+	keep := busy/slackShare + 2*(s.step+demand) - min(s.waiting, s.step+demand)
+	if most := s.ceiling(0); most < busy+keep {
+		keep = max(most-min(most, busy), s.step/2)
+	}
+	return free - min(free, max(keep, s.reserve))
+}
+
+// holdsBack reports whether so many blocks are waiting for a checkpoint that the file takes more space than it should.
+func (s *space) holdsBack(demand uint64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.waiting > s.step+demand || s.waiting > s.step/2 && s.backed() > s.ceiling(0)
+}
+
+// shed returns up to n adjacent free blocks to the file system, taking the highest ones below end. It returns the
+// address to continue from, or 0 if there are no such blocks or the file system cannot take them back.
+func (s *space) shed(end, n uint64) (next uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	end = s.used.skipBack(0, min(end, s.size), true)
+	e := between(s.used.skipBack(end-min(end, n, shedBlocks), end, false), end)
+	if e.n == 0 {
+		return 0
+	}
+	if end < s.size {
+		if s.file.Punch(e.bytes()) != nil {
+			return 0
+		}
+		s.setHole(e, true)
+		return e.start
+	}
+	size := s.holes.skipBack(0, e.start, true)
+	if s.file.Shorten(int64(size*store.BlockSize)) != nil {
+		return 0
+	}
+	s.setHole(between(size, e.start), false)
+	s.size, s.used, s.holes = size, s.used.resized(size), s.holes.resized(size)
+	return size
+}
+
+// findHoles determines which free blocks are holes, once Open has marked the blocks in use.
+//
+// Preallocated blocks that were never written look like holes too, but they count towards the file's disk usage, which
+// shows how many there are. They come before the real holes, because of the order in which blocks are shed and filled.
+func (b *blockFile) findHoles() error {
+	info, err := os.Stat(b.Name())
+	if err != nil {
+		return err
+	}
+	owned := allocated(info) / store.BlockSize
+	if owned >= b.size {
+		return nil
+	}
+	var empty []extent
+	written := b.size
+	for start, end := b.NextHole(0); start < end; start, end = b.NextHole(end) {
+		if first, last := blocksOf(uint64(start)), min(b.size, uint64(end)/store.BlockSize); first < last {
+			empty, written = append(empty, between(first, last)), written-(last-first)
+		}
+	}
+	unwritten := owned - min(owned, written)
+	for _, e := range empty {
+		n := min(unwritten, e.n)
+		unwritten -= n
+		for free := range b.used.gaps(extent{e.start, n}) {
+			_ = b.Fill(free.bytes()) // needs no space, unless the file system's own metadata has inflated the count
+		}
+		for free := range b.used.gaps(between(e.start+n, e.end())) {
+			b.setHole(free, true)
+		}
+	}
+	b.ownsSpace = b.ownsSpace && owned >= b.backed()
+	return nil
+}

@@ -1,0 +1,146 @@
+package disk
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"zeph/pkg/blockio"
+)
+
+// A packer moves the data at the end of the block file into free blocks nearer its start, so that the file can be
+// truncated. It commits ordinary batches, so a crash leaves each object intact at either its old or its new address.
+type packer struct {
+	s          *Store
+	end        uint64 // the size that the file will have, in blocks
+	moved, all uint64 // in blocks
+	needsSpace bool   // writing to a free block may take disk space
+	buffer     []byte
+}
+
+// A batch of the packer ends with the object that reaches either limit.
+const (
+	packBlocks  = 8192 // blocks moved (32 MiB)
+	packObjects = 1024 // objects examined
+)
+
+var errNoRoom = errors.New("the disk has no room for moving more data")
+
+// pack makes the block file as small as possible. The committer must not be running. If the disk is too full to move
+// all data, the remaining free blocks become holes.
+func (s *Store) pack(ctx context.Context, progress func(step string, done, all uint64)) error {
+	f := s.blocks
+	p := &packer{s: s, needsSpace: f.inHoles > 0 || !f.ownsSpace, buffer: blockio.Buffer(groupBytes)}
+	f.forgetHoles()
+	p.end = f.inUse
+	for free := range f.used.gaps(extent{0, p.end}) {
+		p.all += free.n
+	}
+	for from := []byte{}; from != nil && p.moved < p.all; {
+		progress("move data", p.moved, p.all)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		var err error
+		if from, err = p.commit(from); err != nil {
+			return fmt.Errorf("move data: %w", err)
+		}
+	}
+	b := s.newBatch()
+	err := s.checkpointNow(b)
+	if s.release(b.view); err != nil || s.releaser.replayed {
+		return err
+	}
+	progress("truncate the file "+blockName, 0, 0)
+	for below := uint64(math.MaxUint64); below > 0 && ctx.Err() == nil; {
+		below = f.shed(below, math.MaxUint64)
+	}
+	return ctx.Err()
+}
+
+// commit moves a batch of objects, starting at a key. It returns the key to continue from, or nil when it is done.
+func (p *packer) commit(from []byte) (next []byte, err error) {
+	b := p.s.newBatch()
+	defer func() { p.s.release(b.view) }() // a checkpoint may have replaced the view
+	c := b.view.cursor(bucketObjects)
+	k, _ := c.seek(from)
+	for limit := p.moved + packBlocks; k != nil && p.moved < limit && len(b.objects) < packObjects; k, _ = c.next() {
+		if err := p.moveObject(b, k); errors.Is(err, errNoRoom) {
+			k = nil
+			break
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	next = bytes.Clone(k)
+	if err := c.err(); err != nil || !b.placed {
+		return next, err
+	}
+	if err = b.flush(); err == nil {
+		err = p.s.persist(b)
+	}
+	if err != nil {
+		_ = p.s.kill(err) // the changed rows in memory include a batch that is not durable
+		return nil, err
+	}
+	return next, p.s.checkpointIfDue()
+}
+
+// moveObject moves those blocks of an object that lie past the new end of the file.
+func (p *packer) moveObject(b *batch, row []byte) error {
+	key, _, err := splitObject(row)
+	if err != nil {
+		return err
+	}
+	o, err := b.object(key)
+	if err != nil {
+		return err
+	}
+	for n := uint32(0); uint64(n)*groupBytes < o.record.info.Size; n++ {
+		g, err := o.group(b.view, n)
+		if err != nil {
+			return err
+		}
+		for i := range g.n {
+			if g.at[i] < p.end {
+				continue
+			}
+			if err := p.moveRun(b, g, i); err != nil {
+				return err
+			}
+			o.dirty, b.placed = true, true
+			if pg := b.owner(key); pg != nil {
+				pg.dirty = true // it stores the sum of its records' hashes
+			}
+		}
+	}
+	return nil
+}
+
+// moveRun moves block i of a group, and as many of the adjacent blocks after it as fit into the next free extent. Block
+// hashes do not cover the address, so they stay valid, and a corrupt block stays corrupt.
+func (p *packer) moveRun(b *batch, g *blockGroup, i int) error {
+	f := p.s.blocks
+	if p.needsSpace && f.disk() < f.kept()+packBlocks {
+		return errNoRoom
+	}
+	to, err := f.allocateReserved(uint64(g.adjacent(i))) // searches from the start of the file
+	if err != nil {
+		return err
+	}
+	off, n := to.bytes()
+	if err := f.read(p.buffer[:n], g.at[i], int(n), fromDisk); err != nil {
+		return err
+	}
+	if err := f.WriteDirect(p.buffer[:n], off); err != nil {
+		return err
+	}
+	for at := to.start; at < to.end(); at, i = at+1, i+1 {
+		b.free(g.at[i])
+		g.set(i, at, g.sum[i])
+	}
+	p.moved += to.n
+	return nil
+}

@@ -1,0 +1,166 @@
+package disk
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"zeph/pkg/boltmeta"
+	"zeph/pkg/durable"
+	"zeph/pkg/store"
+)
+
+// bbolt never shrinks its file, so an index that consists mostly of free pages is replaced with a copy. Punching holes
+// into it would be cheaper, but bbolt uses free pages before the reserve at the end of the file, and would then be
+// unable to commit on a full disk.
+
+const (
+	mostRebuilt  = 256 << 20 // largest index that is copied online, in bytes; checkpoints wait for the copy
+	rebuildPause = 100       // the pause after a rebuild, as a multiple of its duration
+)
+
+// isRebuildDue reports whether the index should be replaced with a copy. It must not be called during a checkpoint.
+func (s *Store) isRebuildDue() bool {
+	used, free, reserve := s.indexBytes.Load(), s.freeIndexBytes(), s.indexReserve()
+	isMigrating := reserve == 0
+	if isMigrating || s.retired != nil || used > mostRebuilt || time.Now().Before(s.rebuildAfter) {
+		return false
+	}
+	hasRoom := s.free > 2*(used+reserve)+s.blocks.kept()*store.BlockSize
+	isOverSize := s.cfg.Size > 0 && s.indexDisk+s.blocks.backedBlocks()*store.BlockSize > s.cfg.Size
+	return hasRoom && (free > reserve+2*used || isOverSize && free > reserve)
+}
+
+// rebuildIndex replaces the index with a copy that has no free pages. It runs as the last step of a checkpoint, so
+// nothing else writes to the index. If the copy cannot be made, the store carries on with the old file.
+func (s *Store) rebuildIndex() error {
+	began := time.Now()
+	defer func() { s.rebuildAfter = time.Now().Add(rebuildPause * time.Since(began)) }()
+	name := s.db.Path()
+	owned, err := s.prepareIndex(name + durable.Suffix)
+	if err != nil {
+		_ = s.noteDamage(err)
+		_ = os.Remove(name + durable.Suffix) // if this fails, the next attempt or the next Open removes it
+		return nil
+	}
+	if err := durable.Rename(name+durable.Suffix, name); err != nil {
+		return err
+	}
+	s.cfg.committed(name)
+	files, err := openIndexFiles(name, owned, s.cfg)
+	if err != nil {
+		return explainMap(err)
+	}
+	old := s.indexFiles
+	s.indexFiles, s.retired, s.indexOwned = files, &old, owned
+	return s.renewIndex(false)
+}
+
+// prepareIndex copies the newest commit to a file and preallocates the reserve. It returns where the reserve ends.
+func (s *Store) prepareIndex(copied string) (owned int64, err error) {
+	v, err := s.acquire()
+	if err != nil {
+		return 0, err
+	}
+	defer s.release(v)
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	err = s.copyIndex(ctx, &view{recent: newTable(), index: v.index}, copied, func(uint64) {
+		if s.keepAlive(); s.isClosing() {
+			cancel()
+		}
+	})
+	if err != nil {
+		return 0, err
+	}
+	pages, err := boltmeta.ReadUsage(copied)
+	if err != nil {
+		return 0, err
+	}
+	end, reserve := int64(pages.Pages)*int64(pages.PageSize), int64(s.indexReserve())
+	if err = preallocate(copied, end, reserve); errors.Is(err, errors.ErrUnsupported) {
+		return end, nil
+	}
+	return end + reserve, err
+}
+
+// closeRetiredIndex closes the file that a rebuild has replaced, once its last reader has finished. This frees its
+// space. It must not be called during a checkpoint.
+func (s *Store) closeRetiredIndex() {
+	if s.retired != nil && s.retired.db.Stats().OpenTxN == 0 {
+		_ = s.retired.close() // nothing depends on this file any more
+		s.retired = nil
+	}
+}
+
+// copyIndex writes the rows of a view to a new, durable bbolt file, and verifies it. progress receives the number of
+// bytes copied so far. After an error, the caller must remove the file.
+func (s *Store) copyIndex(ctx context.Context, v *view, copied string, progress func(done uint64)) error {
+	if err := os.RemoveAll(copied); err != nil {
+		return err
+	}
+	info, err := s.indexFile.Stat()
+	if err != nil {
+		return err
+	}
+	db, err := bbolt.Open(copied, info.Mode().Perm(), &bbolt.Options{NoSync: true, FreelistType: bbolt.FreelistMapType})
+	if err != nil {
+		return err
+	}
+	if err = copyRows(ctx, v, db, progress); err == nil {
+		err = db.Sync()
+	}
+	if err := errors.Join(err, db.Close()); err != nil {
+		return err
+	}
+	wrong, err := boltmeta.Examine(copied, asWritten)
+	if err == nil && (len(wrong.Bits) > 0 || wrong.Freelist) {
+		err = boltmeta.ErrDamaged
+	}
+	if err != nil {
+		return fmt.Errorf("the copy is corrupt and was discarded; check the disk and memory: %w", err)
+	}
+	return nil
+}
+
+// copyBytes is the number of bytes copied per bbolt transaction.
+const copyBytes = 4 << 20
+
+// copyRows copies all rows in order. progress receives the number of bytes copied so far.
+func copyRows(ctx context.Context, from *view, db *bbolt.DB, progress func(done uint64)) error {
+	done := uint64(0)
+	for _, name := range buckets {
+		c := from.cursor(name)
+		k, v := c.seek(nil)
+		for first := true; first || k != nil; first = false {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			err := db.Update(func(tx *bbolt.Tx) error {
+				b, err := tx.CreateBucketIfNotExists(name)
+				if err != nil {
+					return err
+				}
+				b.FillPercent = 0.9 // keys are inserted in order
+				for n := 0; k != nil && n < copyBytes; k, v = c.next() {
+					if err := b.Put(k, bytes.Clone(v)); err != nil {
+						return err
+					}
+					n += len(k) + len(v)
+					done += uint64(len(k) + len(v))
+				}
+				return c.err()
+			})
+			if err != nil {
+				return err
+			}
+			progress(done)
+		}
+	}
+	return nil
+}
