@@ -116,6 +116,8 @@ func TestAdviceIsAnswered(t *testing.T) {
 		for i, w := range words {
 			if value, ok := values[w]; ok {
 				words[i] = value
+			} else if w == "%v" && words[i-1] == "upmap" {
+				words[i] = values["PG"]
 			} else if strings.HasPrefix(w, "%") {
 				words[i] = verbs[group]
 			}

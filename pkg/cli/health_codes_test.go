@@ -22,6 +22,7 @@ type healthScript struct {
 	About    string         `yaml:"about"`
 	Cluster  map[string]any `yaml:"cluster"`
 	Settings map[string]any `yaml:"settings"`
+	Workload map[string]any `yaml:"workload"`
 	Run      []string       `yaml:"run"`
 	Restore  bool           `yaml:"restore"`
 	Steps    []any          `yaml:"steps"`
@@ -50,7 +51,9 @@ func healthScripts(t *testing.T) map[string]healthScript {
 func (s *healthScript) start(t *testing.T) simulated {
 	cluster := map[string]any{"osds": 3, "pg_num": 4}
 	maps.Copy(cluster, s.Cluster)
-	file := map[string]any{"name": "health", "about": s.About, "cluster": cluster, "workload": map[string]any{"writers": 1, "readers": 1, "think": "300ms"}}
+	workload := map[string]any{"writers": 1, "readers": 1, "think": "300ms"}
+	maps.Copy(workload, s.Workload)
+	file := map[string]any{"name": "health", "about": s.About, "cluster": cluster, "workload": workload}
 	if s.Settings != nil {
 		file["settings"] = s.Settings
 	}

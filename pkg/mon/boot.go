@@ -172,6 +172,9 @@ func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, 
 			c.Crush = crushMap
 		}
 	})
+	if w := weightFor(b.ask); err == nil && crushMap != nil && soft.Fits(w, b.ask.Size) {
+		d.recordFit(id, w)
+	}
 	return text + where, err
 }
 
@@ -223,7 +226,7 @@ func weightFor(b *wire.Boot) crush.Weight {
 	case b.Size == 0:
 		return crush.One
 	}
-	return crush.Weight(min(max(b.Size>>24, 1), 1<<31))
+	return soft.WeightOf(b.Size)
 }
 
 func parseLocation(words []string) (crush.Location, error) {

@@ -59,6 +59,7 @@
 //	failure.go, beacontimeout.go, autoout.go    marks OSDs down and out
 //	downtime.go                                 how long OSDs have been down, across leader changes
 //	fullness.go                                 sets the full flags of the cluster and of pools
+//	weight.go                                   records the CRUSH weights that fit their OSD's capacity
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	resize.go                                   moves pg_num and pgp_num to their targets
 //	autoscale.go                                raises the targets of pools that have too few PGs

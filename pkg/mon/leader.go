@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/crush"
 	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -28,10 +29,11 @@ type leader struct {
 
 	soft     *soft.State   // what daemons and clients have reported
 	mappings soft.Mappings // current mapping of every PG
-	viewed   *State        // state from which settings, modes, noOut and tree were computed
+	viewed   *State        // state from which settings, modes, noOut, fitted and tree were computed
 	settings soft.Settings
 	modes    map[osdmap.PoolID]string // autoscale modes
 	noOut    []string                 // see State.noOut
+	fitted   map[osdmap.OSDID]crush.Weight
 	tree     *soft.Tree
 
 	poolKeyMons map[string]bool // monitors that have reported pool key support in this term
@@ -214,6 +216,7 @@ func (l *leader) tick() {
 	l.markSilentDown(v)
 	l.markOut(v)
 	l.updateFullness(v)
+	l.watchWeights(v)
 	if len(resizingPools(v.Map)) > 0 {
 		l.enqueue(&resize{}, urgent)
 	}

@@ -239,7 +239,9 @@ func (s *State) settingsOf(kind, name string) []wire.Setting {
 func (s *State) allSettings() wire.AllSettings {
 	all := wire.AllSettings{Version: s.configVersion}
 	for _, e := range s.config {
-		all.Set = append(all.Set, wire.SetFor{Who: e.Who, Name: e.Name, Value: e.Value})
+		if e.Who != fittedTarget { // there is one per OSD, and the leader can record them again
+			all.Set = append(all.Set, wire.SetFor{Who: e.Who, Name: e.Name, Value: e.Value})
+		}
 	}
 	return all
 }

@@ -34,7 +34,7 @@ func (l *leader) newView() soft.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
 		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
-		l.noOut = st.noOut()
+		l.noOut, l.fitted = st.noOut(), st.fitted()
 		if st.m != nil {
 			l.tree = l.tree.Of(st.m.Crush())
 		}
@@ -43,7 +43,7 @@ func (l *leader) newView() soft.View {
 		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
-		NoOut: l.noOut,
+		NoOut: l.noOut, Fitted: l.fitted,
 	}
 }
 

@@ -3,6 +3,7 @@ package objecter
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -140,8 +141,16 @@ func (o *Objecter) unreachedText(to core.Dest) string {
 	for _, a := range to.Addrs {
 		if a.Name == dataOfOSDs {
 			lost := (o.now.Mono - p.lostSince) / time.Second
-			return fmt.Sprintf("; nothing has reached it at %s for %d s: check the network and firewalls between it and this machine", strings.TrimPrefix(a.Addr, "tcp://"), lost)
+			advice := "check the network and firewalls between it and this machine"
+			if osdmap.IsLoopback(a.Addr) && slices.ContainsFunc(o.cfg.Mons, isBeyondLoopback) {
+				advice = "other machines cannot reach this loopback address; set --public-network or --public-addr on the OSD"
+			}
+			return fmt.Sprintf("; nothing has reached it at %s for %d s: %s", strings.TrimPrefix(a.Addr, "tcp://"), lost, advice)
 		}
 	}
 	return ""
+}
+
+func isBeyondLoopback(d core.Dest) bool {
+	return slices.ContainsFunc(d.Addrs, func(a osdmap.Addr) bool { return !osdmap.IsLoopback(a.Addr) })
 }

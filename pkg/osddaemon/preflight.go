@@ -20,12 +20,15 @@ const preflightWait = 5 * time.Second
 
 // preflight detects configuration mistakes early. Otherwise a new OSD would fail only after creating its store and key.
 func (s *settings) preflight(ctx context.Context) error {
-	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 {
-		// An OSD without an id contacts the monitors later, in chooseID.
+	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil {
 		return err
 	}
 	cluster, err := s.ReadCluster()
 	if err != nil {
+		return err
+	}
+	if _, err := s.checkLoopback(ctx, s.plannedAddrs(), cluster.Dests(), true); err != nil || s.id < 0 {
+		// An OSD without an id contacts the monitors later, in chooseID.
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, preflightWait)
@@ -38,8 +41,8 @@ func (s *settings) preflight(ctx context.Context) error {
 	return s.checkWithCluster(limited, c)
 }
 
-// checkWithCluster returns an error if the OSD's id belongs to another store, or if its location does not fit the
-// CRUSH map. It returns nil if the checks cannot be performed.
+// checkWithCluster returns an error if the OSD's id belongs to another store, if other OSDs could not reach it, or if
+// its location does not fit the CRUSH map. It returns nil if the checks cannot be performed.
 func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil || m.Crush() == nil {
@@ -55,6 +58,11 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 	if o, _ := m.OSD(osdmap.OSDID(s.id)); !o.Store.IsZero() && o.LostAt <= o.UpFrom {
 		return fmt.Errorf("%s has no store, but osd.%d had one: if its disk is not mounted, mount it; if this disk replaces it: zeph osd replace %[2]d --yes; to add an OSD instead, omit --id",
 			s.Data, s.id)
+	}
+	if s.make { // mkfs alone does not know the addresses that run will get
+		if _, err := s.checkLoopback(ctx, s.plannedAddrs(), upOSDs(m), true); err != nil {
+			return err
+		}
 	}
 	var at crush.Location
 	for word := range strings.FieldsSeq(s.location) {

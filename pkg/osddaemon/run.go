@@ -129,6 +129,14 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	defer w.Close()
+	pgs, err := st.PGs()
+	warning, err := s.checkLoopback(ctx, w.Addrs(), cluster.Dests(), err == nil && len(pgs) == 0)
+	if err != nil {
+		return err
+	}
+	if warning != "" {
+		log.Warn(warning)
+	}
 	machine, err := s.core(cluster, mons, known, w, st, keys != nil)
 	if err != nil {
 		return err

@@ -36,6 +36,7 @@ type settings struct {
 	make, adopts            bool
 	publicAddr, clusterAddr string
 	publicNet, clusterNet   string
+	allowsLoopback          bool
 	location                string
 	weight, capacity, class string
 
@@ -52,6 +53,7 @@ func (s *settings) flags(f *pflag.FlagSet) {
 	f.StringVar(&s.clusterAddr, "cluster-addr", "", "`host` at which other OSDs reach it; default: --public-addr")
 	f.StringVar(&s.publicNet, "public-network", "", "set --public-addr to this machine's address in the `network`, such as 10.0.0.0/24")
 	f.StringVar(&s.clusterNet, "cluster-network", "", "set --cluster-addr to this machine's address in the `network`")
+	f.BoolVar(&s.allowsLoopback, "allow-loopback", false, "use a loopback address although the monitors do not, because all OSDs and clients run on this machine")
 	f.StringVar(&s.location, "crush-location", "", "`position` of a new OSD in the hierarchy, such as \"host=h1 rack=r1\"; default: host=(name of this machine)")
 	f.Lookup("crush-location").Annotations = map[string][]string{daemon.Words: {}}
 	f.StringVar(&s.weight, "weight", "", "CRUSH `weight` of a new OSD; default: 1 per TiB of capacity")

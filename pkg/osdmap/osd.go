@@ -38,6 +38,13 @@ type Addr struct {
 	Addr string `cbor:"2,keyasint"`
 }
 
+// IsLoopback reports whether connecting to an endpoint reaches the caller's own machine. It resolves no names other
+// than localhost.
+func IsLoopback(endpoint string) bool {
+	local := []string{"tcp://127.", "tcp://[::1]:", "tcp://localhost:", "tcp://0.0.0.0:", "tcp://[::]:", "ipc://"}
+	return slices.ContainsFunc(local, func(prefix string) bool { return strings.HasPrefix(endpoint, prefix) })
+}
+
 // Addr returns the address with the given name.
 func (o *OSD) Addr(name string) (string, bool) {
 	i, ok := slices.BinarySearchFunc(o.Addrs, name, func(a Addr, name string) int { return strings.Compare(a.Name, name) })

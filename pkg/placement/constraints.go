@@ -18,6 +18,7 @@ import (
 type Constraints struct {
 	osds  *osdmap.Map
 	rule  string
+	size  int
 	takes []Take
 }
 
@@ -46,7 +47,7 @@ type device struct {
 
 // NewConstraints returns the constraints of a pool's rule in a map. A pool without a rule permits no OSD.
 func NewConstraints(m *osdmap.Map, pool *osdmap.Pool) *Constraints {
-	c := &Constraints{osds: m, rule: fmt.Sprint(pool.Rule)}
+	c := &Constraints{osds: m, rule: fmt.Sprint(pool.Rule), size: int(pool.Size)}
 	if m.Crush() == nil {
 		return c
 	}
@@ -56,15 +57,14 @@ func NewConstraints(m *osdmap.Map, pool *osdmap.Pool) *Constraints {
 	}
 	c.rule = rule.Name
 	var t Take
-	size := int(pool.Size)
 	for _, step := range rule.Steps {
 		switch {
 		case step.Op == crush.OpTake:
 			t = Take{Root: crush.ItemID(step.Arg1), First: t.First, Count: 1}
 		case step.Op.IsChoose():
-			t.addStep(step, size)
+			t.addStep(step, c.size)
 		case step.Op == crush.OpEmit:
-			if t.Count = min(t.Count, size-t.First); t.Count > 0 {
+			if t.Count = min(t.Count, c.size-t.First); t.Count > 0 {
 				t.findDevices(m)
 				c.takes = append(c.takes, t)
 			}

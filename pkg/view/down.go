@@ -27,14 +27,13 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 		return
 	}
 	still := subject("", "", namesOf(out)) + " still down"
-	switch {
-	case len(missing(s)) > 0:
+	switch in := missing(s); {
+	case len(in) > 0:
 		v.Headline += " and " + still
+		v.Detail = fmt.Sprintf("%v has been down %s", in[0].OSD, sinceText(in, false))
 	case v.Level == Good:
-		v.Level, v.Headline, v.Detail = Warn, still, "marked out, down "+sinceText(out, false)
-		if len(out) > 1 {
-			v.Detail = "marked out"
-		}
+		v.Level, v.Headline = Warn, still
+		v.Detail = fmt.Sprintf("%v is marked out, and has been down %s", out[0].OSD, sinceText(out, false))
 		advice := fmt.Sprintf("%s; if permanently lost: zeph osd purge %s", revive(out, daemons), idsOf(out))
 		v.Next = orWaiting(out, Answer{Level: Warn, Text: "Needs your action", Detail: advice})
 	default:

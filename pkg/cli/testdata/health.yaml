@@ -4,6 +4,7 @@
 #   about     what has happened
 #   cluster   the cluster, as in a scenario; default: three OSDs, each with a replica of every PG
 #   settings  settings, as in a scenario
+#   workload  changes to the workload, as in a scenario
 #   run       commands, before the steps
 #   restore   the monitors' directories are replaced by a backup
 #   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
@@ -115,6 +116,13 @@ OSD_UNREACHABLE:
   steps: [{at: 1s, do: cut, on: primary of pg 1.0, from: clients}]
   says: clients cannot reach osd.…
 
+OSD_WEIGHT_MISMATCH:
+  about: A disk starts with a weight that fits it, and then grows along with its data.
+  workload: {objects: 1000, lanes: 4, think: 50ms}
+  run: [zeph crush weight osd.1 0.00002]
+  steps: [{at: 1s, do: fill, osd: 1, to: 1 %}]
+  says: osd.1 has a CRUSH weight that no longer fits its capacity
+
 OSD_WRITEFULL:
   about: A small disk is below the full ratio, but a client's write exceeds one OSD's share of the free space.
   steps: [{at: 2s, do: fill, osd: 1, to: 92 %}]
@@ -156,7 +164,7 @@ PG_DEGRADED:
 PG_NO_PLACE:
   about: An operator marks an OSD out, and no other host is left for its replicas.
   steps: [{at: 1s, do: out, osd: 2}]
-  says: CRUSH finds too few OSDs for the copies of 4 PGs
+  says: "rule … is not satisfied in 4 PGs of pool sim: root default has 2 usable hosts, and osd.2 is out"
 
 PG_RECOVERY_FULL:
   about: An OSD misses some writes, and its disk is too full to receive them when it returns.
@@ -190,13 +198,18 @@ POOL_TOO_FEW_PGS:
 POOL_TOO_FEW_PLACES:
   about: Someone creates a pool of size 4 in a cluster with three hosts.
   run: [zeph pool create wide --size 4 --pg-num 4]
-  says: pool wide needs 4 copies, but its rule finds OSDs for only 3
+  says: "pool wide needs 4 copies, but rule … finds OSDs for only 3: root default has 3 usable hosts"
 
 SLOW_OPS:
   about: A disk hangs, but not long enough for its OSD to be marked down.
   run: [zeph config set osd osd_op_complaint_time 1s]
   steps: [{at: 5s, do: stick, osd: 1}]
   says: …osd.…has waited … s for …
+
+SMALLER_PGP_NUM:
+  about: Somebody lowers the pgp_num of a pool.
+  run: [zeph pool set sim pgp_num 2]
+  says: pool sim has pg_num 4, but pgp_num 2
 
 TOO_FEW_OSDS:
   about: A new cluster has two OSDs so far.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/mon/soft/softtest"
 	"zeph/pkg/osdmap"
@@ -212,10 +213,53 @@ var checkCases = []struct {
 		[]string{"WARN POOL_TOO_FEW_PGS 1: pool data has 2 PGs, and should have 32"}, []string{"zeph pool set data pg_num 32"}},
 	{name: "too few PGs, but about to grow", setup: func(c *cluster) { c.Autoscale = map[osdmap.PoolID]string{1: "on"} }},
 	{"more copies than hosts", func(c *cluster) { c.View().Mappings.ShortPools(); c.EditPool(func(p *osdmap.Pool) { p.Size = 5 }) },
-		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data needs 5 copies, but its rule finds OSDs for only 4"}, []string{"only 4 of its 5 copies\n", "zeph pool set data size 4"}},
+		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data needs 5 copies, but rule by_host finds OSDs for only 4: root default has 4 usable hosts"}, []string{"only 4 of its 5 copies: root default has 4 usable hosts\n", "zeph pool set data size 4"}},
 	{name: "as many copies as hosts", setup: func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }) }},
 	{"too few OSDs in", func(c *cluster) { c.Out(1, 2) },
-		[]string{"WARN PG_NO_PLACE 2: CRUSH finds too few OSDs for the copies of 2 PGs"}, []string{"for 2 of 3 copies", "zeph osd in 1 2"}},
+		[]string{"WARN PG_NO_PLACE 2: rule by_host is not satisfied in 2 PGs of pool data: root default has 2 usable hosts, and osd.1, osd.2 are out"},
+		[]string{"pg 1.0 has up [osd.", "zeph osd in 1 2"}},
+	{"pgp_num left behind", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.PGPNum = 1 }) },
+		[]string{"WARN SMALLER_PGP_NUM 1: pool data has pg_num 2, but pgp_num 1"}, []string{"zeph pool set data pgp_num 2"}},
+	{name: "pgp_num being raised", setup: func(c *cluster) {
+		c.Edit(func(ch *osdmap.Change) { ch.Require = osdmap.FeatureSplit })
+		c.EditPool(func(p *osdmap.Pool) { p.PGPNum, p.PGPNumTarget = 1, 2 })
+	}},
+
+	{"disk grown", sizes(1024, 2048, 1024, 1024), []string{"WARN OSD_WEIGHT_MISMATCH 1: osd.1 has a CRUSH weight that no longer fits its capacity"},
+		[]string{"osd.1 (host h1) has grown to 2.0 TiB", "zeph crush weight osd.1 2.000"}},
+	{name: "disk slightly larger", setup: sizes(1024, 1220, 1024, 1024)},
+	{name: "weight set by hand", setup: func(c *cluster) { sizes(1024, 2048, 1024, 1024)(c); c.Fitted[1] = crush.One / 2 }},
+	{"disk shrunk", sizes(1024, 512, 1024, 1024), []string{"WARN OSD_WEIGHT_MISMATCH 1: osd.1 has a CRUSH weight that no longer fits its capacity"},
+		[]string{"has shrunk to 512 GiB", "zeph crush weight osd.1 0.500"}},
+	{name: "shared file system fills", setup: sizes(500, 600, 700, 900)},
+
+	{"client cut off from loopback", func(c *cluster) { onLoopback(c); cutOff(3000, 0)(c) },
+		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"loopback address of osd.2: set --public-network"}},
+	{"pings lost to loopback", func(c *cluster) {
+		onLoopback(c)
+		c.Beacons[0].Unheard = []wire.Unheard{{OSD: 2, Reason: wire.Refused, For: 2500}}
+	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"loopback address of osd.2"}},
+	{name: "loopback that everyone reaches", setup: onLoopback},
+}
+
+// sizes returns a setup in which the weights once fit disks of 1 TiB, which now have the given sizes in GiB.
+func sizes(gib ...uint64) func(*cluster) {
+	return func(c *cluster) {
+		c.Fitted = make(map[osdmap.OSDID]crush.Weight)
+		for id, n := range gib {
+			c.Fitted[osdmap.OSDID(id)], c.Beacons[osdmap.OSDID(id)].Size = crush.One, n*softtest.GiB
+		}
+	}
+}
+
+// onLoopback restarts osd.2 on a loopback address.
+func onLoopback(c *cluster) {
+	o, _ := c.Map.OSD(2)
+	for _, gid := range []uint64{1, o.GID} { // twice, to end up with the gid that the other helpers expect
+		c.Down(2)
+		boot := &osdmap.Boot{GID: gid, Store: o.Store, Addrs: []osdmap.Addr{{Name: "public.data", Addr: "tcp://[::1]:6800"}}}
+		c.Edit(func(ch *osdmap.Change) { ch.OSDs[2] = osdmap.OSDChange{Up: boot} })
+	}
 }
 
 // pauseResize gives the pool pg_num and pgp_num targets, and sets the flag that blocks changes to them.

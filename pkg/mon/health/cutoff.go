@@ -42,7 +42,7 @@ func checkUnreachable(v *soft.View) *status.Check {
 	if h, p, ok := cutLast(publicAddr(v, ids[0]), ":"); ok {
 		host, port = strings.Trim(h, "[]"), p
 	}
-	return &status.Check{
+	c := &status.Check{
 		Code: "OSD_UNREACHABLE", Severity: status.Warn, Summary: "clients cannot reach " + status.OSDNames(ids), Detail: d.list(),
 		Why: "other OSDs can reach them, so they stay up, but operations from the affected clients block and time out",
 		Next: []string{
@@ -51,6 +51,11 @@ func checkUnreachable(v *soft.View) *status.Check {
 			fmt.Sprintf("from a client, check whether the network drops full-size packets: ping -M do -s 1472 %s", host),
 		},
 	}
+	reported := func(id osdmap.OSDID, a osdmap.Addr) bool { return by[id] != nil && a.Name == "public.data" }
+	if advice := loopbackAdvice(v, reported); advice != "" {
+		c.Next = []string{c.Next[0], advice}
+	}
+	return c
 }
 
 // cutLast is like strings.Cut, but splits at the last separator.

@@ -23,6 +23,9 @@ func checkHeartbeat(v *soft.View) *status.Check {
 		Why:  "an unresponsive OSD delays operations in its PGs; it is marked down once enough failure domains report it",
 		Next: []string{"zeph heartbeat matrix", "if every line involves the same OSD, check its log and disk", "otherwise check the network between the hosts: " + fullPackets},
 	}
+	if advice := peersAdvice(v, ""); advice != "" {
+		c.Next = []string{c.Next[0], advice, c.Next[1]}
+	}
 	var ids []osdmap.OSDID
 	for _, d := range list { // sorted by OSD
 		if len(ids) == 0 || ids[len(ids)-1] != d.OSD {

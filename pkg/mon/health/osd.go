@@ -85,11 +85,11 @@ func downAdvice(v *soft.View, g *status.Going) string {
 	case reason == wire.NoProgress:
 		return fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)
 	case g.Waits != "" && reason != 0:
-		return fmt.Sprintf("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets)
+		return peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets))
 	case g.Waits != "":
 		return fmt.Sprintf("wait: %v will rejoin automatically", g.OSD)
 	case reason == wire.Blocked:
-		return fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets)
+		return peersAdvice(v, fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets))
 	case g.Silent:
 		return fmt.Sprintf("if %v is paused, resume it: kill -CONT its process, or in a lab: zeph lab osd resume %d; "+
 			"otherwise check its host and network, and restart it if it has exited", g.OSD, id)

@@ -36,14 +36,15 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	waiting := len(v.Unreported()) > 0
 	look, unconfirmed := "", false
 	var needed []osdmap.OSDID
+	var ruleCheck string
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
 		if status.HasState(state, "active") && !status.HasState(state, "stale") || waiting && state == "unknown" {
 			continue
 		}
-		if v.Mappings.HasTooFewDomains(pool.ID) {
-			tooFew++
+		if code := ruleCheckOf(v, pg); code != "" {
+			tooFew, ruleCheck = tooFew+1, code
 		}
 		if status.HasState(state, "peering") || status.HasState(state, "activating") {
 			agreeing++
@@ -83,10 +84,12 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	slices.Sort(needed)
 	needed = slices.Compact(needed)
 	switch {
-	case tooFew == d.all:
-		c.Next = append(c.Next, "their pool has fewer failure domains than replicas; see POOL_TOO_FEW_PLACES")
+	case tooFew == d.all && len(needed) == 0:
+		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case agreeing == d.all && len(needed) == 0:
 		c.Next = append(c.Next, "wait a few seconds: the PGs are peering")
+	case len(needed) > 0 && !slices.ContainsFunc(needed, v.Map.IsDown):
+		c.Next = append(c.Next, "the OSDs that they are waiting for are up, so check that they reach each other: zeph heartbeat matrix")
 	case len(needed) > 0:
 		c.Next = append(c.Next, startOrResume(v, needed)+" the OSDs that they are waiting for: "+status.OSDNames(needed))
 	default:
@@ -137,6 +140,7 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
 	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
 	advice := "" // for the first PG whose recovery is stalled
+	var ruleCheck string
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -151,8 +155,8 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		if advice == "" {
 			advice = v.Stall(pg).Next
 		}
-		if v.Mappings.HasTooFewDomains(pool.ID) {
-			tooFew++
+		if code := ruleCheckOf(v, pg); code != "" {
+			tooFew, ruleCheck = tooFew+1, code
 		}
 		mapping, _ := v.Mappings.Table.PG(pg)
 		if len(mapping.Up) < int(pool.Size) {
@@ -180,8 +184,8 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	osds := v.OSDCounts()
 	c.Next = []string{"zeph status"}
 	switch {
-	case tooFew == d.all:
-		c.Next = append(c.Next, "their pool has fewer failure domains than replicas; see POOL_TOO_FEW_PLACES")
+	case tooFew == d.all && (len(osds.Down) == 0 || ruleCheck == "POOL_TOO_FEW_PLACES"):
+		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case osds.NoPlace && noPlace == d.all && len(osds.Down) > 0:
 		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing replicas"))
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):

@@ -22,4 +22,5 @@
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
 //	cutoff.go                         OSDs that clients cannot reach
 //	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets
+//	misfit.go, weight.go              why a rule is not satisfied; CRUSH weights that no longer fit their disks
 package soft

@@ -12,34 +12,37 @@ import (
 // means that there are fewer failure domains than replicas.
 type ShortPool struct {
 	Pool  osdmap.Pool
-	Found int // number of OSDs that the rule finds
+	Found int    // number of OSDs that the rule finds
+	Cause string // why it finds no more
 }
 
 // FindShortPool reports whether a pool has fewer failure domains than replicas. It returns false if the cluster has no
 // OSDs, because it is too early to tell.
 func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
-	all, err := placement.AllUpIn(m)
-	if err != nil {
-		return ShortPool{}, false
+	for range m.OSDs() {
+		return shortPool(m, pool, placement.NewConstraints(m, pool))
 	}
-	mapper, err := placement.New(all)
-	if err != nil {
-		return ShortPool{}, false
+	return ShortPool{}, false
+}
+
+func shortPool(m *osdmap.Map, pool *osdmap.Pool, rule *placement.Constraints) (ShortPool, bool) {
+	room := rule.Capacity(m.Exists)
+	c := ShortPool{Pool: *pool, Found: room.Most, Cause: room.Limit}
+	if c.Found >= int(pool.Size) {
+		return c, false
 	}
-	const enough = 64 // PGs to sample, because CRUSH can fail for a single PG by chance
-	c := ShortPool{Pool: *pool}
-	var s placement.Scratch
-	for seed := range min(pool.PGNum, enough) {
-		c.Found = max(c.Found, len(mapper.Map(&s, pool, osdmap.PGID{Pool: pool.ID, Seed: seed}).Up))
+	if drained := Drained(m, pool); len(drained) > 0 {
+		c.Cause += ", and " + areText(drained) + " drained to CRUSH weight 0"
 	}
-	return c, c.Found > 0 && c.Found < int(pool.Size)
+	return c, true
 }
 
 // shortages caches replica shortages for one map. Finding them requires running CRUSH, so each result is computed on
 // first use.
 type shortages struct {
-	hasPools bool // the pools field is valid
+	hasPools bool // the pools and misfits fields are valid
 	pools    []ShortPool
+	misfits  []Misfit
 
 	hasNoPlace bool // noPlace has been computed for the OSDs in out
 	out        []osdmap.OSDID
@@ -48,20 +51,32 @@ type shortages struct {
 
 // ShortPools returns the pools that have fewer failure domains than replicas.
 func (p *Mappings) ShortPools() []ShortPool {
+	return p.examineRules().pools
+}
+
+// Misfits returns the other pools in which some PGs are not mapped as the rule requires.
+func (p *Mappings) Misfits() []Misfit { return p.examineRules().misfits }
+
+// examineRules finds the pools whose rule is not satisfied, unless they are known.
+func (p *Mappings) examineRules() *shortages {
 	known, m := &p.shortages, p.Table.Map()
 	if known.hasPools {
-		return known.pools
+		return known
 	}
 	known.hasPools = true
 	for pool := range m.Pools() {
-		if !slices.ContainsFunc(p.Table.Pool(pool.ID), func(at placement.Mapping) bool { return len(at.Up) < int(pool.Size) }) {
+		rule := placement.NewConstraints(m, &pool)
+		bad := badPGs(p.Table, &pool, rule)
+		if len(bad) == 0 {
 			continue
 		}
-		if c, yes := FindShortPool(m, &pool); yes {
+		if c, short := shortPool(m, &pool, rule); short {
 			known.pools = append(known.pools, c)
+		} else {
+			known.misfits = append(known.misfits, explainMisfit(p.Table, &pool, rule, bad))
 		}
 	}
-	return known.pools
+	return known
 }
 
 // HasTooFewDomains reports whether a pool is one of ShortPools.

@@ -9,6 +9,7 @@ import (
 type Tree struct {
 	m       *crush.Map
 	parents map[crush.ItemID]crush.ItemID // first non-shadow bucket that contains each item
+	weights map[crush.ItemID]crush.Weight // weight of each item in that bucket
 }
 
 // Of returns the tree for m, reusing t if it already describes m. t may be nil.
@@ -16,7 +17,7 @@ func (t *Tree) Of(m *crush.Map) *Tree {
 	if t != nil && t.m == m {
 		return t
 	}
-	t = &Tree{m, make(map[crush.ItemID]crush.ItemID)}
+	t = &Tree{m, make(map[crush.ItemID]crush.ItemID), make(map[crush.ItemID]crush.Weight)}
 	if m == nil {
 		return t
 	}
@@ -24,7 +25,7 @@ func (t *Tree) Of(m *crush.Map) *Tree {
 		b := &m.Buckets[i]
 		for _, it := range b.Items {
 			if _, held := t.parents[it.ID]; !held && !b.IsShadow() {
-				t.parents[it.ID] = b.ID
+				t.parents[it.ID], t.weights[it.ID] = b.ID, it.Weight
 			}
 		}
 	}
@@ -33,6 +34,9 @@ func (t *Tree) Of(m *crush.Map) *Tree {
 
 // Contains reports whether an OSD is in a bucket.
 func (t *Tree) Contains(id osdmap.OSDID) bool { _, ok := t.parents[crush.ItemID(id)]; return ok }
+
+// Weight returns the CRUSH weight of an OSD, or 0 if it is in no bucket.
+func (t *Tree) Weight(id osdmap.OSDID) crush.Weight { return t.weights[crush.ItemID(id)] }
 
 // ancestor returns the bucket of the given type that contains an OSD, directly or indirectly.
 func (t *Tree) ancestor(id osdmap.OSDID, kind string) (crush.ItemID, bool) {

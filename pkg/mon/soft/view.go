@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -27,8 +28,9 @@ type View struct {
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64
-	Members       []core.Member             // members of the replicated log
-	Down          map[osdmap.OSDID]DownTime // every OSD that is down
+	Members       []core.Member                 // members of the replicated log
+	Down          map[osdmap.OSDID]DownTime     // every OSD that is down
+	Fitted        map[osdmap.OSDID]crush.Weight // the CRUSH weight at which each OSD last fit its capacity
 
 	Facts
 }

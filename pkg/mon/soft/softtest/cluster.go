@@ -26,6 +26,7 @@ type Cluster struct {
 	Map       *osdmap.Map
 	Settings  soft.Settings // the defaults
 	Autoscale map[osdmap.PoolID]string
+	Fitted    map[osdmap.OSDID]crush.Weight
 	State     *soft.State
 	Log       []wire.LogLine // cluster log, oldest line first
 
@@ -186,6 +187,7 @@ func (c *Cluster) View() *soft.View {
 	v := &soft.View{
 		Now: c.Now, Self: soft.Self{Name: "a"}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
 		Settings: c.Settings, Autoscale: c.Autoscale, NoOut: c.NoOut, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
+		Fitted: c.Fitted,
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		v.Monmap = append(v.Monmap, wire.MonInfo{Name: name, Control: "tcp://" + name + ":7401"})

@@ -1,0 +1,145 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// Every PG that is not mapped as its pool's rule requires is reported by one of the two checks in this file. Neither
+// relies on PG states, because a pg_temp can keep such a PG active+clean on the OSDs that it had before.
+
+// ruleName returns the name of a pool's rule.
+func ruleName(m *osdmap.Map, pool *osdmap.Pool) string {
+	if rule, ok := m.Crush().Rule(pool.Rule); ok {
+		return rule.Name
+	}
+	return fmt.Sprint(pool.Rule)
+}
+
+// shortPoolText describes a pool's shortage of OSDs.
+func shortPoolText(m *osdmap.Map, c *soft.ShortPool) string {
+	text := fmt.Sprintf("rule %s finds OSDs for only %d of its %d copies: %s", ruleName(m, &c.Pool), c.Found, c.Pool.Size, c.Cause)
+	if c.Found < int(c.Pool.MinSize) {
+		text += fmt.Sprintf("; a PG needs %d to serve clients (min_size)", c.Pool.MinSize)
+	}
+	return text
+}
+
+// fewerCopies returns the command that reduces the pool's size to the number of OSDs that its CRUSH rule can find.
+func fewerCopies(c *soft.ShortPool) string {
+	return fmt.Sprintf("zeph pool set %s size %d", shellWord(c.Pool.Name), max(1, c.Found))
+}
+
+// shortPoolAdvice returns the ways to fix a pool's shortage of OSDs.
+func shortPoolAdvice(m *osdmap.Map, c *soft.ShortPool) []string {
+	next := []string{"add OSDs that the rule can choose"}
+	if drained := soft.Drained(m, &c.Pool); len(drained) > 0 {
+		next = append(next, fmt.Sprintf("or give a drained OSD a weight: zeph crush weight %v WEIGHT", drained[0]))
+	}
+	next = append(next, fmt.Sprintf("or use another rule: zeph pool set %s rule RULE", shellWord(c.Pool.Name)))
+	if c.Found > 0 {
+		next = append(next, "or reduce the pool's size: "+fewerCopies(c))
+	}
+	return next
+}
+
+// checkTooFewDomains finds pools whose rule has no room for all replicas, even on the OSDs that are out.
+func checkTooFewDomains(v *soft.View) *status.Check {
+	pools := v.Mappings.ShortPools()
+	if len(pools) == 0 {
+		return nil
+	}
+	first := &pools[0]
+	c := &status.Check{
+		Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
+		Summary: fmt.Sprintf("pool %s needs %s, but rule %s finds OSDs for only %d: %s", first.Pool.Name,
+			status.CopiesText(uint64(first.Pool.Size)), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
+		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
+		Next: append([]string{"zeph osd tree"}, shortPoolAdvice(v.Map, first)...),
+	}
+	var d details
+	for i := range pools {
+		d.add("pool %s: %s", pools[i].Pool.Name, shortPoolText(v.Map, &pools[i]))
+	}
+	c.Detail = d.list()
+	return c
+}
+
+// otherPools returns the suffix for a summary that describes only the first of n pools.
+func otherPools(n int) string {
+	if n == 1 {
+		return ""
+	}
+	return fmt.Sprintf(" (and %s)", units.CountText(n-1, "more pool"))
+}
+
+// PoolWarning describes the problem and the remedy if a pool has too few failure domains, and otherwise returns "".
+func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
+	c, short := soft.FindShortPool(m, pool)
+	if !short {
+		return ""
+	}
+	advice := shortPoolAdvice(m, &c)
+	return fmt.Sprintf("%s; %s, %s", shortPoolText(m, &c), advice[0], advice[len(advice)-1])
+}
+
+// checkUnmapped finds PGs that are not mapped as their rule requires, although the hierarchy has room for them. (Ceph
+// merely shows these PGs as remapped or undersized indefinitely.)
+func checkUnmapped(v *soft.View) *status.Check {
+	misfits := v.Mappings.Misfits()
+	if len(misfits) == 0 {
+		return nil
+	}
+	first := &misfits[0]
+	c := &status.Check{
+		Code: "PG_NO_PLACE", Severity: status.Warn, Summary: misfitText(v, first) + otherPools(len(misfits)),
+		Why:  "these PGs are undersized, or keep replicas where the rule does not want them; such a replica is not replaced if its OSD stops",
+		Next: []string{"zeph osd tree"},
+	}
+	var d details
+	for i := range misfits {
+		f := &misfits[i]
+		c.Count += len(f.PGs)
+		at, _ := v.Mappings.Table.PG(f.PGs[0])
+		d.add("%s; for example, pg %v has up %v, acting %v", misfitText(v, f), f.PGs[0], status.IDs(at.Up), status.IDs(at.Acting))
+		if next := misfitAdvice(v, f); !slices.Contains(c.Next, next) && len(c.Next) <= maxDetails {
+			c.Next = append(c.Next, next)
+		}
+	}
+	c.Detail, c.Next = d.list(), append(c.Next, "or add OSDs that the rule can choose")
+	return c
+}
+
+func misfitText(v *soft.View, f *soft.Misfit) string {
+	return fmt.Sprintf("rule %s is not satisfied in %s of pool %s: %s", ruleName(v.Map, &f.Pool), units.CountText(len(f.PGs), "PG"), f.Pool.Name, f.Cause)
+}
+
+func misfitAdvice(v *soft.View, f *soft.Misfit) string {
+	switch f.Remedy {
+	case soft.MarkIn:
+		return "mark the OSDs that are out back in, and start any that are down: zeph osd in " + idList(f.OSDs[:min(len(f.OSDs), maxDetails)])
+	case soft.RemoveUpmap:
+		return fmt.Sprintf("remove the upmap: zeph osd upmap %v --rm", f.PGs[0])
+	case soft.MoreTries:
+		return fmt.Sprintf("even out the weights of the failure domains, or raise set_choose_tries in rule %s and apply the map: zeph crush set FILE", ruleName(v.Map, &f.Pool))
+	}
+	return fmt.Sprintf("change the hierarchy, or use another rule: zeph pool set %s rule RULE", shellWord(f.Pool.Name))
+}
+
+// ruleCheckOf returns the code of the check that reports a PG's mapping, or "" if the mapping satisfies the rule.
+func ruleCheckOf(v *soft.View, pg osdmap.PGID) string {
+	if v.Mappings.HasTooFewDomains(pg.Pool) {
+		return "POOL_TOO_FEW_PLACES"
+	}
+	for _, f := range v.Mappings.Misfits() {
+		if _, found := slices.BinarySearchFunc(f.PGs, pg, osdmap.PGID.Compare); found {
+			return "PG_NO_PLACE"
+		}
+	}
+	return ""
+}

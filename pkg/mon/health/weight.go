@@ -1,0 +1,38 @@
+package health
+
+import (
+	"fmt"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// checkWeights finds OSDs whose disk has grown or shrunk since their CRUSH weight was set.
+func checkWeights(v *soft.View) *status.Check {
+	resized := v.ResizedOSDs()
+	if len(resized) == 0 {
+		return nil
+	}
+	c := &status.Check{
+		Code: "OSD_WEIGHT_MISMATCH", Severity: status.Warn, Next: []string{"zeph osd df"},
+		Why: "OSDs receive data in proportion to their CRUSH weights, so a disk that has grown stays partly unused, and one that has shrunk fills up first",
+	}
+	var ids []osdmap.OSDID
+	var d details
+	for _, r := range resized {
+		ids = append(ids, r.OSD)
+		w, how := soft.WeightOf(r.Size), "grown"
+		if w < r.Weight {
+			how = "shrunk"
+		}
+		d.add("%s has %s to %s, but its weight %v is for %s", withHost(v, r.OSD), how, units.SizeText(r.Size), r.Weight, units.SizeText(uint64(r.Weight)<<24))
+		if len(c.Next) <= maxDetails {
+			c.Next = append(c.Next, fmt.Sprintf("match the weight to the capacity, which moves data: zeph crush weight %v %v", r.OSD, w))
+		}
+	}
+	c.Summary = aboutOSDs(ids, "has a CRUSH weight that no longer fits its capacity", "have CRUSH weights that no longer fit their capacity")
+	c.Detail, c.Next = d.list(), append(c.Next, "or keep the current weights: zeph health mute OSD_WEIGHT_MISMATCH")
+	return c
+}

@@ -1,0 +1,56 @@
+package soft
+
+import (
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+)
+
+// WeightOf returns the CRUSH weight for a capacity in bytes: 1 per TiB, and never 0.
+func WeightOf(size uint64) crush.Weight { return crush.Weight(min(max(size>>24, 1), 1<<31)) }
+
+// Fits reports whether a CRUSH weight is within a tenth of the weight for a capacity.
+func Fits(w crush.Weight, size uint64) bool {
+	return w > 0 && size > 0 && isNear(uint64(w), uint64(WeightOf(size)), 10)
+}
+
+// isNear reports whether the larger of two weights exceeds the smaller by at most 1/n, or by a rounding error.
+func isNear(a, b, n uint64) bool { return max(a, b)-min(a, b) <= max(1, min(a, b)/n) }
+
+// Resized is an OSD whose capacity has changed since its CRUSH weight last fit.
+type Resized struct {
+	OSD    osdmap.OSDID
+	Weight crush.Weight
+	Size   uint64 // current capacity, in bytes
+}
+
+// ResizedOSDs returns the OSDs whose weight once fit their capacity, and now differs from it by more than a fifth.
+// Other weights were chosen by an operator (docs/decisions/0025-weights-and-loopback.md).
+//
+// A store's capacity also falls when something else fills its file system, such as other OSDs. If all OSDs
+// have shrunk, their weights still spread the data properly, so they are not returned.
+func (v *View) ResizedOSDs() []Resized {
+	const tolerance = 5
+	if len(v.Fitted) == 0 {
+		return nil
+	}
+	var all, resized []Resized
+	for _, id := range v.SortedOSDs() {
+		// A store that has no space left reports its used space as its size.
+		if s, w := v.OSDs[id], v.Fitted[id]; s.Up && w > 0 && w == v.Tree.Weight(id) && s.Beacon.Size > s.Beacon.Used {
+			all = append(all, Resized{id, w, s.Beacon.Size})
+		}
+	}
+	shrunk := 0
+	for _, r := range all {
+		if w := WeightOf(r.Size); w < r.Weight && !isNear(uint64(w), uint64(r.Weight), 2*tolerance) {
+			shrunk++
+		}
+	}
+	for _, r := range all {
+		w := WeightOf(r.Size)
+		if !isNear(uint64(w), uint64(r.Weight), tolerance) && (w > r.Weight || shrunk < len(all) || shrunk == 1) {
+			resized = append(resized, r)
+		}
+	}
+	return resized
+}

@@ -1,0 +1,68 @@
+package mon
+
+import (
+	"slices"
+
+	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// The monitors record the CRUSH weight at which each OSD last fit its capacity, to tell a disk that has changed size
+// from a weight that an operator chose. Like health mutes, the records are settings of a pseudo-daemon, which monitors
+// of older releases preserve.
+
+const fittedTarget = "weight"
+
+// fitted returns the recorded weights.
+func (s *State) fitted() map[osdmap.OSDID]crush.Weight {
+	all := make(map[osdmap.OSDID]crush.Weight)
+	for _, e := range s.config {
+		if e.Who != fittedTarget {
+			continue
+		}
+		id, isOSD := osdNamed(e.Name)
+		if w, err := crush.ParseWeight(e.Value); isOSD && err == nil {
+			all[id] = w
+		}
+	}
+	return all
+}
+
+// recordFit records that a weight fits an OSD's capacity.
+func (d *draft) recordFit(id osdmap.OSDID, w crush.Weight) {
+	d.config = append(slices.Clip(d.config), configEdit{Who: fittedTarget, Name: id.String(), Value: w.String()})
+}
+
+// hasNewFit reports whether an OSD's weight fits its capacity and is not recorded yet.
+func hasNewFit(v *soft.View, id osdmap.OSDID) bool {
+	s, w := v.OSD(id), v.Tree.Weight(id)
+	return s.Up && w != v.Fitted[id] && soft.Fits(w, s.Beacon.Size)
+}
+
+func (l *leader) watchWeights(v *soft.View) {
+	for id := range v.Map.OSDs() {
+		if hasNewFit(v, id) {
+			l.enqueue(&recordFits{}, gathered)
+			return
+		}
+	}
+}
+
+// recordFits is an intent that records the weights of OSDs that were reweighted, or added by an older release.
+type recordFits struct{}
+
+func (*recordFits) absorb(_ *leader, other intent) bool { _, same := other.(*recordFits); return same }
+func (*recordFits) cancel(*leader, *wire.Error)         {} // the next tick tries again
+
+func (*recordFits) plan(l *leader, d *draft) verdict {
+	v, result := l.view(), done
+	for _, id := range v.SortedOSDs() {
+		if hasNewFit(v, id) {
+			d.recordFit(id, v.Tree.Weight(id))
+			result = planned
+		}
+	}
+	return result
+}

@@ -1,0 +1,164 @@
+package osddaemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/daemon"
+	"zeph/pkg/osd"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// An OSD listens on loopback by default. That works for as long as the whole cluster is on one machine, whichever
+// address the monitors have (docs/decisions/0025-weights-and-loopback.md).
+
+// distance is how far away an endpoint is.
+type distance uint8
+
+const (
+	unresolved   distance = iota // an inherited socket, or a name that does not resolve
+	loopback                     // only this machine can connect to it
+	thisMachine                  // an address of this machine that others can connect to
+	otherMachine                 // none of this machine's addresses
+)
+
+// lookupWait limits each name lookup, so that a broken resolver does not delay the start for long.
+const lookupWait = 2 * time.Second
+
+// distanceOf returns the distance of an endpoint. own holds this machine's addresses.
+func distanceOf(ctx context.Context, endpoint string, own []net.Addr) distance {
+	if strings.HasPrefix(endpoint, "ipc://") {
+		return loopback
+	}
+	hostPort, isTCP := strings.CutPrefix(endpoint, "tcp://")
+	host, _, err := net.SplitHostPort(hostPort)
+	if !isTCP || err != nil {
+		return unresolved
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupWait)
+	defer cancel()
+	ips, err := net.DefaultResolver.LookupIP(ctx, "ip", host)
+	if err != nil {
+		return unresolved
+	}
+	// Connecting to a wildcard address reaches the caller's own machine.
+	ips = slices.DeleteFunc(ips, func(ip net.IP) bool { return ip.IsLoopback() || ip.IsUnspecified() })
+	if len(ips) == 0 {
+		return loopback
+	}
+	for _, a := range own {
+		if network, ok := a.(*net.IPNet); ok && slices.ContainsFunc(ips, network.IP.Equal) {
+			return thisMachine
+		}
+	}
+	return otherMachine
+}
+
+// checkLoopback compares the addresses that the OSD advertises with those of other daemons. It returns a warning if the
+// OSD advertises loopback and one of them does not. If the OSD is new and that daemon is on another machine, it returns
+// an error instead. An OSD that already has data is never rejected, because its cluster has worked so far.
+func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, others []core.Dest, isNew bool) (warning string, err error) {
+	if s.allowsLoopback {
+		return "", nil
+	}
+	own, err := net.InterfaceAddrs()
+	if err != nil {
+		return "", nil // without them, every daemon would seem to be on another machine
+	}
+	var mine osdmap.Addr
+	for _, a := range addrs {
+		if !isPublic(mine) && distanceOf(ctx, a.Addr, own) == loopback {
+			mine = a
+		}
+	}
+	if mine.Name == "" {
+		return "", nil
+	}
+	for _, other := range others {
+		for _, a := range other.Addrs {
+			far := distanceOf(ctx, a.Addr, own)
+			if far <= loopback {
+				continue
+			}
+			text := fmt.Sprintf("this OSD's %s address %s is on loopback, which other machines cannot reach, but %v is at %s: %s",
+				mine.Name, hostOf(mine.Addr), other.Entity, hostOf(a.Addr), s.loopbackAdvice(mine.Name))
+			// Monitors do not use the cluster network, so all OSDs may still be on this machine.
+			if far == otherMachine && isNew && (isPublic(mine) || other.Entity.Kind() == wire.OSD) {
+				return "", daemon.Usage(errors.New(text))
+			}
+			warning = cmp.Or(warning, text)
+		}
+	}
+	return warning, nil
+}
+
+func isPublic(a osdmap.Addr) bool { return strings.HasPrefix(a.Name, "public.") }
+
+// hostOf returns the host of a TCP endpoint, and any other endpoint unchanged.
+func hostOf(endpoint string) string {
+	if hostPort, isTCP := strings.CutPrefix(endpoint, "tcp://"); isTCP {
+		if host, _, err := net.SplitHostPort(hostPort); err == nil {
+			return host
+		}
+	}
+	return endpoint
+}
+
+// loopbackAdvice names the setting that puts a listener on loopback.
+func (s *settings) loopbackAdvice(name string) string {
+	advice := "set --public-network (ZEPH_PUBLIC_NETWORK) or --public-addr"
+	if at := s.pinned(name); at != "" && !isWildcard(at) {
+		advice = "change --listen " + name + "=" + at
+	} else if strings.HasPrefix(name, "cluster.") && s.clusterAddr != "" {
+		advice = "change --cluster-network or --cluster-addr"
+	}
+	return advice + "; if all OSDs and clients run on this machine, pass --allow-loopback"
+}
+
+// pinned returns the endpoint that --listen gives a listener, or "" if there is none.
+func (s *settings) pinned(name string) string {
+	for _, l := range s.Listen {
+		if at, ok := strings.CutPrefix(l, name+"="); ok {
+			return at
+		}
+	}
+	return ""
+}
+
+func isWildcard(endpoint string) bool {
+	ip, err := netip.ParseAddr(hostOf(endpoint))
+	return err == nil && ip.IsUnspecified()
+}
+
+// plannedAddrs returns the addresses that the OSD will advertise, before it listens. Only their hosts are meaningful.
+func (s *settings) plannedAddrs() []osdmap.Addr {
+	var addrs []osdmap.Addr
+	for _, name := range listenerNames {
+		at := s.pinned(name)
+		if at == "" || isWildcard(at) {
+			at = s.endpoint(name)
+		}
+		addrs = append(addrs, osdmap.Addr{Name: name, Addr: at})
+	}
+	return addrs
+}
+
+// upOSDs returns the OSDs that are up, each with its heartbeat address.
+func upOSDs(m *osdmap.Map) []core.Dest {
+	var all []core.Dest
+	for id, o := range m.OSDs() {
+		if at, ok := o.Addr("cluster.heartbeat"); ok && o.Up {
+			all = append(all, core.Dest{Peer: core.Peer{Entity: osd.Entity(id)}, Addrs: []osdmap.Addr{{Addr: at}}})
+		}
+	}
+	return all
+}
