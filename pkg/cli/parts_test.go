@@ -106,4 +106,8 @@ func checkListing(t *testing.T, s *shell) {
 	if got := s.ok(nil, "du"); !strings.Contains(got, "5.0 MiB  demo\n") {
 		t.Errorf("du:\n%s", got)
 	}
+	s.ok(nil, "omap", "set", "demo/d0/e0/more/x", "key", "value")
+	if got := s.ok(nil, "du", "demo/d0/e0/more/"); !strings.Contains(got, " 13 B ") {
+		t.Errorf("du of 5 bytes of data and 8 bytes of omap:\n%s", got)
+	}
 }

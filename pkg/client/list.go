@@ -22,6 +22,7 @@ type ListOptions struct {
 	Limit  int    // maximum number of objects to return; 0 means all
 
 	AllNamespaces bool // list every namespace and set Info.Namespace; After must be empty
+	OmapBytes     bool // set Info.OmapBytes; OSDs of releases 0.1 and 0.2 leave it at 0
 }
 
 // List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
@@ -37,7 +38,7 @@ type ListOptions struct {
 // at a time. Sum is only set for striped and empty objects.
 func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
-		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces}
+		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces, Omap: opt.OmapBytes}
 		if opt.AllNamespaces && opt.After != "" {
 			yield(Info{}, p.wrap("list", "", errors.New("a listing of all namespaces cannot start after an object")))
 			return
@@ -79,7 +80,7 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter
 		for more := true; more; {
 			d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 				return objecter.ListPool{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name},
-					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Timeout: timeout}
+					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Omap: what.Omap, Timeout: timeout}
 			})
 			if err != nil {
 				yield(nil, p.wrap("list", "", err))
@@ -154,8 +155,9 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 	if err := team.wait(); err != nil {
 		return nil, p.wrap("list", "", err)
 	}
-	if opt.AllNamespaces {
-		for i, o := range page {
+	for i, o := range page {
+		infos[i].OmapBytes = o.OmapBytes
+		if opt.AllNamespaces {
 			infos[i].Namespace = o.Namespace
 		}
 	}

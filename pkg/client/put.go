@@ -38,6 +38,7 @@ type Info struct {
 	Sum      string    // hex xxhash64 of the data; empty if unknown
 
 	Namespace string // only set by a listing of all namespaces
+	OmapBytes uint64 // length of the omap's keys and values; only set by a listing with ListOptions.OmapBytes
 }
 
 // Put stores the contents of r as an object. If the object exists, Put replaces its data and keeps its attributes and

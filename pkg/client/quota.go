@@ -46,7 +46,7 @@ func (p Pool) withQuota(ctx context.Context, err error) error {
 		}
 		if pool.QuotaCount > 0 && pool.Objects >= pool.QuotaCount {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
-				err, units.CountText(int(pool.Objects), "object"), pool.QuotaCount)
+				err, units.CountText(int(pool.Objects), "object")+status.WithChunks, pool.QuotaCount)
 		}
 	}
 	return err

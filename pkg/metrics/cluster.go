@@ -27,8 +27,8 @@ var (
 	poolPGs  = gauge("zeph_pool_pgs", "PGs in a pool.", "pool")
 	pgStates = gauge("zeph_pg_state", "PGs in a pool whose state contains a word, such as active.", "pool", "state")
 
-	poolObjects  = gauge("zeph_pool_objects", "Objects in a pool.", "pool")
-	poolStored   = gauge("zeph_pool_stored_bytes", "Size of the objects in a pool, each counted once.", "pool")
+	poolObjects  = gauge("zeph_pool_objects", "Objects in a pool, including the chunks of striped objects.", "pool")
+	poolStored   = gauge("zeph_pool_stored_bytes", "Size of the objects and omaps in a pool, each counted once.", "pool")
 	poolAvail    = gauge("zeph_pool_max_avail_bytes", "Bytes that can still be stored in a pool before an OSD fills up.", "pool")
 	clusterBytes = gauge("zeph_cluster_bytes", "Size of all OSDs.")
 	clusterUsed  = gauge("zeph_cluster_used_bytes", "Used space of all OSDs.")

@@ -166,6 +166,7 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, fmt.Errorf("pool %s has the nodelete flag; to clear it: zeph pool set %s nodelete false", name, name)
 	}
 	d.store(targetOf(p.ID), autoscaleKey, "")
+	d.store(targetOf(p.ID), omapQuotaKey, "")
 	return outcome{text: fmt.Sprintf("pool %s (id %d) was removed", name, p.ID)}, d.edit(func(c *osdmap.Change) {
 		for i := range c.Pools {
 			if c.Pools[i].ID == p.ID {
@@ -315,6 +316,7 @@ func poolQuota(_ *view, d *draft, a args) (outcome, error) {
 		if p.Quota.MaxBytes, err = units.ParseSize(v); err != nil {
 			return outcome{}, fmt.Errorf("bytes: %w", err)
 		}
+		d.countOmap(&p)
 	}
 	if v := a.text("objects"); v != "" {
 		if p.Quota.MaxObjects, err = strconv.ParseUint(v, 10, 63); err != nil {
@@ -323,6 +325,9 @@ func poolQuota(_ *view, d *draft, a args) (outcome, error) {
 	}
 	text := fmt.Sprintf("pool %s may hold %s, %s",
 		p.Name, formatLimit(p.Quota.MaxBytes, "byte"), formatLimit(p.Quota.MaxObjects, "object"))
+	if p.Quota.MaxObjects > 0 {
+		text += status.WithChunks
+	}
 	return outcome{text: text}, d.editPool(p)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -14,6 +15,7 @@ import (
 type fullness struct {
 	set, clear osdmap.Flags
 	pools      []osdmap.Pool // pools whose flags must change, with the new flags
+	countOmap  []osdmap.Pool // pools whose quota starts to count omaps
 	why        string
 }
 
@@ -37,6 +39,11 @@ func (f *fullness) plan(l *leader, d *draft) verdict {
 	}
 	if err != nil {
 		return later
+	}
+	for _, p := range now.countOmap {
+		if current, ok := d.m.Pool(p.ID); ok {
+			d.countOmap(&current)
+		}
 	}
 	d.note("warn", l.c.entity.String(), now.why)
 	return planned
@@ -89,25 +96,29 @@ func wrongFullness(v *soft.View) *fullness {
 }
 
 // addPool adds a pool to the change if its full flag does not match its quota usage, and returns a description for the
-// log. It returns "" if the flag is already correct.
+// log. It does the same if the pool's quota can start to count omaps, and otherwise returns "".
 func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	q, has := pool.Quota, pool.Flags&osdmap.PoolFullQuota != 0
 	if q == (osdmap.Quota{}) && !has {
 		return ""
 	}
 	u := v.PoolUse(&pool)
-	over := q.MaxBytes > 0 && u.Bytes >= q.MaxBytes || q.MaxObjects > 0 && u.Objects >= q.MaxObjects
+	bytes := v.QuotaBytes(&pool, &u)
+	over := q.MaxBytes > 0 && bytes >= q.MaxBytes || q.MaxObjects > 0 && u.Objects >= q.MaxObjects
 	switch {
 	case over && !has:
 		pool.Flags |= osdmap.PoolFullQuota
 	case !over && has && u.Known:
 		pool.Flags &^= osdmap.PoolFullQuota
+	case v.QuotaMayCountOmap(&pool, &u):
+		f.countOmap = append(f.countOmap, pool)
+		return fmt.Sprintf("the quota of pool %s counts omaps from now on", pool.Name)
 	default:
 		return ""
 	}
 	f.pools = append(f.pools, pool)
 	if over {
-		return fmt.Sprintf("pool %s has reached its quota: %s, %s", pool.Name, count(u.Bytes, "byte"), count(u.Objects, "object"))
+		return fmt.Sprintf("pool %s has reached its quota: %s, %s", pool.Name, count(bytes, "byte"), count(u.Objects, "object")+status.WithChunks)
 	}
 	return fmt.Sprintf("pool %s is below its quota again", pool.Name)
 }

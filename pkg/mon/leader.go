@@ -27,14 +27,15 @@ type leader struct {
 	questions       []question // requests waiting for a barrier
 	barrierUnderWay bool       // a barrier is in flight
 
-	soft     *soft.State   // what daemons and clients have reported
-	mappings soft.Mappings // current mapping of every PG
-	viewed   *State        // state from which settings, modes, noOut, fitted and tree were computed
-	settings soft.Settings
-	modes    map[osdmap.PoolID]string // autoscale modes
-	noOut    []string                 // see State.noOut
-	fitted   map[osdmap.OSDID]crush.Weight
-	tree     *soft.Tree
+	soft       *soft.State   // what daemons and clients have reported
+	mappings   soft.Mappings // current mapping of every PG
+	viewed     *State        // state from which settings, modes, noOut, fitted and tree were computed
+	settings   soft.Settings
+	modes      map[osdmap.PoolID]string // autoscale modes
+	noOut      []string                 // see State.noOut
+	omapQuotas map[osdmap.PoolID]uint64 // see State.omapQuotas
+	fitted     map[osdmap.OSDID]crush.Weight
+	tree       *soft.Tree
 
 	poolKeyMons map[string]bool // monitors that have reported pool key support in this term
 

@@ -35,13 +35,14 @@ func (l *leader) newView() soft.View {
 	if l.viewed != st {
 		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
 		l.noOut, l.fitted = st.noOut(), st.fitted()
+		l.omapQuotas = st.omapQuotas()
 		if st.m != nil {
 			l.tree = l.tree.Of(st.m.Crush())
 		}
 	}
 	return soft.View{
 		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
-		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, History: history{st},
+		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, OmapQuotas: l.omapQuotas, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 		NoOut: l.noOut, Fitted: l.fitted,
 	}
@@ -87,6 +88,7 @@ func (s *State) softSettings() soft.Settings {
 		MaxMisplaced:    s.share("target_max_misplaced_ratio"),
 		ResizePatience:  s.duration("mon_warn_on_resize_wait"),
 		TargetPGsPerOSD: uint32(s.number("mon_target_pg_per_osd")),
+		QuotaWarning:    s.number("mon_pool_quota_warn_threshold"),
 		DefaultPGNum:    uint32(s.number("osd_pool_default_pg_num")),
 	}
 }

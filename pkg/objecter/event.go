@@ -73,6 +73,8 @@ type ListPool struct {
 	From      wire.Cursor // where the page starts; zero means the start of the pool
 	Max       uint32      // maximum number of objects in the page; 0: as many as fit
 	Timeout   time.Duration
+
+	Omap bool // report the size of each omap
 }
 
 // MonCommand sends a command to the monitors.

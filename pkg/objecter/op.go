@@ -128,7 +128,7 @@ func newOp(ev core.Event) (*op, time.Duration) {
 			body: &wire.List{Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout
 	case ListPool:
 		op, _ := newOp(List{Token: ev.Token, Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max})
-		op.pool, op.byPosition = ev.Pool, true
+		op.pool, op.byPosition, op.body.(*wire.List).Omap = ev.Pool, true, ev.Omap
 		return op, ev.Timeout
 	case MonCommand:
 		return &op{token: ev.Token, kind: monCommand, what: ev.Name,

@@ -126,11 +126,18 @@ func (m *mini) pass(d time.Duration) {
 	m.run("time", d, func() bool { return over })
 }
 
+// burstKey is the omap key that a burst sets.
+const burstKey = "key"
+
 // burst sends a write with one step for each of many objects at the same time, and returns the error of each write.
 func (m *mini) burst(names []string, step wire.StepOp, data []byte) []error {
 	m.t.Helper()
 	pool, _ := m.atlas.newest().Pool(1)
 	client, _ := wire.ParseEntity("client.a")
+	steps := []wire.Step{{Op: step, Length: uint64(len(data))}}
+	if step == wire.StepSetOmap {
+		steps[0].Name = burstKey
+	}
 	errs := make([]error, len(names))
 	left := len(names)
 	for i, name := range names {
@@ -144,7 +151,7 @@ func (m *mini) burst(names []string, step wire.StepOp, data []byte) []error {
 		m.post(m.primary(id), core.Received{
 			From: core.Peer{Entity: client, GID: 77}, Session: 1, Class: wire.Data, Epoch: m.atlas.newest().Epoch(), Request: m.reqs, ID: m.ids,
 			Type: wire.TypeWrite, Bulk: data, Body: &wire.Write{
-				Target: wire.Target{PG: wire.PG(id), Object: name}, Steps: []wire.Step{{Op: step, Length: uint64(len(data))}},
+				Target: wire.Target{PG: wire.PG(id), Object: name}, Steps: steps,
 				Floor: wire.PGVersion{Epoch: m.atlas.newest().Epoch()}, Timeout: 30_000,
 			}})
 	}

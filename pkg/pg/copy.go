@@ -15,15 +15,16 @@ import (
 // transactions that are not yet durable, so replies that depend on them must wait (5.2).
 type localCopy struct {
 	*host
-	info      wire.PGInfo
-	log       pglog
-	index     logIndex
-	missing   missing
-	unsure    bool // this replica may have lost objects
-	results   results
-	stats     store.PGStats // object and byte counts, as last read from the store
-	statsRead time.Duration // when stats were last requested
-	statsTxns uint64        // one more than the number of transactions known to be reflected in stats
+	info         wire.PGInfo
+	log          pglog
+	index        logIndex
+	missing      missing
+	unsure       bool // this replica may have lost objects
+	results      results
+	stats        store.PGStats // object and byte counts, as last read from the store
+	statsRead    time.Duration // when stats were last requested
+	statsWritten uint64        // counts.writeBytes when stats were last requested
+	statsTxns    uint64        // one more than the number of transactions known to be reflected in stats
 }
 
 // load initializes the replica from its stored image.

@@ -107,7 +107,7 @@
 // Reporting:
 //
 //	state.go            the PG state, using Ceph's names
-//	stats.go            statistics for the monitors
+//	stats*.go           statistics for the monitors; the size of the omaps
 //	observe.go          read-only accessors for the OSD and the simulator
 //	waits.go            what a slow request waits for
 //	commands.go         operator commands

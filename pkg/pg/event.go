@@ -106,7 +106,7 @@ type ReleaseReservation struct {
 	Scrub  bool
 }
 
-// Changed reports that the PG's state has changed, so it may be worth sending a beacon.
+// Changed reports that the PG's state or its usage of a quota has changed, so it may be worth sending a beacon.
 type Changed struct {
 	PG osdmap.PGID
 }

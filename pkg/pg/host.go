@@ -34,6 +34,7 @@ type host struct {
 	calls          map[uint64]callback[core.Answered] // callbacks of in-flight calls, by token
 
 	counts      counts
+	omaps       *omapUsage  // nil unless this OSD is the primary
 	measureNext bool        // whether to time the next store effect, for a traced request
 	took        wire.Micros // duration of the last completed effect; 0 if it was not timed
 	buggifyRand *core.Rand  // random source for buggify; created on first use
@@ -103,6 +104,7 @@ func (h *host) submit(t *store.Txn, then func()) { h.submitAcrossIntervals(t, th
 func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 	h.space.AddSubmitted(t)
 	h.txns++
+	h.noteOmapChanges(t)
 	tok := h.newToken()
 	h.submitted = append(h.submitted, submission{token: tok.N, intervalSeq: h.intervalSeq, then: then, always: always})
 	h.emitMeasured(tok, core.Submit{Token: tok, Txn: t})

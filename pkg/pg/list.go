@@ -177,8 +177,12 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 				page.hidden = new(k)
 			}
 			if l.All || k.Namespace == l.Namespace {
+				var omap uint64
+				if l.Omap && it.Info.OmapRows > 0 {
+					omap, _ = store.OmapBytes(r, it.Key) // a corrupt omap counts as empty, as in the PG's statistics
+				}
 				reply.Objects = append(reply.Objects, wire.Listed{
-					Namespace: k.Namespace, Name: k.Name, Size: it.Info.Size,
+					Namespace: k.Namespace, Name: k.Name, Size: it.Info.Size, OmapBytes: omap,
 					Version: wire.PGVersion(it.Info.Version), Modified: it.Info.Modified, Corrupt: it.Damaged && l.Corrupt,
 				})
 			}

@@ -27,6 +27,10 @@ func (pg *PG) Stat() wire.PGStat {
 		s.Damaged = max(s.Damaged, 1)
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
+	s.Omap = wire.OmapCounting
+	if u := pg.omaps; u != nil && u.scanned && !s.Uncounted && pg.pri.peering.isActive() {
+		s.Omap, s.OmapBytes = wire.OmapCounted, u.bytes
+	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
 	s.TooFull = pg.pri.recovery.tooFullOSDs()
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
@@ -62,15 +66,25 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 	return pg.own.info.Created
 }
 
-// statsInterval is the minimum time between reads of the PG's statistics.
+// statsInterval is the usual minimum time between reads of the PG's statistics.
 const statsInterval = time.Second
 
 // statsDue returns when stats should be reread, or notDue if nothing has been written since the last read.
 func (p *primary) statsDue() time.Duration {
-	if p.own.statsTxns == p.txns {
+	switch {
+	case p.own.statsTxns == p.txns && p.omaps.isSettled(), p.omaps != nil && p.omaps.reading == p.intervalSeq:
 		return notDue
+	case p.outrunsQuota():
+		return 0
 	}
 	return p.own.statsRead + statsInterval
+}
+
+// outrunsQuota reports whether clients have written more than an eighth of this PG's share of the pool's quota since
+// the stats were last read. The monitors enforce the quota, so at that rate they need the stats without delay.
+func (p *primary) outrunsQuota() bool {
+	quota := p.pool.Quota.MaxBytes
+	return quota > 0 && p.counts.writeBytes-p.own.statsWritten > quota/8/uint64(p.pool.PGNum)
 }
 
 // readStats rereads the PG's statistics from the store if a refresh is due.
@@ -78,21 +92,36 @@ func (p *primary) readStats() {
 	if p.now.Mono < p.statsDue() {
 		return
 	}
-	p.own.statsRead = p.now.Mono
+	urgent := p.outrunsQuota()
+	p.own.statsRead, p.own.statsWritten = p.now.Mono, p.counts.writeBytes
 	id, of := p.cfg.PG, p.txns-uint64(len(p.submitted))
 	whole := p.peering.isActive() && p.own.missing.len() == 0
+	omaps := p.trackedOmaps()
+	slice := omaps.nextSlice(of)
+	omaps.reading = p.intervalSeq
+	type result struct {
+		stats store.PGStats
+		omaps omapSlice
+	}
 	p.read(func(r store.Reader) any {
 		st, err := r.PG(id)
 		if err != nil {
 			return nil
 		}
-		return st.Stats
+		return &result{st.Stats, slice.measure(r, &st)}
 	}, func(res any) {
-		if st, ok := res.(store.PGStats); ok {
-			p.own.stats, p.own.statsTxns = st, of
-			if whole {
-				p.counted = true
-			}
+		omaps.reading = 0
+		got, ok := res.(*result)
+		if !ok {
+			return
+		}
+		p.own.stats, p.own.statsTxns = got.stats, of
+		p.counted = p.counted || whole
+		if omaps.record(&got.omaps) {
+			p.own.statsRead = never
+		}
+		if urgent {
+			p.emit(Changed{PG: id})
 		}
 	})
 }

@@ -19,13 +19,15 @@ type PoolUse struct {
 	ID          osdmap.PoolID `json:"id"`
 	Name        string        `json:"name"`
 	PGs         uint32        `json:"pgs"`
-	StoredBytes uint64        `json:"stored_bytes"` // size of the objects, each counted once
-	UsedBytes   uint64        `json:"used_bytes"`   // size of all replicas
-	Objects     uint64        `json:"objects"`
+	StoredBytes uint64        `json:"stored_bytes"`    // size of the objects and their omaps, each counted once
+	UsedBytes   uint64        `json:"used_bytes"`      // size of all replicas
+	Objects     uint64        `json:"objects"`         // including the chunks of striped objects
 	Used        Decimal       `json:"used_share"`      // fraction of the pool's capacity that is in use
 	MaxAvail    uint64        `json:"max_avail_bytes"` // how much more can be stored before an OSD fills up
 	QuotaBytes  uint64        `json:"quota_bytes"`     // 0 for no quota
 	QuotaCount  uint64        `json:"quota_objects"`   // 0 for no quota
+
+	OmapBytes uint64 `json:"omap_bytes,omitempty"` // the part of StoredBytes that is omap keys and values
 }
 
 // Pools lists pools.

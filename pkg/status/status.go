@@ -70,8 +70,8 @@ type Going struct {
 // Data summarizes the cluster's stored data and capacity.
 type Data struct {
 	Pools       int    `json:"pools"`
-	Objects     uint64 `json:"objects"`
-	StoredBytes uint64 `json:"stored_bytes"` // size of the objects, each counted once
+	Objects     uint64 `json:"objects"`      // including the chunks of striped objects
+	StoredBytes uint64 `json:"stored_bytes"` // size of the objects and their omaps, each counted once
 	UsedBytes   uint64 `json:"used_bytes"`   // total space used across all disks
 	SizeBytes   uint64 `json:"size_bytes"`   // total capacity of all disks
 	AvailBytes  uint64 `json:"avail_bytes"`

@@ -63,3 +63,7 @@ func CopiesText(n uint64) string {
 	}
 	return fmt.Sprintf("%d copies", n)
 }
+
+// WithChunks follows a count of a pool's objects in text. OSDs count each chunk of a striped object as an object, so
+// the figure can be higher than the number of names in a listing.
+const WithChunks = " including chunks"

@@ -108,6 +108,7 @@ type List struct {
 	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
 	Timeout Millis `cbor:"6,keyasint,omitzero"`
 	Corrupt bool   `cbor:"7,keyasint,omitzero"` // the client understands the Corrupt field of listed objects
+	Omap    bool   `cbor:"8,keyasint,omitzero"` // report the size of each omap
 }
 
 // Cursor is a position in the order of a PG's objects.
@@ -133,4 +134,5 @@ type Listed struct {
 	Version   PGVersion        `cbor:"4,keyasint,omitzero"`
 	Modified  osdmap.UnixMilli `cbor:"5,keyasint,omitzero"`
 	Corrupt   bool             `cbor:"6,keyasint,omitzero"` // its record is corrupt, so only its name is known
+	OmapBytes uint64           `cbor:"7,keyasint,omitzero"` // length of its omap keys and values, if requested
 }

@@ -233,7 +233,19 @@ type PGStat struct {
 	Unconfirmed []osdmap.OSDID `cbor:"28,keyasint,omitempty"`
 	// OSDs on which recovery or backfill is waiting for space.
 	TooFull []osdmap.OSDID `cbor:"29,keyasint,omitempty"`
+
+	Omap      OmapCount `cbor:"30,keyasint,omitzero"` // whether OmapBytes is valid: 1 not yet, 2 yes; 0 from releases up to 0.2
+	OmapBytes uint64    `cbor:"31,keyasint,omitzero"` // length of all omap keys and values, which Bytes does not include
 }
+
+// OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
+type OmapCount uint8
+
+// The stages of counting.
+const (
+	OmapCounting OmapCount = 1
+	OmapCounted  OmapCount = 2
+)
 
 // Equal reports whether two PGStats are equal. It must be fast, because an OSD calls it for every PG every second.
 func (s *PGStat) Equal(o *PGStat) bool {
@@ -244,7 +256,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Scrubbed == o.Scrubbed &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
-		s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed)
+		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed)
 }
 
 // BeaconReply is the reply to a Beacon.

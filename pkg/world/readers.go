@@ -237,6 +237,9 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, nil
 }
 
+// OmapBytes implements store.OmapSizer, which embedding a store.Reader would otherwise hide.
+func (m *meteredReader) OmapBytes(k store.Key) (uint64, error) { return store.OmapBytes(m.Reader, k) }
+
 // take tries to reserve n bytes of memory, and reports whether it succeeded.
 func (m *meteredReader) take(n int) bool {
 	m.r.mu.Lock()

@@ -17,14 +17,14 @@ func dfCommand(a *app.App) *cobra.Command {
 }
 
 func showDF(w *bufio.Writer, d *status.DF) {
-	fmt.Fprintf(w, "disks  %s, %s used (%s %%), %s free   objects %s, %s\n", render.Size(d.SizeBytes), render.Size(d.UsedBytes),
-		d.Used.Percent(), render.Size(d.AvailBytes), render.Count(d.Objects), render.Size(d.StoredBytes))
+	fmt.Fprintf(w, "disks  %s, %s used (%s %%), %s free   objects %s%s, %s\n", render.Size(d.SizeBytes), render.Size(d.UsedBytes),
+		d.Used.Percent(), render.Size(d.AvailBytes), render.Count(d.Objects), status.WithChunks, render.Size(d.StoredBytes))
 	unknownNote(w, d.Known)
 	if len(d.Pools) == 0 {
 		return
 	}
 	w.WriteString("\n")
-	t := render.Columns("ID", "POOL<", "PGS", "OBJECTS", "STORED", "USED", "%USED", "MAX AVAIL", "QUOTA")
+	t := render.Columns("ID", "POOL<", "PGS", "OBJECTS+CHUNKS", "STORED", "USED", "%USED", "MAX AVAIL", "QUOTA")
 	for _, p := range d.Pools {
 		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), fmt.Sprint(p.PGs), render.Count(p.Objects), render.Size(p.StoredBytes),
 			render.Size(p.UsedBytes), p.Used.Percent(), render.Size(p.MaxAvail), quotaText(p.QuotaBytes, p.QuotaCount))
@@ -35,11 +35,11 @@ func showDF(w *bufio.Writer, d *status.DF) {
 func quotaText(bytes, objects uint64) string {
 	switch {
 	case bytes > 0 && objects > 0:
-		return render.Size(bytes) + ", " + render.CountOf(objects, "object", "objects")
+		return render.Size(bytes) + ", " + render.CountOf(objects, "object", "objects") + status.WithChunks
 	case bytes > 0:
 		return render.Size(bytes)
 	case objects > 0:
-		return render.CountOf(objects, "object", "objects")
+		return render.CountOf(objects, "object", "objects") + status.WithChunks
 	}
 	return "-"
 }

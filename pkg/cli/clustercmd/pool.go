@@ -124,8 +124,8 @@ func poolQuotaCommand(a *app.App) *cobra.Command {
 		}
 		return a.RunChange(cmd, "pool quota", quota)
 	})
-	cmd.Flags().StringVar(&bytes, "bytes", "", "maximum total `SIZE` of all objects, such as 10G")
-	cmd.Flags().StringVar(&objects, "objects", "", "maximum `number` of objects")
+	cmd.Flags().StringVar(&bytes, "bytes", "", "maximum total `SIZE` of all objects and their omaps, such as 10G")
+	cmd.Flags().StringVar(&objects, "objects", "", "maximum `number` of objects, counting each 4 MiB chunk of a larger object too")
 	cmd.ValidArgsFunction = a.CompletePools
 	return cmd
 }

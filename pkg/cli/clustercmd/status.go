@@ -38,8 +38,8 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 	if !s.Known {
 		newLeaderNote(w, s.Waiting)
 	}
-	fmt.Fprintf(w, "mon  %s   osd  %s   pools %d   objects %s   %s\n",
-		monsText(&s.Mons), osdsCount(&s.OSDs, verdict.Next.Detail), s.Data.Pools, render.Count(s.Data.Objects), render.Size(s.Data.StoredBytes))
+	fmt.Fprintf(w, "mon  %s   osd  %s   pools %d   objects %s%s   %s\n",
+		monsText(&s.Mons), osdsCount(&s.OSDs, verdict.Next.Detail), s.Data.Pools, render.Count(s.Data.Objects), status.WithChunks, render.Size(s.Data.StoredBytes))
 	if len(s.Flags) > 0 {
 		fmt.Fprintf(w, "flags  %s\n", strings.Join(s.Flags, ","))
 	}

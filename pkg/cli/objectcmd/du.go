@@ -50,7 +50,8 @@ func duCommand(a *app.App) *cobra.Command {
 		})
 	})
 	cmd.Long = `Count objects and bytes by pool and directory, where a directory is a name prefix that ends in a
-slash and includes its subdirectories. Without POOL, print the totals of every pool.
+slash and includes its subdirectories. Without POOL, print the totals of every pool. Sizes include
+the keys and values of omaps.
 
 The command lists every object, which takes a few seconds per million. "zeph df" reports totals
 instantly, but counts each chunk of a large object separately.`
@@ -93,12 +94,12 @@ func (o *objects) count(ctx context.Context, c *client.Client, t target, depth i
 	defer bar.end()
 	f := folders{base: strings.LastIndex(t.name, "/") + 1, depth: depth, most: maxFolders, used: map[string]*folderUse{}}
 	total := folderUse{Pool: t.pool, Prefix: t.name}
-	for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
+	for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name, OmapBytes: true}) {
 		if err != nil {
 			return err
 		}
-		total.add(info.Size)
-		f.add(info.Name, info.Size)
+		total.add(info.Size + info.OmapBytes)
+		f.add(info.Name, info.Size+info.OmapBytes)
 		bar.add(1)
 	}
 	bar.end()

@@ -180,6 +180,11 @@ POOL_FULL:
   run: [zeph pool quota sim --objects 3]
   says: pool sim has reached its quota
 
+POOL_NEAR_FULL:
+  about: An operator asks for a warning at 1 % of the quota.
+  run: [zeph config set global mon_pool_quota_warn_threshold 1, zeph pool quota sim --objects 300]
+  says: pool sim is close to its quota
+
 POOL_NO_REDUNDANCY:
   about: Someone creates a pool of size 1.
   run: [zeph pool create scratch --size 1 --pg-num 1]

@@ -48,7 +48,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
 		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
 		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v, blocking), checkPoolFull(v),
-		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs),
+		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs), checkPoolNearFull(v),
 		checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamaged(v, pgs), checkDamagedCopies(v, pgs),
 		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v), checkResizes(v), checkTooFewPGs(v),

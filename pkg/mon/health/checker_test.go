@@ -167,6 +167,15 @@ var checkCases = []struct {
 		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxBytes, p.Flags = 16*softtest.MiB, osdmap.PoolFullQuota })
 	},
 		[]string{"WARN POOL_FULL 1: pool data has reached its quota"}, []string{"its quota is 16 MiB", "zeph pool quota data --bytes 32MiB"}},
+	{"omaps that an old quota does not count", func(c *cluster) {
+		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxBytes = 30 * softtest.MiB })
+		c.PGs[0].OmapBytes = 50 * softtest.MiB
+	}, []string{"WARN POOL_NEAR_FULL 1: pool data would be full or nearly full if its quota counted omaps"},
+		[]string{"50 MiB of omaps do not count yet", "zeph pool quota data --bytes 120MiB"}},
+	{name: "omaps well below an old quota", setup: func(c *cluster) {
+		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxBytes = 30 * softtest.MiB })
+		c.PGs[0].OmapBytes = 6 * softtest.MiB
+	}},
 	{"slow disk", commits(25, 25, 100, 25),
 		[]string{"WARN OSD_SLOW_COMMIT 1: osd.2 has a slow disk"}, []string{"takes 100 ms per commit; the median of the other OSDs is 25 ms"}},
 	{name: "all disks slow", setup: commits(26, 26, 100, 26)},

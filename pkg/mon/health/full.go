@@ -121,53 +121,10 @@ func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c status.Check) 
 
 func checkRecoveryFull(v *soft.View, pgs []pgWithState) *status.Check {
 	return tooFullCheck(v, pgs, "recovery", status.Check{Code: "PG_RECOVERY_FULL", Severity: status.Err,
-		Why: "copies stay missing, and clients may be blocked on those objects, until there is space; recovery then resumes by itself"})
+		Why: "copies stay missing, and listings or access to those objects may block; recovery resumes by itself once there is space"})
 }
 
 func checkPGBackfillFull(v *soft.View, pgs []pgWithState) *status.Check {
 	return tooFullCheck(v, pgs, "backfill", status.Check{Code: "PG_BACKFILL_FULL", Severity: status.Warn,
 		Why: "the remaining space is kept for clients; backfill resumes by itself once there is more"})
-}
-
-func checkPoolFull(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are rejected"}
-	var first osdmap.Pool
-	var d details
-	for p := range v.Map.Pools() {
-		if p.Flags&(osdmap.PoolFullQuota|osdmap.PoolFull) == 0 {
-			continue
-		}
-		if d.all == 0 {
-			first = p
-		}
-		u := v.PoolUse(&p)
-		d.add("pool %s holds %s in %s; its quota is %s", p.Name, units.SizeText(u.Bytes), units.CountText(int(u.Objects), "object"), quotaText(&p.Quota))
-	}
-	if d.all == 0 {
-		return nil
-	}
-	c.Summary, c.Detail = fmt.Sprintf("pool %s has reached its quota", first.Name), d.list()
-	if d.all > 1 {
-		c.Summary = fmt.Sprintf("%d pools have reached their quotas", d.all)
-	}
-	raise := "zeph pool quota " + shellWord(first.Name)
-	if first.Quota.MaxBytes > 0 {
-		raise += " --bytes " + strings.ReplaceAll(units.SizeText(2*min(first.Quota.MaxBytes, 1<<61)), " ", "")
-	}
-	if first.Quota.MaxObjects > 0 {
-		raise += fmt.Sprintf(" --objects %d", 2*min(first.Quota.MaxObjects, 1<<61))
-	}
-	c.Next = []string{"zeph df", "delete objects; deletes still work", "or raise the quota, for example by doubling it: " + raise}
-	return c
-}
-
-// quotaText describes a pool's quota limits.
-func quotaText(q *osdmap.Quota) string {
-	switch {
-	case q.MaxBytes > 0 && q.MaxObjects > 0:
-		return fmt.Sprintf("%s and %s", units.SizeText(q.MaxBytes), units.CountText(int(q.MaxObjects), "object"))
-	case q.MaxBytes > 0:
-		return units.SizeText(q.MaxBytes)
-	}
-	return units.CountText(int(q.MaxObjects), "object")
 }

@@ -35,7 +35,8 @@ func DF(v *soft.View) *status.DF {
 	for pool := range v.Map.Pools() {
 		u := v.PoolUse(&pool)
 		p := status.PoolUse{
-			ID: pool.ID, Name: pool.Name, PGs: pool.PGNum, StoredBytes: u.Bytes, UsedBytes: u.Bytes * uint64(pool.Size), Objects: u.Objects,
+			ID: pool.ID, Name: pool.Name, PGs: pool.PGNum, StoredBytes: u.Stored(), UsedBytes: u.Stored() * uint64(pool.Size),
+			Objects: u.Objects, OmapBytes: u.OmapBytes,
 			MaxAvail: maxAvail(v, &pool), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
 		}
 		p.Used = status.Share(p.StoredBytes, p.StoredBytes+p.MaxAvail)

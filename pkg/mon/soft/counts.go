@@ -85,7 +85,7 @@ func (v *View) Data() status.Data {
 		u := v.PoolUse(&pool)
 		d.Pools++
 		d.Objects += u.Objects
-		d.StoredBytes += u.Bytes
+		d.StoredBytes += u.Stored()
 	}
 	for _, s := range v.OSDs {
 		if s.Up {

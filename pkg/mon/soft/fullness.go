@@ -5,6 +5,7 @@ import (
 
 	"zeph/internal/headroom"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
 )
 
 // Fullness is how full an OSD is.
@@ -74,19 +75,27 @@ type Use struct {
 	Objects, Bytes                        uint64
 	Degraded, Misplaced, Unfound, Damaged uint64
 	Known                                 bool // all PGs of the pool have been reported
+
+	OmapBytes uint64 // length of the omaps' keys and values, which Bytes does not include
+	OmapKnown bool   // the omaps of all PGs have been counted
 }
+
+// Stored returns the size of the pool's data and omaps.
+func (u *Use) Stored() uint64 { return u.Bytes + u.OmapBytes }
 
 // PoolUse sums the statistics reported by a pool's primaries.
 func (v *View) PoolUse(pool *osdmap.Pool) Use {
-	u := Use{Known: true}
+	u := Use{Known: true, OmapKnown: true}
 	for seed := range pool.PGNum {
 		p := v.PGs[osdmap.PGID{Pool: pool.ID, Seed: seed}]
 		if p == nil {
-			u.Known = false
+			u.Known, u.OmapKnown = false, false
 			continue
 		}
 		u.Objects += p.Objects
 		u.Bytes += p.Bytes
+		u.OmapBytes += p.OmapBytes
+		u.OmapKnown = u.OmapKnown && p.Omap == wire.OmapCounted
 		u.Degraded += p.Degraded
 		u.Misplaced += p.Misplaced
 		u.Unfound += p.Unfound

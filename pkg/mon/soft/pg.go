@@ -51,6 +51,9 @@ func (p *PG) keepCounts(old *wire.PGStat) {
 	if p.Uncounted || !serves {
 		p.Objects, p.Bytes = old.Objects, old.Bytes
 	}
+	if p.Omap == wire.OmapCounting && old.Omap == wire.OmapCounted {
+		p.Omap, p.OmapBytes = old.Omap, old.OmapBytes
+	}
 	if !serves {
 		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause
 	}

@@ -237,7 +237,7 @@ func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 			part := *whole
 			part.PG.Seed, part.splitAt = seed, earliest
 			for _, n := range []*uint64{
-				&part.Objects, &part.Bytes, &part.Degraded, &part.Misplaced,
+				&part.Objects, &part.Bytes, &part.OmapBytes, &part.Degraded, &part.Misplaced,
 				&part.Unfound, &part.Damaged, &part.ToRecover,
 			} {
 				*n = (*n + uint64(i)) / uint64(len(children)+1) // the parts add up to the whole

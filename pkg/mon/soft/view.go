@@ -25,6 +25,7 @@ type View struct {
 	Settings      Settings
 	Autoscale     map[osdmap.PoolID]string // pg_autoscale_mode of each pool, omitting pools where it is off
 	NoOut         []string                 // names of the OSDs and buckets that have their own noout flag
+	OmapQuotas    map[osdmap.PoolID]uint64 // the byte quota of each pool for which omaps count; see QuotaCountsOmap
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64
@@ -60,6 +61,7 @@ type Settings struct {
 	MaxMisplaced    osdmap.Ratio  // target_max_misplaced_ratio
 	ResizePatience  time.Duration // mon_warn_on_resize_wait
 	TargetPGsPerOSD uint32        // mon_target_pg_per_osd
+	QuotaWarning    uint64        // mon_pool_quota_warn_threshold, in percent
 	DefaultPGNum    uint32        // osd_pool_default_pg_num
 }
 

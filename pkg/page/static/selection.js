@@ -121,7 +121,7 @@ function ofPG(page, name) {
     pg.upmapped && h('p', {}, `An upmap places it on ${list(pg.upmapped.map(osdName))}, which CRUSH did not choose.`),
     ...reasons(page, pg).map(text => h('p', {}, sentence(text))),
     pg.blocked_by.length > 0 && h('p', {}, `It is waiting for ${list(pg.blocked_by.map(osdName))}.`),
-    h('p', {}, `${count(pg.objects, 'object')}, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`),
+    h('p', {}, `${count(pg.objects, 'object')} including chunks, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`),
     ...checks.slice(0, 1).flatMap(check => explained(page, check, { PG: name })),
     faultButtons(page, [
       { label: 'Kill its primary', step: { do: 'kill', on: `primary of pg ${name}` } },

@@ -145,6 +145,7 @@ func (b *batch) remove(o *object) error {
 	for _, a := range o.record.attrs {
 		b.s.releaser.deleted += len(a.Name) + len(a.Value)
 	}
+	b.changeOmap(o, omapChange{cleared: true})
 	o.there, o.broken, o.lost, o.dirty = false, false, false, true
 	o.record, o.groups, o.longest = record{}, nil, 0
 	return nil
@@ -186,17 +187,21 @@ func (b *batch) flushGroup(o *object, n uint32) {
 	b.put(row{bucketBlocks[0], key, sealed(bucketBlocks, key, b.scratch)})
 }
 
-// setOmap sets rows under an object's key prefix and returns how many of them are new.
-func (b *batch) setOmap(owner []byte, rows []store.Row) (added uint64, err error) {
+// setOmap sets entries in an object's omap and returns how many of them are new.
+func (b *batch) setOmap(o *object, rows []store.Row) (added uint64, err error) {
 	for _, r := range rows {
-		key := rowKey(owner, r.Key)
+		key := rowKey(o.row, r.Key)
 		before, err := b.view.get(bucketOmap, key)
 		if err != nil {
 			return added, err
 		}
+		grown := int64(len(r.Key) + len(r.Value))
 		if before == nil {
 			added++
+		} else {
+			grown -= o.entryBytes(1, len(key)+len(before))
 		}
+		b.changeOmap(o, omapChange{bytes: grown})
 		b.put(row{bucketOmap[0], key, sealed(bucketOmap, key, r.Value)})
 	}
 	return added, nil

@@ -33,18 +33,19 @@ func (b *batch) deleteRange(bucket, from, to []byte) error {
 	return nil
 }
 
-// deleteCounted is deleteRange for callers that need the number of deleted rows, at the cost of reading them.
-func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, err error) {
+// deleteCounted is deleteRange for callers that need the number and size of the deleted rows, at the cost of reading them.
+func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, size int, err error) {
 	c := b.view.cursor(bucket).until(to)
-	for k, _ := c.seek(from); k != nil; k, _ = c.next() {
+	for k, value := c.seek(from); k != nil; k, value = c.next() {
+		size += len(k) + len(value)
 		if n++; n%1024 == 0 {
 			b.s.progress()
 		}
 	}
 	if err := c.err(); err != nil || n == 0 {
-		return 0, err
+		return 0, 0, err
 	}
-	return n, b.deleteRange(bucket, from, to)
+	return n, size, b.deleteRange(bucket, from, to)
 }
 
 // firstKeys returns the cursor's keys starting at from, until the total size of their rows reaches limit.

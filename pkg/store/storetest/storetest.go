@@ -81,6 +81,7 @@ var cases = []testCase{
 	{"attributes", Options{}, testAttrs},
 	{"omap", Options{}, testOmap},
 	{"omap pages", Options{}, testOmapPages},
+	{"omap size", Options{}, testOmapBytes},
 	{"remove", Options{}, testRemove},
 	{"what makes an object", Options{}, testMakes},
 	{"what is not there", Options{}, testNotFound},

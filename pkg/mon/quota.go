@@ -1,0 +1,33 @@
+package mon
+
+import (
+	"strconv"
+	"strings"
+
+	"zeph/pkg/osdmap"
+)
+
+// omapQuotaKey is a setting of the pseudo-daemon "pool.ID" that records the byte quota for which omaps count. It holds
+// the number rather than a flag, because a monitor of an older release may set another quota without updating it.
+const omapQuotaKey = "quota_with_omap"
+
+// omapQuotas returns the value of omapQuotaKey for each pool that has one.
+func (s *State) omapQuotas() map[osdmap.PoolID]uint64 {
+	quotas := make(map[osdmap.PoolID]uint64)
+	for _, e := range s.config {
+		if text, ok := strings.CutPrefix(e.Who, poolTarget); ok && e.Name == omapQuotaKey {
+			id, _ := strconv.Atoi(text)
+			quotas[osdmap.PoolID(id)], _ = strconv.ParseUint(e.Value, 10, 64)
+		}
+	}
+	return quotas
+}
+
+// countOmap makes omaps count against a pool's current byte quota, if it has one.
+func (d *draft) countOmap(p *osdmap.Pool) {
+	value := ""
+	if p.Quota.MaxBytes > 0 {
+		value = strconv.FormatUint(p.Quota.MaxBytes, 10)
+	}
+	d.store(targetOf(p.ID), omapQuotaKey, value)
+}

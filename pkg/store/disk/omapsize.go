@@ -1,0 +1,95 @@
+package disk
+
+import "zeph/pkg/store"
+
+// The size of an omap is not stored, so that release 0.2 can still read and write the same records. Instead, a large
+// omap is measured once after the store opens, and batches then keep the result up to date.
+
+// smallOmap is the number of entries up to which an omap is measured again on every request.
+const smallOmap = 64
+
+// omapSize is the size of an omap in the state that readers see.
+type omapSize struct {
+	bytes    int64 // until measured is set, only the change since the measurement started
+	measured bool
+}
+
+// omapChange is the effect of unpublished transactions on the size of an omap.
+type omapChange struct {
+	bytes   int64
+	cleared bool // the omap was removed as a whole, so bytes is meaningless
+}
+
+// OmapBytes returns the total length of the keys and values in an object's omap.
+func (s *Store) OmapBytes(k store.Key) (uint64, error) {
+	s.mu.Lock()
+	size := s.omapSizes[k]
+	if size != nil && size.measured && s.dead == nil {
+		defer s.mu.Unlock()
+		return uint64(max(0, size.bytes)), nil
+	}
+	v, err := s.acquireLocked()
+	first := size == nil && err == nil
+	if first { // registered together with the view, so that it collects exactly the changes that the view is missing
+		size = new(omapSize)
+		if s.omapSizes == nil {
+			s.omapSizes = make(map[store.Key]*omapSize)
+		}
+		s.omapSizes[k] = size
+	}
+	s.mu.Unlock()
+	if err != nil {
+		return 0, err
+	}
+	defer s.release(v)
+
+	rows, bytes, err := (&reader{view: v}).measureOmap(k)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if first && s.omapSizes[k] == size {
+		if size.bytes, size.measured = size.bytes+bytes, true; err != nil || rows <= smallOmap {
+			delete(s.omapSizes, k)
+		}
+	}
+	return uint64(bytes), err
+}
+
+// measureOmap counts the entries of an object's omap and their bytes, without verifying them.
+func (r *reader) measureOmap(k store.Key) (rows uint64, bytes int64, err error) {
+	o, err := r.find(k)
+	if err != nil {
+		return 0, 0, err
+	}
+	c := r.cursor(bucketOmap).until(after(o.row))
+	for key, value := c.seek(o.row); key != nil; key, value = c.next() {
+		rows, bytes = rows+1, bytes+o.entryBytes(1, len(key)+len(value))
+	}
+	return rows, bytes, c.err()
+}
+
+// entryBytes returns the length of the keys and values of n omap entries, given the length of their stored rows.
+func (o *object) entryBytes(n uint64, stored int) int64 {
+	return max(0, int64(stored)-int64(n)*int64(len(o.row)+sealBytes))
+}
+
+// changeOmap records a change to the size of an object's omap.
+func (b *batch) changeOmap(o *object, c omapChange) {
+	if b.s.omapChanges == nil {
+		b.s.omapChanges = make(map[store.Key]omapChange)
+	}
+	earlier := b.s.omapChanges[o.key]
+	b.s.omapChanges[o.key] = omapChange{earlier.bytes + c.bytes, earlier.cleared || c.cleared}
+}
+
+// showOmapChanges applies the recorded changes to the known sizes when their batch becomes visible. mu must be held.
+func (s *Store) showOmapChanges() {
+	for k, c := range s.omapChanges {
+		if c.cleared {
+			delete(s.omapSizes, k)
+		} else if size := s.omapSizes[k]; size != nil {
+			size.bytes += c.bytes
+		}
+	}
+	s.omapChanges = nil
+}
