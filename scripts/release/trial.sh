@@ -50,6 +50,28 @@ zeph put demo/a /etc/os-release
 systemctl restart zeph-osd@1 zeph-mon@a
 zeph get demo/a - | cmp - /etc/os-release
 until zeph health --check; do sleep 1; done
+
+# The disk operations of docs/operate/routine.md. Like a new file system, each disk belongs to root.
+disk() { mkdir -p "$1" && mount -t tmpfs -o mode=755,size=1G disk "$1" && mkdir -m 700 "$1/lost+found"; }
+healthy() { until zeph health --check && zeph status | grep "osd  $1 up, $1 in"; do sleep 1; done; }
+disk /var/lib/zeph/osd.3
+systemctl enable --now zeph-osd@3
+disk /srv/disk1
+disk /srv/disk2
+zeph-osd add /srv/disk1 /srv/disk2
+healthy 6
+systemctl stop zeph-osd@4
+zeph osd replace 4 --yes
+umount /srv/disk1
+disk /srv/disk1
+systemctl start zeph-osd@4
+healthy 6
+disk /var/lib/zeph/osd.0 # over a running OSD, which exits and then waits to be replaced
+until journalctl -u zeph-osd@0 | grep 'zeph osd replace 0'; do sleep 1; done
+zeph osd replace 0 --yes
+healthy 6
+zeph get demo/a - | cmp - /etc/os-release
+
 apt-get purge -y zeph
 test -e /var/lib/zeph/osd.0 -a ! -e /usr/bin/zeph
 touch /root/passed
@@ -69,7 +91,7 @@ mkdir -p "$host/etc/systemd/system/default.target.wants"
 ln -s ../trial.service "$host/etc/systemd/system/default.target.wants/trial.service"
 
 status=0
-timeout 180 unshare --net sh -c 'ip link set lo up && exec systemd-nspawn --quiet --register=no --keep-unit --boot -D "$0"' "$host" \
+timeout 300 unshare --net sh -c 'ip link set lo up && exec systemd-nspawn --quiet --register=no --keep-unit --boot -D "$0"' "$host" \
 	</dev/null >dist/trial/console 2>&1 || status=$?
 cat "$host/root/log" || cat dist/trial/console
 if [ ! -e "$host/root/passed" ]; then
