@@ -27,6 +27,7 @@ var afterBlock = map[string][]string{
 		await clean`},
 	"Put a host into maintenance": {`
 		says 'host h4 is in maintenance' zeph health
+		says 'Down for maintenance: h4' zeph status
 		says 'osd.3 stays in' zeph status
 		says 'still down: osd.3, osd.4' zeph host maintenance exit h4
 		says 'would stop serving' zeph host maintenance enter h1`, `
@@ -46,6 +47,12 @@ var afterBlock = map[string][]string{
 		zeph lab osd replace h1 --yes
 		await clean`},
 	"Drain and remove a host": {`
+		zeph lab osd add 5 --location host=h5
+		says 'still part of the cluster' zeph lab osd rm h5 --yes
+		zeph lab osd kill h5
+		zeph host rm h5 --yes
+		zeph lab osd rm h5 --yes
+		test ! -e lab/osd.5
 		says 'osd  3 up, 3 in' zeph status
 		says 'expected an id' zeph osd out h4
 		says 'finds only 2 of the 3 OSDs' zeph host drain h1

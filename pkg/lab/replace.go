@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Replace gives a stopped OSD an empty disk. The monitors accept the OSD only after the old disk has been given up
@@ -30,5 +31,25 @@ func (l *Lab) Replace(ctx context.Context, name string) error {
 			}
 		}
 		return l.mkfs(ctx, s, d)
+	})
+}
+
+// RemoveOSD deletes a stopped OSD and its data directory from the lab. It does not change the cluster's map.
+func (l *Lab) RemoveOSD(ctx context.Context, name string) error {
+	return l.update(ctx, func(s *state) error {
+		d, err := s.find(name)
+		switch {
+		case err != nil:
+			return err
+		case d.Kind != OSD || !d.hasExited():
+			return fmt.Errorf("%s is %s: only a stopped OSD can be removed", name, d.currentState())
+		case slices.ContainsFunc(s.Cuts, func(c Cut) bool { return c.Daemon == name || slices.Contains(c.From, name) }):
+			return fmt.Errorf("%s is part of a network partition: undo it first with zeph lab mend", name)
+		}
+		if err := os.RemoveAll(d.Folder); err != nil {
+			return err
+		}
+		s.Daemons = slices.DeleteFunc(s.Daemons, func(other *Daemon) bool { return other == d })
+		return nil
 	})
 }

@@ -118,6 +118,9 @@ func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 		return err // the cluster opted into a feature while the request was queued
 	}
 	id, ask := b.ask.OSD, b.ask
+	if err := d.checkRetired(id, ask.Store); err != nil {
+		return err
+	}
 	switch {
 	case id < 0 || int(id) >= osdmap.MaxOSDs:
 		return wire.Denied.Errorf("osd id %d: must be 0 to %d", int32(id), osdmap.MaxOSDs-1)

@@ -23,6 +23,7 @@ var osdCommands = map[string]command{
 	"osd destroy":          {args: "id ids yes force", change: osdDestroy},
 	"osd purge":            {args: "id ids yes force", change: osdPurge},
 	"osd replace":          {args: "id ids yes force", change: osdReplace},
+	"osd retire":           {args: "id ids yes", change: osdRetire},
 	"osd set-group":        {args: "flags who", change: osdSetGroup},
 	"osd unset-group":      {args: "flags who", change: osdUnsetGroup},
 	"osd new":              {args: "id store", change: osdNew},

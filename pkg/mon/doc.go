@@ -54,7 +54,7 @@
 //	boot.go, goodbye.go, upthru.go, pgtemp.go   requests from OSDs
 //	joins.go                                    batches the boots of OSDs that join together
 //	osdid.go                                    free OSD ids, and errors for an id that is taken
-//	replace.go, noout.go                        replaces disks; noout for single OSDs and buckets
+//	replace.go, retire.go, noout.go             replaces and retires disks; noout for single OSDs and buckets
 //	beacon.go, trim.go                          handles beacons; trims maps that no PG needs
 //	failure.go, beacontimeout.go, autoout.go    marks OSDs down and out
 //	downtime.go                                 how long OSDs have been down, across leader changes

@@ -28,6 +28,7 @@ func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 		if s.id < 0 {
 			s.id = int32(had.OSD)
 		}
+		s.endReservation() // in case create was interrupted just before it did so
 		return nil
 	case !errors.Is(err, disk.ErrNoStore):
 		return err
@@ -62,10 +63,13 @@ func (s *settings) create(ctx context.Context, stderr io.Writer) (disk.Identity,
 	}
 	id, err := s.mkfs()
 	if err == nil {
-		_ = os.Remove(filepath.Join(s.Data, reservationName)) // ignored once there is a store
+		s.endReservation()
 	}
 	return id, err
 }
+
+// endReservation removes the reservation file, which is ignored once there is a store.
+func (s *settings) endReservation() { _ = os.Remove(filepath.Join(s.Data, reservationName)) }
 
 // reserveStore returns the UUID that the store will get, generating and saving one on the first attempt.
 func (s *settings) reserveStore() (osdmap.UUID, error) {

@@ -65,6 +65,9 @@ type Going struct {
 
 	// Silent is set if the OSD may have stopped responding without exiting, as when it is paused or its host is down.
 	Silent bool `json:"silent,omitempty"`
+
+	// Maintenance names the OSD or bucket whose own noout flag keeps this OSD in; empty if there is none.
+	Maintenance string `json:"maintenance,omitempty"`
 }
 
 // Data summarizes the cluster's stored data and capacity.

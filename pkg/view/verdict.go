@@ -89,6 +89,8 @@ func headline(s *status.Status) Verdict {
 		return v
 	}
 	switch {
+	case maintained(down) != nil:
+		return Verdict{Level: Warn, Headline: "Down for maintenance: " + strings.Join(maintained(down), ", ")}
 	case len(s.OSDs.HostsDown) > 0 && len(down) > 0:
 		return Verdict{Level: Warn, Headline: subject("Host", "Hosts", s.OSDs.HostsDown) + " down", Detail: sinceText(down, false)}
 	case len(down) > 0:
@@ -280,6 +282,8 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		return a
 	}
 	switch {
+	case maintained(down) != nil && waitingPGs(&s.PGs) == 0:
+		return afterMaintenance(down)
 	case len(down) > 0 && s.OSDs.NoPlace && !isMuted(s, "OSD_DOWN"):
 		return startOSDs(down, daemons, "CRUSH finds no other OSDs for their copies")
 	case soonest >= 0:

@@ -85,6 +85,7 @@ interface Going {
   waits?: string
   goodbye?: boolean
   silent?: boolean
+  maintenance?: string
 }
 
 interface Health {

@@ -257,8 +257,7 @@ func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	return text
 }
 
-// remove purges the drained OSDs and removes their buckets. The OSDs must have stopped, because a running OSD would add
-// itself to the cluster again.
+// remove purges the drained OSDs and removes their buckets. The OSDs must have stopped.
 func (d *drain) remove(ctx context.Context) error {
 	for end := time.Now().Add(stopGrace); ; pause(ctx, drainPoll) {
 		if err := d.refreshMap(ctx); err != nil {
@@ -279,7 +278,12 @@ func (d *drain) remove(ctx context.Context) error {
 		if err := d.wait(ctx); err != nil { // for OSDs that are down, the monitors also require all PGs to be clean
 			return err
 		}
-		if _, _, err := d.a.Change(ctx, d.c, "osd purge", idsArgument(d.osds).With("yes", "true")); err != nil {
+		args := idsArgument(d.osds).With("yes", "true")
+		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
+		if isUnknownCommand(err) { // older monitors cannot keep the stores from joining again
+			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -298,7 +298,7 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 	})
 	add.Flags().StringVar(&at, "location", "", "CRUSH `LOCATION` of the OSD, such as 'host=h1 rack=r1' (default the host with the fewest OSDs)")
 	osd := f.osdNames
-	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add, labReplaceCommand(a, f),
+	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add, labReplaceCommand(a, f), labRemoveCommand(a, f),
 		labDaemonCommand(a, f, "kill OSD", "Kill an OSD with SIGKILL, simulating a crash", "was killed", osd, (*lab.Lab).Kill),
 		labDaemonCommand(a, f, "stop OSD", "Stop an OSD gracefully with SIGTERM", "has stopped", osd, (*lab.Lab).Stop),
 		labDaemonCommand(a, f, "start OSD", "Start a stopped OSD with its existing data", "is up", osd, (*lab.Lab).Start),

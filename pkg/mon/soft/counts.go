@@ -58,6 +58,8 @@ func (v *View) OSDCounts() status.OSDCounts {
 		}
 		if !g.In {
 			g.Held = ""
+		} else {
+			g.Maintenance = NoOutOf(v.Map, v.NoOut, id)
 		}
 		r.Down = append(r.Down, g)
 	}

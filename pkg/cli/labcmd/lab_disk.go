@@ -16,6 +16,7 @@ import (
 	"zeph/pkg/cli/clustercmd"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
+	"zeph/pkg/osdmap"
 )
 
 func labReplaceCommand(a *app.App, f *labFlags) *cobra.Command {
@@ -96,4 +97,34 @@ func awaitDown(cmd *cobra.Command, a *app.App, names []string) error {
 			}
 		}
 	})
+}
+
+func labRemoveCommand(a *app.App, f *labFlags) *cobra.Command {
+	var yes bool
+	remove := func(l *lab.Lab, ctx context.Context, name string) error {
+		limited, cancel := a.WithTimeout(ctx)
+		defer cancel()
+		c, err := f.appOf(l).Dial(limited)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		m, err := c.Map(limited)
+		if err != nil {
+			return err
+		}
+		if id, _ := m.Crush().Select(name); m.Exists(osdmap.OSDID(id)) {
+			return cmdline.WithAdvice(fmt.Errorf("%s is still part of the cluster", name), "remove it first: zeph host rm %s --yes", name)
+		}
+		return l.RemoveOSD(ctx, name)
+	}
+	cmd := labDaemonCommand(a, f, "rm OSD", "Delete OSDs that have been removed from the cluster, so that the lab no longer starts them", "is deleted", f.osdNames, remove)
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := cmdline.RequireYes(cmd, yes, "this would erase the data of %s", strings.Join(args, ", ")); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+	return cmdline.AddYes(cmd, &yes)
 }

@@ -1,0 +1,32 @@
+package mon
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// retiredTarget is the pseudo-daemon whose settings are named after the stores that must not boot again.
+const retiredTarget = "retired"
+
+// osdRetire is like osdPurge, but also bars the OSDs' stores from booting. A store that has only been purged adds
+// itself to the cluster again, so a removed host would attract data after its next reboot.
+func osdRetire(v *view, d *draft, a args) (outcome, error) {
+	ids, _ := a.osds(d.m) // osdPurge reports the error
+	for _, id := range ids {
+		if o, _ := d.m.OSD(id); !o.Store.IsZero() {
+			d.config = append(slices.Clip(d.config), configEdit{Who: retiredTarget, Name: o.Store.String(), Value: id.String()})
+		}
+	}
+	return osdPurge(v, d, a)
+}
+
+// checkRetired returns an error if a store has been retired.
+func (d *draft) checkRetired(id osdmap.OSDID, store osdmap.UUID) *wire.Error {
+	isEntry := func(e configEdit) bool { return e.Who == retiredTarget && e.Name == store.String() }
+	if d.st.setFor(store.String(), retiredTarget) == "" && !slices.ContainsFunc(d.config, isEntry) {
+		return nil
+	}
+	return wire.WrongStore.Errorf("%v was removed from the cluster with zeph host rm; disable its daemon, or erase its data directory to add it as a new OSD", id)
+}
