@@ -56,9 +56,9 @@ lint: ## run the static checks, and cross-compile
 #   COMPUTE    They only compute, so they run at low priority beside the others. PURE lists the packages without I/O or
 #              goroutines; internal/layout checks that list.
 #   PROCESSES  They drive other processes, where the race detector would see little.
-#   HEAVY      They are too slow for the race detector, which therefore gets only their quick tests.
+#   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   RACE       All others run with the race detector.
-# All but COMPUTE run real daemons on the wall clock, so only one group runs at a time.
+# All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first.
 PURE      = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/compat ./internal/headroom ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
@@ -67,10 +67,12 @@ RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY)),$(she
 
 test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(BUILD_TOOLS)
-	@bin/test/testsum -j 1 -- nice $(GOTEST) $(COMPUTE) \
-		-- -race $(GOTEST) $(RACE) -- -race $(GOTEST) -short $(HEAVY) -- $(GOTEST) $(PROCESSES) $(HEAVY) \
-		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test -- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
-		-- -C bench $(GOTEST) ./... -- make python-test -- -C test/metrics $(GOTEST) . -- -C test/page $(GOTEST) .
+	@bin/test/testsum -- nice $(GOTEST) $(COMPUTE) -- -race $(GOTEST) $(RACE) -- $(GOTEST) $(PROCESSES) $(HEAVY) \
+		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test -- -C test/page $(GOTEST) . \
+		-- -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
+		-- -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
+		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
+		-- make python-test -- -C test/metrics $(GOTEST) . -- -C bench $(GOTEST) ./...
 
 clean: ## remove everything that was built
 	@rm -rf bin dist

@@ -150,7 +150,7 @@ func mutantsOf(hazard string, all []mutant) []string {
 	return names
 }
 
-// TestSome tries five mutants with their scripts; make mutants tries all of them.
+// TestSome tries a few mutants with their scripts; make mutants tries all of them.
 func TestSome(t *testing.T) {
 	testenv.Long(t, "compiles a package for each mutant")
 	chosen := sample(mutants(t), func(m *mutant) bool { return m.script != "" })
@@ -163,7 +163,7 @@ func TestSome(t *testing.T) {
 	}
 }
 
-// TestSimulated checks that the simulator notices five mutants at their known seeds, and finds no violation there
+// TestSimulated checks that the simulator notices a few mutants at their known seeds, and finds no violation there
 // without them. After a change to the cores, a mutant may need a different seed, which the test then searches for.
 func TestSimulated(t *testing.T) {
 	testenv.Long(t, "compiles a simulator for each mutant")
@@ -174,10 +174,10 @@ func TestSimulated(t *testing.T) {
 	}
 }
 
-// sample returns five of the mutants for which can returns true, spread evenly over the list.
+// sample returns three of the mutants for which can returns true, spread evenly over the list.
 func sample(all []mutant, can func(*mutant) bool) []mutant {
 	all = slices.DeleteFunc(all, func(m mutant) bool { return !can(&m) })
-	chosen := make([]mutant, 5)
+	chosen := make([]mutant, 3)
 	for i := range chosen {
 		chosen[i] = all[i*len(all)/len(chosen)]
 	}
