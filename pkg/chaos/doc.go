@@ -19,5 +19,5 @@
 //	run.go       Run: the phases of a run, from creating the cluster to the report
 //	scrub.go     the last phase, which compares all replicas
 //	clean.go     Clean: removes the clusters of runs whose process was killed
-//	re-exports from the subpackages
+//	names.go     re-exports from the subpackages
 package chaos

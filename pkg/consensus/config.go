@@ -55,8 +55,8 @@ func (c *Config) setDefaults() {
 	c.Keep = cmp.Or(c.Keep, 2048)
 	c.SnapshotEvery = cmp.Or(c.SnapshotEvery, 10*time.Second)
 
-	// Uncommitted entries must not extend beyond the entries that other members retain, because raft cannot repair such
-	// a log.
+	// Keep the number of uncommitted entries well below the number that members retain after a snapshot, because raft
+	// cannot repair a log whose uncommitted tail is longer than that.
 	most := max(1, int(c.Keep/4))
 	c.Pending = min(cmp.Or(c.Pending, most), most)
 

@@ -20,8 +20,8 @@ func (n *Node) exclude(answer error) {
 	}
 }
 
-// excludes reports whether the replicated state permanently bans a member. A banned member may be leading other banned
-// members in a higher term, and following it would lose everything committed since the recovery.
+// excludes reports whether the replicated state permanently bans a member. Banned members may have elected their own
+// leader in a higher term, and following that leader would lose everything committed since the recovery.
 func (f *fsm) excludes(member string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

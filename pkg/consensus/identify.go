@@ -17,8 +17,8 @@ type identifyRequest struct {
 
 func (w *identifyRequest) GetRPCHeader() raft.RPCHeader { return w.RPCHeader }
 
-// identifyTimeout is how long a new member may take to identify itself. The client that requested the change waits this
-// long for a monitor's reply before trying another monitor.
+// identifyTimeout is how long a new member may take to identify itself. It is short because the client that requested
+// the change waits only this long before trying another monitor.
 const identifyTimeout = 2 * time.Second
 
 // wrongMemberError reports a reply from a member other than the intended one.

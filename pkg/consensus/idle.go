@@ -113,7 +113,7 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	switch {
 	case held == nil:
 	case held.Term != args.Term || !t.leads(args.Term) || !t.member(id):
-		t.doubt(id) // raft only stops these heartbeats once the held append is released
+		t.doubt(id) // release the held append, since raft keeps sending heartbeats until then
 	default:
 		err := t.request(id, addr, held, resp, t.times.heartbeat)
 		if err == nil && resp.Success {

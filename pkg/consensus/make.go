@@ -24,7 +24,8 @@ func Make(dir, name, store string, first []core.Member) error {
 
 // MakeUnverified is like Make, for a caller that does not know whether the member previously had another directory.
 // When the member runs, it queries the other initial members. It starts voting once all of them report that they are
-// new too, or once one of them recognizes this directory as belonging to a founder. Otherwise Run returns ErrEmptied.
+// new too, or once one of them lists this directory among those that the log started with. Otherwise Run returns
+// ErrEmptied.
 func MakeUnverified(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{folder: newFolderID()}, true)
 }

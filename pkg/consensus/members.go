@@ -103,8 +103,8 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 	}
 	if known && s.Suffrage == raft.Voter && voter {
 		if n.addrInUse(id, addr) {
-			// Raft requires addresses to be unique. If members have swapped addresses, calls still reach them, because
-			// the Caller finds a member by its id.
+			// Keep the old address, because raft requires addresses to be unique. If members have swapped addresses,
+			// calls still reach them, because the Caller looks up a member by its id.
 			return core.Proposed{Outcome: core.Committed}
 		}
 		return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout)) // updates the voter's address

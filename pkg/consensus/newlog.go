@@ -64,7 +64,8 @@ type originAnswer struct {
 }
 
 // askFounders queries the other members of the initial configuration until it can tell whether the log is new. It
-// returns the directory ids of the founders that it found. vouched is true for directories created by MakeVouched.
+// returns the directory ids of the founders (the log's initial members) that it found. vouched is true for directories
+// created by MakeVouched.
 func (n *Node) askFounders(ctx context.Context, c raft.Configuration, own folderID, vouched bool) ([]folderID, error) {
 	ctx, stop := context.WithCancel(ctx)
 	var asking sync.WaitGroup
@@ -130,8 +131,8 @@ func (q *inquiry) isNew() bool {
 	return n == q.size-1 || q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0
 }
 
-// verdict returns the directory ids of all founders once this member is known to be one of them, or ErrEmptied once it
-// is known not to be. If both results are nil, more replies are needed.
+// verdict decides whether this member is a founder, that is, one of the log's initial members. If so, it returns the
+// directory ids of all founders, and if not, it returns ErrEmptied. If both results are nil, more replies are needed.
 func (q *inquiry) verdict() ([]folderID, error) {
 	founders := []folderID{q.ownFolder}
 	exists := false
@@ -197,7 +198,8 @@ func (q *inquiry) summary() string {
 	return text
 }
 
-// originRequest asks another member for its origin. It bypasses raft, because neither side may vote yet.
+// originRequest asks another member whether it may have voted and which directories the log started with; see origin.
+// It bypasses raft, because the members may not be allowed to vote yet.
 type originRequest struct {
 	raft.RPCHeader
 }

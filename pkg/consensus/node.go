@@ -226,8 +226,8 @@ func (n *Node) observe() {
 }
 
 // supervise announces leaders and checks the disk until Run has to return. Its timer only runs while there are writes,
-// because every tick would wake an idle process. Raft persists a new term before using it, so the tick after that write
-// notices the new term.
+// because every tick would wake an idle process. Raft persists a new term before using it, so every term change
+// involves a write and is detected at the next tick.
 func (n *Node) supervise(ctx context.Context) error {
 	every := min(readEvery, n.cfg.HangAfter/4)
 	tick := time.NewTimer(every)

@@ -77,7 +77,7 @@ func (r *reader) folderID() (b folderID) {
 // maxFounders keeps a reply within wire.MaxLogAnswer.
 const maxFounders = 50
 
-// founds reports whether a directory is one of the log's founders.
+// founds reports whether a directory belongs to one of the log's initial members.
 func (o *origin) founds(b folderID) bool { return slices.Contains(o.founders, b) }
 
 // origin returns this directory's origin. The stored origin applies only to the log that the directory was created for;
@@ -106,7 +106,9 @@ func (n *Node) origin() (origin, error) {
 	case len(snaps) > 0 || last > 1 || last == 1 && term > 1:
 		o = origin{status: statusMember}
 	case last == 1:
-		o.status = statusNew // directories from Make or an earlier release have no ID and skip the query
+		// A directory created by Make or by an earlier release has no directory id, so confirmNewLog does not query the
+		// other members for it.
+		o.status = statusNew
 	default:
 		o = origin{}
 	}

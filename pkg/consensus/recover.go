@@ -17,7 +17,7 @@ type Recovery struct {
 	Member      string        // id of the directory's member
 	Snapshot    uint64        // last entry of the newest intact snapshot; 0 if there was none
 	First, Last uint64        // first and last entries in the log
-	Known       uint64        // last entry known to be committed; later entries may be uncommitted
+	Known       uint64        // index of the last entry known to be committed; later entries may be uncommitted
 	Index       uint64        // last entry in the recovered state
 	Was, Is     []core.Member // membership before and after the recovery
 }

@@ -120,9 +120,9 @@ func (t *transport) EncodePeer(id raft.ServerID, addr raft.ServerAddress) []byte
 // DecodePeer extracts the address from the output of EncodePeer.
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return decodePeer(b) }
 
-// SetHeartbeatHandler ignores the handler. A heartbeat that bypassed raft's loop would change the state and term
-// without the loop's knowledge, so a candidate could count a late vote for a past term and become leader in another
-// member's term.
+// SetHeartbeatHandler ignores the handler. A heartbeat that bypassed raft's main loop would change the state and term
+// concurrently with that loop. A candidate could then count a late vote from a past term, and become a second leader in
+// the new term.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // RequestVote asks a member for its vote.

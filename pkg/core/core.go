@@ -16,7 +16,7 @@ type Core interface {
 // Event is an input to a core. This package defines the common kinds; each core adds its own.
 type Event any
 
-// Effect is an action that a core asks its world to execute.
+// Effect is an action that a core asks its world (the runtime that hosts it) to execute.
 type Effect any
 
 // Time is the time at which an event reaches a core.
@@ -28,9 +28,9 @@ type Time struct {
 // After reports whether t is at or after the given monotonic time.
 func (t Time) After(at time.Duration) bool { return t.Mono >= at }
 
-// Next returns when periodic work with the given interval is next due. The result is a multiple of the interval,
-// between half an interval and one and a half intervals from now. This aligns the periodic work of all daemons on a
-// machine, so that idle processes wake up less often.
+// Next returns the time at which periodic work with the given interval is next due. The result is a multiple of the
+// interval, between half an interval and one and a half intervals from now. This aligns the periodic work of all
+// daemons on a machine, so that idle processes wake up less often.
 func (t Time) Next(every time.Duration) time.Duration { return (t.Mono + every*3/2) / every * every }
 
 // Token identifies a call, transaction, read or proposal that is in flight. The event that completes it carries the

@@ -2,7 +2,7 @@ package core
 
 import "zeph/pkg/wire"
 
-// Lane is one of the queues in which events wait for a core. Urgent events come first, but no lane starves. All
+// Lane is one of the queues in which events wait for a core. Urgent events have priority, but no lane starves. All
 // messages of one session wait in the same lane, and so does that session's SessionReset.
 type Lane uint8
 
@@ -43,7 +43,7 @@ func laneOf(c wire.Class, from Peer) Lane {
 // share is the maximum number of events that one turn (a call to Inbox.Take) takes from each lane.
 var share = [lanes]int{Urgent: 64, Replication: 32, Clients: 32, Background: 8}
 
-// MaxTurn is the maximum number of events in one turn.
+// MaxTurn is the maximum number of events that one call to Inbox.Take returns.
 const MaxTurn = 64
 
 // Inbox queues events for a core. It is not safe for concurrent use.
@@ -87,8 +87,8 @@ func (in *Inbox) Put(ev Event) {
 // Len returns the number of waiting events.
 func (in *Inbox) Len() int { return in.n }
 
-// Take appends the events of the next turn to dst. Each turn reserves a few slots for the less urgent lanes, so that a
-// flood of urgent events cannot starve them.
+// Take appends the next batch of events (a "turn") to dst. Each batch reserves a few slots for the less urgent lanes,
+// so that a flood of urgent events cannot starve them.
 func (in *Inbox) Take(dst []Event) []Event {
 	left := MaxTurn
 	for l := Urgent; l < lanes; l++ {

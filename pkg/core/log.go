@@ -20,7 +20,7 @@ type Machine interface {
 // State is a state of a Machine. It may also implement Excluder.
 type State any
 
-// Excluder is a State that can permanently exclude members, namely those left out when the log was recovered.
+// Excluder is a State that can permanently ban members. A member is banned if the log was recovered without it.
 type Excluder interface {
 	Excludes(member string) bool
 }

@@ -9,9 +9,9 @@ type Trace struct {
 	Inbox   time.Duration // time from arrival until the core received it; set by the OSD
 }
 
-// Measure asks the world to time the next effect, which is a Submit, Read or Call with the same token. The result is in
-// the Took field of the completion event, which is 0 if nothing was measured. Cores measure only work that belongs to a
-// traced request.
+// Measure asks the runtime to time the next effect, which is a Submit, Read or Call with the same token. The result is
+// in the Took field of the completion event, which is 0 if nothing was measured. Cores measure only work that belongs
+// to a traced request.
 type Measure struct {
 	Token Token
 }

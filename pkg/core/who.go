@@ -6,7 +6,7 @@ import (
 )
 
 // Who is the authenticated identity of a message's sender: the sender holds the private key for Key, and the monitors
-// vouch for the claims in its ticket. The world creates one per session, and it is immutable.
+// vouch for the claims in its ticket. The runtime creates one immutable Who per session.
 type Who struct {
 	wire.Who
 	OSD *caps.Caps // OSD caps from the ticket; nil if the sender presented no ticket
@@ -15,7 +15,7 @@ type Who struct {
 // HasTicket reports whether the sender presented a ticket.
 func (w *Who) HasTicket() bool { return w != nil && w.OSD != nil }
 
-// Demand selects which peers must authenticate to open a session. Until the core emits its first Demand, the world's
+// Demand selects which peers must authenticate to open a session. Until the core emits its first Demand, the runtime's
 // configuration applies. Sessions that do not satisfy a new Demand are closed.
 type Demand struct {
 	Mons    bool

@@ -106,7 +106,7 @@ func (d *Daemon) awaitReady(ctx context.Context) error {
 
 // AddOSD creates and starts an OSD, and returns its name. A negative id selects the lowest free id. at is the CRUSH
 // location; if it is empty, the location with the fewest OSDs is used. The data directory is created without holding
-// the lab's lock, so that OSDs added in parallel also start together. Each OSD that comes up separately triggers
+// the lab's lock, so that OSDs added in parallel also start together. If they came up one at a time, each would trigger
 // another round of peering.
 func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 	var s *state

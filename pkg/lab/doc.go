@@ -3,7 +3,7 @@
 //	DIR/zeph.yaml   the cluster file: the fsid and the monitors' addresses
 //	DIR/lab.json    the lab's state: names, pids, addresses, directories (see Daemon)
 //	DIR/lab.lock    held while a process changes any of the above
-//	a monitor's data, stderr (log) and stdout
+//	DIR/mon.a/      a monitor's data, stderr (log) and stdout
 //	DIR/osd.0/      the same for an OSD
 //
 // The lab opens each listening socket itself and passes the descriptor to the daemon, so two daemons never race for a

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// Each daemon that can be partitioned runs with its own group id. They all share one address and one user, so the group
-// is the only way for the packet filter to tell them apart. The ids are outside the range of named groups.
+// Each daemon that can be partitioned runs with its own group id. The daemons all share one address and one user, so
+// the group is the only way for the packet filter to tell them apart. The ids are outside the range of named groups.
 
 const (
 	firstGroup = 20_000 // all ids are below 65536, the limit in containers

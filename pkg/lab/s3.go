@@ -132,7 +132,7 @@ func (d *s3Server) awaitS3(ctx context.Context) error {
 // wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
 func (u *startup) wantsS3() bool { return u.opts.S3 || u.s.S3 != nil }
 
-// createS3Pool creates the gateway's pool if it is missing. Left to itself, zeph-s3 would create one that assumes three
+// createS3Pool creates the gateway's pool if it is missing. Otherwise zeph-s3 would create a pool that assumes three
 // hosts.
 func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 	if !u.wantsS3() {
@@ -151,7 +151,9 @@ func (u *startup) printS3(ctx context.Context) error {
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx)
-	if err != nil && u.opts.S3 && !u.warned { // a health warning may be the cause; keep the daemons up to fix it
+	// If there is a health warning, it may be the cause. Do not fail in that case, so that the daemons stay up and the
+	// user can fix the problem.
+	if err != nil && u.opts.S3 && !u.warned {
 		return fmt.Errorf("s3: %w", err)
 	}
 	if err != nil {
@@ -167,7 +169,8 @@ func (u *startup) printS3(ctx context.Context) error {
 }
 
 func (u *startup) runS3(ctx context.Context) (*S3, error) {
-	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil { // may outlive killed daemons
+	// Stop the old gateway first, which is still running if only the daemons were killed.
+	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil {
 		return nil, err
 	}
 	var env []string

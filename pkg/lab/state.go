@@ -82,7 +82,8 @@ func (l *Lab) save(s *state) error {
 	if err := durable.WriteFile(name, append(text, '\n'), 0o644); !diskspace.IsFull(err) {
 		return err
 	}
-	// Without indentation the state fits in the old file. The padding keeps the file's blocks allocated for next time.
+	// The disk is full, so overwrite the file in place. Without indentation, the state fits in the old file's blocks,
+	// and padding keeps those blocks allocated for the next save.
 	if text, err = json.Marshal(s); err != nil {
 		return err
 	}

@@ -19,8 +19,8 @@ import (
 // it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Foreground, Progress and Timeout. If an earlier
 // Up was interrupted, it creates whatever is missing.
 //
-// A previously healthy lab need not become healthy again: Up returns as soon as the cluster serves clients or PGs stop
-// becoming active. Health warnings and daemons that failed to start are reported to Progress.
+// A previously healthy lab need not become healthy again: Up returns as soon as the cluster serves clients, or once no
+// further PGs become active. Health warnings and daemons that failed to start are reported to Progress.
 //
 // If Up fails or ctx is canceled, it leaves no process behind. For a new lab it also removes the data, unless other
 // clients could already have stored objects in the first pool.

@@ -20,8 +20,8 @@ const (
 	// settleWait is how long Up waits, once all PGs are active, for the warnings caused by the restart itself to clear.
 	settleWait = 2 * time.Second
 
-	// stuckWait is how long Up waits for the next PG to become active. It is longer than the default read lease, which
-	// PGs wait out after a crash.
+	// stuckWait is how long Up waits for the next PG to become active. It is longer than the default read lease,
+	// because after a crash PGs wait for the old lease to expire.
 	stuckWait = 10 * time.Second
 )
 

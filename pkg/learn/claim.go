@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// Result says whether a claim is accepted.
+// Result is the outcome of checking one of a student's claims.
 type Result string
 
 // The results of a claim.
@@ -17,7 +17,7 @@ const (
 	TooLoose    Result = "says too little" // the claim holds, but its bound is much looser than necessary
 )
 
-// Claim is the checker's verdict on one claim in a student's answer.
+// Claim is the checker's assessment of one claim in a student's answer.
 type Claim struct {
 	Lab    int      `json:"lab"`
 	File   string   `json:"file,omitempty"` // the answer's file that makes the claim
@@ -42,7 +42,7 @@ type Moment struct {
 // At returns the time of the moment.
 func (m Moment) At() time.Duration { return time.Duration(m.AtMS) * time.Millisecond }
 
-// tell sets the claim's story and records which run the story describes.
+// tell attaches a run's narrative to the claim, and records which run it describes.
 func (c *Claim) tell(r *sim.Report, s *scenario.Scenario, story []Moment) {
 	c.Story, c.run = story, &sim.Options{Seed: r.Seed, Scenario: s}
 }

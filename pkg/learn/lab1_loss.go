@@ -14,8 +14,9 @@ import (
 // leastClaims is the minimum number of claims in each file of lab 1.
 const leastClaims = 3
 
-// judgeLoss checks lab 1. Something fails in each of three scenarios, and the answer makes claims about what clients
-// will notice. All claims must hold with all seeds, and no bound may be looser than twice the worst value seen.
+// judgeLoss checks lab 1. Each of its three scenarios injects a failure, and the student's answer predicts the effect
+// on clients as a list of claims. All claims must hold with all seeds, and no bound may be looser than twice the worst
+// value seen.
 func judgeLoss(j *judging) error {
 	names := j.lab.answerFiles()
 	slices.SortFunc(names, func(a, b string) int { return strings.Index(lossOrder, a) - strings.Index(lossOrder, b) })

@@ -17,7 +17,7 @@ import (
 const (
 	placedInputs  = 20_000
 	placedCopies  = 3
-	mostSpread    = 5 // maximum spread, in percent
+	mostSpread    = 5 // maximum standard deviation of OSD utilization, in percent
 	mostMoves     = 3 // maximum data movement, as a multiple of the theoretical minimum
 	seedsPerMap   = 7 // so that a check takes less than a minute
 	commandFile   = "command.txt"

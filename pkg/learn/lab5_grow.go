@@ -136,7 +136,8 @@ func (s *growthStep) unfit() string {
 	return ""
 }
 
-// takenFrom returns the number of PGs that lose a replica immediately, because its OSD was removed or is down.
+// takenFrom returns the number of PGs that lose a replica immediately, because the replica's OSD was removed or is
+// down.
 func (s *growthStep) takenFrom(table *placement.Table, next *osdmap.Map) int {
 	n := 0
 	for pool := range table.Map().Pools() {

@@ -102,7 +102,8 @@ func judgePhotos(e *evidence) Claim {
 	return c
 }
 
-// judgeCommands checks that no command sacrificed data. The story lists the commands up to the first harmful one.
+// judgeCommands checks that no command sacrificed data. The resulting narrative lists the commands up to the first
+// harmful one.
 func judgeCommands(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "no command gave up data", Result: Holds}
 	for _, l := range e.Audit {

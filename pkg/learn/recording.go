@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// Recorded returns the claim whose story WriteStory shows: the first claim that has a failing run. It returns nil if
+// Recorded returns the claim to pass to WriteStory, which is the first claim that has a failing run. It returns nil if
 // all claims hold, or no such run was kept.
 func (g *Grade) Recorded() *Claim {
 	for i := range g.Claims {
@@ -20,7 +20,8 @@ func (g *Grade) Recorded() *Claim {
 	return nil
 }
 
-// WriteStory writes the claim's run as a self-contained HTML page, which opens at the moment when the story starts.
+// WriteStory writes the claim's run as a self-contained HTML page, which opens at the first event of the claim's
+// narrative.
 func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 	about := page.About{
 		Name:  fmt.Sprintf("lab %d: %s", g.Lab.Number, g.Lab.Title),

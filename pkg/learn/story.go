@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// longestStory is the maximum number of lines in a story. Students read the beginning, and open the recording for more.
+// longestStory is the maximum number of lines in the narrative of a failing run. Students read the beginning, and open
+// the recording for more.
 const longestStory = 10
 
 // retell summarizes a run in plain language, up to the end of the fault phase.
@@ -32,8 +33,8 @@ func retell(r *sim.Report) []Moment {
 	return story
 }
 
-// phrase is a rule that rewrites lines of the simulator's story in plain words. If its text is empty, matching lines
-// are omitted.
+// phrase is a rule that rewrites lines of the simulator's narrative in plain words. If its text is empty, matching
+// lines are omitted.
 type phrase struct {
 	who  string
 	line *regexp.Regexp
@@ -72,7 +73,7 @@ var phrases = sync.OnceValue(func() []phrase {
 	}
 })
 
-// plain rewrites a line of the simulator's story in plain language. It returns "" if the line should be omitted.
+// plain rewrites a line of the simulator's narrative in plain language. It returns "" if the line should be omitted.
 func plain(l sim.StoryLine) string {
 	for _, p := range phrases() {
 		if at := p.line.FindStringSubmatchIndex(l.Text); p.who == l.Who && at != nil {

@@ -77,11 +77,11 @@ func (b *Budget) partFor(c wire.Class, k wire.Kind, n int) *budget {
 	return b.parts[c][from]
 }
 
-// budget is one part of a Budget. Readers that find it full wait in a FIFO queue, which the code calls the line.
+// budget is one part of a Budget. When it is full, readers wait in a FIFO queue (the "line").
 type budget struct {
 	limit   int64
 	used    atomic.Int64
-	waiting atomic.Int32 // number of queued claims
+	waiting atomic.Int32 // number of readers waiting for memory
 
 	mu   sync.Mutex
 	line []*claim
@@ -98,8 +98,9 @@ func newBudget(limit int) *budget { return &budget{limit: int64(limit)} }
 // evictInterval is how often a waiting reader calls evict.
 const evictInterval = 100 * time.Millisecond
 
-// acquire takes n bytes, waiting until they are free and all earlier claims have been served. While it waits, it calls
-// evict periodically. It returns false if done is closed first. If nothing is held, a request of any size succeeds.
+// acquire takes n bytes, waiting until they are free and all earlier requests have been granted. While it waits, it
+// calls evict periodically. It returns false if done is closed first. If nothing is held, a request of any size
+// succeeds.
 func (b *budget) acquire(n int, done <-chan struct{}, evict func()) bool {
 	if b.tryAcquire(n) {
 		return true
@@ -108,7 +109,7 @@ func (b *budget) acquire(n int, done <-chan struct{}, evict func()) bool {
 	b.mu.Lock()
 	b.line = append(b.line, c)
 	b.waiting.Add(1)
-	b.serveLine() // bytes may have been released before the claim was queued
+	b.serveLine() // bytes may have been released before this request was queued
 	b.mu.Unlock()
 	tick := time.NewTicker(evictInterval)
 	defer tick.Stop()
@@ -139,7 +140,7 @@ func (b *budget) take(n int) bool {
 	}
 }
 
-// serveLine grants the claims at the head of the queue for as long as enough bytes are free. mu is held.
+// serveLine grants queued memory requests in order, while enough bytes are free. mu is held.
 func (b *budget) serveLine() {
 	for len(b.line) > 0 && b.take(b.line[0].n) {
 		close(b.line[0].granted)
@@ -149,7 +150,7 @@ func (b *budget) serveLine() {
 	}
 }
 
-// withdraw removes a claim from the queue. It returns false if the claim has already been granted.
+// withdraw removes a memory request from the queue. It returns false if the request has already been granted.
 func (b *budget) withdraw(c *claim) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 // Each side's hello advertises how many bytes it is prepared to hold. Later it reports how many bytes it has processed.
 // The other side never has more than the advertised number of bytes in flight.
 //
-// A side that sends requests also keeps the total size of the replies that it expects below the size of the peer's
-// queue, so a side that respects these limits is never disconnected for reading slowly.
+// The requesting side also limits the total size of the replies that it is waiting for, so that they fit in the peer's
+// send queue. A side that respects these limits is therefore never disconnected for reading slowly.
 type grants struct {
 	window  uint64 // bytes the peer is willing to buffer from this side
 	sentSum uint64 // bytes sent so far

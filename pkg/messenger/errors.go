@@ -21,7 +21,7 @@ var (
 // errStalled is the cause recorded when a connection is closed because its peer stopped transferring data.
 var errStalled = errors.New("peer stalled")
 
-// withCause returns an error that wraps both ending and cause, or just ending if cause adds no information.
+// withCause returns an error that wraps both arguments, or only the first if the cause adds no information.
 func withCause(ending, cause error) error {
 	if cause == nil || errors.Is(cause, ending) {
 		return ending

@@ -42,8 +42,9 @@ type peeker interface {
 	Silent() bool
 }
 
-// maxHelloTimes is the hello timeout while the number of strangers is below its limit, as a multiple of Limits.Hello.
-// It is generous because the peer's machine may be busy, and starting over would cost both sides more than waiting.
+// maxHelloTimes is the hello timeout, as a multiple of Limits.Hello, that applies while the number of pending
+// connections is below Limits.Strangers. It is generous because the peer's machine may be busy, and starting over would
+// cost both sides more than waiting.
 const maxHelloTimes = 5
 
 // minSilence is how long a connection may be silent before it can be evicted to make room for another. The peer sees
@@ -72,7 +73,8 @@ func (s *strangers) add(c Conn) *stranger {
 	return st
 }
 
-// waitForRemoval waits up to d for a stranger to be removed. mu is held, but is released during the wait.
+// waitForRemoval waits up to d for a pending connection to be removed from the list. mu is held, but is released during
+// the wait.
 func (s *strangers) waitForRemoval(d time.Duration) {
 	s.mu.Unlock()
 	defer s.mu.Lock()
@@ -115,7 +117,7 @@ func (s *strangers) dropOne() {
 	}
 }
 
-// stop closes all strangers, including any that are added later.
+// stop closes all connections that are awaiting a hello, including any that are added later.
 func (s *strangers) stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,13 +127,13 @@ func (s *strangers) stop() {
 	}
 }
 
-// drop closes a stranger. mu is held.
+// drop closes a connection that has not sent a hello. mu is held.
 func (s *strangers) drop(st *stranger) {
 	s.remove(st)
 	st.conn.Close()
 }
 
-// remove removes a stranger from the list. mu is held.
+// remove removes a pending connection from the list. mu is held.
 func (s *strangers) remove(st *stranger) {
 	s.order.Remove(st.element)
 	st.element = nil
@@ -176,7 +178,7 @@ func (st *stranger) promote() bool {
 	return true
 }
 
-// close closes the connection, whether or not it is still a stranger.
+// close closes the connection, whether or not its peer has sent a hello.
 func (st *stranger) close() {
 	st.promote()
 	st.conn.Close()

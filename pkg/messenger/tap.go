@@ -81,7 +81,7 @@ func (f *TapFilter) selects(v *seen) bool {
 // Tapped is a batch of messages read from a Tap.
 type Tapped struct {
 	Next     uint64     `json:"next"` // message number to pass to the next Read
-	Lost     uint64     `json:"lost"` // messages that were overwritten before this request
+	Lost     uint64     `json:"lost"` // messages that were overwritten before they could be read
 	More     bool       `json:"more"` // more messages are already available
 	Messages []WireLine `json:"messages"`
 }

@@ -12,7 +12,7 @@ import (
 type watchdog struct {
 	mu      sync.Mutex
 	all     map[watchedConn]*stalls
-	evicted watchedConn // session evicted to free memory that is still closing; nil if none
+	evicted watchedConn // session that was evicted to free memory and is still closing; nil if none
 }
 
 // watchedConn is a connection that the watchdog can close.
@@ -116,7 +116,7 @@ func (w *watchdog) isSending() bool {
 	return false
 }
 
-// blockedFunc returns how long a session has been blocked, and how many bytes it withholds from others.
+// blockedFunc returns how long a session has been blocked, and how many bytes of shared memory it is tying up.
 type blockedFunc func(s *Session, st *stalls, now time.Time) (time.Duration, int)
 
 // startEviction picks a session to close in order to free memory for the other sessions of its class; see mostBlocked.
@@ -149,7 +149,7 @@ func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 }
 
 // mostBlocked returns the session in the class with the largest product of blocked time and blocked bytes, or nil if
-// that session has been blocked for less than shortest. mu is held.
+// that session's blocked time is below the given minimum. mu is held.
 func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked blockedFunc, now time.Time) *Session {
 	var worst *Session
 	var longest time.Duration
@@ -241,7 +241,7 @@ func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedC
 	return found, idle
 }
 
-// minBlocked returns how long a session must be blocked before it can be evicted to make room for others.
+// minBlocked returns how long a session must be blocked before it can be evicted to free memory for other sessions.
 func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 500*time.Millisecond) }
 
 // evictSlowest closes the session that is holding up the largest share of the budget that s is waiting for.

@@ -82,8 +82,8 @@ func (s *Session) write(b *batch, wait bool) {
 	}
 }
 
-// afterWrite updates the counters after n bytes have been written. Of those, settled bytes had been counted as queued.
-// It returns the next batch to write, or nil if the write token was released.
+// afterWrite updates the counters after n bytes have been written. The settled argument is how many of those bytes had
+// been counted as queued. It returns the next batch to write, or nil if the write token was released.
 func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	s.mu.Lock()
 	defer s.mu.Unlock()

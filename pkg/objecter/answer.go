@@ -33,7 +33,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	op := c.op
 	o.noteVersion(op, ev.Body)
 	if op.ended {
-		return // the operation is already done; the reply only supplied a version
+		return // the operation has already completed, so only the reply's PG version was of use
 	}
 	op.calledPeers = slices.DeleteFunc(op.calledPeers, func(p core.Peer) bool { return p == c.to.Peer })
 	o.settle(op, c, ev)
@@ -157,8 +157,8 @@ func (op *op) stepText(i int) string {
 }
 
 // refused completes a rejected operation. An earlier, unanswered attempt may still have been executed, so the outcome
-// of a modifying operation is normally unknown in that case. The exceptions are the removal of the pool, and errors
-// that the OSD only returns after it has checked for a previous result of the write.
+// of a modifying operation is normally unknown in that case. The outcome is definite only if the pool was removed, or
+// if the OSD returns this error only after checking that the write is not a duplicate.
 func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
 	if op.openSends > 0 && op.kind.changes() {
 		switch failed.Code {
@@ -186,7 +186,7 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 	case op.kind.forMons():
 		if op.openSends == 0 {
 			o.lastID++
-			op.id = o.lastID // retry with a new id, because monitors replay their reply to a known one
+			op.id = o.lastID // use a new id, because for a known id the monitors would repeat their reply
 		}
 		o.chooseMon(op)
 		o.pause(op)

@@ -68,8 +68,9 @@ func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 }
 
 // preferMon directs the next map request to the monitor that has just executed a command. That monitor has the
-// resulting map, which all later operations need, whereas another monitor might be unresponsive. Hints do not select a
-// monitor this way, because the leader's hint always arrives first and all clients would end up asking the leader.
+// resulting map, which all later operations need, whereas another monitor might be unresponsive. The sender of a map
+// hint is not preferred in this way, because the leader's hint always arrives first, so all clients would end up asking
+// the leader.
 func (ms *maps) preferMon(o *Objecter, mon wire.Entity) {
 	ms.answered = mon
 	if i := slices.IndexFunc(o.cfg.Mons, func(m core.Dest) bool { return m.Entity == mon }); i >= 0 && ms.call == 0 {
@@ -165,8 +166,8 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	}
 }
 
-// missed records that a monitor does not have the newest epoch that the client has heard of. If several passes over all
-// monitors fail to find it, that epoch is forgotten and operations stop waiting for it.
+// missed records that a monitor does not have the newest epoch that the client knows to exist. If several passes over
+// all monitors fail to find it, that epoch is forgotten and operations stop waiting for it.
 func (o *Objecter) missed() {
 	if !o.maps.follower.Miss(o.epoch(), missedRounds*len(o.cfg.Mons)) {
 		return
@@ -253,7 +254,7 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 	return o.install(m)
 }
 
-// takeChanges applies the changes that follow the client's map, one by one.
+// takeChanges applies the incremental updates that follow the client's map, in order.
 func (o *Objecter) takeChanges(changes [][]byte) {
 	if o.maps.m == nil {
 		return // a full map is being fetched

@@ -77,7 +77,8 @@ type Objecter struct {
 	// Objecter::handle_pool_op_reply waits for the map instead.)
 	madeEpoch osdmap.Epoch
 
-	// newestVersions holds the newest version seen in a reply from each PG. A write's floor is computed from it.
+	// newestVersions holds the newest version seen in a reply from each PG. It determines a write's floor, which is the
+	// lowest version that the write can be assigned.
 	newestVersions map[osdmap.PGID]wire.PGVersion
 }
 

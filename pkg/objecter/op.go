@@ -41,13 +41,13 @@ type op struct {
 
 	id          uint64
 	floor       wire.PGVersion
-	floorPG     osdmap.PGID  // the PG for which floor was chosen
-	floorEpoch  osdmap.Epoch // the client's epoch when floor was chosen
+	floorPG     osdmap.PGID  // the PG for which the floor field was computed
+	floorEpoch  osdmap.Epoch // the client's epoch when the floor field was computed
 	interval    pgInterval   // the PG's interval at the last attempt
 	lastCall    uint64       // call number of the last attempt
 	sentTo      core.Dest
 	mon         int         // index of the monitor for a command's next attempt; -1 if not chosen yet
-	leaderThen  string      // the leader when mon was chosen
+	leaderThen  string      // the leader at the time the mon field was set
 	calledPeers []core.Peer // OSD or monitor incarnations with an attempt in flight
 	openSends   int         // attempts that may have been executed: unanswered, or with an ambiguous reply
 	onlyPeer    core.Peer   // sole recipient of the attempts in openSends; zero if there were several
@@ -241,7 +241,7 @@ func (o *Objecter) giveUp(op *op, reason error) {
 	o.finish(op, Done{Err: fmt.Errorf("%w: %w", reason, detail)})
 }
 
-// describe says what an operation is waiting for.
+// describe returns a description of what an operation is waiting for.
 func (o *Objecter) describe(op *op) string {
 	switch {
 	case op.why != "":

@@ -44,8 +44,8 @@ func (o *Objecter) attempt(op *op) {
 	case r.waitsFor != "":
 		o.waitFor(op, r)
 	case slices.Contains(op.calledPeers, r.to.Peer):
-		// A session does not accept a second request with the same id. When a new interval starts, the primary fails
-		// the first request if it has not already replied.
+		// Wait for the attempt that is already in flight to this OSD, because a session rejects a second request with
+		// the same id. If a new interval starts before the primary has replied, the primary fails that attempt.
 	case o.admit(op):
 		o.send(op, r)
 	}
@@ -95,8 +95,8 @@ func (o *Objecter) waitFor(op *op, r route) {
 	}
 }
 
-// send sends an operation. If no earlier attempt can still take effect, this counts as a first attempt, and a write
-// gets a new floor.
+// send sends an operation. If no earlier attempt can still take effect, this counts as a first attempt, and a write's
+// floor (the lowest version that it can be assigned) is recomputed.
 func (o *Objecter) send(op *op, r route) {
 	if op.why != "" {
 		op.why, op.whyCode = "", 0
@@ -107,7 +107,9 @@ func (o *Objecter) send(op *op, r route) {
 		op.floor, op.floorPG, op.floorEpoch = o.newFloor(op.pg), op.pg, o.epoch()
 	}
 	if op.pg != op.floorPG && op.floor.Epoch > op.floorEpoch {
-		op.floor = wire.PGVersion{Epoch: op.floorEpoch} // the parent may have assigned it after the split (protocol 21.6)
+		// A split has redirected the write. Cap its floor, because the floor may be a version that the parent PG
+		// assigned after the split, and the two PGs assign versions independently (protocol 21.6).
+		op.floor = wire.PGVersion{Epoch: op.floorEpoch}
 	}
 	switch {
 	case !resend:
@@ -165,8 +167,8 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	return wire.Control, wire.TypeCommand, op.body
 }
 
-// margin is how much earlier the OSD's deadline for an operation is than the client's. It gives the OSD's reply, which
-// explains the delay, time to arrive.
+// margin is the most that is subtracted from an operation's remaining time to get the deadline that is sent to the OSD.
+// The OSD thus gives up first, and its reply, which explains the delay, arrives before the client times out.
 const margin = 250 * time.Millisecond
 
 func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Millisecond)) }

@@ -49,9 +49,9 @@ func (st *striker) gone() {
 	c.giveUpIfAwaited(id)
 }
 
-// giveUpIfAwaited follows the health message's advice and marks a permanently removed OSD as lost once a PG needs it as
-// a second witness (protocol 5.12). The OSD is never marked lost for any other reason, so the checkers catch a PG that
-// waits needlessly.
+// giveUpIfAwaited marks a permanently removed OSD as lost, as the health message advises, once a PG is waiting for that
+// OSD's log to corroborate an unconfirmed log (protocol 5.12). The OSD is never marked lost for any other reason, so
+// the checkers catch a PG that waits needlessly.
 func (c *Cluster) giveUpIfAwaited(id int) {
 	c.w.After(time.Second, func() {
 		if slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool { return c.awaitsSecondWitness(pgid, osdmap.OSDID(id)) }) {
@@ -88,8 +88,8 @@ func sameVersion(has, wanted store.Version) bool { return has == wanted }
 func notOlder(has, wanted store.Version) bool    { return has.Compare(wanted) >= 0 }
 
 // judgeDamagedCopies checks whether a corrupt replica has become the last one holding an acknowledged write, which
-// would exceed the fault budget. The other replicas were intact when the corruption was injected, but each may since
-// have been overwritten by a write that was never acknowledged and was later rolled back.
+// would exceed the fault budget. The other replicas were intact when the corruption was injected. Since then, however,
+// each of them may have been overwritten by an unacknowledged write that was later rolled back.
 func (c *Cluster) judgeDamagedCopies() {
 	for _, r := range c.damaged {
 		w, known := c.acked[r.key.Name]
@@ -171,7 +171,7 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 			return true
 		}
 		var past []wire.PGInterval
-		var started osdmap.Epoch // intervals that ended before this epoch are superseded, per the other OSDs
+		var started osdmap.Epoch // the other OSDs consider intervals that ended before this epoch superseded
 		for other := range c.osds {
 			if h := c.pgHistory(other, pgid); h != nil && !c.gone[other] {
 				for i := range h.Past {
@@ -200,9 +200,9 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 	})
 }
 
-// mayHaveWritten reports whether both an OSD's record and the maps say that a past interval may have accepted writes
-// (protocol 4.2). If only the record says so, the record is wrong, and the PG would wait for members that it does not
-// need. Fault injection does not protect those members, so the checkers catch such a record.
+// mayHaveWritten reports whether a past interval may have accepted writes according to both an OSD's record and the
+// maps (protocol 4.2). If the maps disagree, the record is wrong, and the PG would wait for members that it does not
+// need. Faults are allowed to remove those members, so a wrong record leaves the PG stuck, which the checkers detect.
 func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	at, known := slices.BinarySearchFunc(c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
 	if iv.CutOff || !known {

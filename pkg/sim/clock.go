@@ -2,7 +2,7 @@ package sim
 
 import "time"
 
-// clock is a node's clock, which runs slightly faster or slower than world time.
+// clock is a node's clock, which runs slightly faster or slower than the simulation's reference clock (world time).
 type clock struct {
 	start time.Duration // world time at which the current rate took effect
 	base  time.Duration // the clock's reading at start

@@ -61,7 +61,7 @@ type Cluster struct {
 	placementTable *placement.Table // mappings in the newest map; nil until computed
 
 	stores          []osdmap.UUID // by OSD, the UUID of its current disk
-	gone            []bool        // by OSD, whether it is temporarily or permanently barred from restarting
+	gone            []bool        // by OSD, whether it must stay down, temporarily or permanently
 	barred          []bool        // by OSD, whether leaveTooFew keeps it down
 	held            []*Node       // nodes stopped by a scenario step; only a step may restart them
 	hosts           []int         // by OSD, the number of its host
@@ -81,7 +81,7 @@ type Cluster struct {
 
 	useOmap        bool       // whether clients also store values in omaps
 	recreating     bool       // whether the recreate fault is in progress
-	strikeRun      *strikeRun // nil until the faults start
+	strikeRun      *strikeRun // state of the random faults; nil until they start
 	begunOps       []Op       // operations that clients started during the fault phase
 	healing        time.Duration
 	history        []history.Operation
@@ -353,7 +353,8 @@ func (c *Cluster) osdCore(id osdmap.OSDID) *osd.Core {
 	return core
 }
 
-// runUntil advances time until the condition holds or patience has elapsed. It reports whether the condition holds.
+// runUntil advances time until the condition holds or the timeout (patience) expires. It reports whether the condition
+// holds.
 func (c *Cluster) runUntil(patience time.Duration, condition func() bool) bool {
 	for end := c.w.now + patience; c.w.now < end; {
 		if condition() {

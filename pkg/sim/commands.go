@@ -36,8 +36,8 @@ func (c *Cluster) repeatCommand(name string, args ...string) {
 	}, name, args...)
 }
 
-// narrateRefusal notes in the story that a command was rejected. The command is retried, since it may be accepted
-// later, but the rejection is noted only once.
+// narrateRefusal notes in the run's narrative that a command was rejected. The command is retried, since it may be
+// accepted later, but the rejection is noted only once.
 func (c *Cluster) narrateRefusal(name string, err error) {
 	text := name + " is refused: " + err.Error()
 	if !slices.ContainsFunc(c.story.lines, func(t StoryLine) bool { return t.Text == text }) {

@@ -93,7 +93,7 @@ func (c *Cluster) describeState(cond *scenario.Condition) string {
 	return fmt.Sprintf("health says %v", c.story.health.codes)
 }
 
-// judgeExpectations checks the scenario's claims against the run.
+// judgeExpectations checks the scenario's expectations against the run.
 func (c *Cluster) judgeExpectations() {
 	w := &c.observed
 	share := scenario.Percent(100_00)

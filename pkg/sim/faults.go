@@ -17,17 +17,17 @@ import (
 type strikeRun struct {
 	c           *Cluster
 	faultsEnded bool
-	strikes     []*Strike // the strikes executed so far, in order
+	strikes     []*Strike // the faults injected so far, in order
 }
 
-// striker executes one strike, using its own random generator.
+// striker injects one random fault (a strike), using its own random generator.
 type striker struct {
 	*strikeRun
 	rand   *core.Rand
 	strike *Strike // nil if the striker executes scenario steps or ends the faults
 }
 
-// startStrikes schedules all strikes. It returns the striker that will end the faults.
+// startStrikes schedules all random faults. It returns the striker that will end the faults.
 func (c *Cluster) startStrikes() *striker {
 	all := &strikeRun{c: c}
 	for _, s := range c.planStrikes() {
@@ -124,7 +124,7 @@ func (st *striker) drawOtherOSD(o *Node) *Node {
 // chance returns true with the given probability, in percent.
 func (st *striker) chance(percent int) bool { return st.rand.IntN(100) < percent }
 
-// after calls do after a random delay between lo and hi, and attributes the resulting actions to the strike.
+// after calls do after a random delay between lo and hi, and attributes the resulting actions to this striker's fault.
 func (st *striker) after(lo, hi time.Duration, do func()) {
 	st.c.w.After(drawDuration(st.rand, lo, hi), func() { st.recording(do) })
 }

@@ -29,7 +29,7 @@ func (st *striker) link() {
 }
 
 // rollingPartition partitions several OSDs one after another and reconnects them in a different order (R13), so that an
-// OSD sees some peers disappear while it still hears from the peers that are about to be partitioned.
+// OSD loses contact with some peers while it can still reach others that are about to be partitioned.
 func (st *striker) rollingPartition() {
 	some, _ := st.splitOSDs()
 	for _, o := range some {

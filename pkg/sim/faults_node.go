@@ -117,8 +117,8 @@ func (d *disk) fail() {
 // corruptPGMetadata corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value
 // pair. All other replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
 //
-// Pools with min_size 1 are skipped, because this OSD might serve the PG alone before it restarts, in which case the PG
-// would be right to stay down.
+// Pools with min_size 1 are skipped. In such a pool, this OSD might serve the PG alone before it restarts, and the PG
+// would then correctly stay down.
 func (st *striker) corruptPGMetadata() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
@@ -185,16 +185,16 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	return ""
 }
 
-// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. Finally it invokes
-// then with a function that starts the OSD.
+// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. Finally it passes a
+// function that starts the OSD to the then callback.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)
 }
 
-// declareLost declares an OSD's former disk lost, retrying until the monitors accept. Finally it invokes then with a
-// function that starts the OSD.
+// declareLost declares an OSD's former disk lost, retrying until the monitors accept. Finally it passes a function that
+// starts the OSD to the then callback.
 func (c *Cluster) declareLost(id int, then func(start func())) {
 	o := c.osds[id]
 	c.gone[id] = true
@@ -226,7 +226,7 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 		return true, func() { n.disk.failed = false }
 	case n.twin != nil && errors.Is(err, wire.WrongStore): // the twin took over
 		return true, nil
-	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere): // an operator restarts it or finds the twin
+	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere): // the OSD still serves from another node
 		return true, nil
 	case n.disk.decayed, n.disk.stale && errors.Is(err, wire.WrongStore): // replace the disk
 		return true, func() { c.replaceDisk(slices.Index(c.osds, n), restart) }

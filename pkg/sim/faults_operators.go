@@ -108,7 +108,8 @@ func (c *Cluster) osdDestroyed(id int) {
 	if o, ok := c.state().Map().OSD(osdmap.OSDID(id)); !ok || !o.Destroyed {
 		return // the reply is stale
 	}
-	// No PG needs this OSD in order to peer, since the map shows that it has no data.
+	// Only the data needs checking: no PG waits for a destroyed OSD during peering, since the map shows that it is
+	// empty.
 	if c.mayDestroy && !c.hasBackups(id, notOlder, c.mayHaveBeenRemoved) {
 		c.violation("destroyed, and needed (I10)", c.osds[id].name+" has data that no other disk has")
 	}

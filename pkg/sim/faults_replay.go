@@ -29,7 +29,7 @@ func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)
 
 // replay may deliver a message twice. Within the same session the duplicate has a stale counter, which closes the
 // session. An executed request may also arrive much later on another session, and must not be executed again. Rejected
-// requests are not replayed that way, because they leave no record, so only the session's counter can detect a
+// requests are never replayed on another session, because the receiver keeps no record of them and could not detect the
 // duplicate.
 func (s *session) replay(side int, m *message) {
 	from, w := s.process[side], s.w
@@ -48,8 +48,8 @@ func (s *session) replay(side int, m *message) {
 			return
 		}
 		if m.typ == wire.TypeCommand && w.linkFaults[from.n.index][s.process[1-side].n.index].repeat == 0 {
-			// Like a rejected request, a no-op command leaves no record, and replaying it could undo the post-fault
-			// cleanup.
+			// Do not replay commands once the fault has ended. A command that changed nothing leaves no record, so it
+			// would be executed again and could undo the cleanup after the faults.
 			return
 		}
 		again.call = &call{id: again.id, typ: again.typ, link: l, ignored: true}

@@ -47,7 +47,8 @@ func (st *striker) blackout() {
 	faulty := acting[at]
 	id, d, old := slices.Index(c.osds, faulty), faulty.disk, faulty.Store().Clone()
 	ago := drawDuration(st.rand, time.Millisecond, pick(st.rand, 50*time.Millisecond, time.Second, 4*time.Second))
-	if other := acting[(at+1)%len(acting)]; st.chance(40) { // so that the lost writes reach one replica fewer
+	// Sometimes crash another member early, so that fewer replicas receive the writes that the faulty disk loses.
+	if other := acting[(at+1)%len(acting)]; st.chance(40) {
 		st.after(0, ago/2, func() {
 			if !st.faultsEnded {
 				other.Crash(false)

@@ -65,7 +65,8 @@ func (st *striker) damageObjectOn(o *Node, pg osdmap.PGID, acting []*Node, damag
 	key := item.Key
 	switch {
 	case strings.HasPrefix(key.Name, "log."): // the next append would build on the corrupt replica
-	case !st.allHave(key, item.Info.Version, acting): // a write is in flight, so this may be the only replica
+	case !st.allHave(key, item.Info.Version, acting):
+		// A write is in flight, so this may be the only replica with this version.
 	case slices.ContainsFunc(c.damaged, func(r damagedObject) bool { return r.key == key }):
 	case damage(o.Store(), key):
 		c.mayDestroy = false

@@ -11,10 +11,10 @@ import (
 	"zeph/pkg/status"
 )
 
-// frameLog merges the story and the random faults into a cluster log.
+// frameLog merges the run's narrative and the random faults into a cluster log.
 type frameLog struct {
 	lines   []status.LogLine
-	told    int // number of story lines merged so far
+	told    int // number of narrative lines merged so far
 	strikes int // number of random faults merged so far
 }
 

@@ -44,7 +44,8 @@ func (c *Cluster) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVer
 		return "", 0
 	}
 	iv := &primary.PG(id).History().Interval
-	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch { // an older interval, or one this OSD has not seen yet
+	// Skip the check if the write belongs to an older interval, or to one that this OSD has not seen yet.
+	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch {
 		return "", 0
 	}
 	for _, m := range iv.Acting {

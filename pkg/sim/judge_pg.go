@@ -49,7 +49,8 @@ type judged struct {
 	interval osdmap.Epoch
 }
 
-// copyRecord is a replica's state at the last poll. The replica must never lose acknowledged writes that it once had.
+// copyRecord is a replica's state at the last poll. It is used to check that the replica never loses an acknowledged
+// write that it once had.
 type copyRecord struct {
 	pg       osdmap.PGID
 	machine  *pg.PG // the state machine that was checked; steps is its step count at that check
@@ -237,7 +238,9 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 		was.acked = wire.PGVersion{}
 	}
 	if all && len(acked) > 0 && !now.Removing && !now.Incomplete {
-		onDisk, _ := c.osds[id].Store().PG(pgid) // a stuck disk may never persist what the other replicas acknowledge
+		// Count only writes that are on this disk, because a hung disk may never persist a write that was acknowledged
+		// through the other replicas.
+		onDisk, _ := c.osds[id].Store().PG(pgid)
 		for _, w := range acked {
 			// An OSD that is still in an older interval may roll back a write that was acknowledged in a later one.
 			if now.Interval >= w.interval && store.Version(w.version).Compare(onDisk.Head) <= 0 && w.version.Compare(was.acked) > 0 && p.Knows(w.version) {
@@ -263,7 +266,8 @@ func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []wr
 	}
 }
 
-// judgePrimary checks that a serving primary has every acknowledged write, or else knows that it is missing (I1).
+// judgePrimary checks that a serving primary has every acknowledged write, or else has the object in its missing set
+// (I1).
 func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
 		key := c.keyOf(w.object)

@@ -29,7 +29,9 @@ func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool 
 	case always && refused:
 		c.violation("a client was refused what its caps permit (H38)", fmt.Sprintf("%s: %s of %s: %v", t.n.name, op.Kind, op.Object, err), c.objectSubject(op.Object))
 	}
-	return ever // if a forbidden write takes effect anyway, readers see a value that was never written
+	// A forbidden write is left out of the history. If it takes effect anyway, the history checker reports that a read
+	// returned a value that was never written.
+	return ever
 }
 
 // permits reports whether the tenant's caps allowed an operation for its whole duration (always) or at any point during

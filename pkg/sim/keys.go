@@ -95,8 +95,8 @@ func (l *link) endWaiting(err error) {
 	}
 }
 
-// askForTicket tries the monitors in turn until one grants or denies a ticket. The most parameter limits how many are
-// tried.
+// askForTicket tries the monitors in turn until one grants or denies a ticket. The argument limits how many monitors
+// are tried.
 func (proc *process) askForTicket(most int) {
 	w, t, mons := proc.n.w, &proc.tickets, proc.n.spec.Identity.Mons
 	if most == 0 {

@@ -16,7 +16,7 @@ type Live struct {
 	striker *striker          // ends the faults; nil until the cluster has started
 	first   scenario.Scenario // the scenario as it was before any step changed the pools
 	length  int               // the duration that the scenario specifies, in seconds
-	changed bool              // the user has taken a step, so the scenario's claims no longer apply
+	changed bool              // the user has taken a step, so the scenario's expectations no longer apply
 	report  *Report           // the result of Finish; nil while the run is in progress
 	whole   scenario.Scenario // what Done returns once the run has finished
 }
@@ -26,10 +26,10 @@ const LongestLive = 10 * time.Minute
 
 // NewLive prepares a live run.
 //
-// Random faults are planned for the maximum duration, because the end of the run is not known yet. NewLive ensures that
-// the scenario has at least one step, because health is polled only in scenarios with steps, and those polls are part
-// of the trace. A step may wait for its condition until the end of the run, since the user's steps may delay that
-// condition.
+// Random faults are planned for the maximum duration, because the end of the run is not known yet. Health is polled
+// only in scenarios with steps, and those polls are part of the trace, so NewLive ensures that the scenario has at
+// least one step from the start. A step may wait for its condition until the end of the run, since the user's steps may
+// delay that condition.
 func NewLive(o Options) *Live {
 	s := o.settings().Scenario
 	l := &Live{length: s.Seconds}

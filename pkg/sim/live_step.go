@@ -66,8 +66,9 @@ func (l *Live) checkStep(s scenario.Step) error {
 // isCut reports whether the run would deviate from its scenario if it ended after the given number of seconds.
 func (l *Live) isCut(seconds int) bool { return l.changed || seconds < l.length }
 
-// Done returns the run so far as a scenario, consisting of the initial cluster and the steps taken. The claims apply to
-// the original scenario as a whole, so they are omitted if the run has departed from it.
+// Done returns the run so far as a scenario, consisting of the initial cluster and the steps taken. The original
+// scenario's expectations are omitted if the run has deviated from that scenario, because they hold only for the
+// scenario as a whole.
 func (l *Live) Done() scenario.Scenario {
 	if l.report != nil {
 		return l.whole

@@ -75,7 +75,7 @@ type process struct {
 	inbox         core.Inbox
 	turn          []core.Event
 	turnScheduled bool          // whether a call to takeTurn is scheduled
-	busyUntil     time.Duration // when the most recent turn finishes
+	busyUntil     time.Duration // when the core finishes its most recent batch of events
 	links         []*link
 	sessions      []*session
 	index         index
@@ -287,7 +287,7 @@ func (proc *process) put(ev core.Event) {
 	proc.scheduleTurn()
 }
 
-// scheduleTurn schedules a turn if events are waiting and none is scheduled yet.
+// scheduleTurn schedules a call to takeTurn if events are waiting, unless one is already scheduled.
 func (proc *process) scheduleTurn() {
 	n := proc.n
 	if proc.turnScheduled || n.paused || n.hung || proc.inbox.Len() == 0 {

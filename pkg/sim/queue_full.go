@@ -12,7 +12,7 @@ import (
 // A full queue is simulated either for individual messages (Config.QueueFull) or for all messages from one node to
 // another over a period (Choke).
 
-// reservedShare is how many times less likely a reserved message is to hit a full queue than an ordinary one.
+// reservedShare is the factor by which a reserved message is less likely than an ordinary one to hit a full queue.
 const reservedShare = 10
 
 // drawQueueFull decides at random whether a message from one node to another hits a full send queue.

@@ -27,14 +27,14 @@ type Options struct {
 	// planned faults and operations.
 	Luck    uint64
 	Objects int      // number of objects that clients use
-	Strikes []Strike // if not nil, replaces the generated strikes
+	Strikes []Strike // if not nil, replaces the generated random faults
 	Ops     []Op     // if not nil, replaces the generated client operations
 	// Steps lists the scenario steps to take, counted from 1; nil means all. Unlisted steps still wait for their time
 	// or condition, but do nothing.
 	Steps  []int
 	Trace  io.Writer // receives a line for each event
 	Detail bool      // include message contents in the lines of Trace
-	// Quiet limits the report to violations: there is no trace hash, and no story unless the scenario has steps.
+	// Quiet limits the report to violations: there is no trace hash, and no narrative unless the scenario has steps.
 	Quiet bool
 	// HistoryTimeout limits the time spent checking one object's history; default 10 s.
 	HistoryTimeout time.Duration
@@ -130,8 +130,8 @@ func (r *Running) Finish() *Report {
 	return r.conclude(st)
 }
 
-// begin starts the cluster, its clients, and the faults. It returns the striker that will end the faults, or nil if the
-// cluster does not start.
+// begin starts the cluster, its clients, and the faults. It returns the fault injector that will later end the faults,
+// or nil if the cluster does not start.
 func (r *Running) begin() *striker {
 	c := r.c
 	if !c.startCluster() {

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// describeSelected lists the nodes that a step acts on, for the story. It returns "" if the step's selectors already
-// name the nodes explicitly.
+// describeSelected lists the nodes that a step acts on, for the run's narrative. It returns "" if the step's selectors
+// already name the nodes explicitly.
 func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
 	isIndirect := func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }

@@ -90,7 +90,7 @@ func (p *pipe) deliver() {
 		p.stop()
 		return
 	}
-	if !to.alive() && !to.n.silent && s.up[p.from] { // the receiver's machine has no record of this connection
+	if !to.alive() && !to.n.silent && s.up[p.from] { // the receiver has exited, so its kernel resets the connection
 		s.close(p.from, true)
 		return
 	}

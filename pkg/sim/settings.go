@@ -73,7 +73,7 @@ func drawSettings(o Options) settings {
 	if s.MinLog < 1000 {
 		s.PG.DegradedLog = s.MinLog * pick(r, 1, 2, 10)
 	}
-	if r.IntN(3) == 0 { // expire the records for detecting duplicate requests quickly
+	if r.IntN(3) == 0 { // keep very few records for detecting duplicate requests
 		s.PG.MinDups, s.PG.MaxDups = 3, pick(r, 5, 30)
 	}
 	s.MinMaps = pick(r, 3, 20, 500)

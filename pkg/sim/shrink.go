@@ -11,9 +11,9 @@ import (
 
 // Shrinking minimizes a failing run while preserving its violation.
 //
-// It first makes all strikes and operations explicit, so that each can be dropped without affecting the others. It then
-// reduces the cluster and the duration, and drops scenario steps, strikes and operations by halves, quarters and so on
-// (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
+// It first makes all strikes (random faults) and operations explicit, so that each can be dropped without affecting the
+// others. It then reduces the cluster and the duration, and drops scenario steps, strikes and operations by halves,
+// quarters and so on (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 //
 // Dropping an event shifts message timing, which may hide a timing-dependent bug, so each candidate is tried several
 // times with different random numbers for everything except the planned faults and operations (Options.Luck).
@@ -57,13 +57,14 @@ func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrin
 	return s, nil
 }
 
-// Events returns the number of steps, strikes and operations of the smallest run.
+// Events returns the number of steps, random faults and operations in the smallest run.
 func (s *Shrinking) Events() int { return len(s.Best.Steps) + len(s.Best.Strikes) + len(s.Best.Ops) }
 
 // size returns a size metric for the smallest run, used to detect whether a round made progress.
 func (s *Shrinking) size() int { return s.Events() + s.Best.PGs + s.Best.OSDs + s.Best.Mons }
 
-// tryFirst tries the candidates in order, each with several values of Luck, and keeps the first that still fails.
+// tryFirst tries the candidates in order, each with several secondary seeds (Options.Luck), and keeps the first that
+// still fails.
 func (s *Shrinking) tryFirst(lucks int, candidates ...Options) (which int, found bool) {
 	var all []Options
 	for i := range candidates {
@@ -100,8 +101,8 @@ func (s *Shrinking) violation() *Violation {
 	return &s.Last.Violations[at]
 }
 
-// spellOut lists all strikes and operations explicitly in the options, so that they can be dropped individually. Events
-// that come after the violation are dropped right away.
+// spellOut lists all random faults and operations explicitly in the options, so that they can be dropped individually.
+// Events that come after the violation are dropped right away.
 func (s *Shrinking) spellOut() {
 	s.Step = "spelling out"
 	r, o := s.Last, s.Best
@@ -178,7 +179,7 @@ func (s *Shrinking) fewerSteps() {
 	}
 }
 
-// fewerStrikes drops strikes.
+// fewerStrikes tries to drop random faults from the run.
 func (s *Shrinking) fewerStrikes() {
 	s.Step = "faults"
 	reduce(s, s.Best.Strikes, func(o *Options, left []Strike) { o.Strikes = left })
@@ -195,7 +196,7 @@ func (s *Shrinking) oneObject() {
 	}
 }
 
-// fewerOps drops operations.
+// fewerOps tries to drop client operations from the run.
 func (s *Shrinking) fewerOps() {
 	s.Step = "operations"
 	s.oneObject()

@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// staleDisk is a clone of an OSD's disk, used by a second daemon. No data may be lost as long as, for each PG, at least
-// one other OSD that had all of the PG's data is up. Otherwise the PG depends on the stale state and no running OSD has
-// the later writes, which exceeds the fault budget (protocol 18).
+// staleDisk is a clone of an OSD's disk, used by a second daemon. The cluster must not lose data, provided that each PG
+// has a complete replica on another OSD that is up. Otherwise no running OSD has the PG's later writes, and the PG has
+// to rely on the stale disk, which exceeds the fault budget (protocol 18).
 type staleDisk struct {
 	osd       osdmap.OSDID
 	others    [][]osdmap.OSDID // by PG index, the other OSDs that had all of the PG's data

@@ -34,7 +34,7 @@ type Share struct {
 	openGap   time.Duration // duration of the current gap, or 0
 }
 
-// narrator observes a run and writes its story, without affecting the run.
+// narrator observes a run and writes a human-readable account of it (the story), without affecting the run.
 type narrator struct {
 	lines         []StoryLine
 	markedDown    []MarkedDown
@@ -51,11 +51,11 @@ type narrator struct {
 		pending  bool
 		codes    []string // nil if there was no reply
 		known    bool
-		claimMet []bool // by claim, whether its health code was reported at the expected time
+		claimMet []bool // by expectation, whether its health code was reported at the expected time
 	}
 }
 
-// narrate adds a line to the story.
+// narrate adds a line to the run's narrative.
 func (c *Cluster) narrate(source, text string) {
 	c.story.lines = append(c.story.lines, StoryLine{c.w.now - c.began, source, text})
 	if source == "step" {
@@ -98,7 +98,7 @@ func (c *Cluster) startStory() {
 	look()
 }
 
-// narrateMap adds the changes in the newest map to the story.
+// narrateMap adds the changes in the newest map to the run's narrative.
 func (c *Cluster) narrateMap() {
 	old, m := c.story.m, c.state().Map()
 	if old == m {
@@ -157,7 +157,7 @@ func (c *Cluster) narrateMap() {
 	}
 }
 
-// narrateMons adds changes of monitor leadership to the story.
+// narrateMons adds changes of monitor leadership to the run's narrative.
 func (c *Cluster) narrateMons() {
 	l := c.log.Leader()
 	if l == c.story.leader {
@@ -171,11 +171,11 @@ func (c *Cluster) narrateMons() {
 	c.narrate("mons", l.name+" leads")
 }
 
-// narratePGs notes in the story when PGs become inactive or unclean, and when all are active or clean again.
+// narratePGs notes in the run's narrative when PGs become inactive or unclean, and when all are active or clean again.
 func (c *Cluster) narratePGs() {
 	t, now := &c.story, c.w.now
 	inactive, unclean := 0, 0
-	var fresh []string // PG states that the story has not mentioned yet
+	var fresh []string // PG states that the narrative has not mentioned yet
 	example := ""
 	ids := c.allPGs()
 	for _, id := range ids {
@@ -228,8 +228,8 @@ func (c *Cluster) narratePGs() {
 	t.inactive, t.lastLook = inactive, now
 }
 
-// newWords appends to fresh each component of a PG state that the story has not mentioned since all PGs were last
-// clean.
+// newWords appends to fresh each component of a PG state that the run's narrative has not mentioned since all PGs were
+// last clean.
 func (t *narrator) newWords(fresh []string, state string) []string {
 	for word := range strings.SplitSeq(state, "+") {
 		if slices.Contains([]string{"degraded", "undersized", "remapped", "backfilling", "recovering", "inconsistent", "wait", "laggy"}, word) && !slices.Contains(t.toldWords, word) {

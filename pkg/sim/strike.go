@@ -56,7 +56,7 @@ func parseEvent(text string) (name string, number int, at time.Duration, err err
 	return name, number, at, nil
 }
 
-// planStrikes returns a run's strikes in chronological order. They come from Options.Strikes or are generated
+// planStrikes returns a run's random faults in chronological order. They come from Options.Strikes or are generated
 // independently for each fault kind.
 func (c *Cluster) planStrikes() []*Strike {
 	var all []*Strike
@@ -78,7 +78,7 @@ func (c *Cluster) planStrikes() []*Strike {
 	return all
 }
 
-// carryOut executes the strike, unless the fault phase is over.
+// carryOut injects the striker's fault, unless the fault phase is over.
 func (st *striker) carryOut() {
 	if st.faultsEnded {
 		return

@@ -21,7 +21,7 @@ type tenant struct {
 }
 
 // grantedCaps is one grant of caps to a tenant. From the monitors' point of view, the grant can be in force only
-// between begin and ended.
+// between the two times recorded here.
 type grantedCaps struct {
 	*caps.Caps
 	begin, ended time.Duration // ended is 0 for the latest grant

@@ -12,7 +12,7 @@ import (
 // timeline executes a scenario's steps in order.
 type timeline struct {
 	c         *Cluster
-	striker   *striker      // gives access to the state shared by all strikes, such as whether the faults have ended
+	striker   *striker      // gives access to the state shared by all faults, such as whether they have ended
 	lastTaken time.Duration // when the last step was taken
 	next      int           // index of the next step to schedule
 	taken     int           // number of steps taken
@@ -68,8 +68,8 @@ func (t *timeline) unlessReplanned(do func()) func() {
 	}
 }
 
-// await calls then as soon as the condition holds, or late if patience elapses first. If patience is 0, it waits until
-// the faults end.
+// await invokes the then callback as soon as the condition holds, or the late callback if the timeout (patience)
+// expires first. If patience is 0, it waits until the faults end.
 func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then, late func()) {
 	c := t.c
 	end := c.w.now + patience

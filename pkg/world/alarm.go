@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// alarm wakes the loop at a given time. Little else wakes an idle daemon, so the alarm must be cheap. On Linux a
-// time.Timer is expensive, because the runtime waits for it with millisecond precision, and its monitoring thread keeps
-// waking up in the meantime. So on Linux the alarm uses a timerfd instead, which the kernel makes readable at the right
-// time.
+// alarm wakes the loop at a given time. The alarm causes most of an idle daemon's wakeups, so it must be cheap. On
+// Linux a time.Timer is expensive, because the runtime waits for it with millisecond precision, and its monitoring
+// thread keeps waking up in the meantime. So on Linux the alarm uses a timerfd instead, which the kernel makes readable
+// at the right time.
 type alarm struct {
 	at    time.Duration // when the alarm fires, on the loop's clock
 	rung  atomic.Bool   // the alarm has fired and has not been set again
@@ -17,8 +17,8 @@ type alarm struct {
 }
 
 // newAlarm returns an alarm that calls ring, which must not block. Only the loop may use the alarm. If cheap is false,
-// the alarm uses a time.Timer instead of a timerfd. That suits clients, of which a process may have thousands, and
-// tests with a fake clock.
+// the alarm uses a time.Timer instead of a timerfd. A time.Timer is better for tests with a fake clock, and for
+// clients, since one process may have thousands of them.
 func newAlarm(ring func(), cheap bool) *alarm {
 	a := new(alarm)
 	a.rung.Store(true)

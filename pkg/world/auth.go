@@ -46,7 +46,7 @@ func NewAuth(e *auth.Entry, find func() (*auth.Entry, error)) *Auth {
 	return a
 }
 
-// identity authenticates a world's core to its peers, and tells the core who those peers are.
+// identity authenticates a world's core to its peers, and passes the peers' authenticated identities to the core.
 type identity struct {
 	*Auth
 	w       *World
@@ -149,7 +149,7 @@ func whoOf(s *messenger.Session) *core.Who {
 	if proven.Claims != (wire.Claims{}) {
 		var err error
 		if who.OSD, err = caps.Parse(caps.OSD, proven.Claims.OSD); err != nil {
-			who.OSD = new(caps.Caps) // caps that only a newer release can parse grant nothing
+			who.OSD = new(caps.Caps) // unparsable caps, such as those from a newer release, grant nothing
 		}
 	}
 	return who

@@ -29,8 +29,8 @@ type Config struct {
 	Copy      osdmap.UUID // distinguishes a copy of a cluster from the original: see messenger.Config
 	Transport messenger.Transport
 
-	// Listen holds the endpoints to listen on, by name. A monitor has control, bulk and hints. An OSD has one endpoint
-	// per class and network, such as public.control and cluster.control. A client has none.
+	// Listen holds the endpoints to listen on, by name. A monitor's endpoints are named control, bulk and hints. An OSD
+	// has one endpoint per class and network, such as public.control and cluster.control. A client has none.
 	Listen map[string]string
 
 	// PublicHost and ClusterHost replace the host in announced endpoints that listen on all
@@ -56,8 +56,8 @@ type Config struct {
 	Other func(core.Effect)
 
 	// Memory limits the bytes that an OSD holds for received messages and for data in flight to its peers. The default
-	// is 128 MiB. At the limit, further messages wait at their senders and further data stays in the store. For
-	// monitors and clients only Limits applies.
+	// is 128 MiB. At the limit, further messages wait at their senders and further data stays in the store. Monitors
+	// and clients ignore this field and are bounded only by Limits.
 	Memory int64
 
 	Limits   messenger.Limits

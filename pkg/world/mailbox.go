@@ -60,7 +60,7 @@ func (b *mailbox) wakeLoop() {
 	}
 }
 
-// take appends the next turn's events to dst.
+// take appends the next batch of events to dst.
 func (b *mailbox) take(dst []core.Event) []core.Event {
 	b.mu.Lock()
 	defer b.mu.Unlock()

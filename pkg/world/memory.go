@@ -78,8 +78,8 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	l.readers.release(taken, left)
 }
 
-// onlyUser returns the index of the reply that references a client read's memory, or -1 unless there is exactly one
-// such reply. The core sends such data once and does not retain it.
+// onlyUser returns the index of the reply that references a client read's memory, or -1 if there are no such replies or
+// more than one. The core sends such data once and does not retain it.
 func onlyUser(effects []core.Effect, memory []byte) int {
 	found := -1
 	for i, e := range effects {

@@ -11,7 +11,7 @@ import (
 
 // monAddrs tracks a monitor's candidate addresses for the other monitors. The sources may disagree: the cluster file
 // may be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor
-// therefore tries the addresses of each source in turn, and keeps using one that responds.
+// therefore tries the addresses of each source in turn, and stays with the first address that responds.
 type monAddrs struct {
 	mu sync.Mutex
 	by map[wire.Entity]*knownAddrs

@@ -22,8 +22,8 @@ func (r *run) subscribe() {
 }
 
 // publishers returns the monitors to subscribe to, keyed by name and endpoint. A daemon subscribes to each monitor. A
-// client subscribes to one monitor at a time, because there may be thousands of clients. A client asks for newer maps
-// itself when an operation makes no progress.
+// client subscribes to one monitor at a time, because there may be thousands of clients. If a client misses a hint, it
+// still requests newer maps once an operation stalls.
 func (r *run) publishers() map[string][]messenger.Peer {
 	all := make(map[string][]messenger.Peer)
 	if len(r.w.cfg.Hear) == 0 {

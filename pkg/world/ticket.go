@@ -56,8 +56,9 @@ func (t *tickets) forPeer(ctx context.Context, peer wire.Entity) ([]byte, error)
 }
 
 // current returns a ticket, requesting one if necessary. Among concurrent callers, one makes the request and the others
-// wait for it. If ctx is already done, the caller cannot wait, so it gets the existing ticket, and the next caller gets
-// a newer one. This matters for a lone OSD, which accepts sessions from clients but never dials.
+// wait for it. If ctx is already done, current returns the cached ticket and renews it in the background. Without this
+// renewal, a cluster's only OSD would never get a new ticket, because it accepts sessions from clients but never dials
+// another OSD.
 func (t *tickets) current(ctx context.Context) ([]byte, error) {
 	for {
 		t.mu.Lock()

@@ -21,9 +21,9 @@ type World struct {
 	listeners *sharedListeners
 	identity  *identity // nil if Config.Auth is nil
 	box       *mailbox
-	turnBegan atomic.Int64   // when the current turn started, on the clock; noTurn while the loop is waiting
-	lastTurn  atomic.Int64   // when the latest turn started
-	sending   messenger.Turn // messages of the current turn; used only by the loop
+	turnBegan atomic.Int64   // when the loop started its current batch of events; noTurn while it is idle
+	lastTurn  atomic.Int64   // when the loop started its latest batch of events
+	sending   messenger.Turn // messages sent during the current batch of events; used only by the loop
 	store     *storage       // nil if the core has no store
 	readers   *readers
 	measured  measured
@@ -31,7 +31,7 @@ type World struct {
 	// messageMemory is the budget for received messages, which all incarnations of an OSD share. If it is nil, each
 	// messenger has its own limits.
 	messageMemory *messenger.Budget
-	tap           messenger.Tap // shows the messages of all incarnations
+	tap           messenger.Tap // captures the messages of all incarnations
 	tapReads      sync.WaitGroup
 	ready         sync.Once
 	open          sync.Once // guards the warning that the cluster serves everyone

@@ -67,8 +67,8 @@ func New(c Config) *Breaker {
 }
 
 // Strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
-// steps have been executed. Faults already in progress keep running until the caller calls stop, which stops their
-// goroutines but does not undo them.
+// steps have been executed. Faults that are in progress continue until the caller calls stop. That function stops their
+// goroutines but does not undo the faults.
 func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}

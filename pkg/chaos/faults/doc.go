@@ -11,7 +11,7 @@
 // Files:
 //
 //	breaker.go                  Breaker, and what its parts share
-//	steps; layout.go describes the cluster for their selectors
+//	steps.go, step_faults.go    steps; layout.go describes the cluster for their selectors
 //	random.go, random_*.go      random faults: when they occur, and what each kind does
 //	injector.go, operator.go    the two ways to change a cluster
 //	journal.go                  Journal

@@ -23,8 +23,8 @@ type injector struct {
 
 	mu     sync.Mutex
 	active map[string][]record.Mark // by daemon, the faults that have been injected and not yet undone
-	// excluded is a reference count per daemon. Random faults skip a daemon with a nonzero count, which means that one
-	// of its faults is being undone or exclude was called.
+	// excluded is a reference count per daemon. Random faults skip a daemon whose count is nonzero. The count is raised
+	// by exclude, and while one of the daemon's faults is being undone.
 	excluded map[string]int
 }
 
@@ -162,7 +162,7 @@ func (in *injector) undoAll(ctx context.Context) error {
 }
 
 // maxBroken is how many OSDs random faults may break at a time. With three replicas and min_size 2, some PGs then have
-// to wait, but none may return a wrong result.
+// to wait, but no PG may return a wrong result.
 const maxBroken = 2
 
 // pickHealthy returns up to n running, fault-free daemons, preferring those in wanted. It picks OSDs if osds is set.
@@ -218,7 +218,7 @@ func (in *injector) daemonNames() []string {
 	return names
 }
 
-// otherDaemons returns all daemons other than name whose names have the prefix begin, such as "mon.".
+// otherDaemons returns all daemons other than name whose names have the given prefix, such as "mon.".
 func (in *injector) otherDaemons(name, begin string) []string {
 	return slices.DeleteFunc(in.daemonNames(), func(other string) bool { return other == name || !strings.HasPrefix(other, begin) })
 }

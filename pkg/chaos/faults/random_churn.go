@@ -96,7 +96,7 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	defer include()
 	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: name}})
 	if err := st.operator.purge(ctx, name); err != nil {
-		if ctx.Err() == nil { // otherwise Mend starts the OSD
+		if ctx.Err() == nil { // otherwise the final cleanup (Target.Mend) starts the OSD
 			st.journal.Log("%v", err)
 			_ = undo(ctx)
 		}

@@ -50,7 +50,7 @@ func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 const maxUpDownChanges = 12
 
 // strikeFlappingLink disconnects and reconnects an OSD, every 0.2 to 5 seconds. Every down/up transition makes its PGs
-// peer again, so the monitors must change its state less often than its link flaps.
+// peer again, so the monitors must mark the OSD down and up less often than its link flaps.
 func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targets.Fault, name string) {
 	defer st.injector.exclude(name)()
 	counting, stop := context.WithCancel(ctx)

@@ -174,8 +174,8 @@ func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 }
 
 // isNeeded reports whether some PG has a replica on the OSD and would still map to it while it is down. That requires
-// the OSD to be in and to be among the PG's first min_size members, so that it remains a member even if the pool's size
-// changes.
+// the OSD to be marked in and to be among the PG's first min_size members, so that it remains a member even if the
+// pool's size changes.
 func (st *striker) isNeeded(name string) bool {
 	m := st.watch.NewestMap()
 	if m == nil || !st.isIn(name) {

@@ -29,7 +29,7 @@ import (
 // contains:
 //
 //	docker-compose.json   the services, for docker-compose
-//	active changes (composeState), written before they are applied
+//	compose.json          active changes (composeState), written before they are applied
 //	zeph.yaml             the cluster file, copied from the containers
 type composeTarget struct {
 	opts Options

@@ -10,12 +10,12 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Packets between containers of a network pass through a bridge on the host and through the DOCKER-USER chain of its
-// packet filter, which the engine does not change. A container has an address in each of its networks, and may get a
-// new one when it restarts, so the rules are regenerated after a restart. A client that runs in a daemon's namespace
-// shares that daemon's addresses.
+// Packets between containers on the same network pass through a bridge on the host, and through the DOCKER-USER chain
+// of the host's packet filter. The container engine leaves that chain alone. A container has an address in each of its
+// networks, and may get a new one when it restarts, so the rules are regenerated after a restart. A client that runs in
+// a daemon's namespace shares that daemon's addresses.
 
-// checkBridgeFilter returns an error if packets over a bridge do not pass the packet filter.
+// checkBridgeFilter returns an error if bridged packets bypass the packet filter.
 func checkBridgeFilter() error {
 	text, err := os.ReadFile("/proc/sys/net/bridge/bridge-nf-call-iptables")
 	if err == nil && strings.TrimSpace(string(text)) == "1" {

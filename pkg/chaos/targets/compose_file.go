@@ -61,7 +61,7 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	return file, nil
 }
 
-// add adds a service copied from the template in like, with its own volume and the given changes.
+// add adds a service copied from the given template, with its own volume and the given changes.
 func (f *composeFile) add(name string, like, changed service, env map[string]any) {
 	s := like.withChanges(changed)
 	volumes, _ := like["volumes"].([]any)

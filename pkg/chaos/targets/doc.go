@@ -1,17 +1,17 @@
 // Package targets creates and breaks the clusters of real processes that chaos runs use. A Target starts the cluster of
 // a scenario, and injects a Fault into one daemon or undoes it. It does not decide which faults to inject, or when.
 //
-//	local processes on loopback
+//	lab       local processes on loopback
 //	netns     the same, each in a network namespace
 //	compose   containers
 //
 // Files:
 //
-//	the Target interface and Open
+//	target.go           the Target interface and Open
 //	fault.go            Fault, and which faults each target does not support
 //	calls.go            parallel calls, and cluster queries
 //	cluster_setup.go    settings and pools of a new cluster
-//	local processes; attached.go wraps an already running lab
+//	lab.go, netns.go    local processes; attached.go wraps an already running lab
 //	compose*.go         containers
 //	network_fault.go    partitions and delays, for all targets
 //	fill.go, rot.go     full disks, corrupt blocks

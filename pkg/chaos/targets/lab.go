@@ -156,8 +156,8 @@ func (t *labTarget) closeRepeater(name string) error {
 	return r.(*lab.Repeater).Close()
 }
 
-// crashAt restarts an OSD so that it crashes when one of its PGs enters the state that the fault names. If none does
-// within a second, it kills the OSD. The Notice says which of the two happened.
+// crashAt restarts an OSD so that it crashes when one of its PGs enters the state that the fault names. If no PG does
+// so within a second, crashAt kills the OSD. The returned Notice reports which of the two happened.
 func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 	err := l.SetEnv(ctx, f.Daemon, "ZEPH_FAIL="+f.Text)
 	for end := time.Now().Add(time.Second); time.Now().Before(end); {

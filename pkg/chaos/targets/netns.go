@@ -5,9 +5,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// netnsTarget is a lab whose daemons each run in a network namespace with an address of its own. The packet filter of a
-// router between them creates the partitions. A client can run in a daemon's namespace, and is then partitioned along
-// with the daemon.
+// netnsTarget is a lab whose daemons each run in a network namespace with its own address. Partitions are implemented
+// by the packet filter of a router that connects the namespaces. A client can run in a daemon's namespace, and is then
+// partitioned along with the daemon.
 type netnsTarget struct{ *labTarget }
 
 func openNetns(o Options) (Target, error) { return netnsTarget{&labTarget{opts: o, netns: true}}, nil }

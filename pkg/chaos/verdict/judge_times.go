@@ -60,8 +60,8 @@ func (v *Verdict) measureFaults(r *run) {
 		if i+1 < len(strikes) {
 			next = strikes[i+1].start
 		}
-		// The latest time at which the fault is known to have had an effect. Delays of operations that start later are
-		// not attributed to it.
+		// effectEnd is the latest time at which the fault is known to have had an effect. Delays in operations that
+		// start later are not attributed to the fault.
 		effectEnd := s.start + waitThreshold
 		held := 0
 		for _, op := range ops {
@@ -73,7 +73,8 @@ func (v *Verdict) measureFaults(r *run) {
 				}
 			}
 		}
-		if held > 0 && f.Serve == 0 { // all delayed operations timed out, which only reflects the clients' timeout
+		// If all delayed operations timed out, report no duration, since it would only measure the clients' timeout.
+		if held > 0 && f.Serve == 0 {
 			f.Serve = never
 		}
 		v.Faults = append(v.Faults, f)
@@ -128,8 +129,8 @@ func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
 }
 
 // measureActive measures the fraction of the fault phase in which every PG was active, and the longest period in which
-// some PG was not. The monitors learn PG states with a slight delay. A scenario's claims are checked against these
-// figures.
+// some PG was not. The monitors learn PG states with a slight delay. A scenario's expectations are checked against
+// these figures.
 func (v *Verdict) measureActive(r *run) {
 	var lost, from time.Duration
 	broken := false
@@ -330,9 +331,8 @@ func (s *faultGroup) isPeer(r *run, name string) bool {
 	return false
 }
 
-// checkClaims checks the scenario's expectations. Claims about availability use the states of PGs, as in a simulation.
-// Client latencies are reported but not checked, because a client may have to wait for a lease even while all PGs are
-// active.
+// checkClaims checks the scenario's expectations. Availability is judged by PG states, as in a simulation. Client
+// latencies are reported but not checked, because a client may have to wait for a lease even while all PGs are active.
 func (v *Verdict) checkClaims(r *run) {
 	for i := range r.Scenario.Expect {
 		c := &r.Scenario.Expect[i]

@@ -152,15 +152,15 @@ func (v *Verdict) countOperations(r *run) {
 	if v.Rate < workload.MinRate {
 		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations per second completed: a run with fewer than %d does not count", v.Rate, workload.MinRate))
 	}
-	// These two fault kinds are not recorded in the faults file.
+	// The ask and scrub fault kinds leave no entry in the faults file, so they are ignored here.
 	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
 		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon was eligible")
 	}
 }
 
-// hadFault reports whether any fault was injected. Random faults log a message; a step that could not be executed is
-// already reported as a problem.
+// hadFault reports whether any fault was injected. A message that belongs to no step counts as a fault, because some
+// random faults only log a message. Steps that could not be executed are reported separately.
 func (r *run) hadFault() bool {
 	for _, m := range r.Marks {
 		if m.Ended {

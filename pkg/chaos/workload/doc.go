@@ -9,5 +9,5 @@
 //	workload.go   Workload: starts and stops the clients, keeps the history and the clock of the run
 //	client.go     Client: its lanes and operations; it can be killed and restarted
 //	objects.go    the names and pools of the objects
-//	written values, which let a reader verify every byte
+//	value.go      written values, which let a reader verify every byte
 package workload

@@ -43,10 +43,10 @@ func (w *Workload) PoolOf(object string) string {
 	return w.pools[Hash(object)%uint64(len(w.pools))]
 }
 
-// objectsLedBy returns the objects whose primary is the given OSD. A reader in that OSD's network reads only these,
-// because an operation on another OSD would block until the partition heals, and the reader would never see a stale
-// value. Each object gets a lane of its own, because a read also blocks if the object was being written when the
-// partition started.
+// objectsLedBy returns the objects whose primary is the given OSD. A reader in that OSD's network reads only these
+// objects. An operation on another OSD would block until the partition heals, so the reader would have no chance to
+// observe a stale value. Each object gets a lane of its own, because a read also blocks if the object was being written
+// when the partition started.
 func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	var all []string
 	for _, object := range ObjectNames(w.scenario) {

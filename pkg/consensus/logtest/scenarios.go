@@ -10,7 +10,7 @@ import (
 type Scenario struct {
 	Name    string
 	Members int
-	Well    bool // only for logs that never fail unless a fault is injected
+	Well    bool // applies only to well-behaved logs, which fail only when a fault is injected
 	play    func(*Play)
 }
 

@@ -47,8 +47,9 @@ func worksIn(pid int, folder string) bool {
 // isExiting reports whether a process has exited except for one thread, which strace is blocking to simulate a hung
 // disk. Such a process still has its files open, so its successor must wait.
 //
-// state is the state of the main thread. Either that thread is dead (Z) and another remains, or it is the blocked one
-// (t) and no other remains. A Go program that is not exiting always has several threads.
+// state is the state of the main thread. There are two cases: the main thread is dead (Z) and another thread remains,
+// or the main thread is itself blocked (t) and is the only one left. The second case is unambiguous, because a Go
+// program that is not exiting always has several threads.
 func isExiting(pid int, state string) bool {
 	if state != "Z" && state != "t" {
 		return false

@@ -17,11 +17,12 @@ import (
 )
 
 // A registry is a directory with one file for each lab that the user has started and not taken down. The file contains
-// the path of the lab's directory. The registry is only a hint: a lab is running if its processes are.
+// the path of the lab's directory. The registry is only a hint: whether a lab is running is determined from its
+// processes.
 
 // Registries returns the user's registries. One, $XDG_RUNTIME_DIR/zeph/labs, belongs to the login session. The other is
 // in the user's state directory and outlives the session. A lab is registered in both, because programs started by cron
-// or systemd have no session and often do not have its environment variables.
+// or systemd run outside the login session and often do not have the session's environment variables.
 func Registries() []string {
 	var all []string
 	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {

@@ -23,7 +23,7 @@ type Settings struct {
 
 	// Unacknowledged is how long sent data may remain unacknowledged before the connection is closed, so that the
 	// messenger can open a new one. The default is 5 s, which matches the time after which a peer that does not read is
-	// disconnected. The setting works only on Linux, where it also closes connections whose first keepalive probe is
+	// disconnected. The setting works only on Linux. There, it also closes a connection if the first keepalive probe is
 	// still unanswered when the second is due.
 	Unacknowledged time.Duration
 
@@ -32,9 +32,9 @@ type Settings struct {
 	Nagle bool
 
 	// SendBuffer is the size of the socket's send buffer in bytes; default 256 KiB. Linux doubles it. It limits the
-	// number of bytes that can be sent in one round trip, and thus the throughput. On low-latency links, this size
-	// transfers large messages a third faster than the kernel's autotuned size, which grows until the data no longer
-	// fits in the CPU caches (BenchmarkBuffers). On high-latency links, KernelSize is faster.
+	// number of bytes that can be sent in one round trip, and thus the throughput. On low-latency links, large messages
+	// transfer a third faster with the default than with the kernel's autotuning, which grows the buffer until the data
+	// no longer fits in the CPU caches (BenchmarkBuffers). On high-latency links, KernelSize is faster.
 	SendBuffer int
 
 	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize, because
