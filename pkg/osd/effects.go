@@ -30,7 +30,7 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 		case pg.WantTemp:
 			c.asks.wantTemp(e)
 		case pg.RequestReservation:
-			c.reservations.ask(reservationKind{Remote: e.Remote, Scrub: e.Scrub}, e.PG)
+			c.reservations.ask(reservationKind{Remote: e.Remote, Scrub: e.Scrub}, e.PG, e.Urgent)
 		case pg.ReleaseReservation:
 			c.reservations.free(reservationKind{Remote: e.Remote, Scrub: e.Scrub}, e.PG)
 		case pg.Changed:

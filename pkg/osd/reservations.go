@@ -24,7 +24,8 @@ var reservationKinds = [...]reservationKind{{}, {Remote: true}, {Scrub: true}, {
 // reservationQueue holds the PGs that have requested one kind of reservation.
 type reservationQueue struct {
 	held    []osdmap.PGID // PGs that hold a reservation
-	waiting []osdmap.PGID // PGs waiting for a reservation, in arrival order
+	urgent  []osdmap.PGID // degraded PGs waiting for a reservation, in arrival order
+	waiting []osdmap.PGID // other PGs waiting for a reservation, in arrival order
 }
 
 func (r *reservations) queue(kind reservationKind) *reservationQueue {
@@ -43,20 +44,25 @@ func (r *reservations) limit(kind reservationKind) uint64 {
 }
 
 // ask grants a PG a reservation, or adds it to the queue.
-func (r *reservations) ask(kind reservationKind, id osdmap.PGID) {
+func (r *reservations) ask(kind reservationKind, id osdmap.PGID, urgent bool) {
 	switch q := r.queue(kind); {
 	case slices.Contains(q.held, id):
 		r.onGrant(id, kind)
-	case !slices.Contains(q.waiting, id):
+		return
+	case slices.Contains(q.urgent, id) || slices.Contains(q.waiting, id):
+	case urgent:
+		q.urgent = append(q.urgent, id)
+	default:
 		q.waiting = append(q.waiting, id)
-		r.grant(kind)
 	}
+	r.grant(kind)
 }
 
 // free releases a PG's reservation, or removes it from the queue.
 func (r *reservations) free(kind reservationKind, id osdmap.PGID) {
 	q, is := r.queue(kind), func(other osdmap.PGID) bool { return other == id }
 	q.held = slices.DeleteFunc(q.held, is)
+	q.urgent = slices.DeleteFunc(q.urgent, is)
 	q.waiting = slices.DeleteFunc(q.waiting, is)
 	r.grant(kind)
 }
@@ -68,12 +74,16 @@ func (r *reservations) freeAll(id osdmap.PGID) {
 	}
 }
 
-// grant gives the free reservations of a kind to the PGs that have waited longest.
+// grant gives the free reservations of a kind to the PGs that have waited longest, degraded PGs first.
 func (r *reservations) grant(kind reservationKind) {
 	q := r.queue(kind)
-	for uint64(len(q.held)) < r.limit(kind) && len(q.waiting) > 0 {
-		id := q.waiting[0]
-		q.waiting = slices.Clone(q.waiting[1:])
+	for uint64(len(q.held)) < r.limit(kind) && len(q.urgent)+len(q.waiting) > 0 {
+		from := &q.urgent
+		if len(q.urgent) == 0 {
+			from = &q.waiting
+		}
+		id := (*from)[0]
+		*from = slices.Clone((*from)[1:])
 		q.held = append(q.held, id)
 		r.onGrant(id, kind)
 	}

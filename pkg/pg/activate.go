@@ -48,15 +48,17 @@ func (p *peering) beginFirstLease() wire.PGLease {
 
 // prepareActivation makes a peer a member and builds the message that activates it. If the authoritative log contains
 // the member's last entry, the message carries all later entries. Otherwise it carries the whole log, so that the
-// member can find the last common entry. If the logs do not overlap, the member is backfilled from scratch.
+// member can find the last common entry. A member is backfilled from scratch if the logs do not overlap, or if it was
+// left out of the acting set because it is behind (5.13).
 func (p *peering) prepareActivation(q *peer) {
 	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target}
 	last := q.info.LastUpdate
 	if q.hasNoCopy {
 		last = wire.PGVersion{}
 	}
+	leftOut := q.target && !q.info.Incomplete && p.isBehind(q.info, q.degraded(), p.own.log.head())
 	switch {
-	case slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
+	case leftOut, slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
 		p.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)
@@ -105,6 +107,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	for _, m := range a.Missing {
 		q.missing.set(p.keyOf(m.Object), m)
 	}
+	q.missing.interrupted = a.Info.Interrupted
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
 	p.space.SetPeer(id, q.gid, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, At: a.At})

@@ -105,9 +105,10 @@ func (f *backfill) objectsDone(q *peer) uint64 {
 	return 0
 }
 
-// isNeeded reports whether any replica needs backfill.
+// isNeeded reports whether any replica needs backfill and the cluster flags allow it. A PG that a flag holds back must
+// not keep reservations, which degraded PGs may be waiting for.
 func (f *backfill) isNeeded() bool {
-	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill)
+	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill) && !f.isHeldByFlag()
 }
 
 // proceed advances each target's backfill as far as possible. If backfill is no longer allowed, the current batch is
@@ -134,9 +135,12 @@ func (f *backfill) proceed() {
 }
 
 // isAllowed reports whether the cluster flags allow backfill and this OSD holds a reservation for it.
-func (f *backfill) isAllowed() bool {
-	return f.recovery.reservations.mayStart() && !f.m.Has(osdmap.FlagNoRecover) && !f.m.Has(osdmap.FlagNoBackfill) &&
-		!(f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized())
+func (f *backfill) isAllowed() bool { return f.recovery.reservations.mayStart() && !f.isHeldByFlag() }
+
+// isHeldByFlag reports whether a cluster flag forbids this PG's backfill.
+func (f *backfill) isHeldByFlag() bool {
+	return f.m.Has(osdmap.FlagNoRecover) || f.m.Has(osdmap.FlagNoBackfill) ||
+		f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized()
 }
 
 // stepBatch advances a batch to its next step if possible.
@@ -301,6 +305,10 @@ func (f *backfill) pushBatch(b *batch) {
 	case b.failedPush:
 		f.abandonBatch(b)
 	case len(b.queue) == 0:
+		// A complete target may join the acting set, so it must have every acknowledged write by then (H61).
+		if b.target.finishing = b.keys.end; b.keys.end && rec.writes.isLagging(b.target) {
+			return
+		}
 		b.step = moving
 		f.requestCursorMove(b)
 	}

@@ -356,6 +356,9 @@ func (w *world) show(o *testOSD, what string) {
 	switch what {
 	case "reservations":
 		w.printf("as primary %v, as another copy %v", o.ownReservation, o.remoteReservation)
+	case "lacking":
+		s := o.pg.Stat()
+		w.printf("%d degraded, %d misplaced", s.Degraded, s.Misplaced)
 	case "scrubs":
 		w.printf("as primary %v, as another copy %v", o.scrubs[0], o.scrubs[1])
 	case "log":

@@ -38,7 +38,7 @@ func (c *localCopy) load(img *Image) {
 func (c *localCopy) describe() wire.PGInfo {
 	info := c.info
 	info.Epoch = c.Epoch()
-	info.Missing = uint64(c.missing.len())
+	info.Missing, info.Interrupted = uint64(c.missing.len()), c.missing.len() > 0 && c.missing.interrupted
 	info.Objects, info.Bytes = c.stats.Objects, c.stats.Bytes
 	info.Unsure = c.unsure
 	info.Confirmed, info.Unconfirmed = 0, c.isUnconfirmed()
@@ -70,6 +70,10 @@ func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 	slices.SortFunc(past, func(a, b wire.PGInterval) int { return int(a.First) - int(b.First) })
 	c.info.Past = slices.DeleteFunc(past, func(iv wire.PGInterval) bool { return iv.Last < c.info.Cleared })
 }
+
+// wasActive reports whether a replica with the given info.les took part in the newest interval known to have been
+// active (5.4).
+func wasActive(les, historyLES osdmap.Epoch) bool { return les > 0 && les >= historyLES }
 
 // span returns the range of keys that belong to the PG.
 func (c *localCopy) span() store.Span { return store.SpanOf(c.cfg.PG, c.info.PGNum) }

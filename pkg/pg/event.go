@@ -97,6 +97,7 @@ type RequestReservation struct {
 	PG     osdmap.PGID
 	Remote bool // set if the primary is another OSD, which sends data to this one
 	Scrub  bool // scrub reservations are counted separately (12.3)
+	Urgent bool // the PG is degraded, so it goes ahead of waiting PGs that only move data
 }
 
 // ReleaseReservation releases a reservation or cancels a pending request. It is a no-op if there is neither.

@@ -38,6 +38,7 @@ type peer struct {
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored
+	finishing      bool             // the target has stored its last backfill batch
 
 	// The following fields are modified only by the writer.
 	lastSent      wire.PGVersion // newest sub-write sent in the current sendRound
@@ -55,6 +56,21 @@ func (p *peer) isMember() bool { return p.activation != nil }
 
 // needsBackfill reports whether the peer is an activated backfill target that is still incomplete.
 func (p *peer) needsBackfill() bool { return p.target && p.activated && p.info.Incomplete }
+
+// mustAck reports whether clients wait for this member to store their writes. That includes a target whose backfill is
+// finishing or finished, because it may join the acting set at any moment (7.5, H61).
+func (p *peer) mustAck() bool { return !p.target || p.finishing || !p.info.Incomplete }
+
+// degraded returns the number of objects for which the peer has logged an acknowledged write that it may not have.
+func (p *peer) degraded() uint64 {
+	switch {
+	case p.activated:
+		return uint64(p.missing.degraded())
+	case p.info.Interrupted:
+		return 0
+	}
+	return p.info.Missing
+}
 
 // peerOf returns the peer with the given id, or nil.
 func (g *group) peerOf(id osdmap.OSDID) *peer {
@@ -113,6 +129,12 @@ func (g *group) membersWhere(holds func(*peer) bool) []osdmap.OSDID {
 // someMissing reports whether any member is missing an object.
 func (g *group) someMissing() bool {
 	return g.own.missing.len() > 0 || slices.ContainsFunc(g.members(), func(q *peer) bool { return q.missing.len() > 0 })
+}
+
+// actingMissing reports whether any acting OSD is missing an object.
+func (g *group) actingMissing() bool {
+	lacks := func(q *peer) bool { return !q.target && q.missing.len() > 0 }
+	return g.own.missing.len() > 0 || slices.ContainsFunc(g.members(), lacks)
 }
 
 // isLackedByMember reports whether an object is missing on another member.

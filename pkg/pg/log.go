@@ -116,7 +116,9 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	for _, k := range sortedKeys(removed) {
 		t.Remove(k)
 	}
+	hadAll := wasActive(c.info.LES, c.info.HistoryLES) && !c.isUnconfirmed() && c.missing.degraded() == 0
 	c.changeMissing(t, changed)
+	c.missing.interrupted = hadAll && len(divergent) == 0
 	c.removeResults(divergent)
 	if len(divergent) > 0 {
 		c.sometimes("pg undoes divergent entries")

@@ -16,6 +16,10 @@ const missingPrefix = "missing/"
 type missing struct {
 	need map[store.Key]wire.PGMissing
 	keys []store.Key // in ascending order
+
+	// interrupted is set if every object is missing only because an interval change interrupted a write to it. The
+	// replica then still has everything that was acknowledged (10.7).
+	interrupted bool
 }
 
 func newMissing() missing { return missing{need: map[store.Key]wire.PGMissing{}} }
@@ -24,12 +28,20 @@ func (s *missing) has(k store.Key) bool { _, ok := s.need[k]; return ok }
 
 func (s *missing) len() int { return len(s.keys) }
 
+// degraded returns the number of objects for which the replica may be missing an acknowledged write.
+func (s *missing) degraded() int {
+	if s.interrupted {
+		return 0
+	}
+	return s.len()
+}
+
 // set adds an object or updates its needed version.
 func (s *missing) set(k store.Key, m wire.PGMissing) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); !found {
 		s.keys = slices.Insert(s.keys, at, k)
 	}
-	s.need[k] = m
+	s.need[k], s.interrupted = m, false
 }
 
 func (s *missing) remove(k store.Key) {

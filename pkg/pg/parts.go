@@ -80,6 +80,7 @@ type traffic interface {
 // ordering is the interface through which recovery accesses in-flight writes, which already have a version.
 type ordering interface {
 	mayPush(store.Key, *peer) bool                // reports whether in-flight writes allow a push to the member
+	isLagging(*peer) bool                         // reports whether a target has yet to store an acknowledged write
 	completeWrites()                              // completes the writes that all acting OSDs now have
 	orderWithoutClient(store.Key, *wire.SubWrite) // orders a write on behalf of an operator
 }

@@ -157,6 +157,7 @@ func (p *peering) chooseAuthority() {
 	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
 	want := p.chooseActing(auth)
 	if !p.isActingSet(want) {
+		p.becomeTarget(want, auth)
 		p.wantActing, p.why = want, fmt.Sprintf("waiting for the monitors to change the acting set to %v", want)
 		if p.phase != waitActing {
 			p.wantSent = never

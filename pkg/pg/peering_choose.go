@@ -1,9 +1,11 @@
 package pg
 
 import (
+	"cmp"
 	"slices"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -87,31 +89,90 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	return q != nil && q.info != nil && q.hasNoCopy && (p.iv.isUp(id) || p.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
-// chooseActing returns the desired acting set, up to the pool's size. It prefers the up set, then the current acting
-// set, then strays. The primary is the first OSD in the up set if that OSD can act, and the authoritative replica
-// otherwise (10.6).
+// chooseActing returns the desired acting set, up to the pool's size (10.6). Of the OSDs that can act, it takes those
+// that are missing the fewest objects, so a replica is never replaced by one that still has to be filled (5.13, H60).
+// The primary is the first OSD in the up set if that OSD is chosen, and the authoritative replica otherwise.
 func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
-	up := p.iv.Up
-	first := auth.osd
-	if len(up) > 0 && p.canAct(up[0], auth) {
-		first = up[0]
-	}
-	want := []osdmap.OSDID{first}
+	up, acting := p.iv.Up, osdsOf(p.iv.Acting)
+	var able []osdmap.OSDID // the up set first, then the acting set, then strays
 	add := func(id osdmap.OSDID) {
-		if len(want) < int(p.iv.Size) && !slices.Contains(want, id) && p.canAct(id, auth) {
-			want = append(want, id)
+		if !slices.Contains(able, id) && p.canAct(id, auth) {
+			able = append(able, id)
 		}
 	}
-	for _, id := range up {
+	for _, id := range slices.Concat(up, acting) {
 		add(id)
-	}
-	for _, m := range p.iv.Acting {
-		add(m.OSD)
 	}
 	for _, c := range p.copies() {
 		add(c.osd)
 	}
-	return want
+
+	// The acting set wins ties until the whole up set is ready. Replacing its members one at a time could put two
+	// replicas in the same failure domain.
+	preferred := up
+	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
+		preferred = acting
+	}
+	tieBreak := func(id osdmap.OSDID) int {
+		if slices.Contains(preferred, id) {
+			return 0
+		}
+		return 1
+	}
+	ranked := slices.SortedStableFunc(slices.Values(able), func(a, b osdmap.OSDID) int {
+		return cmp.Or(cmp.Compare(p.cost(a, auth), p.cost(b, auth)), tieBreak(a)-tieBreak(b))
+	})
+	best := ranked[:min(len(ranked), int(p.iv.Size))]
+
+	first := auth.osd
+	if len(up) > 0 && slices.Contains(best, up[0]) {
+		first = up[0]
+	}
+	if !slices.Contains(best, first) {
+		best = best[:len(best)-1] // make room for the primary
+	}
+	others := slices.DeleteFunc(able, func(id osdmap.OSDID) bool { return id == first || !slices.Contains(best, id) })
+	return append([]osdmap.OSDID{first}, others...)
+}
+
+// cost estimates how many objects an OSD would be missing if it joined the acting set. It is zero for a member of the
+// up set that is not behind, because such an OSD is already being recovered in the place where it belongs.
+func (p *peering) cost(id osdmap.OSDID, auth candidate) uint64 {
+	info, degraded := &p.own.info, uint64(p.own.missing.degraded())
+	if id != p.cfg.OSD {
+		q := p.group.peerOf(id)
+		info, degraded = q.info, q.degraded()
+	}
+	switch {
+	case p.isBehind(info, degraded, auth.info.LastUpdate):
+		a, b := info.LastUpdate.Seq, auth.info.LastUpdate.Seq
+		return degraded + max(1, max(a, b)-min(a, b))
+	case p.iv.isUp(id):
+		return 0
+	}
+	return degraded
+}
+
+// isBehind reports whether a replica sat out the last active interval and does not have all objects up to head, the
+// newest authoritative version. An empty replica of a PG that has been written to is always behind. Peering never
+// depends on such a replica (5.3, 5.5), so it is safe to discard its log and backfill it.
+func (p *peering) isBehind(info *wire.PGInfo, degraded uint64, head wire.PGVersion) bool {
+	return !wasActive(info.LES, p.own.info.HistoryLES) && (info.LastUpdate != head || degraded > 0)
+}
+
+// becomeTarget marks the primary's own replica as incomplete if it is in the up set but too far behind to be in the
+// desired acting set. The next primary may run release 0.2 or older, which hands the PG back to the first OSD of the up
+// set unless that OSD is incomplete, so the two OSDs would pass the PG back and forth forever (5.13).
+func (p *peering) becomeTarget(want []osdmap.OSDID, auth candidate) {
+	self := p.cfg.OSD
+	if p.own.info.Incomplete || !p.iv.isUp(self) || slices.Contains(want, self) || p.cost(self, auth) == 0 {
+		return
+	}
+	p.own.info.Incomplete, p.own.info.Cursor, p.own.missing = true, wire.Cursor{}, newMissing()
+	var t store.Txn
+	p.own.putMissing(&t)
+	p.own.putInfo(&t)
+	p.submit(&t, nil)
 }
 
 // isActingSet reports whether want is the current acting set, with the same primary.

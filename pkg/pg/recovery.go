@@ -86,8 +86,10 @@ func (rec *recovery) demand(k store.Key) {
 func (rec *recovery) proceed() {
 	if !rec.group.someMissing() && len(rec.wanted) == 0 && !rec.backfill.isNeeded() {
 		rec.reservations.release()
+		rec.backfill.proceed() // abandons any batch that a flag has interrupted
 		return
 	}
+	rec.demandInterrupted()
 	for len(rec.wanted) > 0 && len(rec.active) < 2*rec.settings.RecoveryOps {
 		k := rec.wanted[0]
 		rec.wanted = rec.wanted[1:]
@@ -103,6 +105,24 @@ func (rec *recovery) proceed() {
 		}
 	}
 	rec.backfill.proceed()
+}
+
+// demandInterrupted gives priority to the objects of interrupted writes. They do not count as degraded, so they must
+// not wait for a reservation behind other PGs' backfills (10.7).
+func (rec *recovery) demandInterrupted() {
+	demandAll := func(m *missing) {
+		if m.interrupted && !rec.isStalled() {
+			for _, k := range m.keys[:min(m.len(), rec.settings.RecoveryOps)] {
+				rec.demand(k)
+			}
+		}
+	}
+	demandAll(&rec.own.missing)
+	for _, q := range rec.group.members() {
+		if !q.target {
+			demandAll(&q.missing)
+		}
+	}
 }
 
 // recoverOwn starts pulling the objects that this OSD is missing.

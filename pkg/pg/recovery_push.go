@@ -107,6 +107,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 	case a.NoRoom:
 		rec.endTransfer(tr)
 		rec.reservations.backOff(q, tr.growth)
+		q.missing.interrupted = false // the objects will not be recovered soon, so they count as degraded (10.7)
 		if tr.batch != 0 {
 			rec.backfill.batches[id].pushFailed(tr)
 		}

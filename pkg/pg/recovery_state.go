@@ -32,7 +32,7 @@ func (rec *recovery) states() states {
 	for _, q := range rec.group.members() {
 		switch {
 		case !q.needsBackfill():
-		case rec.reservations.isGrantedBy(q) && rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoBackfill):
+		case rec.reservations.isGrantedBy(q) && rec.backfill.isAllowed():
 			s |= sBackfilling
 		case rec.reservations.isRefusedBy(q):
 			s |= sBackfillFull
@@ -46,17 +46,19 @@ func (rec *recovery) states() states {
 	return s
 }
 
-// countLacking counts the object replicas that are missing (degraded) or stored on the wrong OSD (misplaced).
+// countLacking counts the object replicas that are missing (degraded) or stored on the wrong OSD (misplaced) (10.7).
 func (rec *recovery) countLacking() (degraded, misplaced uint64) {
-	iv := rec.iv
-	degraded = uint64(rec.own.missing.len())
-	short := max(0, int(iv.Size)-len(iv.Acting))
+	objects := rec.own.stats.Objects
+	degraded = rec.countDegraded()
+	short := max(0, int(rec.iv.Size)-len(rec.iv.Acting))
 	for _, q := range rec.group.members() {
-		degraded += uint64(q.missing.len())
-		if !q.target || !q.info.Incomplete {
+		if !q.target {
 			continue
 		}
-		left := rec.own.stats.Objects - min(rec.own.stats.Objects, rec.backfill.objectsDone(q))
+		left := uint64(q.missing.len())
+		if q.info.Incomplete {
+			left += objects - min(objects, rec.backfill.objectsDone(q))
+		}
 		if short > 0 { // this target replaces a missing replica
 			short--
 			degraded += left
@@ -64,7 +66,27 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 			misplaced += left
 		}
 	}
-	return degraded + uint64(short)*rec.own.stats.Objects, misplaced
+	return degraded + uint64(short)*objects, misplaced
+}
+
+// countDegraded counts the objects that acting OSDs are missing. Objects of interrupted writes count only if their
+// recovery has stalled.
+func (rec *recovery) countDegraded() uint64 {
+	all, degraded := rec.own.missing.len(), rec.own.missing.degraded()
+	for _, q := range rec.group.members() {
+		if !q.target {
+			all, degraded = all+q.missing.len(), degraded+q.missing.degraded()
+		}
+	}
+	if all > degraded && rec.isStalled() {
+		return uint64(all)
+	}
+	return uint64(degraded)
+}
+
+// isStalled reports whether a flag, an unfound object or the primary's full store is holding up recovery.
+func (rec *recovery) isStalled() bool {
+	return rec.m.Has(osdmap.FlagNoRecover) || len(rec.unfound) > 0 || rec.pullsWaitForSpace()
 }
 
 // waitsFor returns what an operation on an object is waiting for if the object is locally missing or corrupt, or cannot

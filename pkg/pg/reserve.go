@@ -66,7 +66,8 @@ func newReservations(g *group, p *policy) reservations {
 func (rs *reservations) request() {
 	if !rs.local.requested {
 		rs.local.requested = true
-		rs.emit(RequestReservation{PG: rs.cfg.PG, Scrub: rs.policy.scrub})
+		urgent := !rs.policy.scrub && (rs.iv.isUndersized() || rs.group.actingMissing())
+		rs.emit(RequestReservation{PG: rs.cfg.PG, Scrub: rs.policy.scrub, Urgent: urgent})
 	}
 	if !rs.local.granted {
 		return

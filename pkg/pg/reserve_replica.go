@@ -33,7 +33,8 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 			return
 		}
 		g.requested = true
-		g.emit(RequestReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub})
+		urgent := !g.policy.scrub && (g.iv.isUndersized() || !v.Backfill)
+		g.emit(RequestReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub, Urgent: urgent})
 	}
 }
 

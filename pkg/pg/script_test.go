@@ -81,7 +81,7 @@ import (
 //	wait 300ms           lets time pass in steps of 50ms, with a tick in each
 //	until clean [10s]    waits until the PG is active+clean; also "until active", or any other state of the primary
 //	compare              compares all acting replicas byte for byte
-//	show 0 log|info|missing|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
+//	show 0 log|info|missing|lacking|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
 //	ask COMMAND          sends a command to the primary: "ask pg unfound delete"
 func TestScripts(t *testing.T) {
 	script.Play(t, func(t *testing.T) script.Machine {

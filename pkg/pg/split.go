@@ -75,8 +75,10 @@ func (c *localCopy) split(t *store.Txn, child *localCopy) {
 	c.stats.Objects, c.stats.Bytes = c.stats.Objects/2, c.stats.Bytes/2 // estimated until a primary rereads the stats
 
 	child.info, child.stats, child.unsure = c.info, c.stats, c.unsure
+	interrupted := c.missing.interrupted
 	child.narrow(c.log, c.results.trimmed, c.missing.list())
 	c.narrow(c.log, c.results.trimmed, c.missing.list())
+	child.missing.interrupted, c.missing.interrupted = interrupted, interrupted
 
 	if extra := len(child.log.entries) - maxInheritedLog; extra > 0 {
 		child.trim(new(store.Txn), child.log.entries[extra-1].Version) // in memory only: nothing is stored yet

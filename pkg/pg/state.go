@@ -80,7 +80,7 @@ func (p *primary) states() states {
 	if p.peering.isActive() {
 		s |= p.activeStates()
 	}
-	if p.iv.isUndersized() {
+	if p.iv.isUndersized() && s != sPeering { // peering may still add OSDs to the acting set
 		s |= sUndersized
 	}
 	if p.iv.isRemapped() {
@@ -106,7 +106,7 @@ func (p *primary) activeStates() states {
 	if p.peering.clean() {
 		return s | sClean
 	}
-	if p.iv.isUndersized() || p.group.someMissing() {
+	if p.iv.isUndersized() || p.recovery.countDegraded() > 0 {
 		s |= sDegraded
 	}
 	return s | p.recovery.states()

@@ -150,7 +150,7 @@ func (ws *writer) writeWaitsFor(o *operation) Waits {
 		if w.durableOnActing {
 			continue
 		}
-		lacking := ws.group.membersWhere(func(q *peer) bool { return !q.target && q.acked.Compare(w.sub.Version) < 0 })
+		lacking := ws.group.membersWhere(func(q *peer) bool { return q.mustAck() && q.acked.Compare(w.sub.Version) < 0 })
 		what := "it"
 		if w.op != o {
 			what = "an older write"

@@ -28,5 +28,10 @@ func (ws *writer) hasUnackedWrites(upto wire.PGVersion) bool {
 	return slices.ContainsFunc(ws.inFlight, func(w *write) bool { return !w.durableOnActing && w.sub.Version.Compare(upto) <= 0 })
 }
 
+// isLagging reports whether a backfill target has yet to store a write that was already acknowledged to its client.
+func (ws *writer) isLagging(q *peer) bool {
+	return slices.ContainsFunc(ws.inFlight, func(w *write) bool { return w.durableOnActing && w.sub.Version.Compare(q.acked) > 0 })
+}
+
 // count returns the number of writes that not all members have stored.
 func (ws *writer) count() int { return len(ws.inFlight) }

@@ -96,6 +96,7 @@ type Cluster struct {
 	violations     []Violation
 	observed       observations
 	copies         copies
+	calm           calm
 	commands       commands
 	splits         splits
 	upmaps         upmaps

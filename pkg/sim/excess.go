@@ -37,7 +37,7 @@ func (c *Cluster) historyWithinBudget() []history.Operation {
 // losses lists the invariants that may be violated once the budget is exceeded. All of them concern lost data or
 // waiting for lost data. The other invariants hold no matter what is destroyed: no daemon aborts, no map regresses, no
 // data is invented, and replicas agree.
-var losses = []string{"I1", "I2", "I3", "I4", "I5", "I7", "I10"}
+var losses = []string{"I1", "I2", "I3", "I4", "I5", "I7", "I10", "I11"}
 
 // isExcusable reports whether a violation is a loss that the cluster is not required to prevent.
 func (c *Cluster) isExcusable(what string) bool {

@@ -133,6 +133,7 @@ func (c *Cluster) runJudges() {
 	c.judgeStaleDisks()
 	c.judgeDamagedCopies()
 	c.judgeMapsAndPrimaries()
+	c.trackCalm()
 	c.judgeCopies()
 	c.judgeCommands()
 	if !c.mayDestroy && c.allIntact() {

@@ -218,6 +218,9 @@ func (c *Cluster) mayHaveBeenRemoved(name string) bool {
 func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked []write, all bool) {
 	k := &c.copies
 	now := p.Look()
+	if now.Active {
+		c.judgeRedundancy(pgid, p, acked)
+	}
 	if now.Active && now.Interval > k.newestJudged(pgIndex, pgid) {
 		k.judged[pgIndex] = judged{pgid, now.Interval}
 		c.judgeActivation(id, pgid, p, acked)

@@ -12,6 +12,7 @@ var Rare = []string{
 	"pg receives a message after its pool was removed",
 	"pg is down",
 	"pg is refused a reservation",
+	"pg moves while nothing has failed",
 	"pg backfills a member from the start",
 	"pg stray is removed",
 	"pg takes over a log that reaches further back",

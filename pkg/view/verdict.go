@@ -98,6 +98,8 @@ func headline(s *status.Status) Verdict {
 	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || agree(s) && checks[0].Code == "PG_AVAILABILITY"):
 		r := &s.Resizing[0]
 		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
+	case copies(s) && onlyMisplaced(&s.PGs):
+		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: s.Moving[0].Cause}
 	case copies(s):
 		return Verdict{Level: Busy, Headline: "Data is being recovered", Detail: s.Moving[0].Cause}
 	case agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err):
@@ -223,6 +225,9 @@ func dataOf(s *status.Status) Answer {
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: fmt.Sprintf("%d of %d copies missing", p.Degraded, p.Copies)}
 	case pgsWith(p, "undersized") > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "new objects get fewer copies than they should"}
+	case p.Misplaced > 0:
+		share := status.Share(p.Misplaced, p.Copies).Percent()
+		return Answer{Level: Good, Text: "Safe", Detail: fmt.Sprintf("%d of %d copies misplaced (%s %%)", p.Misplaced, p.Copies, share)}
 	}
 	return Answer{Level: Good, Text: "Safe"}
 }
@@ -336,6 +341,9 @@ func copies(s *status.Status) bool {
 		pgsWith(&s.PGs, "recovering", "recovery_wait", "backfilling", "backfill_wait") > 0
 }
 
+// onlyMisplaced reports whether data has to move although no replica is missing, as after adding or draining OSDs.
+func onlyMisplaced(p *status.PGCounts) bool { return p.Misplaced > 0 && p.Degraded == 0 }
+
 // recovery returns an estimate of how long the ongoing data movement will take.
 func recovery(s *status.Status) (Answer, bool) {
 	var left, rate uint64
@@ -356,6 +364,9 @@ func recovery(s *status.Status) (Answer, bool) {
 	a := Answer{Level: Busy, Text: "Time left not known yet", Detail: fmt.Sprintf("%s left, %s/s", units.SizeText(left), units.SizeText(rate))}
 	if seconds > 0 {
 		a.Text, a.Seconds = "Whole again in "+units.SecondsText(seconds), seconds
+		if onlyMisplaced(&s.PGs) {
+			a.Text = "Movement ends in " + units.SecondsText(seconds)
+		}
 	}
 	return a, true
 }

@@ -128,6 +128,10 @@ func TestJudge(t *testing.T) {
 			[4]string{"osd.1 is too full", "Safe", "Some writes are rejected", "Needs your action"},
 		},
 		{
+			"planned movement", cluster(moving, func(s *status.Status) { s.PGs.Misplaced = 20 }),
+			[4]string{"Data is being moved", "Safe", "Served", "Movement ends in 25 s"},
+		},
+		{
 			"nowhere to copy to", cluster(down(3), degraded, func(s *status.Status) {
 				s.Moving = []status.Moving{{Cause: "osd.3 down", LeftBytes: 17 << 20, ETASeconds: -1}}
 			}),

@@ -69,6 +69,8 @@ type PGInfo struct {
 	Unsure      bool   `cbor:"23,keyasint,omitzero"` // its store may have lost objects; only in messages
 	Confirmed   uint64 `cbor:"24,keyasint,omitzero"` // the store's count of unclean stops when peering last confirmed the log; only in the store
 	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // an unclean stop may have lost the log's newest writes; only in messages
+	// Every missing object is missing only because an interval change interrupted a write to it; only in messages.
+	Interrupted bool `cbor:"26,keyasint,omitzero"`
 }
 
 // PGBound is an upper bound on how much longer an incarnation may use a lease.

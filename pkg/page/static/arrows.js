@@ -2,7 +2,7 @@
 import { $, draw, h } from './dom.js'
 import { gridOf } from './map.js'
 import { pitch } from './shapes.js'
-import { kindOf } from './states.js'
+import { isCopying } from './states.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
@@ -43,7 +43,7 @@ function flows(page) {
   /** @type {Map<string, number>} */
   const pairs = new Map()
   for (const pg of page.moment.pgs) {
-    if (kindOf(pg.state) !== 'recovering') continue
+    if (!isCopying(pg.state)) continue
     for (const id of new Set([...pg.acting, ...pg.up])) {
       if (id === pg.primary || !page.history.lacks(pg, id)) continue
       const pair = `${pg.primary} ${id}`

@@ -59,14 +59,14 @@ function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
       } else if ((kind === 'recovering' || kind === 'degraded') && history.lacks(pg, osd)) visit(osd, pg, kind === 'degraded' ? 'planned' : kind)
       else visit(osd, pg, kind === 'recovering' ? 'source' : kind)
     }
-    for (const osd of up) if (!acting.includes(osd) && !down.has(osd)) visit(osd, pg, 'planned')
+    for (const osd of up) if (!acting.includes(osd) && !down.has(osd)) visit(osd, pg, kind === 'misplaced' ? 'recovering' : 'planned')
     if (down.size === 0) continue
     for (const osd of home[pg.pg] ?? []) if (down.get(osd) && !acting.includes(osd)) visit(osd, pg, 'missing')
   }
 }
 
 /** @type {Record<Cell, number>} */
-const badness = { missing: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, clean: 8, none: 9 }
+const badness = { missing: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, misplaced: 8, clean: 9, none: 10 }
 
 /**
  * worstFirst orders replicas from least to most healthy.

@@ -60,7 +60,8 @@ export function drawMap(page) {
 function drawLegend(page) {
   const { pgs, tally } = page.moment
   const upmapped = pgs.reduce((n, pg) => n + (pg.upmapped?.length ?? 0), 0)
-  draw($('legend'), h('span', { class: 'total' }, count(pgs.length, 'PG')), ...[...kinds].reverse().map(({ kind, name, means }) =>
+  const listed = kinds.filter(({ kind }) => kind !== 'misplaced' || tally.misplaced > 0 || page.only === kind) // to save space
+  draw($('legend'), h('span', { class: 'total' }, count(pgs.length, 'PG')), ...listed.reverse().map(({ kind, name, means }) =>
     h('button', { class: tally[kind] ? '' : 'none', title: means, 'aria-pressed': String(page.only === kind), onclick: () => page.light(kind) },
       icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)),
   upmapped > 0 && h('span', { class: 'upmapped', title: 'replicas that an upmap has placed instead of CRUSH' },

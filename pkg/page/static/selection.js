@@ -111,7 +111,7 @@ function ofPG(page, name) {
   const who = [
     pg.primary >= 0 ? `${osdName(pg.primary)} is primary` : 'There is no primary',
     follow.length > 0 && `${list(follow.map(osdName))} ${follow.length > 1 ? 'are replicas' : 'is a replica'}`,
-    away.length > 0 && `${list(away.map(osdName))} ${away.length > 1 ? 'are' : 'is'} missing`,
+    away.length > 0 && `${list(away.map(osdName))} ${away.length > 1 ? 'are' : 'is'} ${kind === 'misplaced' ? 'yet to be backfilled' : 'missing'}`,
   ].filter(Boolean).join(', ')
   const checks = kind === 'clean' ? [] : (frame.status?.health.checks ?? []).filter(c => c.code.startsWith('PG_') || c.code.startsWith('OBJECT_'))
   return [

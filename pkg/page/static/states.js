@@ -1,6 +1,6 @@
 // Groups PG states into a few kinds for display. A PG has the first kind that matches.
 
-/** @typedef {'inconsistent' | 'unknown' | 'inactive' | 'recovering' | 'degraded' | 'clean'} Kind */
+/** @typedef {'inconsistent' | 'unknown' | 'inactive' | 'recovering' | 'degraded' | 'misplaced' | 'clean'} Kind */
 
 /** @type {{kind: Kind, name: string, means: string}[]} */
 export const kinds = [
@@ -9,6 +9,7 @@ export const kinds = [
   { kind: 'inactive', name: 'not active', means: 'clients are blocked' },
   { kind: 'recovering', name: 'recovering', means: 'a copy is being recovered' },
   { kind: 'degraded', name: 'degraded', means: 'a copy is missing' },
+  { kind: 'misplaced', name: 'misplaced', means: 'all copies are present, and some are moving to other OSDs' },
   { kind: 'clean', name: 'clean', means: 'all copies are present' },
 ]
 
@@ -35,10 +36,17 @@ function judge(words) {
   if (has('inconsistent')) return 'inconsistent'
   if (has('unknown', 'stale')) return 'unknown'
   if (!has('active') || has('laggy', 'wait')) return 'inactive'
+  if (has('remapped') && !has('degraded', 'undersized')) return 'misplaced'
   if (has('recovering', 'backfilling')) return 'recovering'
-  if (has('degraded', 'undersized', 'remapped', 'recovery_wait', 'backfill_wait')) return 'degraded'
+  if (has('degraded', 'undersized', 'recovery_wait', 'backfill_wait')) return 'degraded'
   return 'clean'
 }
+
+/**
+ * isCopying reports whether a PG in this state is copying objects between OSDs.
+ * @param {string} state
+ */
+export const isCopying = state => kindOf(state) === 'recovering' || kindOf(state) === 'misplaced' && state.includes('backfilling')
 
 /**
  * rank returns 0 for the worst kind.
@@ -52,7 +60,7 @@ export const rank = kind => kinds.findIndex(k => k.kind === kind)
  */
 export function tally(pgs) {
   /** @type {Record<Kind, number>} */
-  const n = { inconsistent: 0, unknown: 0, inactive: 0, recovering: 0, degraded: 0, clean: 0 }
+  const n = { inconsistent: 0, unknown: 0, inactive: 0, recovering: 0, degraded: 0, misplaced: 0, clean: 0 }
   for (const pg of pgs) n[kindOf(pg.state)]++
   return n
 }

@@ -43,8 +43,8 @@ export function drawStrip(page) {
     let y = band.top
     for (const { kind } of kinds) {
       const part = (band.height * moment.tally[kind]) / total
-      pen.fillStyle = color(kind)
-      pen.globalAlpha = kind === 'clean' ? 0.5 : 1
+      pen.fillStyle = color(kind === 'misplaced' ? 'recovering' : kind)
+      pen.globalAlpha = kind === 'clean' || kind === 'misplaced' ? 0.5 : 1
       pen.fillRect(from, y, to - from, part)
       y += part
     }

@@ -1,0 +1,95 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/pg"
+	"zeph/pkg/status"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+const lowersRedundancy = "planned movement lowers redundancy (I11)"
+
+// calm describes a period that started with every PG clean and in which nothing has failed. Any data movement in such a
+// period is planned.
+type calm struct {
+	runs  map[int]incarnation      // by OSD id, for the OSDs that have been up in the period; nil outside a period
+	since osdmap.Epoch             // the newest epoch when the period started
+	sizes map[osdmap.PoolID]uint32 // each pool's size when the period started
+}
+
+// incarnation identifies one run of an OSD, both as a process and in the map.
+type incarnation struct {
+	starts int
+	gid    uint64
+}
+
+// trackCalm ends the calm period if something has failed, and starts a new one once all PGs are intact.
+func (c *Cluster) trackCalm() {
+	m := c.state().Map()
+	if c.calm.runs == nil {
+		if !c.mayDestroy || !c.allIntact() {
+			return
+		}
+		c.calm = calm{runs: make(map[int]incarnation), since: m.Epoch(), sizes: make(map[osdmap.PoolID]uint32)}
+		for pool := range m.Pools() {
+			c.calm.sizes[pool.ID] = pool.Size
+		}
+	}
+	failed := !c.mayDestroy || len(c.damaged) > 0
+	for id, o := range c.osds {
+		inMap, _ := m.OSD(osdmap.OSDID(id))
+		now := incarnation{o.starts, inMap.GID}
+		healthy := inMap.Up && o.Up() && !o.disk.decayed && o.twin == nil
+		if before, wasUp := c.calm.runs[id]; wasUp && now != before || !healthy && (wasUp || inMap.Up) {
+			failed = true
+		} else if healthy {
+			c.calm.runs[id] = now
+		}
+	}
+	for pool := range m.Pools() {
+		if size, known := c.calm.sizes[pool.ID]; known && size != pool.Size {
+			failed = true
+		}
+	}
+	if failed {
+		c.calm = calm{}
+	}
+}
+
+// judgeRedundancy checks an active PG during a calm period (I11). It must have a full acting set, every acting OSD must
+// store every acknowledged write, and the PG must not report that it is degraded.
+func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
+	size, isCalm := c.calm.sizes[pgid.Pool]
+	if !isCalm || p.Epoch() < c.calm.since { // a partitioned former primary may still consider itself active
+		return
+	}
+	iv := &p.History().Interval
+	if slices.ContainsFunc(iv.Acting, func(m wire.PGMember) bool { return !slices.Contains(iv.Up, m.OSD) }) {
+		c.countRareState("pg moves while nothing has failed")
+	}
+	report := func(text, object string) {
+		c.violation(lowersRedundancy, fmt.Sprintf("pg %v, interval %v: %s", pgid, iv.First, text), subject{pgid, object})
+	}
+	if len(iv.Acting) < int(size) {
+		report(fmt.Sprintf("%d of %d replicas are acting", len(iv.Acting), size), "")
+		return
+	}
+	for _, w := range acked {
+		for _, m := range iv.Acting {
+			// An object has no version while a newer, interrupted write is being pushed over it in chunks.
+			info, err := c.osds[m.OSD].Store().Stat(c.keyOf(w.object))
+			if err != nil || info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0 {
+				report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object)
+				return
+			}
+		}
+	}
+	// Interrupted writes do count as degraded while their recovery is held up, for example by a full disk.
+	if state := p.State(); status.HasState(state, "degraded") && !c.cfg.hasFault("full") {
+		report("it is "+state, "")
+	}
+}
