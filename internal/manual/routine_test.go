@@ -23,6 +23,7 @@ var afterBlock = map[string][]string{
 	"Add a host": {`
 		says '"osds":[3,4]' sh -c 'zeph osd ok-to-stop h4 -o json | tr -d " \n"'
 		says 'osd.4 in' ssh h4 zeph-osd add /srv/disk1 /srv/disk2
+		says '/srv/disk2' ssh h4 grep ^ReadWritePaths= /etc/systemd/system/zeph-osd@4.service.d/disk.conf
 		says 'osd  5 up, 5 in' zeph status
 		await clean`},
 	"Put a host into maintenance": {`

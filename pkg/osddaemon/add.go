@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -17,6 +18,7 @@ import (
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
 	"zeph/pkg/messenger/backend"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store/disk"
 )
 
@@ -24,6 +26,7 @@ import (
 type adder struct {
 	cluster string // path of the cluster file
 	linkDir string // where the unit looks for osd.ID
+	unitDir string // where systemd looks for drop-in files
 	noStart bool
 }
 
@@ -34,9 +37,10 @@ func addCommand() *cobra.Command {
 		Short: "Create an OSD in each directory, with an id from the monitors, and start it with systemd",
 		Long: `Create an OSD in each directory, which is usually the mount point of an empty disk.
 
-The monitors assign the ids. The command links each directory to /var/lib/zeph/osd.ID, and enables and starts
-zeph-osd@ID. It never erases anything: a directory that already has a store keeps it and its id, so the command can
-be repeated after an interruption. The OSDs read their options, such as the CRUSH location, from /etc/default/zeph.`,
+The monitors assign the ids. The command links each directory to /var/lib/zeph/osd.ID, gives the unit
+zeph-osd@ID access to it, and enables and starts the unit. It never erases anything: a directory that already has a
+store keeps it and its id, so the command can be repeated after an interruption. The OSDs read their options, such
+as the CRUSH location, from /etc/default/zeph.`,
 		RunE: func(cmd *cobra.Command, dirs []string) error {
 			if len(dirs) == 0 {
 				return daemon.Usage(errors.New("add: expected a directory for each OSD, such as /srv/disk1"))
@@ -46,7 +50,8 @@ be repeated after an interruption. The OSDs read their options, such as the CRUS
 	}
 	cmd.Flags().StringVar(&a.cluster, "cluster", "/etc/zeph/zeph.yaml", "the cluster `file`: fsid and monitors")
 	cmd.Flags().StringVar(&a.linkDir, "link-dir", "/var/lib/zeph", "`directory` in which the links named osd.ID are created")
-	cmd.Flags().BoolVar(&a.noStart, "no-start", false, "only create the stores and links, without calling systemctl")
+	cmd.Flags().StringVar(&a.unitDir, "unit-dir", "/etc/systemd/system", "`directory` in which the units' drop-in files are created")
+	cmd.Flags().BoolVar(&a.noStart, "no-start", false, "only create the stores, links and drop-in files, without calling systemctl")
 	return cmd
 }
 
@@ -65,7 +70,7 @@ func (a *adder) run(ctx context.Context, dirs []string, stdout, stderr io.Writer
 			return fmt.Errorf("add %s: %w; no OSD has been started, and the command can be repeated", dir, err)
 		}
 		fmt.Fprintf(stdout, "%v in %s\n", id.OSD, dir)
-		args = append(args, fmt.Sprintf("zeph-osd@%d", int32(id.OSD)))
+		args = append(args, unitName(id.OSD))
 	}
 	if a.noStart {
 		return nil
@@ -83,6 +88,9 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return disk.Identity{}, err
+	}
+	if !plainPath.MatchString(dir) {
+		return disk.Identity{}, errors.New("the path has spaces or other characters that are special to systemd")
 	}
 	s := &settings{id: -1, Common: daemon.Common{Data: dir, Cluster: a.cluster, Messenger: backend.Default, LogLevel: "warn"}}
 	cluster, err := s.ReadCluster()
@@ -102,8 +110,42 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 	if id.FSID != cluster.FSID {
 		return id, fmt.Errorf("it holds %v of another cluster, %v", id.OSD, id.FSID)
 	}
-	return id, errors.Join(giveToOwner(dir), link(dir, filepath.Join(a.linkDir, id.OSD.String())))
+	if err := link(dir, filepath.Join(a.linkDir, id.OSD.String())); err != nil {
+		return id, err
+	}
+	return id, a.writeDropIn(id.OSD, dir)
 }
+
+// dropIn extends the unit, which does not follow the link, to an OSD's real directory. The link belongs to the OSD's
+// user, so root must not act on its target.
+const dropIn = `# Written by zeph-osd add.
+[Unit]
+RequiresMountsFor=%[1]s
+
+[Service]
+ExecStartPre=+/bin/chown -hR --from=root zeph:zeph %[1]s
+ReadWritePaths=%[1]s
+`
+
+// plainPath matches the paths that need no quoting in a unit file.
+var plainPath = regexp.MustCompile(`^[\w/.,:@+=-]+$`)
+
+func (a *adder) writeDropIn(id osdmap.OSDID, dir string) error {
+	real, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	if !plainPath.MatchString(real) {
+		return fmt.Errorf("it leads to %q, which has characters that are special to systemd", real)
+	}
+	unit := filepath.Join(a.unitDir, unitName(id)+".service.d")
+	if err := durable.MkdirAll(unit, 0o755); err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(unit, "disk.conf"), fmt.Appendf(nil, dropIn, real), 0o644)
+}
+
+func unitName(id osdmap.OSDID) string { return fmt.Sprintf("zeph-osd@%d", int32(id)) }
 
 // checkUnused returns an error if a directory without a store belongs to an OSD, or holds unrelated files. The OSD's
 // user is about to become the owner of everything in it.
@@ -130,7 +172,7 @@ func (a *adder) checkUnused(dir string) error {
 	return err
 }
 
-// link makes path lead to dir. It replaces an empty directory, which systemd creates for a unit that has been started.
+// link makes path lead to dir. It replaces an empty directory, such as an unused mount point.
 func link(dir, path string) error {
 	if isSameFile(path, dir) {
 		return nil
@@ -147,22 +189,4 @@ func isSameFile(a, b string) bool {
 	x, err := os.Stat(a)
 	y, other := os.Stat(b)
 	return err == nil && other == nil && os.SameFile(x, y)
-}
-
-// giveToOwner gives the files that root has created in dir to the owner of dir. systemd corrects the owner of the files
-// only if the directory itself has the wrong one.
-func giveToOwner(dir string) error {
-	if os.Geteuid() != 0 {
-		return nil
-	}
-	info, err := os.Stat(dir)
-	if err != nil {
-		return err
-	}
-	owner := info.Sys().(*syscall.Stat_t)
-	entries, err := os.ReadDir(dir)
-	for _, e := range entries {
-		err = errors.Join(err, os.Lchown(filepath.Join(dir, e.Name()), int(owner.Uid), int(owner.Gid)))
-	}
-	return err
 }
