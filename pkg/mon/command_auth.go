@@ -170,7 +170,11 @@ func authCreate(_ *view, d *draft, a args) (outcome, error) {
 	if a.isTrue("no_key") {
 		e.Secret, e.Public = "", wire.PublicKey{}
 	}
-	if old := d.st.auth.entity(name); old != nil {
+	old := d.st.auth.entity(name)
+	if err := e.usableCaps(old); err != nil {
+		return outcome{}, err
+	}
+	if old != nil {
 		if old.Mon != e.Mon && e.Mon != "" || old.OSD != e.OSD && e.OSD != "" {
 			return outcome{}, wire.Exists.Errorf("%s already exists with the caps mon %q, osd %q; change them with zeph auth caps", name, old.Mon, old.OSD)
 		}
@@ -191,7 +195,7 @@ func authCaps(_ *view, d *draft, a args) (outcome, error) {
 	}
 	before := fmt.Sprintf("mon %q, osd %q", e.Mon, e.OSD)
 	e.Mon, e.OSD = a.text("mon"), a.text("osd")
-	if err := e.checkCaps(); err != nil {
+	if err := e.usableCaps(nil); err != nil {
 		return outcome{}, err
 	}
 	text := fmt.Sprintf("%s now has the caps mon %q, osd %q; previously %s", e.Name, e.Mon, e.OSD, before)

@@ -1,0 +1,33 @@
+package caps
+
+import (
+	"errors"
+	"slices"
+)
+
+// WithCommands returns a copy of the caps in which each individually granted command is replaced by rename's result.
+func (c *Caps) WithCommands(rename func(command string) string) *Caps {
+	all := slices.Clone(c.grants)
+	for i := range all {
+		if all[i].command != "" {
+			all[i].command = rename(all[i].command)
+		}
+	}
+	return &Caps{all}
+}
+
+// CheckOSD returns an error if one of the grants of OSD caps can never permit a request. checkPool returns an error for
+// a name that no pool can have.
+func (c *Caps) CheckOSD(checkPool func(name string) error) error {
+	for _, g := range c.grants {
+		if g.perm == Exec {
+			return errors.New("allow x permits nothing, because OSDs have no object classes to execute: grant r, w or both")
+		}
+		if g.pool != nil {
+			if err := checkPool(*g.pool); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
