@@ -90,7 +90,7 @@ class Client:
     """One incarnation of a client. It has a new gid, and uses each request id for one request only."""
 
     def __init__(self, cluster, name="client.py", patience=30):
-        with open(cluster, encoding="utf-8") as f:
+        with open(cluster, encoding="utf-8-sig") as f:
             text = f.read()
         self.fsid = bytes.fromhex(re.search(r"^fsid:\s*([0-9a-f-]{36})", text, re.M)[1].replace("-", ""))
         self.monitors = re.findall(r"\bcontrol:\s*\"?(tcp://[^\s,\"}]+)", text)

@@ -12,8 +12,9 @@ const table = `
 package              kind  ours, without pkg/                                libraries
 
 pkg/units            core  -                                                 -
-pkg/mapfile          pure  -                                                 -
-internal/yamlfile    core  mapfile                                           yaml
+internal/textfile    pure  -                                                 -
+pkg/mapfile          pure  internal/textfile                                 -
+internal/yamlfile    core  internal/textfile                                 yaml
 pkg/crush            pure  mapfile                                           xxhash,cbor
 pkg/osdmap           pure  crush                                             cbor
 pkg/placement        pure  osdmap                                            -
@@ -64,7 +65,7 @@ pkg/store/journal    io    blockio,durable                                   xxh
 pkg/consensus        io    core,messenger,boltmeta,durable,units             raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
 pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml
-pkg/lab/running      io    durable                                           -
+pkg/lab/running      io    durable,internal/textfile                         -
 pkg/client           io    objecter,world,status,messenger/zmq,lab/running   xxhash
 pkg/trace            io    client,view                                       -
 pkg/daemon           io    client,messenger/backend,units,internal/diskspace  cobra,pflag,yaml

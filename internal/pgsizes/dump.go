@@ -1,6 +1,7 @@
 package pgsizes
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 
@@ -8,6 +9,11 @@ import (
 	"zeph/pkg/mapfile"
 	"zeph/pkg/osdmap"
 )
+
+// bareWordError reports a word such as nan in a field that is used.
+type bareWordError struct{ error }
+
+func (e bareWordError) Unwrap() error { return e.error }
 
 // parsePGDump reads the size of each PG from the JSON of "zeph pg dump" or "ceph pg dump". Depending on its version,
 // Ceph writes pg_stats at the top level or below pg_map.
@@ -36,6 +42,9 @@ func parsePGDump(text []byte) (map[osdmap.PGID]uint64, error) {
 		}
 		value, key := size(fields)
 		n, ok := value.Int()
+		if value.IsBareWord() {
+			return nil, bareWordError{value.Errorf("pg %s: %s: %v: expected a whole number", id, key, value)}
+		}
 		if !ok || n < 0 {
 			return nil, s.Errorf("pg %s: no %s", id, key)
 		}
@@ -73,10 +82,23 @@ func objects(text []byte, key string) []map[string]mapfile.Value {
 	return all
 }
 
+// rejectWords returns an error if one of the named fields is a bare word, such as nan, instead of a number.
+func rejectWords(object map[string]mapfile.Value, keys ...string) error {
+	for _, key := range keys {
+		if value := object[key]; value.IsBareWord() {
+			return value.Errorf("%s: %v: expected a whole number", key, value)
+		}
+	}
+	return nil
+}
+
 // parseDisks reads the capacity and usage of OSDs from "ceph pg dump".
-func parseDisks(text []byte) map[osdmap.OSDID]balance.Disk {
+func parseDisks(text []byte) (map[osdmap.OSDID]balance.Disk, error) {
 	disks := make(map[osdmap.OSDID]balance.Disk)
 	for _, o := range objects(text, "osd_stats") {
+		if err := rejectWords(o, "osd", "kb", "kb_used"); err != nil {
+			return nil, err
+		}
 		id, ok := o["osd"].Int()
 		size, _ := o["kb"].Int()
 		used, _ := o["kb_used"].Int()
@@ -84,20 +106,23 @@ func parseDisks(text []byte) map[osdmap.OSDID]balance.Disk {
 			disks[osdmap.OSDID(id)] = balance.Disk{Size: uint64(size) << 10, Used: uint64(used) << 10}
 		}
 	}
-	return disks
+	return disks, nil
 }
 
 // parsePoolSizes reads the size of each pool from "ceph report".
-func parsePoolSizes(text []byte) map[osdmap.PoolID]uint64 {
+func parsePoolSizes(text []byte) (map[osdmap.PoolID]uint64, error) {
 	sizes := make(map[osdmap.PoolID]uint64)
 	for _, o := range objects(text, "pool_stats") {
+		sum, _ := o["stat_sum"].Object()
+		if err := cmp.Or(rejectWords(o, "poolid"), rejectWords(sum, "num_bytes")); err != nil {
+			return nil, err
+		}
 		id, ok := o["poolid"].Int()
-		value, _ := cephPGSize(o)
-		if n, known := value.Int(); ok && known && n >= 0 {
+		if n, known := sum["num_bytes"].Int(); ok && known && n >= 0 {
 			sizes[osdmap.PoolID(id)] = uint64(n)
 		}
 	}
-	return sizes
+	return sizes, nil
 }
 
 // parseDataShards reads each erasure pool's data shard count from its profile in "ceph osd dump".

@@ -2,6 +2,7 @@
 package pgsizes
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/bits"
@@ -60,7 +61,11 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 		return Sizes{}, err
 	}
 	text, _ := mapfile.Text(osdmapFile) // already parsed successfully as a map
-	byPool, shards := parsePoolSizes(text), parseDataShards(text)
+	byPool, err := parsePoolSizes(text)
+	if err != nil {
+		return Sizes{}, fmt.Errorf("pool sizes in the report: %w", err)
+	}
+	shards := parseDataShards(text)
 	maps.Copy(byPool, givenPools)
 	maps.Copy(shards, givenShards)
 
@@ -70,14 +75,20 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 			return Sizes{}, err
 		}
 	} else {
-		byPG, _ = parsePGDump(text) // only reports from old releases include a PG dump
+		// Only reports from old releases include a PG dump, and they do not always have sizes.
+		if byPG, err = parsePGDump(text); errors.As(err, new(bareWordError)) {
+			return Sizes{}, fmt.Errorf("PG sizes in the report: %w", err)
+		}
 		maps.DeleteFunc(byPG, func(pg osdmap.PGID, _ uint64) bool { _, given := givenPools[pg.Pool]; return given })
 	}
 	if len(byPG)+len(byPool) == 0 {
 		return Sizes{}, nil
 	}
 	s := combine(m, byPG, byPool, shards)
-	s.Disks, s.Averaged = parseDisks(text), len(byPG) == 0 && len(byPool) > len(givenPools)
+	if s.Disks, err = parseDisks(text); err != nil {
+		return Sizes{}, fmt.Errorf("osd_stats: %w", err)
+	}
+	s.Averaged = len(byPG) == 0 && len(byPool) > len(givenPools)
 	return s, nil
 }
 

@@ -1,6 +1,7 @@
 package pgsizes
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -65,7 +66,8 @@ func FuzzDumps(f *testing.F) {
 		if sizes, err := parsePGDump(text); (err == nil) == (len(sizes) == 0) {
 			t.Errorf("%d sizes, error %v", len(sizes), err)
 		}
-		for id, d := range parseDisks(text) {
+		disks, _ := parseDisks(text)
+		for id, d := range disks {
 			if d.Size == 0 {
 				t.Errorf("%v has no capacity", id)
 			}
@@ -73,4 +75,24 @@ func FuzzDumps(f *testing.F) {
 		parsePoolSizes(text)
 		parseDataShards(text)
 	})
+}
+
+func TestBareWords(t *testing.T) {
+	t.Parallel()
+	m, _, err := osdmap.ParseDump([]byte(report), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ old, edited, want string }{
+		{`"kb": 10`, `"kb": 10, "commit_latency_ms": -nan(ind)`, "<nil>"},
+		{`"kb": 10`, `"kb": inf`, "kb: inf: expected a whole number"},
+		{`"num_bytes": 7`, `"num_bytes": -nan`, "pg 1.0: stat_sum.num_bytes: -nan: expected a whole number"},
+		{`"num_bytes": 400`, `"num_bytes": nan`, "num_bytes: nan: expected a whole number"},
+	} {
+		edit := strings.NewReplacer(c.old, c.edited).Replace
+		_, err := (&Flags{pgDump: "-"}).Read(&app.App{Stdin: strings.NewReader(edit(pgDump))}, m, []byte(edit(report)))
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: %v; want %s", c.edited, err, c.want)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -13,7 +14,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/textfile"
 )
 
 // MaxSize is the size in bytes of the largest file that Parse accepts.
@@ -51,7 +52,7 @@ func Parse(src []byte) (body ast.Node, err error) {
 	if len(src) > MaxSize {
 		return nil, errorAt(nil, fmt.Sprintf("the file is larger than %d KiB", MaxSize>>10))
 	}
-	text, err := mapfile.Text(src)
+	text, err := textfile.Text(src)
 	if err != nil {
 		return nil, errorAt(nil, "not a text file: expected YAML in UTF-8")
 	}
@@ -60,7 +61,7 @@ func Parse(src []byte) (body ast.Node, err error) {
 			body, err = nil, errorAt(nil, "invalid YAML")
 		}
 	}()
-	tokens, err := onlyDocument(lexer.Tokenize(string(text)))
+	tokens, err := onlyDocument(lexer.Tokenize(strings.ReplaceAll(string(text), "\r\n", "\n")))
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/lab/running"
 	"zeph/pkg/messenger"
@@ -86,7 +87,7 @@ func (o *OpenOptions) withKeyFile(c world.Cluster) (*world.Cluster, error) {
 		return nil, err
 	}
 	e := auth.Entry{Name: o.Entity()}
-	if e.Key, err = auth.ParseKey(strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))); err != nil {
+	if e.Key, err = auth.ParseKey(textfile.Value(text)); err != nil {
 		return nil, fmt.Errorf("%s: %w", o.KeyFile, err)
 	}
 	if e.Cluster, err = c.Keys.ClusterKeys(e.Name); err != nil {

@@ -12,11 +12,6 @@ var mapWords = []string{
 	"choose_args", "bucket_id", "weight_set", "ids",
 }
 
-// plainSpaces replaces non-breaking spaces, which appear in text copied from a web page.
-func plainSpaces(text []byte) []byte {
-	return bytes.ReplaceAll(text, []byte("\u00a0"), []byte("  "))
-}
-
 // isOtherText reports whether a line is clearly not part of the map, such as a title, a command line or a prompt. A
 // line that is shaped like a declaration is treated as a declaration with a typo.
 func isOtherText(line []byte) bool {

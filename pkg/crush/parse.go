@@ -37,7 +37,7 @@ func ParseText(src []byte) (*Map, []string, error) {
 }
 
 func readText(text []byte) (*Map, []string, error) {
-	p := newTextParser(blankOtherText(plainSpaces(text)))
+	p := newTextParser(blankOtherText(text))
 	p.header()
 	p.buckets()
 	p.rules()

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/durable"
 )
 
@@ -42,7 +43,7 @@ func readS3Keys(folder string) (keys s3Keys, err error) {
 	if err != nil {
 		return keys, err
 	}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(string(textfile.Decode(text))) {
 		name, value, _ := strings.Cut(line, "=")
 		switch strings.TrimSpace(name) {
 		case "aws_access_key_id":

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"strings"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/textfile"
 )
 
 // parseState parses lab.json, which users edit to change the daemons' flags. It rejects unknown and duplicate keys,
 // because the next save would silently drop them.
 func parseState(text []byte) (*state, error) {
-	text, err := mapfile.Text(text)
+	text, err := textfile.Text(text)
 	if err != nil {
 		return nil, errors.New("not a text file: expected JSON")
 	}

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"zeph/pkg/mapfile"
+	"zeph/internal/textfile"
 )
 
 // Size limits for a student's answer, well above what any answer needs.
@@ -200,7 +200,7 @@ func (a *Answer) text(name string) (text []byte, at string, err error) {
 	if !ok {
 		return nil, "", a.problemf(name, 0, "the file is missing. To get it back: zeph learn start %d OTHER-DIR", a.Lab.Number)
 	}
-	if text, err = mapfile.Text(a.files[found]); err != nil {
+	if text, err = textfile.Text(a.files[found]); err != nil {
 		return nil, "", a.problemf(found, 0, "this is not a text file. Save it as plain text")
 	}
 	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), a.at(found), nil

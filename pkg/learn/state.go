@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"zeph/internal/textfile"
 )
 
 // State describes how far a student has got with a lab.
@@ -81,7 +83,7 @@ func (l *Lab) stateOf(folder string) State {
 	}
 	g := Grade{Lab: l}
 	switch {
-	case err != nil || json.Unmarshal(text, &g.Claims) != nil:
+	case err != nil || json.Unmarshal(textfile.Decode(text), &g.Claims) != nil:
 		return Begun
 	case g.Passed():
 		return Passed

@@ -6,8 +6,8 @@
 //     says how to print them as text.
 //   - Find returns the JSON object that has the wanted keys. The text may have other lines before and after the object,
 //     and the object may be nested in another one.
-//   - Value is a part of that JSON. It accepts some syntax that Ceph prints even though it is not valid JSON: inf and
-//     nan, and numbers in quotes.
+//   - Value is a part of that JSON. It accepts some syntax that Ceph prints even though it is not valid JSON: bare
+//     words such as inf and -nan, and numbers in quotes.
 //
 // Errors with a position in the file have the type *Error. Time and memory are proportional to the size of the file.
 package mapfile

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // ErrNoJSON is returned by Find if the text has no JSON object.
@@ -180,23 +181,20 @@ func skipScalar(text []byte, i int) int {
 	}
 	const longestNumber = 400 // more digits than any floating-point number needs
 	word := string(text[i:min(end, i+longestNumber)])
-	if end-i > longestNumber || !isNumber(word) && !isName(word) {
+	if end-i > longestNumber || !isNumber(word) && !isWord(word) {
 		return -1
 	}
 	return end
 }
 
 func isWordByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '+' || c == '-' || c == '.'
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("+-._#()", c) >= 0
 }
 
-// isName reports whether a word is true, false or null, or an infinite or undefined number.
-func isName(word string) bool {
-	if word == "true" || word == "false" || word == "null" {
-		return true
-	}
-	word = strings.ToLower(strings.TrimLeft(word, "+-"))
-	return word == "inf" || word == "infinity" || word == "nan"
+// isWord reports whether an unquoted value is a word: true, false, null, or what a C library prints for a number that
+// is not finite, such as -inf, nan(0x8000) or 1.#QNAN.
+func isWord(word string) bool {
+	return strings.ContainsFunc(word, unicode.IsLetter) && !isNumber(word)
 }
 
 // isNumber reports whether a word is a decimal number: digits, a fraction, an exponent.

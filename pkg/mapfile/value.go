@@ -28,6 +28,15 @@ func (v Value) starts(c byte) bool { return v.from < v.to && v.text[v.from] == c
 // IsNone reports whether the value is missing or null.
 func (v Value) IsNone() bool { return v.from == v.to || string(v.raw()) == "null" }
 
+// IsBareWord reports whether the value is an unquoted word that JSON does not have, such as inf or -nan.
+func (v Value) IsBareWord() bool {
+	if v.IsNone() || !isWordByte(v.text[v.from]) {
+		return false
+	}
+	word := string(v.raw())
+	return isWord(word) && word != "true" && word != "false"
+}
+
 // Twice reports whether the enclosing object repeats this value's key with a different value.
 func (v Value) Twice() bool { return v.twice }
 

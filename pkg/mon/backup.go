@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
@@ -40,7 +41,7 @@ func noteBackup(l *leader, a args, _ any) {
 // ReadBackup returns the state stored in a backup. It fails if the backup is corrupt or belongs to another cluster.
 func ReadBackup(text []byte, fsid osdmap.UUID) (*State, error) {
 	var b status.MonBackup
-	if err := json.Unmarshal(text, &b); err != nil || b.Format == 0 {
+	if err := json.Unmarshal(textfile.Decode(text), &b); err != nil || b.Format == 0 {
 		return nil, fmt.Errorf("not a backup from zeph mon backup, or the file is truncated")
 	}
 	if b.Format != backupFormat && b.Format != backupFormatFeatures {

@@ -24,7 +24,8 @@ func (r *dumpReader) warn(format string, args ...any) {
 }
 
 // dumpObject is a JSON object in a dump. The methods named try… read fields that do not affect placement, and return
-// the zero value if a field is missing or malformed. The other methods treat that as an error.
+// the zero value if a field is missing or malformed. The other methods treat that as an error. A bare word, such as
+// nan, is an error in every field that is read.
 type dumpObject struct {
 	r      *dumpReader
 	path   string // such as pools[0]; empty for the outermost object
@@ -162,14 +163,22 @@ func (o *dumpObject) pgid(key string) PGID {
 	return pg
 }
 
+// optional returns a field that may be missing. what describes the expected value.
+func (o *dumpObject) optional(key, what string) mapfile.Value {
+	if o.fields[key].IsBareWord() {
+		o.failExpected(key, what)
+	}
+	return o.fields[key]
+}
+
 func (o *dumpObject) tryText(key string) string {
-	s, _ := o.fields[key].Text()
+	s, _ := o.optional(key, "a string").Text()
 	return s
 }
 
 func (o *dumpObject) tryTexts(key string) []string {
 	var texts []string
-	list, _ := o.fields[key].List()
+	list, _ := o.optional(key, "a list").List()
 	for _, value := range list {
 		s, _ := value.Text()
 		texts = append(texts, s)
@@ -178,7 +187,7 @@ func (o *dumpObject) tryTexts(key string) []string {
 }
 
 func (o *dumpObject) tryInteger(key string, most int64) int64 {
-	n, ok := o.fields[key].Int()
+	n, ok := o.optional(key, "a whole number").Int()
 	if !ok || n < 0 || n > most {
 		return 0
 	}
@@ -188,7 +197,7 @@ func (o *dumpObject) tryInteger(key string, most int64) int64 {
 func (o *dumpObject) tryEpoch(key string) Epoch { return Epoch(o.tryInteger(key, math.MaxUint32)) }
 
 func (o *dumpObject) tryRatio(key string, missing Ratio) Ratio {
-	n, ok := parseFraction(o.fields[key], uint32(Whole))
+	n, ok := parseFraction(o.optional(key, "a number from 0 to 1"), uint32(Whole))
 	if !ok {
 		return missing
 	}

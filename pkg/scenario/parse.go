@@ -8,8 +8,8 @@ import (
 
 	"github.com/goccy/go-yaml/token"
 
+	"zeph/internal/textfile"
 	"zeph/internal/yamlfile"
-	"zeph/pkg/mapfile"
 )
 
 // Problem is an error in a scenario file.
@@ -49,7 +49,7 @@ func (p *Problems) Error() string {
 // Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem at
 // once.
 func Parse(file string, text []byte) (s *Scenario, err error) {
-	shown, _ := mapfile.Text(text) // yamlfile reports the error
+	shown, _ := textfile.Text(text) // yamlfile reports the error
 	d := &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}
 	fail := func() error {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int {

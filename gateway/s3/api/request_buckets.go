@@ -6,6 +6,8 @@ import (
 
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
+
+	"zeph/internal/textfile"
 )
 
 // noRegion is the location that "aws s3 mb" sends when no region is configured. versitygw rejects that location.
@@ -33,6 +35,13 @@ func (r *request) putVersioning() (*response, error) {
 		return nil, notImplemented("MFA delete is not implemented. Use object lock to protect versions.")
 	}
 	return r.controller.PutBucketVersioning(r)
+}
+
+// putPolicy sets a bucket's policy. Clients send the user's file unchanged, so it may have a byte-order mark or
+// non-breaking spaces.
+func (r *request) putPolicy() (*response, error) {
+	r.Request().SetBodyRaw(bytes.Clone(textfile.Decode(r.BodyRaw())))
+	return by(ctl.PutBucketPolicy)(r)
 }
 
 // getPolicy returns the policy as the client sent it, whereas the backend's GetBucketPolicy returns the enforced

@@ -134,7 +134,7 @@ var operations = []operation{
 	{"PutBucketOwnershipControls", "PUT /bucket?ownershipControls", "",
 		auth.PutBucketOwnershipControlsAction, requiredBody, ownershipSchema, by(ctl.PutBucketOwnershipControls)},
 	{"PutBucketPolicy", "PUT /bucket?policy", "",
-		auth.PutBucketPolicyAction, optionalBody, nil, by(ctl.PutBucketPolicy)},
+		auth.PutBucketPolicyAction, optionalBody, nil, (*request).putPolicy},
 	{"PutBucketTagging", "PUT /bucket?tagging", "",
 		auth.PutBucketTaggingAction, summedBody, taggingSchema, by(ctl.PutBucketTagging)},
 	{"PutBucketVersioning", "PUT /bucket?versioning", "",

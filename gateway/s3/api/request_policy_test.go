@@ -70,6 +70,8 @@ func testDeny(w *wire) {
 	w.policy(`{"Effect":"Allow","Principal":{"AWS":"alice"},"Action":"s3:PutObject","Resource":"ARN/up/*"}`)
 	w.as(alice).post("204", "key=up/a")
 	w.as(alice).post("AccessDenied", "key=down/a")
+	w.want("204", "PUT /?policy", "\ufeff"+strings.ReplaceAll(policyOf(w.bucket, allowAll), ",", ",\r\n\u00a0"))
+	w.as(alice).post("204", "key=down/a")
 	w.want("MalformedPolicy", "PUT /?policy",
 		policyOf(w.bucket, `{"Effect":"Deny","NotPrincipal":{"AWS":"alice"},"Action":"s3:*","Resource":"ARN/*"}`))
 }

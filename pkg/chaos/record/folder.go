@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/scenario"
 )
 
@@ -67,7 +68,7 @@ func ReadReport(folder string, into any) error {
 		return fmt.Errorf("%s: the run did not finish: %w", folder, err)
 	}
 	if err == nil {
-		err = json.Unmarshal(text, into)
+		err = json.Unmarshal(textfile.Decode(text), into)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", filepath.Join(folder, ReportFile), err)

@@ -1,13 +1,15 @@
 package record
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"sync"
+
+	"zeph/internal/textfile"
 )
 
 // Lines appends values to a file, as JSON lines. When Write returns, other processes can read the line.
@@ -43,13 +45,12 @@ func (l *Lines) Close() error {
 
 // ReadLines reads a file of JSON lines.
 func ReadLines[T any](path string) ([]T, error) {
-	f, err := os.Open(path)
+	src, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
 	var all []T
-	dec := json.NewDecoder(bufio.NewReader(f))
+	dec := json.NewDecoder(bytes.NewReader(textfile.Decode(src)))
 	for {
 		var one T
 		switch err := dec.Decode(&one); {

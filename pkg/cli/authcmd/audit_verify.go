@@ -2,6 +2,7 @@ package authcmd
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/mon"
@@ -111,12 +113,11 @@ func readTrail(files []string, noted []notedHead) (*trail, error) {
 
 // read adds the records in the given file to the trail.
 func (t *trail) read(path string) error {
-	f, err := os.Open(path)
+	src, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	lines := bufio.NewScanner(f)
+	lines := bufio.NewScanner(bytes.NewReader(textfile.Decode(src)))
 	lines.Buffer(nil, maxRecord)
 	terminated := true
 	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {

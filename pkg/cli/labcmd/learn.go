@@ -19,6 +19,7 @@ import (
 	"github.com/cheggaaa/pb/v3"
 	"github.com/spf13/cobra"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
@@ -120,7 +121,7 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 				if err != nil {
 					return cmdline.Usagef(cmd, "--secret %s: %w", secret, localfile.Cause(err))
 				}
-				if text = bytes.TrimSpace(text); len(text) < 16 {
+				if text = []byte(textfile.Value(text)); len(text) < 16 {
 					return cmdline.Usagef(cmd, "--secret %s: expected at least 16 characters, so that it cannot be guessed", secret)
 				}
 				o.Seeds = learn.HiddenSeeds(text, answer.Lab.Number, answer.Group)

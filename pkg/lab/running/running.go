@@ -14,6 +14,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"zeph/internal/textfile"
 )
 
 // ErrNone means that none of the user's labs is running.
@@ -58,7 +60,7 @@ func hasDaemon(dir string) bool {
 		}
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "lab.json"))
-	if err != nil || json.Unmarshal(text, &lab) != nil {
+	if err != nil || json.Unmarshal(textfile.Decode(text), &lab) != nil {
 		return false
 	}
 	if id, err := FolderIDOf(dir); err != nil || lab.Home != (FolderID{}) && lab.Home != id {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/daemon"
 )
 
@@ -84,8 +85,8 @@ func variable(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	value := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
-	if value == "" || strings.Contains(value, "\n") {
+	value := textfile.Value(text)
+	if value == "" || strings.ContainsAny(value, "\r\n") {
 		return "", fmt.Errorf("%s must contain exactly one line", path)
 	}
 	return value, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/gateway/s3/api"
+	"zeph/internal/textfile"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 	"zeph/pkg/status"
@@ -88,11 +89,11 @@ func keyAddCommand() *cobra.Command {
 			}
 			key := api.NewKey(entity)
 			if existing != "" {
-				secret, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+				secret, err := bufio.NewReader(cmd.InOrStdin()).ReadBytes('\n')
 				if err != nil && err != io.EOF {
 					return fmt.Errorf("read the secret key: %w", err)
 				}
-				key.AccessKey, key.SecretKey = existing, strings.TrimSpace(secret)
+				key.AccessKey, key.SecretKey = existing, textfile.Value(secret)
 			}
 			if err := keys.Add(ctx, key); err != nil {
 				return fmt.Errorf("key add %s: %w", key.AccessKey, err)

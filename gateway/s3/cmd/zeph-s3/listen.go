@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/daemon"
 )
 
@@ -62,7 +63,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if c.loaded != nil && changed.Equal(c.at) {
 		return c.loaded, nil
 	}
-	pair, err := tls.LoadX509KeyPair(c.cert, c.key)
+	pair, err := c.read()
 	if err == nil {
 		c.loaded, c.at = &pair, changed
 	}
@@ -70,6 +71,21 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return nil, err
 	}
 	return c.loaded, nil
+}
+
+// read reads the two PEM files.
+func (c *certificate) read() (tls.Certificate, error) {
+	var texts [2][]byte
+	for i, path := range []string{c.cert, c.key} {
+		src, err := os.ReadFile(path)
+		if err != nil {
+			return tls.Certificate{}, err
+		}
+		if texts[i], err = textfile.Text(src); err != nil {
+			return tls.Certificate{}, fmt.Errorf("%s: expected PEM, not a binary file", path)
+		}
+	}
+	return tls.X509KeyPair(texts[0], texts[1])
 }
 
 // changed returns the later modification time of the two files.

@@ -1,0 +1,141 @@
+// Package textfile reads text as editors, shells and web pages leave it: with a byte-order mark, in UTF-16, with any
+// line ending, or with non-breaking spaces. Every text file that Zeph reads goes through this package; object data
+// never does. python/zeph/_files.py implements the same rules.
+package textfile
+
+import (
+	"bytes"
+	"errors"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// ErrBinary is returned by Text for a file that contains a zero byte.
+var ErrBinary = errors.New("expected text in UTF-8, not a binary file")
+
+// Text is like Decode, but also removes terminal colour codes and rejects binary files. Lines end with "\n" or "\r\n".
+func Text(src []byte) ([]byte, error) {
+	text := PlainSpaces(unixLines(withoutColours(toUTF8(src))))
+	if bytes.IndexByte(text, 0) >= 0 {
+		return nil, ErrBinary
+	}
+	return text, nil
+}
+
+// Decode converts a file to UTF-8 without a byte-order mark, and applies PlainSpaces. Other bytes that are not valid
+// UTF-8 are kept.
+func Decode(src []byte) []byte { return PlainSpaces(toUTF8(src)) }
+
+// Value returns the content of a file that holds one value, such as a key or a token, without the whitespace around it.
+// Whitespace inside the value is kept as it is, because it may be part of a password.
+func Value(src []byte) string {
+	return string(bytes.TrimFunc(toUTF8(src), func(r rune) bool { return unicode.IsSpace(r) || isInvisible(r) }))
+}
+
+// PlainSpaces replaces non-breaking and other Unicode spaces with ASCII spaces, and removes zero-width characters, such
+// as the byte-order marks inside concatenated files. Quoted strings are data, so they are left alone. A quote that
+// follows a letter or digit is an apostrophe, and an unclosed string ends with its line.
+func PlainSpaces(src []byte) []byte {
+	var text []byte // the result for src[:copied]
+	copied, quote := 0, byte(0)
+	for i := 0; i < len(src); i++ {
+		switch c := src[i]; {
+		case c == '\n' || c == '\r' || c == quote:
+			quote = 0
+		case quote == '"' && c == '\\' && i+1 < len(src) && (src[i+1] == '"' || src[i+1] == '\\'):
+			i++
+		case quote != 0:
+		case (c == '"' || c == '\'') && (i == 0 || !isAlphanumeric(src[i-1])):
+			quote = c
+		case c >= utf8.RuneSelf:
+			r, size := utf8.DecodeRune(src[i:])
+			const latin1Space = 0xa0 // the non-breaking space in Windows' legacy encodings
+			if space := unicode.Is(unicode.Zs, r) || c == latin1Space; space || isInvisible(r) {
+				text, copied = append(text, src[copied:i]...), i+size
+				if space {
+					text = append(text, ' ')
+				}
+			}
+			i += size - 1
+		}
+	}
+	if copied == 0 {
+		return src
+	}
+	return append(text, src[copied:]...)
+}
+
+func isInvisible(r rune) bool { return r == '\ufeff' || r == '\u200b' || r == '\u2060' }
+
+func isAlphanumeric(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+}
+
+// toUTF8 converts UTF-16 to UTF-8, and removes the byte-order mark. UTF-16 without a mark is recognized by a zero byte
+// in the first two characters, which are ASCII in all files that Zeph reads.
+func toUTF8(src []byte) []byte {
+	switch {
+	case bytes.HasPrefix(src, []byte("\xef\xbb\xbf")):
+		return src[3:]
+	case bytes.HasPrefix(src, []byte("\xff\xfe")):
+		return decodeUTF16(src[2:], 1)
+	case bytes.HasPrefix(src, []byte("\xfe\xff")):
+		return decodeUTF16(src[2:], 0)
+	case len(src) >= 4 && src[0] != 0 && src[1] == 0 && src[2] != 0 && src[3] == 0:
+		return decodeUTF16(src, 1)
+	case len(src) >= 4 && src[0] == 0 && src[1] != 0 && src[2] == 0 && src[3] != 0:
+		return decodeUTF16(src, 0)
+	}
+	return src
+}
+
+// decodeUTF16 converts UTF-16 to UTF-8. high is the index of the high byte in each unit.
+func decodeUTF16(src []byte, high int) []byte {
+	unit := func(i int) rune { return rune(src[i+high])<<8 | rune(src[i+1-high]) }
+	text := make([]byte, 0, len(src)/2)
+	for i := 0; i+1 < len(src); i += 2 {
+		r := unit(i)
+		if utf16.IsSurrogate(r) && i+3 < len(src) {
+			if pair := utf16.DecodeRune(r, unit(i+2)); pair != utf8.RuneError {
+				r = pair
+				i += 2
+			}
+		}
+		text = utf8.AppendRune(text, r)
+	}
+	return text
+}
+
+// withoutColours removes terminal colour escape sequences, such as those that "jq -C" writes.
+func withoutColours(src []byte) []byte {
+	start := []byte("\x1b[")
+	before, rest, found := bytes.Cut(src, start)
+	if !found {
+		return src
+	}
+	text := append(make([]byte, 0, len(src)), before...)
+	for found {
+		end := bytes.IndexFunc(rest, func(r rune) bool { return r >= '@' })
+		if end < 0 {
+			break
+		}
+		before, rest, found = bytes.Cut(rest[end+1:], start)
+		text = append(text, before...)
+	}
+	return text
+}
+
+// unixLines replaces each "\r" that is not followed by "\n", as in classic Mac OS files, with "\n".
+func unixLines(text []byte) []byte {
+	if bytes.Count(text, []byte("\r")) == bytes.Count(text, []byte("\r\n")) {
+		return text
+	}
+	text = bytes.Clone(text)
+	for i, c := range text {
+		if c == '\r' && (i+1 == len(text) || text[i+1] != '\n') {
+			text[i] = '\n'
+		}
+	}
+	return text
+}
