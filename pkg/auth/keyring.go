@@ -3,17 +3,17 @@ package auth
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"zeph/pkg/caps"
-	"zeph/pkg/mapfile"
 	"zeph/pkg/wire"
 )
 
@@ -26,6 +26,15 @@ import (
 //		caps osd = "allow rw pool=app"
 type Keyring struct {
 	Entries []Entry
+
+	foreign []section // sections that only Ceph can use, such as [mgr.x] or a client with a Ceph key
+}
+
+// section holds the assignments under one heading. As in Ceph, repeated sections are merged, and the last assignment to
+// a name wins.
+type section struct {
+	name  string
+	lines []line
 }
 
 // Entry is one entity's section of a keyring.
@@ -35,7 +44,7 @@ type Entry struct {
 	Signer  ClusterKey              // only in the monitors' section
 	Cluster []ClusterPublic         // cluster public keys, used to authenticate monitors; two during a key rotation
 	Ticket  []byte                  // from a login; if empty, the entity uses its key to get tickets
-	Caps    map[caps.Service]string // informational; the monitors hold the authoritative caps
+	Caps    map[caps.Service]string // informational and not validated; the monitors hold the authoritative caps
 
 	Settings map[string]string // monitors' section only: initial settings such as auth_cluster_required
 }
@@ -54,6 +63,22 @@ func (k *Keyring) Entry(name string) (*Entry, bool) {
 		}
 	}
 	return nil, false
+}
+
+// Check returns an error that says what is wrong if the entity's section has a key that cannot be used to authenticate.
+// A missing section or key is not an error.
+func (k *Keyring) Check(name string) error {
+	next := "zeph auth get " + name + " prints a complete keyring"
+	if name == MonName {
+		next = "use the monitors' keyring that zeph-mon new-cluster wrote"
+	}
+	if slices.ContainsFunc(k.foreign, func(s section) bool { return s.name == name && s.hasCephKey() }) {
+		return fmt.Errorf("[%s] has the key of a Ceph cluster, which Zeph cannot use (%s)", name, next)
+	}
+	if e, ok := k.Entry(name); ok && !e.Key.IsZero() && len(e.Cluster) == 0 {
+		return fmt.Errorf(`[%s] has no line "cluster = …" with the public key that authenticates the monitors (%s)`, name, next)
+	}
+	return nil
 }
 
 // ReadKeyring reads and parses a keyring file.
@@ -77,58 +102,67 @@ func ReadKeyring(path string) (*Keyring, error) {
 	return k, nil
 }
 
-// ParseKeyring parses the text of a keyring file, accepting the text encodings that editors and shells produce.
+// ParseKeyring parses the text of a keyring file. It accepts every keyring that ceph-authtool reads, but leaves the
+// sections that only Ceph can use out of Entries.
 func ParseKeyring(text []byte) (*Keyring, error) {
-	if len(text) > maxKeyring {
-		return nil, fmt.Errorf("not a keyring: larger than %d KiB", maxKeyring>>10)
+	sections, err := sectionsOf(text)
+	if err != nil {
+		return nil, err
 	}
-	text, err := mapfile.Text(text)
-	if err != nil || !utf8.Valid(text) {
-		return nil, errors.New("not a keyring: expected text in UTF-8")
-	}
-	k, seen := new(Keyring), make(map[[2]string]string)
-	for i, line := range strings.Split(string(text), "\n") {
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' || line[0] == ';' {
+	k := new(Keyring)
+	for _, s := range sections {
+		if _, err := wire.ParseEntity(s.name); err != nil && s.name != MonName || s.hasCephKey() {
+			k.foreign = append(k.foreign, *s)
 			continue
 		}
-		if err := k.addLine(line, seen); err != nil {
-			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		e := Entry{Name: s.name}
+		for _, l := range s.lines {
+			if err := e.set(l.name, l.value); err != nil {
+				return nil, fmt.Errorf("line %d: [%s]: %w", l.number, s.name, err)
+			}
 		}
+		k.Entries = append(k.Entries, e)
 	}
 	return k, nil
 }
 
-// addLine parses a line. seen holds the values of the earlier lines, by section and name.
-func (k *Keyring) addLine(line string, seen map[[2]string]string) error {
-	if name, ok := strings.CutPrefix(line, "["); ok {
-		name, ok = strings.CutSuffix(name, "]")
-		name = strings.TrimSpace(name)
-		if _, err := wire.ParseEntity(name); !ok || err != nil && name != MonName {
-			return fmt.Errorf("%.80q: expected a section such as [client.app]", line)
+// sectionName matches the section names that Ceph accepts.
+var sectionName = regexp.MustCompile(`^(?:global$|(?:auth|client|mds|mgr|mon|osd)\.)`)
+
+// sectionsOf returns the sections of a keyring file, in the order in which they first appear.
+func sectionsOf(text []byte) ([]*section, error) {
+	lines, _, err := splitKeyring(text)
+	if err != nil {
+		return nil, err
+	}
+	var all []*section
+	byName, position := make(map[string]*section), make(map[[2]string]int)
+	for _, l := range lines {
+		switch s := byName[l.section]; {
+		case l.kind == invalidLine, l.kind == headingLine && !sectionName.MatchString(l.section):
+			return nil, fmt.Errorf("line %d: %w", l.number, errSyntax)
+		case l.kind == headingLine && s == nil:
+			byName[l.section] = &section{name: l.section}
+			all = append(all, byName[l.section])
+		case l.kind == assignmentLine:
+			if i, ok := position[[2]string{s.name, l.name}]; ok {
+				s.lines[i] = l
+			} else {
+				position[[2]string{s.name, l.name}], s.lines = len(s.lines), append(s.lines, l)
+			}
 		}
-		if _, twice := k.Entry(name); twice {
-			return fmt.Errorf("a second section [%s]", name)
-		}
-		k.Entries = append(k.Entries, Entry{Name: name})
-		return nil
 	}
-	name, value, ok := strings.Cut(line, "=")
-	if !ok || len(k.Entries) == 0 {
-		// Do not echo the line, which may contain a secret.
-		return errors.New("expected a section such as [client.app], then lines such as key = …")
-	}
-	name = strings.Join(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(" \t_", r) }), " ")
-	e, value := &k.Entries[len(k.Entries)-1], unquote(strings.TrimSpace(value))
-	if err := e.set(name, value); err != nil {
-		return err
-	}
-	id := [2]string{e.Name, name}
-	if old, twice := seen[id]; twice && old != value {
-		return fmt.Errorf("[%s]: %s is given twice, with different values; remove the outdated line", e.Name, name)
-	}
-	seen[id] = value
-	return nil
+	return all, nil
+}
+
+// hasCephKey reports whether the section's key is in Ceph's format: a type, a creation time, a length and the secret.
+func (s *section) hasCephKey() bool {
+	const header, types = 12, 3
+	return slices.ContainsFunc(s.lines, func(l line) bool {
+		b, err := base64.StdEncoding.DecodeString(l.value)
+		return l.name == "key" && err == nil && len(b) >= header && binary.LittleEndian.Uint16(b) < types &&
+			int(binary.LittleEndian.Uint16(b[header-2:])) == len(b)-header && len(b) != 64 // Zeph's keys have 64 bytes
+	})
 }
 
 func (e *Entry) set(name, value string) (err error) {
@@ -140,8 +174,7 @@ func (e *Entry) set(name, value string) (err error) {
 			e.Key, err = ParseKey(value)
 		}
 	case "cluster":
-		e.Cluster = nil
-		for _, text := range strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" \t,", r) }) {
+		for _, text := range fields(value, blanks+",") {
 			p, err := ParseClusterPublic(text)
 			if err != nil {
 				return err
@@ -153,45 +186,34 @@ func (e *Entry) set(name, value string) (err error) {
 			err = errors.New("ticket: expected base64")
 		}
 	case "caps mon", "caps osd":
-		service := caps.Service(strings.TrimPrefix(name, "caps "))
 		if e.Caps == nil {
 			e.Caps = make(map[caps.Service]string)
 		}
-		_, err = caps.Parse(service, value)
-		e.Caps[service] = value
+		e.Caps[caps.Service(strings.TrimPrefix(name, "caps "))] = value
 	case "auth cluster required", "auth service required":
 		if e.Name != MonName {
-			return fmt.Errorf("[%s]: only the section [%s] has settings", e.Name, MonName)
+			return fmt.Errorf("only the section [%s] has settings", MonName)
 		}
 		if value != "none" && value != "cephx" {
-			return fmt.Errorf("[%s]: %s: expected none or cephx", e.Name, strings.ReplaceAll(name, " ", "_"))
+			return fmt.Errorf("%s: expected none or cephx", strings.ReplaceAll(name, " ", "_"))
 		}
 		if e.Settings == nil {
 			e.Settings = make(map[string]string)
 		}
 		e.Settings[strings.ReplaceAll(name, " ", "_")] = value
-	case "caps mds", "caps mgr", "auid": // accepted for compatibility with Ceph's files, but ignored
+	case "auid", "pending key": // only Ceph uses them
 	default:
-		// Do not echo the line, which may contain a secret.
-		err = errors.New("unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
+		if !strings.HasPrefix(name, "caps ") { // caps for Ceph's other daemons are ignored
+			// Do not echo the line, which may contain a secret.
+			err = errors.New("unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("[%s]: %w", e.Name, err)
-	}
-	return nil
-}
-
-// unquote removes the quotes around a value and unescapes its content.
-func unquote(v string) string {
-	if len(v) < 2 || v[0] != '"' || v[len(v)-1] != '"' {
-		return v
-	}
-	return strings.NewReplacer(`\\`, `\`, `\"`, `"`).Replace(v[1 : len(v)-1])
+	return err
 }
 
 func quote(v string) string { return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(v) + `"` }
 
-// Encode returns the text of the keyring file. It contains secrets.
+// Encode returns the text of the keyring file. It contains secrets. To keep a file's comments, use UpdateKeyring.
 func (k *Keyring) Encode() []byte {
 	var b bytes.Buffer
 	for i := range k.Entries {
@@ -220,6 +242,12 @@ func (k *Keyring) Encode() []byte {
 		}
 		for _, name := range slices.Sorted(maps.Keys(e.Settings)) {
 			fmt.Fprintf(&b, "\t%s = %s\n", name, e.Settings[name])
+		}
+	}
+	for _, s := range k.foreign {
+		fmt.Fprintf(&b, "[%s]\n", s.name)
+		for _, l := range s.lines {
+			fmt.Fprintf(&b, "\t%s = %s\n", l.name, quote(l.value))
 		}
 	}
 	return b.Bytes()

@@ -2,10 +2,13 @@ package auth
 
 import (
 	"bytes"
+	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/caps"
 )
 
@@ -51,14 +54,11 @@ func TestKeyringErrors(t *testing.T) {
 	key := NewKey().Text()
 	mixed := key[:44] + NewKey().Text()[44:] // the public half belongs to another key
 	for text, why := range map[string]string{
-		"key = " + key:                 "expected a section",
-		"[client.a]\n" + key:           "unknown line",
-		"[client.a]\nkey = " + key[1:]: "characters of base64",
-		"[client.a]\nkey = " + mixed:   "halves do not match",
-		"[client.a]\n[client.a]":       "second section",
-		"[client.a]\nkey = " + NewKey().Text() + "\nkey = " + key: "key is given twice",
+		"key = " + key:                              "expected a section",
+		"[client.a]\n" + key:                        "unknown line",
+		"[client.a]\nkey = " + key[1:]:              "characters of base64",
+		"[client.a]\nkey = " + mixed:                "halves do not match",
 		"[app]":                                     "such as [client.app]",
-		"[client.a]\ncaps osd = allow q":            "letters of rwx",
 		"[client.a]\ncolour = red":                  "unknown line",
 		"[client.a]\nauth_service_required = cephx": "only the section [mon.]",
 		"[mon.]\nauth_service_required = yes":       "none or cephx",
@@ -73,9 +73,67 @@ func TestKeyringErrors(t *testing.T) {
 	}
 }
 
+func TestKeyringCorpus(t *testing.T) {
+	t.Parallel()
+	testenv.Corpus(t, "testdata/keyrings.txt", func(text []byte) (string, error) {
+		ring, err := ParseKeyring(text)
+		if err != nil {
+			return "", err
+		}
+		var all []string
+		for _, e := range ring.Entries {
+			all = append(all, fmt.Sprintf("%s=%.4s/%d", e.Name, e.Key.Text()+e.Signer.Text(), len(e.Cluster)))
+		}
+		return strings.Join(all, " "), nil
+	})
+}
+
+const cephKey = "AQAAAAAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAA=="
+
+func TestCheckSaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	ring, err := ParseKeyring([]byte("[client.ceph]\nkey = " + cephKey + "\n[client.bare]\nkey = " + NewKey().Text() + "\n[client.login]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{
+		"client.ceph": "key of a Ceph cluster", "client.bare": `no line "cluster = …"`, "client.login": "<nil>", "client.absent": "<nil>",
+	} {
+		if err := ring.Check(name); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v; want %s", name, err, want)
+		}
+	}
+	if !strings.Contains(string(ring.Encode()), cephKey) {
+		t.Errorf("Encode lost Ceph's section:\n%s", ring.Encode())
+	}
+}
+
+func TestUpdateKeyring(t *testing.T) {
+	t.Parallel()
+	e := &Entry{Name: "client.a", Key: NewKey(), Caps: map[caps.Service]string{caps.Mon: "allow r"}}
+	const ours = "\tkey = NEW\n\tcaps mon = \"allow r\"\n"
+	for old, want := range map[string]string{
+		"":                 "",
+		"not a keyring\n":  "",
+		"# keys":           "# keys\n\n[client.a]\n" + ours,
+		"[mgr.x]\nkey = ?": "[mgr.x]\nkey = ?\n\n[client.a]\n" + ours,
+		"[client.a] # web\r\n  key = \\\r\nx ; May\r\ncaps mgr = y\r\n\r\n# next\r\n[mgr.x]\r\n": "[client.a] # web\r\n" +
+			"  key = NEW ; May\r\ncaps mgr = y\r\n\tcaps mon = \"allow r\"\r\n\r\n# next\r\n[mgr.x]\r\n",
+		"[client.a]\n\tkey = x\nwrapped\n[client.a]\nkey = y # again\ncaps osd = z\n": "[client.a]\n" +
+			"\tkey = NEW\n# wrapped\n[client.a]\n# again\n\tcaps mon = \"allow r\"\n",
+	} {
+		text, ok := UpdateKeyring([]byte(old), e)
+		if got := strings.ReplaceAll(string(text), e.Key.Text(), "NEW"); got != want || ok != (want != "") {
+			t.Errorf("%q:\n got %q, %v\nwant %q", old, got, ok, want)
+		}
+	}
+}
+
 func FuzzParseKeyring(f *testing.F) {
 	f.Add(FirstKeys(map[string]string{"auth_cluster_required": "cephx"}).Encode())
 	f.Add([]byte("\ufeff# Ceph\r\n[client.a]\r\n\tauid = 0\r\n\tcaps_mds = \"allow\"\r\n"))
+	f.Add([]byte("[global]\na = 'b' ; c\n[client.a] # d\nkey = \\\n" + cephKey + "\n[client.b]\ncaps osd = e\\#\n"))
+	added := Entry{Name: "client.a", Key: NewKey(), Caps: map[caps.Service]string{caps.Mon: "allow r"}}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		ring, err := ParseKeyring(text)
 		if err != nil {
@@ -84,6 +142,17 @@ func FuzzParseKeyring(f *testing.F) {
 		again, err := ParseKeyring(ring.Encode())
 		if err != nil || !bytes.Equal(again.Encode(), ring.Encode()) {
 			t.Fatalf("%v\n%q\n%q", err, ring.Encode(), again.Encode())
+		}
+		if updated, ok := UpdateKeyring(text, &added); ok {
+			after, err := ParseKeyring(updated)
+			if err != nil {
+				t.Fatalf("%q: %v", updated, err)
+			}
+			for _, want := range append(slices.DeleteFunc(ring.Entries, func(e Entry) bool { return e.Name == added.Name }), added) {
+				if got, _ := after.Entry(want.Name); !reflect.DeepEqual(got, &want) {
+					t.Fatalf("%q: %+v; want %+v", updated, got, want)
+				}
+			}
 		}
 	})
 }

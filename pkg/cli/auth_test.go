@@ -41,6 +41,29 @@ func TestKeyringFile(t *testing.T) {
 	}
 }
 
+// TestOutKeepsTheRestOfAKeyring checks what --out does with an existing file.
+func TestOutKeepsTheRestOfAKeyring(t *testing.T) {
+	t.Chdir("testdata")
+	file := filepath.Join(t.TempDir(), "keyring")
+	fresh, _, _ := zeph("auth", "get", "client.app")
+	other := strings.Replace(fresh, "client.app", "client.other", 1)
+	for _, c := range []struct{ old, want, warning string }{
+		{"# ours\n[client.app]\n\tkey = old\n\n" + other, "# ours\n" + fresh + "\n" + other, ""},
+		{other + "[mgr.x]\n", other + "[mgr.x]\n\n" + fresh, ""},
+		{"[client.b]\nkey = ?\n", "[client.b]\nkey = ?\n\n" + fresh, "line 2: [client.b]"},
+		{other, fresh, ""}, // the output of an earlier --out
+		{"no keyring\n", fresh, ""},
+	} {
+		if err := os.WriteFile(file, []byte(c.old), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, stderr, code := zeph("auth", "get", "client.app", "--out", file)
+		if got, _ := os.ReadFile(file); code != cmdline.ExitDone || string(got) != c.want || !strings.Contains(stderr, c.warning) {
+			t.Errorf("%q: exit code %d, stderr %q, file %q", c.old, code, stderr, got)
+		}
+	}
+}
+
 // TestRotatedKeyIsNotLost checks that a new key is printed if its file cannot be written, because the old key is
 // already invalid.
 func TestRotatedKeyIsNotLost(t *testing.T) {

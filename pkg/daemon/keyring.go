@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,14 +39,19 @@ func (c *Common) Auth(name string) (*world.Auth, error) {
 	if mon, ok := k.Entry(auth.MonName); ok && !mon.Signer.IsZero() {
 		return &world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{mon.Signer.Public()}, Signer: mon.Signer, Demand: all}, nil
 	}
+	if err := cmp.Or(k.Check(auth.MonName), k.Check(name)); err != nil {
+		return nil, fmt.Errorf("%s: %w", c.KeyringPath(), err)
+	}
 	e, ok := k.Entry(name)
 	switch {
-	case !ok && len(k.Entries) == 0:
+	case len(k.Encode()) == 0:
 		return nil, nil
+	case len(k.Entries) == 0:
+		return nil, fmt.Errorf("%s: it has no section [%s]", c.KeyringPath(), name)
 	case !ok:
 		return nil, fmt.Errorf("%s: it belongs to %s, not to %s", c.KeyringPath(), k.Entries[0].Name, name)
-	case e.Key.IsZero() || len(e.Cluster) == 0:
-		return nil, fmt.Errorf("%s: [%s]: the key or the cluster's public key is missing", c.KeyringPath(), name)
+	case e.Key.IsZero():
+		return nil, fmt.Errorf(`%s: [%s] has no line "key = …"`, c.KeyringPath(), name)
 	}
 	return &world.Auth{Key: e.Key, Cluster: e.Cluster, Demand: all}, nil
 }
@@ -68,8 +74,14 @@ func (c *Common) withOwnKey(cfg client.Config) client.Config {
 	own := *cfg.Cluster
 	own.Keys = world.Keyrings{Path: c.KeyringPath()}
 	cfg.Cluster = &own
-	if e, err := wire.ParseEntity(ring.Entries[0].Name); err == nil && e.Kind() == wire.OSD {
-		cfg.Daemon = e
+	if _, mon := ring.Entry(auth.MonName); mon {
+		return cfg
+	}
+	for _, entry := range ring.Entries {
+		if e, err := wire.ParseEntity(entry.Name); err == nil && e.Kind() == wire.OSD {
+			cfg.Daemon = e
+			break
+		}
 	}
 	return cfg
 }

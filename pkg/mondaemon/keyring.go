@@ -56,6 +56,9 @@ func (s *settings) takeKeyring() error {
 		if err != nil {
 			return fmt.Errorf("keyring of the monitors: %w", err)
 		}
+		if err := ring.Check(auth.MonName); err != nil {
+			return fmt.Errorf("keyring of the monitors: %s: %w", from, err)
+		}
 		if e, ok := ring.Entry(auth.MonName); ok && !e.Signer.IsZero() { // otherwise it is a client's keyring
 			return durable.WriteFile(s.KeyringPath(), ring.Encode(), 0o600)
 		}

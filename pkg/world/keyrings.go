@@ -77,7 +77,7 @@ func joinErrors(errs []error) string {
 }
 
 // Find returns an entity's section from the first keyring that has it. If there is none, the error is a *NoKeyError. An
-// unparsable keyring results in a different error.
+// unparsable keyring or an unusable key results in a different error.
 func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 	if k.Ring != nil {
 		if e, ok := k.Ring.Entry(name); ok {
@@ -95,6 +95,9 @@ func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 		if err != nil {
 			return nil, err
 		}
+		if err := ring.Check(name); err != nil {
+			return nil, fmt.Errorf("keyring %s: %w", files[i], err)
+		}
 		e, ok := ring.Entry(name)
 		if ok && (!e.Key.IsZero() || !e.Signer.IsZero()) {
 			return e, nil
@@ -103,7 +106,11 @@ func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 			missing.Tried = append(missing.Tried, fmt.Errorf("%s: it has no section [%s]", files[i], name))
 			continue
 		}
-		missing.Tried = append(missing.Tried, fmt.Errorf("%s: %s has no key, so log in first: zeph login %s", files[i], name, name))
+		why := fmt.Errorf("%s: %s has no key, so log in first: zeph login %s", files[i], name, name)
+		if len(e.Cluster) == 0 { // not a keyring for logins
+			why = fmt.Errorf(`%s: [%s] has no line "key = …"`, files[i], name)
+		}
+		missing.Tried = append(missing.Tried, why)
 		if login := LoginKeyring(k.fsid, name); login != "" && !slices.Contains(files, login) {
 			files = append(files, login)
 		}

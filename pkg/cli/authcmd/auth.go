@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/caps"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
-	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
@@ -73,6 +73,7 @@ func printKey(a *app.App, cmd *cobra.Command, name string, args app.Arguments) e
 		if err != nil {
 			return err
 		}
+		warnOfDeadCaps(a, e)
 		if e.Key == "" {
 			return noKeyOf(e)
 		}
@@ -117,6 +118,13 @@ func authCapsCommand(a *app.App) *cobra.Command {
 		}
 		if len(asked) == 1 {
 			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", args[0])
+		}
+		for _, service := range []caps.Service{caps.Mon, caps.OSD} { // older monitors store any caps that parse
+			if text, ok := asked[string(service)]; ok {
+				if asked[string(service)], err = mon.UsableCaps(service, text); err != nil {
+					return cmdline.Usagef(cmd, "%w", err)
+				}
+			}
 		}
 		return a.RunChange(cmd, "auth caps", asked)
 	})
@@ -225,18 +233,25 @@ func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments
 		if _, twice := asked[service]; twice {
 			return nil, cmdline.Usagef(cmd, "caps for %s are given twice: separate grants with commas", service)
 		}
-		c, err := caps.Parse(caps.Service(service), pairs[1])
+		c, err := caps.Parse(caps.Service(service), string(textfile.PlainSpaces([]byte(pairs[1]))))
 		if err != nil {
 			return nil, cmdline.Usagef(cmd, "%w", err)
-		}
-		for _, name := range c.Commands() {
-			if !mon.IsCommand(name) {
-				a.Warn("allow command %q permits nothing: the monitors have no command of that name", name)
-			}
 		}
 		asked[service] = c.String()
 	}
 	return asked, nil
+}
+
+// warnOfDeadCaps warns about stored caps that permit nothing, which older monitors accept.
+func warnOfDeadCaps(a *app.App, e *status.AuthEntity) {
+	for _, service := range []caps.Service{caps.Mon, caps.OSD} {
+		stored := e.Caps[string(service)]
+		if usable, err := mon.UsableCaps(service, stored); err != nil {
+			a.Warn("%v", err)
+		} else if usable != stored {
+			a.Warn("%s caps %q name Ceph's commands, which permits nothing; set them again to translate them: zeph auth caps", service, stored)
+		}
+	}
 }
 
 func noKeyOf(e *status.AuthEntity) error {
@@ -253,14 +268,16 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 		if err != nil {
 			return err
 		}
-		text, err := keyringOf(e)
+		warnOfDeadCaps(a, e)
+		entry, err := entryOf(e)
 		if err != nil {
 			return err
 		}
+		text := (&auth.Keyring{Entries: []auth.Entry{*entry}}).Encode()
 		if out == "-" {
 			return a.Print(keyringResult{e, text})
 		}
-		if err := localfile.WriteSecret(out, text); err != nil {
+		if err := saveKeyring(a, out, entry); err != nil {
 			if name == "auth rotate" { // do not lose the new key: the user may need it for the next command
 				a.Stdout.Write(text)
 			}
@@ -279,8 +296,8 @@ type keyringResult struct {
 
 func (k keyringResult) WriteText(w *bufio.Writer) { w.Write(k.ring) }
 
-// keyringOf returns the contents of an entity's keyring file.
-func keyringOf(e *status.AuthEntity) ([]byte, error) {
+// entryOf returns an entity's keyring section.
+func entryOf(e *status.AuthEntity) (*auth.Entry, error) {
 	entry := auth.Entry{Name: e.Entity, Caps: make(map[caps.Service]string)}
 	if e.Key != "" {
 		k, err := auth.ParseKey(e.Key)
@@ -301,8 +318,7 @@ func keyringOf(e *status.AuthEntity) ([]byte, error) {
 	for service, text := range e.Caps {
 		entry.Caps[caps.Service(service)] = text
 	}
-	ring := auth.Keyring{Entries: []auth.Entry{entry}}
-	return ring.Encode(), nil
+	return &entry, nil
 }
 
 func showAuthList(w *bufio.Writer, l *status.AuthList) {

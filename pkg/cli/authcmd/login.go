@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/textfile"
 	"zeph/pkg/auth"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -79,8 +80,7 @@ func loginCommand(a *app.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ring := auth.Keyring{Entries: []auth.Entry{*e}}
-		if err := localfile.WriteSecret(out, ring.Encode()); err != nil {
+		if err := saveKeyring(a, out, e); err != nil {
 			return err
 		}
 		return a.Print(loginResult{name, claims.Login, out})
@@ -150,7 +150,7 @@ func readToken(a *app.App, path string) (string, error) {
 	}
 	defer in.Close()
 	text, err := io.ReadAll(io.LimitReader(in, most+1))
-	switch token := strings.TrimSpace(string(text)); {
+	switch token := textfile.Value(text); {
 	case err != nil:
 		return "", localfile.Error(path, localfile.Cause(err))
 	case token == "":
