@@ -3,15 +3,11 @@ package world
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-
-	"zeph/internal/yamlfile"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -41,23 +37,6 @@ type ClusterMon struct {
 	Store osdmap.UUID
 }
 
-// clusterFile is the YAML form of a Cluster.
-type clusterFile struct {
-	FSID    string   `yaml:"fsid"`
-	Version uint64   `yaml:"version,omitempty"`
-	Mons    monLines `yaml:"mons"`
-}
-
-type monLine struct {
-	Control string `yaml:"control"`
-	Bulk    string `yaml:"bulk,omitempty"`
-	Hints   string `yaml:"hints,omitempty"`
-	Store   string `yaml:"store,omitempty"`
-}
-
-// maxClusterFile is the maximum size in bytes that ParseCluster accepts. Real cluster files are much smaller.
-const maxClusterFile = 1 << 20
-
 // ReadCluster reads and parses the cluster file at path.
 func ReadCluster(path string) (*Cluster, error) {
 	text, err := os.ReadFile(path)
@@ -65,65 +44,14 @@ func ReadCluster(path string) (*Cluster, error) {
 		return nil, err
 	}
 	c, err := ParseCluster(text)
+	if err == nil {
+		err = c.checkEndpoints()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	c.Keys = KeyringsFor(path, c.FSID)
 	return c, nil
-}
-
-// ParseCluster parses the text of a cluster file. An unknown key is an error, because it may be a misspelt key whose
-// value would be ignored.
-func ParseCluster(text []byte) (*Cluster, error) {
-	if len(text) > maxClusterFile {
-		return nil, fmt.Errorf("not a cluster file: larger than %d KiB", maxClusterFile>>10)
-	}
-	body, err := yamlfile.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	if body == nil {
-		return nil, errors.New("the file is empty: expected fsid and mons")
-	}
-	var file clusterFile
-	if err := yaml.NodeToValue(body, &file, yaml.Strict()); err != nil {
-		return nil, errors.New(yaml.FormatError(err, false, false))
-	}
-	fsid, err := osdmap.ParseUUID(file.FSID)
-	if err != nil {
-		return nil, fmt.Errorf("fsid: %w", err)
-	}
-	c := &Cluster{FSID: fsid, Version: file.Version}
-	for name, line := range file.Mons {
-		m, err := line.parse(name)
-		if err != nil {
-			return nil, err
-		}
-		c.Mons = append(c.Mons, m)
-	}
-	if len(c.Mons) == 0 {
-		return nil, errors.New("mons: expected at least one monitor")
-	}
-	c.sort()
-	return c, nil
-}
-
-func (l monLine) parse(name string) (ClusterMon, error) {
-	m := ClusterMon{Name: name, Control: l.Control, Bulk: l.Bulk, Hints: l.Hints}
-	if _, err := wire.ParseEntity("mon." + name); err != nil {
-		return ClusterMon{}, fmt.Errorf("mons: %w", err)
-	}
-	if l.Control == "" {
-		return ClusterMon{}, fmt.Errorf("mon.%s: the control address is missing", name)
-	}
-	if l.Store == "" {
-		return m, nil
-	}
-	var err error
-	if m.Store, err = osdmap.ParseUUID(l.Store); err != nil {
-		return ClusterMon{}, fmt.Errorf("mon.%s: store: %w", name, err)
-	}
-	return m, nil
 }
 
 func (c *Cluster) sort() {

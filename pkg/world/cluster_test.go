@@ -1,10 +1,13 @@
 package world
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/osdmap"
 )
 
@@ -91,4 +94,23 @@ func TestClusterFileAsSaved(t *testing.T) {
 			t.Errorf("%q: %v, want %s", mons, err, want)
 		}
 	}
+}
+
+func TestClusterFileCorpus(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "zeph.yaml")
+	testenv.Corpus(t, "testdata/cluster_files.txt", func(text []byte) (string, error) {
+		if err := os.WriteFile(file, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, err := ReadCluster(file)
+		if err != nil {
+			return "", err
+		}
+		var all []string
+		for _, m := range c.Mons {
+			all = append(all, m.Name+"="+m.Control)
+		}
+		return strings.Join(all, " "), nil
+	})
 }

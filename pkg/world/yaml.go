@@ -1,12 +1,10 @@
 package world
 
 import (
-	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
 
-	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 )
 
@@ -40,25 +38,4 @@ func QuoteName(name string) string {
 		return name
 	}
 	return strconv.Quote(name)
-}
-
-// monLines holds the monitor entries of a cluster file, by name.
-type monLines map[string]monLine
-
-// UnmarshalYAML decodes the monitor entries. Names are always read as strings, even if they look like another YAML
-// type.
-func (l *monLines) UnmarshalYAML(n ast.Node) error {
-	*l = monLines{}
-	lines, ok := n.(ast.MapNode)
-	if !ok {
-		return fmt.Errorf("mons: expected a line for each monitor, such as a: {control: tcp://10.0.0.1:7100}, not a %s", strings.ToLower(n.Type().String()))
-	}
-	for next := lines.MapRange(); next.Next(); {
-		var line monLine
-		if err := yaml.NodeToValue(next.Value(), &line, yaml.Strict()); err != nil {
-			return err
-		}
-		(*l)[ScalarText(next.Key())] = line
-	}
-	return nil
 }

@@ -44,14 +44,22 @@ class TestKeys(unittest.TestCase):
 
     def test_keyrings_that_are_wrong_do_not_show_secrets(self) -> None:
         key = RING.split()[3]
-        for text, why in {"key = " + key: "expected a section", "[app]\n": "such as [client.app]", RING + RING: "second section",
-                          RING + "key = A" + key[1:]: "key is given twice",
+        for text, why in {"key = " + key: "expected a section", "[app]\n": "such as [client.app]",
                           RING.replace("key =", "kee ="): "line 2: unknown line", RING.replace("ticket = ", "ticket = ?"): "expected base64",
                           RING.replace(key, key[4:]): "88 characters", RING.replace(key, "A" + key[1:]): "halves do not match"}.items():
             with self.assertRaises(ValueError) as caught:
                 parse(text)["client.app"].parse_key()
             self.assertIn(why, str(caught.exception))
             self.assertNotIn(key[8:40], str(caught.exception))
+
+    def test_a_keyring_says_what_it_is_missing(self) -> None:
+        with tempfile.NamedTemporaryFile("w") as f:
+            f.write(f"[client.bare]\nkey = {RING.split()[3]}\n[client.ceph]\nkey = AQAAAAAAAAAAABAA{'A' * 22}==\n[client.empty]\n")
+            f.flush()
+            find = Keyrings(f.name, "zeph.yaml", bytes(16)).find
+            self.assertRaisesRegex(errors.Failed, 'no line "cluster = …"', find, "client.bare")
+            self.assertRaisesRegex(errors.Failed, "key of a Ceph cluster", find, "client.ceph")
+            self.assertIn('no line "key = …"', find("client.empty")[1])
 
     def test_places_of_keys(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

@@ -3,6 +3,8 @@
     fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11
     mons:
       a: {control: "tcp://127.0.0.1:41001", bulk: "tcp://127.0.0.1:41002", hints: "tcp://127.0.0.1:41003"}
+
+The Go client accepts the same files, and the tests of both run pkg/world/testdata/cluster_files.txt.
 """
 from __future__ import annotations
 
@@ -11,13 +13,15 @@ import os
 import re
 import shlex
 import uuid
-from typing import Optional
+from typing import Any, Optional
 
 from zeph import _lab, errors
 from zeph._files import read_text
-from zeph._yaml import Map, parse
+from zeph._yaml import Map, line_of, parse
 
 INSTALLED = "/etc/zeph/zeph.yaml"   # the cluster file of daemons run by systemd
+_UUID = "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}"
+_ENDPOINT = r"(?a)tcp://([\w.-]+|\[[\w:.%-]+\]):[0-9]+|(ipc|inproc)://.+"
 
 
 @dataclasses.dataclass
@@ -47,6 +51,9 @@ def find(path: Optional[str] = None) -> ClusterFile:
         raise errors.Failed(f"cluster file {path}: {e.strerror} (a lab's directory has one: zeph lab up)") from e
     except ValueError as e:
         raise errors.Failed(f"cluster file {path}: {e}") from e
+    except ImportError as e:
+        raise errors.Failed(f"cluster file {path}: reading it requires PyYAML, which is not installed "
+                            "(pip install PyYAML, or apt-get install python3-yaml)") from e
 
 
 def _default() -> str:
@@ -65,22 +72,34 @@ def _default() -> str:
 
 def _read(path: str) -> ClusterFile:
     content = parse(read_text(path))
-    fsid, mons = content.get("fsid"), content.get("mons")
-    try:
-        cluster = uuid.UUID(fsid if isinstance(fsid, str) else "")
-    except ValueError as e:
-        raise ValueError("expected a line such as fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11") from e
+    fsid = content.get("fsid") if isinstance(content, dict) else None
+    if not _matches(_UUID, fsid):
+        raise ValueError("expected a line such as fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11")
     _check_keys("", content, ("fsid", "version", "mons"))
+    version, mons = content.get("version"), content.get("mons")
+    if version not in (None, "") and not (_matches("[0-9]+", version) and int(version) < 1 << 64):
+        raise ValueError(f"version {version!r}: expected a whole number")
     if not isinstance(mons, dict) or not mons:
-        raise ValueError("mons: expected a line for each monitor, such as a: {control: tcp://10.0.0.1:7100}")
-    monitors = {}
-    for name, line in mons.items():
-        control = line.get("control") if isinstance(line, dict) else None
-        if not isinstance(control, str) or not re.match(r"(tcp|ipc)://.", control):
-            raise ValueError(f"mon.{name}: expected its address, such as control: tcp://10.0.0.1:7100")
-        _check_keys(f"mon.{name}: ", line, ("control", "bulk", "hints", "store"))
-        monitors[f"mon.{name}"] = control
-    return ClusterFile(path, cluster.bytes, monitors)
+        raise ValueError(line_of(mons) + "mons: expected a line for each monitor, such as a: {control: tcp://10.0.0.1:7100}")
+    return ClusterFile(path, uuid.UUID(fsid).bytes, {f"mon.{name}": _control(f"mon.{name}", mons[name]) for name in mons})
+
+
+def _control(name: str, line: Any) -> str:
+    """Checks a monitor's entry, and returns its control address."""
+    if not _matches(r"mon\.[!-~]{1,28}", name):
+        raise ValueError(f"{name}: expected a name of at most 28 printable ASCII characters without spaces")
+    if not isinstance(line, dict) or not line.get("control"):
+        raise ValueError(f"{name}: expected its address, such as control: tcp://10.0.0.1:7100")
+    _check_keys(f"{name}: ", line, ("control", "bulk", "hints", "store"))
+    for key, value in line.items():
+        pattern, expected = (_UUID, "a UUID") if key == "store" else (_ENDPOINT, "an address such as tcp://10.0.0.1:7100")
+        if value not in (None, "") and not _matches(pattern, value):
+            raise ValueError(f"{name}: {key} {value!r}: expected {expected}")
+    return str(line["control"])
+
+
+def _matches(pattern: str, value: Any) -> bool:
+    return isinstance(value, str) and re.fullmatch(pattern, value) is not None
 
 
 def _check_keys(where: str, content: Map, known: tuple[str, ...]) -> None:

@@ -1,9 +1,17 @@
-"""Reads text files as editors and shells save them."""
+"""Reads text files as editors, shells and web pages leave them. The rules are those of Go's internal/textfile."""
 from __future__ import annotations
 
 import re
 
 LONGEST = 1 << 20   # bytes
+
+_COLOR = re.compile(rb"\x1b\[[\0-?]*.?", re.DOTALL)
+_INVISIBLE = "\ufeff\u200b\u2060"
+# Unicode's spaces, and the non-breaking space of Windows' legacy encodings as surrogateescape decodes it.
+_SPACES = "\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000\udca0"
+# A quote that follows a letter or digit is an apostrophe, and an unclosed string ends with its line.
+_QUOTED = r"""(?<![A-Za-z0-9])(?:"(?:\\["\\]|[^"\n])*"?|'[^'\n]*'?)"""
+_ODD_SPACE = re.compile(f"({_QUOTED})|([{_SPACES}])|[{_INVISIBLE}]")
 
 
 def read_text(path: str) -> str:
@@ -19,7 +27,19 @@ def read_text(path: str) -> str:
 
 
 def decode(data: bytes) -> str:
-    """Returns the text of a file with this content."""
+    """Returns the text of a file with this content. Bytes that are not valid UTF-8 become U+FFFD."""
+    text = _COLOR.sub(b"", _to_utf8(data)).decode(errors="surrogateescape")
+    if "\0" in text:
+        raise ValueError("expected text in UTF-8, not a binary file")
+    return re.sub("[\udc80-\udcff]", "\ufffd", plain_spaces(text.replace("\r\n", "\n").replace("\r", "\n")))
+
+
+def plain_spaces(text: str) -> str:
+    """Replaces non-breaking spaces with ASCII spaces and removes zero-width characters, except in quoted strings."""
+    return _ODD_SPACE.sub(lambda m: m[1] or (" " if m[2] else ""), text)
+
+
+def _to_utf8(data: bytes) -> bytes:
     if data[:2] in (b"\xff\xfe", b"\xfe\xff"):
         encoding = "utf-16"
     elif re.match(rb"[^\0]\0[^\0]\0", data):
@@ -27,11 +47,5 @@ def decode(data: bytes) -> str:
     elif re.match(rb"\0[^\0]\0[^\0]", data):
         encoding = "utf-16-be"
     else:
-        encoding = "utf-8-sig"
-    try:
-        text = data.decode(encoding)
-    except UnicodeDecodeError as e:
-        raise ValueError("expected text in UTF-8") from e
-    if "\0" in text:
-        raise ValueError("expected text, not a binary file")
-    return re.sub("\x1b\\[[0-9;]*m", "", text).replace("\r\n", "\n").replace("\r", "\n")
+        return data.removeprefix(b"\xef\xbb\xbf")
+    return data[:len(data) & ~1].decode(encoding, "replace").encode()

@@ -3,34 +3,44 @@
     [client.app]
         key = mG0x…
         cluster = 4YtA…
+
+The Go client accepts the same files, and the tests of both run pkg/auth/testdata/keyrings.txt.
 """
 from __future__ import annotations
 
 import base64
-import binascii
 import dataclasses
 import glob
 import hashlib
 import os
 import re
 import secrets
-from typing import Optional
+from typing import Iterator, Optional
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
 from zeph import errors
-from zeph._files import read_text
+from zeph._files import plain_spaces, read_text
 from zeph._noise import public_bytes
 from zeph._wire import Body, body_of, dumps
 
 SIGNATURE = 64      # bytes at the end of a ticket
 PURPOSE = b"zeph ticket"
-NAME = re.compile(r"(?:(?:client|osd|mon)\.[!-~]+|mon\.)\Z")
-# Keyring lines that are meant for monitors, people or Ceph.
-_OF_OTHERS = ("caps mon", "caps osd", "caps mds", "caps mgr", "auid", "auth cluster required", "auth service required")
+_SECTION = re.compile(r"global\Z|(?:auth|client|mds|mgr|mon|osd)\.")     # the names that Ceph accepts
+_ENTITY = re.compile(r"(?=.{1,32}\Z)(?:(?:client|osd|mon)\.[!-~]+|mon\.)\Z")  # the names that Zeph can use
+_SETTINGS = ("auth cluster required", "auth service required")
+_BLANKS = " \t\v\f"
+_CONTINUED = re.compile(r"(?:[^\\#;]|\\.)*\\")
+_HEADING = re.compile(r"\[(.*?)\][ \t]*(?:[#;].*)?")
+# The forms of a value with its comment. The first match wins.
+_VALUE = re.compile(r""" "((?:[^\\"]|\\.)*)" [ \t]* (?:[#;].*)?
+                       | '((?:[^\\']|\\.)*)' [ \t]* (?:[#;].*)?
+                       | "(.*)"
+                       | ((?:[^\\#;]|\\.)*) (?:[#;].*)? """, re.VERBOSE)
+_BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 
 
 class Key:
@@ -64,6 +74,7 @@ class Entry:
     key: str = ""           # as in the file
     cluster: str = ""
     ticket: bytes = b""     # the ticket from a login
+    of_ceph: bool = False   # the section has a Ceph key, so none of its lines is used
     file: str = dataclasses.field(default="", compare=False)
 
     def parse_key(self) -> Key:
@@ -72,51 +83,111 @@ class Entry:
         private = X25519PrivateKey.from_private_bytes(both[:32])
         if public_bytes(private) != both[32:]:
             raise ValueError(f"[{self.name}]: key: its halves do not match, so it was changed or mistyped")
-        return Key(private, [_decode(text, 32, f"[{self.name}]: cluster") for text in re.findall(r"[^\s,]+", self.cluster)])
+        return Key(private, self.cluster_keys())
+
+    def cluster_keys(self) -> list[bytes]:
+        """Returns the public keys of the cluster."""
+        return [_decode(text, 32, f"[{self.name}]: cluster") for text in re.findall(f"[^{_BLANKS},]+", self.cluster)]
+
+    def check(self) -> None:
+        """Raises an error that says what is wrong if the section has a key that cannot be used to authenticate."""
+        advice = f"(zeph auth get {self.name} prints a complete keyring)"
+        if self.of_ceph:
+            raise errors.Failed(f"keyring {self.file}: [{self.name}] has the key of a Ceph cluster, which Zeph cannot use {advice}")
+        if self.key and not self.cluster_keys():
+            raise errors.Failed(f'keyring {self.file}: [{self.name}] has no line "cluster = …" '
+                                f"with the public key that authenticates the monitors {advice}")
+
+
+def _base64(text: str) -> Optional[bytes]:
+    return base64.b64decode(text) if _BASE64.fullmatch(text) else None
 
 
 def _decode(text: str, size: int, what: str) -> bytes:
-    try:
-        data = base64.b64decode(text, validate=True)
-    except (binascii.Error, ValueError):
-        data = b""
-    if len(data) != size:
+    data = _base64(text) or b""
+    if len(data) != size or base64.b64encode(data).decode() != text:
         raise ValueError(f"{what}: expected {(size + 2) // 3 * 4} characters of base64, not {len(text)}")
     return data
 
 
-def parse(text: str) -> dict[str, Entry]:
-    """Returns the sections of a keyring file, by name. Errors never quote a line, since it may hold a secret."""
-    entries: dict[str, Entry] = {}
-    entry = None
-    seen: dict[tuple[str, str], str] = {}
-    for number, line in enumerate(text.split("\n"), 1):
-        line = line.strip()
-        if not line or line[0] in "#;":
+def _is_ceph_key(text: str) -> bool:
+    """Reports whether a key is in Ceph's format: a type, a creation time, a length and the secret."""
+    data = _base64(text) or b""
+    kind, length = int.from_bytes(data[:2], "little"), int.from_bytes(data[10:12], "little")
+    return kind < 3 and length == len(data) - 12 and len(data) != 64    # Zeph's keys have 64 bytes
+
+
+def _lines(text: str) -> Iterator[tuple[int, str]]:
+    """Yields each line that is not blank or a comment, joined with its continuation lines, and its number."""
+    physical = text.removesuffix("\n").split("\n")
+    parts: list[str] = []
+    for number, part in enumerate(physical, 1):
+        if number < len(physical) and _CONTINUED.fullmatch(part):
+            parts.append(part[:-1])
             continue
-        name = line[1:-1].strip()
-        if line[0] == "[" and line[-1] == "]" and NAME.match(name):
-            if name in entries:
-                raise ValueError(f"line {number}: a second section [{name}]")
-            entry = entries[name] = Entry(name)
+        line = "".join([*parts, part]).strip(_BLANKS)
+        if line and line[0] not in "#;":
+            yield number - len(parts), line
+        parts = []
+
+
+def _sections(text: str) -> dict[str, dict[str, tuple[int, str]]]:
+    """Returns the line number and value of each assignment. As in Ceph, the last assignment to a name wins."""
+    sections: dict[str, dict[str, tuple[int, str]]] = {}
+    section = None
+    for number, line in _lines(text):
+        heading = _HEADING.fullmatch(line)
+        if heading and _SECTION.match(name := heading[1].strip(_BLANKS)):
+            section = sections.setdefault(name, {})
             continue
-        field, equals, value = line.partition("=")
-        if entry is None or not equals or line[0] == "[":
+        field, equals, rest = line.partition("=")
+        form = _VALUE.fullmatch(rest.lstrip(_BLANKS))
+        if section is None or not equals or not form or line[0] == "[":
             raise ValueError(f"line {number}: expected a section such as [client.app], then lines such as key = …")
-        field, value = " ".join(field.replace("_", " ").split()), value.strip().removeprefix('"').removesuffix('"')
-        if field == "key":
-            entry.key = value
-        elif field == "cluster":
-            entry.cluster = value
-        elif field == "ticket":
+        value = plain_spaces(re.sub(r"\\(.)", r"\1", "".join(form.groups("")))).strip(_BLANKS)
+        section[" ".join(re.findall(f"[^{_BLANKS}_]+", field))] = number, value
+    return sections
+
+
+def _set(entry: Entry, field: str, value: str) -> None:
+    if field == "key" and entry.name == "mon.":
+        entry.key, both = value, _decode(value, 64, "[mon.]: key")
+        if Ed25519PrivateKey.from_private_bytes(both[:32]).public_key().public_bytes(Encoding.Raw, PublicFormat.Raw) != both[32:]:
+            raise ValueError("[mon.]: key: its halves do not match, so it was changed or mistyped")
+    elif field == "key":
+        entry.key = value
+        entry.parse_key()
+    elif field == "cluster":
+        entry.cluster = value
+        entry.cluster_keys()
+    elif field == "ticket":
+        if (ticket := _base64(value)) is None:
+            raise ValueError("ticket: expected base64")
+        entry.ticket = ticket
+    elif field in _SETTINGS:
+        if entry.name != "mon.":
+            raise ValueError("only the section [mon.] has settings")
+        if value not in ("none", "cephx"):
+            raise ValueError(f"{field.replace(' ', '_')}: expected none or cephx")
+    elif not field.startswith("caps ") and field not in ("auid", "pending key"):
+        raise ValueError("unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
+
+
+def parse(text: str) -> dict[str, Entry]:
+    """Returns the sections of a keyring file by name, except those for entities that only Ceph has, such as mgr.x.
+
+    Errors never quote a line, since it may hold a secret.
+    """
+    entries = {}
+    for name, lines in _sections(text).items():
+        if not _ENTITY.match(name):
+            continue
+        entry = entries[name] = Entry(name, of_ceph="key" in lines and _is_ceph_key(lines["key"][1]))
+        for field, (number, value) in () if entry.of_ceph else lines.items():
             try:
-                entry.ticket = base64.b64decode(value, validate=True)
+                _set(entry, field, value)
             except ValueError as e:
-                raise ValueError(f"line {number}: ticket: expected base64") from e
-        elif field not in _OF_OTHERS:
-            raise ValueError(f"line {number}: unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
-        if seen.setdefault((entry.name, field), value) != value:
-            raise ValueError(f"line {number}: {field} is given twice, with different values; remove the outdated line")
+                raise ValueError(f"line {number}: {e}") from e
     return entries
 
 
@@ -150,7 +221,7 @@ class Keyrings:
     def only_client(self) -> str:
         """Returns the only entity of the selected file, if that is a client. Otherwise returns ""."""
         try:
-            names = list(read(self.path)) if os.path.isfile(self.path) else []
+            names = [name for name, entry in read(self.path).items() if not entry.of_ceph] if os.path.isfile(self.path) else []
         except OSError:
             return ""
         return names[0] if len(names) == 1 and names[0].startswith("client.") else ""
@@ -177,10 +248,7 @@ class Keyrings:
             except OSError:
                 return None
             if monitors and monitors.key:
-                try:
-                    self._own = _sign_own(name, _decode(monitors.key, 64, "[mon.]: key"))
-                except ValueError as e:
-                    raise errors.Failed(f"keyring {self.path}: {e}") from e
+                self._own = _sign_own(name, base64.b64decode(monitors.key))
         return self._own
 
     def find(self, name: str) -> tuple[Optional[Entry], str]:
@@ -194,11 +262,13 @@ class Keyrings:
             except OSError as e:
                 tried.append(f"{path}: {e.strerror}")
                 continue
-            if entry and entry.key:
-                entry.file = path
-                return entry, ""
             if entry:
-                tried.append(f"{path}: {name} has no key, so log in first: zeph login {name}")
+                entry.file = path
+                entry.check()
+                if entry.key:
+                    return entry, ""
+                tried.append(f"{path}: {name} has no key, so log in first: zeph login {name}" if entry.cluster
+                             else f'{path}: [{name}] has no line "key = …"')
                 files += [login for login in self._login(name) if login not in files]
             else:
                 tried.append(f"{path}: it has no section [{name}]")

@@ -5,6 +5,8 @@ import contextlib
 import json
 import os
 
+from zeph._files import read_text
+
 
 def running() -> list[str]:
     """Returns the directories of the labs that have a running daemon."""
@@ -30,8 +32,7 @@ def _registries() -> list[str]:
 
 def _has_daemon(folder: str) -> bool:
     try:
-        with open(os.path.join(folder, "lab.json"), encoding="utf-8") as f:
-            lab = json.load(f)
+        lab = json.loads(read_text(os.path.join(folder, "lab.json")))
         at = os.stat(folder)
         home = lab.get("home") or {}
         if home.get("inode") and (home["device"], home["inode"]) != (at.st_dev, at.st_ino):

@@ -34,7 +34,7 @@ const upgradeAdvice = "without a feature that this cluster requires (pg_split); 
 // of older releases get an error that advises upgrading.
 func TestOptIntoSplitting(t *testing.T) {
 	begin(t)
-	needPython(t, "zmq, cryptography")
+	needPython(t, "zmq, cryptography, yaml")
 	oldest, old, now := v01.programs(t), v02.programs(t), current.programs(t)
 	listers := map[release]string{v01: v01.program(t, "lister"), v02: v02.program(t, "lister"), current: current.program(t, "lister")}
 	oldGateway := v02.gateway(t)
