@@ -63,6 +63,8 @@ def show(name: str, reply: dict[str, Any]) -> None:
     for key, value in sorted(reply.items()):
         if key == "Body":
             value = hashlib.sha256(value.read()).hexdigest()
+        if key == "TagSet":  # gateways list tags in random order
+            value = sorted(value, key=lambda tag: tag["Key"])
         if key not in ("ResponseMetadata", "LastModified"):
             print(name, key, ascii(value))
 
