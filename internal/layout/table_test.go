@@ -66,7 +66,8 @@ pkg/consensus        io    core,messenger,boltmeta,durable,units             raf
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
 pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml
 pkg/lab/running      io    durable,internal/textfile                         -
-pkg/client           io    objecter,world,status,messenger/zmq,lab/running   xxhash
+internal/moncache    io    world,status,lab/running                          -
+pkg/client           io    objecter,messenger/zmq,internal/moncache          xxhash
 pkg/trace            io    client,view                                       -
 pkg/daemon           io    client,messenger/backend,units,internal/diskspace  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
@@ -94,7 +95,7 @@ internal/pgsizes     io    cli/mapinput,internal/balance                     cob
 internal/balancecmd  io    internal/pgsizes                                  cobra
 pkg/cli/whatif       io    internal/pgsizes                                  cobra
 pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,osd,view           cobra
-pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,progress
+pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,pflag,progress
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif                                        cobra
 pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag

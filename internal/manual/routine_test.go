@@ -1,9 +1,11 @@
-//go:build unix
+//go:build linux
 
 package manual
 
 import (
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -58,6 +60,21 @@ var afterBlock = map[string][]string{
 		says 'expected an id' zeph osd out h4
 		says 'finds only 2 of the 3 OSDs' zeph host drain h1
 		await clean`},
+	"Add a monitor": {`
+		await says 'mon  3 of 3' zeph status
+		scp /etc/zeph/zeph.yaml /etc/zeph/zeph.client.bootstrap-osd.keyring h8:/etc/zeph/
+		says "needs the monitors' keyring" ssh h8 systemctl start zeph-mon@d`},
+	"Replace or remove a monitor": {`
+		says "$LOOPBACK.7:7100" zeph mon ls
+		says 'mon.a is the last monitor left' zeph mon rm a`, `
+		zeph lab mon stop a
+		await says 'mon  2 of 2' zeph status`},
+	"Refresh cluster files": {`
+		says 'already lists mon.b, mon.c' ssh h5 zeph mon refresh
+		ssh h5 systemctl stop zeph-mon@b
+		ssh h5 systemctl start zeph-mon@b
+		says 'zeph mon refresh --from' ssh h8 zeph mon refresh --timeout 1s
+		says 'now lists mon.b, mon.c' ssh h8 zeph mon refresh --from "$LOOPBACK.7"`},
 }
 
 // prelude defines the shell functions of afterBlock.
@@ -119,6 +136,7 @@ func operatorShell(t *testing.T) func(script string) {
 	env := append(os.Environ(),
 		"PATH="+strings.Join([]string{bin, filepath.Join(here, "testdata/host"), os.Getenv("PATH")}, ":"),
 		"XDG_STATE_HOME="+dir, "XDG_RUNTIME_DIR="+dir, "ZEPH_CLUSTER="+filepath.Join(dir, "lab/zeph.yaml"), "HOSTS="+hosts,
+		fmt.Sprintf("LOOPBACK=127.%d.%d", 1+rand.N(250), rand.N(256)), // so that concurrent runs do not share addresses
 		"UNITS="+filepath.Join(here, root, "deploy/systemd"))
 	return func(script string) {
 		t.Helper()

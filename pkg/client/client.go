@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"zeph/internal/moncache"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger"
 	"zeph/pkg/objecter"
@@ -74,11 +75,8 @@ type waiter struct {
 // waitingDelay is how long an operation must be blocked before OnWaiting is called.
 const waitingDelay = time.Second
 
-// Connect connects to a cluster. It returns once a monitor has sent the osdmap.
-func Connect(ctx context.Context, cfg Config) (*Client, error) {
-	if cfg.Cluster == nil || cfg.Transport == nil {
-		return nil, errors.New("connect: the Config needs a Cluster and a Transport")
-	}
+// connect connects to a cluster through any of the given monitors.
+func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client, error) {
 	if cfg.Name == "" {
 		cfg.Name = cmp.Or(cfg.Cluster.Keys.OnlyClient(), "admin")
 	}
@@ -104,7 +102,7 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	c := &Client{cfg: cfg, noKey: noKey, piece: PieceSize, ended: make(chan struct{}), waiting: map[core.Token]*waiter{}}
-	mons := cfg.Cluster.Dests()
+	mons := (&world.Cluster{Mons: seeds}).Dests()
 	hints := []wire.Type{wire.TypeMapHint}
 	if cfg.Deaf {
 		hints = nil
@@ -112,8 +110,11 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	c.world, err = world.New(world.Config{
 		Entity: entity, Auth: keys, FSID: cfg.Cluster.FSID, Transport: cfg.Transport,
 		Monitors: mons, Hear: hints,
-		Monmap: func(m *wire.Monmap) { c.mons.Store(c.clusterOf(m)) },
-		Other:  c.effect, Limits: cfg.Limits, Software: cfg.Software, Logger: cfg.Logger,
+		Monmap: func(m *wire.Monmap) {
+			c.mons.Store(c.clusterOf(m))
+			moncache.Save(cfg.Cluster, m)
+		},
+		Other: c.effect, Limits: cfg.Limits, Software: cfg.Software, Logger: cfg.Logger,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)

@@ -33,6 +33,7 @@
 // # Files
 //
 //	client.go      Client: connects and passes operations to the core (pkg/objecter)
+//	seeds.go       Connect: finds the monitors, even if the cluster file is outdated
 //	open.go        Open: finds the cluster and the key as the command line does
 //	command.go     commands for monitors and OSDs
 //	errors.go      the errors that callers branch on

@@ -76,7 +76,8 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 	case errors.Is(err, wire.NoAccess), errors.Is(err, context.Canceled):
 		return nil, err
 	}
-	return nil, &OpenError{err, "check that the cluster is running; the monitors' addresses are from " + path}
+	return nil, &OpenError{err, "check that the cluster is running; the monitors' addresses are from " + path +
+		"; if all were replaced: zeph mon refresh --from HOST"}
 }
 
 // withKeyFile returns a copy of c that uses the key in KeyFile. The public keys that authenticate the monitors still

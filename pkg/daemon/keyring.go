@@ -62,7 +62,7 @@ func (c *Common) ConnectAsDaemon(ctx context.Context, cluster *world.Cluster, na
 	if err != nil {
 		return nil, err
 	}
-	return client.Connect(ctx, c.withOwnKey(client.Config{Cluster: cluster, Transport: transport, Name: name}))
+	return client.Connect(ctx, c.withOwnKey(client.Config{Cluster: c.WithKnownMonitors(cluster), Transport: transport, Name: name}))
 }
 
 // withOwnKey makes a client authenticate with the daemon's keyring, if there is one. An OSD then connects as itself.

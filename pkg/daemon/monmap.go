@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"zeph/internal/moncache"
 	"zeph/pkg/core"
 	"zeph/pkg/durable"
 	"zeph/pkg/wire"
@@ -18,32 +19,42 @@ import (
 const MonmapName = "monmap.yaml"
 
 // Monitors returns the monitors that the daemon connects to at startup: first the ones in its stored list (see
-// MonmapName), then the ones in the cluster file, which may be newer. version is the stored list's version, or 0. If
-// that list is invalid, Monitors logs a warning and uses only the cluster file, and the next monmap from a monitor
+// MonmapName), then the ones in the user's cache and the cluster file, which may be newer. version is the stored list's
+// version, or 0. If that list is invalid, Monitors logs a warning and skips it, and the next monmap from a monitor
 // replaces the list.
 func (c *Common) Monitors(file *world.Cluster, log *slog.Logger) (dests []core.Dest, version uint64) {
-	name := filepath.Join(c.Data, MonmapName)
-	kept, err := world.ReadCluster(name)
-	if err == nil && kept.FSID != file.FSID {
-		err = fmt.Errorf("%s: it belongs to cluster %v, not %v", name, kept.FSID, file.FSID)
+	kept, err := c.storedMonitors(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		log.Warn("the stored list of monitors cannot be used; using the cluster file instead", "cluster", c.Cluster, "err", err)
 	}
-	if err != nil {
-		if !errors.Is(err, fs.ErrNotExist) {
-			log.Warn("the stored list of monitors cannot be used; using the cluster file instead", "cluster", c.Cluster, "err", err)
-		}
-		return file.Dests(), 0
-	}
-	dests = kept.Dests()
-	for _, m := range file.Mons {
-		if old, ok := kept.Mon(m.Name); !ok || old.Control != m.Control {
-			dests = append(dests, m.Dest())
-		}
-	}
-	return slices.Clip(dests), kept.Version
+	return slices.Clip(c.WithKnownMonitors(file).Dests()), kept.Version
 }
 
-// KeepMonmap stores the list of monitors for the next start.
+// WithKnownMonitors returns a copy of the cluster file that has all the monitors that Monitors returns. It is only good
+// for connecting, because a name may appear with several addresses.
+func (c *Common) WithKnownMonitors(file *world.Cluster) *world.Cluster {
+	kept, _ := c.storedMonitors(file) // Monitors logs the error
+	all := *file
+	all.Mons = moncache.Merge(kept.Mons, moncache.Seeds(file))
+	return &all
+}
+
+// storedMonitors reads the daemon's stored list of monitors. After an error, the list is empty.
+func (c *Common) storedMonitors(file *world.Cluster) (world.Cluster, error) {
+	name := filepath.Join(c.Data, MonmapName)
+	kept, err := world.ReadCluster(name)
+	if err != nil {
+		return world.Cluster{}, err
+	}
+	if kept.FSID != file.FSID {
+		return world.Cluster{}, fmt.Errorf("%s: it belongs to cluster %v, not %v", name, kept.FSID, file.FSID)
+	}
+	return *kept, nil
+}
+
+// KeepMonmap stores the list of monitors for the next start, and caches it for new daemons on this host.
 func (c *Common) KeepMonmap(file *world.Cluster, m *wire.Monmap) error {
+	moncache.Save(file, m)
 	if err := c.CheckFolder(); err != nil {
 		return err
 	}

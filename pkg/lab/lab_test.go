@@ -111,6 +111,19 @@ func TestUpAndDown(t *testing.T) {
 	if _, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "a lab is already running here") {
 		t.Errorf("up a second time: %v", err)
 	}
+	var again *RunningError
+	if _, err := Up(t.Context(), opts); !errors.As(err, &again) || !again.Complete {
+		t.Errorf("up a second time: %#v", err)
+	}
+	unlisted := opts
+	unlisted.Dir, unlisted.Unlisted, unlisted.Mons, unlisted.OSDs = filepath.Join(t.TempDir(), "demo"), true, 1, 3
+	other := up(t, f, unlisted)
+	if running, err := RunningLab(); err != nil || running.Dir() != l.Dir() {
+		t.Errorf("running lab, next to an unlisted one: %v %v", running, err)
+	}
+	if !strings.Contains(talk.String(), "stop: zeph lab down --dir "+other.Dir()) {
+		t.Errorf("the advice for the unlisted lab would stop the other one:\n%s", talk.String())
+	}
 	if err := l.Remove(); err == nil {
 		t.Error("a lab that runs was removed")
 	}

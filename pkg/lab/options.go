@@ -39,6 +39,7 @@ type Options struct {
 	S3   bool   // also start the S3 gateway; implied if the lab had one before
 	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
 
+	Unlisted   bool // do not register the lab as running, so commands find it only through its directory
 	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down
 
 	MonArgs, OSDArgs []string  // additional flags for the daemons

@@ -16,8 +16,8 @@ import (
 )
 
 // Up starts a cluster in a directory and waits until it is healthy. If the directory holds a stopped lab, Up restarts
-// it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Foreground, Progress and Timeout. If an earlier
-// Up was interrupted, it creates whatever is missing.
+// it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Unlisted, Foreground, Progress and Timeout. If an
+// earlier Up was interrupted, it creates whatever is missing. If the lab is running, the error is a *RunningError.
 //
 // A previously healthy lab need not become healthy again: Up returns as soon as the cluster serves clients, or once no
 // further PGs become active. Health warnings and daemons that failed to start are reported to Progress.
@@ -48,6 +48,15 @@ func Up(ctx context.Context, opts Options) (*Lab, error) {
 	return l, nil
 }
 
+// RunningError is the error of Up if the lab is already running.
+type RunningError struct {
+	Complete bool // the lab has finished starting, and none of its daemons needs to be started
+	text     string
+}
+
+// Error names a running daemon, and says how to start a stopped one.
+func (e *RunningError) Error() string { return e.text }
+
 // startup is the state of one call to Up.
 type startup struct {
 	l     *Lab
@@ -71,8 +80,10 @@ func (u *startup) run(ctx context.Context) error {
 	if err := u.prepare(); err != nil {
 		return err
 	}
-	if err := running.Register(u.l.dir); err != nil && os.Getenv("ZEPH_CLUSTER") != u.l.ClusterFile() {
-		u.print("this lab cannot be registered as running, so commands need --dir or --cluster to find it: %v", err)
+	if !u.opts.Unlisted {
+		if err := running.Register(u.l.dir); err != nil && os.Getenv("ZEPH_CLUSTER") != u.l.ClusterFile() {
+			u.print("this lab cannot be registered as running, so commands need --dir or --cluster to find it: %v", err)
+		}
 	}
 	if err := u.startAll(limited); err != nil {
 		return err
@@ -100,7 +111,11 @@ func (u *startup) prepare() error {
 	switch {
 	case err == nil:
 		if alive := s.running(); len(alive) > 0 {
-			return fmt.Errorf("%s: a lab is already running here: %s has pid %d%s", u.l.dir, alive[0].Name, alive[0].Pid, s.adviseToStart())
+			advice := s.adviseToStart()
+			return &RunningError{
+				Complete: s.Complete && advice == "",
+				text:     fmt.Sprintf("%s: a lab is already running here: %s has pid %d%s", u.l.dir, alive[0].Name, alive[0].Pid, advice),
+			}
 		}
 		u.s = s
 		if !s.Complete && s.Setup == nil { // older releases did not record Setup

@@ -49,7 +49,7 @@ func (u *startup) announce(ctx context.Context) error {
 	stop := "zeph lab down"
 	if u.opts.Foreground {
 		stop = "Ctrl-C"
-	} else if _, err := RunningLab(); err != nil { // other labs are running, or this one is not registered
+	} else if l, err := RunningLab(); err != nil || l.dir != u.l.dir { // other labs are running, or this one is not registered
 		stop += " --dir " + u.l.dir
 	}
 	u.print("ready in %s   stop: %s", u.elapsed(), stop)

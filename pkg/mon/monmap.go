@@ -16,6 +16,9 @@ func (s *State) Dests() []core.Dest {
 	return all
 }
 
+// Monmap returns the list of monitors. It is empty before the cluster is created.
+func (s *State) Monmap() wire.Monmap { return s.monmap(0) }
+
 // Members returns the monitors' member ids; see MemberID.
 func (s *State) Members() []string {
 	var all []string

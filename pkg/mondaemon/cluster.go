@@ -4,13 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/moncache"
 	"zeph/pkg/daemon"
 	"zeph/pkg/durable"
 	"zeph/pkg/world"
@@ -78,7 +77,7 @@ func newCluster(args []string) (*world.Cluster, error) {
 	seen := map[string]bool{}
 	for _, arg := range args {
 		name, at, ok := strings.Cut(arg, "=")
-		host, port, err := hostPort(at)
+		m, err := moncache.At(name, at)
 		switch {
 		case !ok || name == "" || err != nil:
 			errs = append(errs, fmt.Errorf("%q: expected NAME=HOST or NAME=HOST:PORT, such as a=10.0.0.1", arg))
@@ -89,7 +88,7 @@ func newCluster(args []string) (*world.Cluster, error) {
 		}
 		seen[name] = true
 		lines += fmt.Sprintf("  %s: {control: %q, bulk: %q, hints: %q, store: %v}\n",
-			world.QuoteName(name), endpoint(host, port), endpoint(host, port+1), endpoint(host, port+2), world.NewUUID())
+			world.QuoteName(name), m.Control, m.Bulk, m.Hints, world.NewUUID())
 	}
 	if len(args) == 0 {
 		errs = append(errs, errors.New("expected at least one monitor, such as a=10.0.0.1"))
@@ -98,26 +97,6 @@ func newCluster(args []string) (*world.Cluster, error) {
 		return nil, err
 	}
 	return world.ParseCluster([]byte(lines))
-}
-
-const firstPort = 7100
-
-func hostPort(at string) (host string, port int, err error) {
-	if host, p, err := net.SplitHostPort(at); err == nil {
-		port, err := strconv.Atoi(p)
-		if err != nil || port < 1 || port > 65533 || host == "" {
-			return "", 0, errors.New("expected a host and a port")
-		}
-		return host, port, nil
-	}
-	if at == "" || strings.Contains(at, ":") && net.ParseIP(at) == nil {
-		return "", 0, errors.New("expected a host")
-	}
-	return at, firstPort, nil
-}
-
-func endpoint(host string, port int) string {
-	return "tcp://" + net.JoinHostPort(host, strconv.Itoa(port))
 }
 
 // create writes the file if it does not exist. If the file already exists and keep is set, made is false.

@@ -39,6 +39,6 @@ func (s *settings) noteExcluded(err error) error {
 }
 
 func (s *settings) excluded(why error) error {
-	return fmt.Errorf("directory %s: mon.%s must no longer run from it: %w. Together with other monitors from before that recovery, it would form a second cluster. Remove the directory, and add the monitor with a new one: zeph-mon mkfs --join, zeph mon add",
+	return fmt.Errorf("directory %s: mon.%s must no longer run from it: %w. Together with other monitors from before that recovery, it would form a second cluster. Remove the directory, and add the monitor with a new one: zeph-mon run --mkfs",
 		s.Data, s.name, why)
 }

@@ -47,23 +47,32 @@ func (s *settings) takeKeyring() error {
 	if _, err := os.Lstat(s.KeyringPath()); err == nil {
 		return nil
 	}
+	from, ring, err := s.findKeyring()
+	if from == "" {
+		return err
+	}
+	return durable.WriteFile(s.KeyringPath(), ring.Encode(), 0o600)
+}
+
+// findKeyring returns the path and contents of the monitors' keyring. The path is empty if there is none.
+func (s *settings) findKeyring() (string, *auth.Keyring, error) {
 	places := world.KeyringsFor(s.Cluster, osdmap.UUID{})
-	for _, from := range places.Files(auth.MonName) {
+	for _, from := range append([]string{s.KeyringPath()}, places.Files(auth.MonName)...) {
 		ring, err := auth.ReadKeyring(from)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("keyring of the monitors: %w", err)
+			return "", nil, fmt.Errorf("keyring of the monitors: %w", err)
 		}
 		if err := ring.Check(auth.MonName); err != nil {
-			return fmt.Errorf("keyring of the monitors: %s: %w", from, err)
+			return "", nil, fmt.Errorf("keyring of the monitors: %s: %w", from, err)
 		}
 		if e, ok := ring.Entry(auth.MonName); ok && !e.Signer.IsZero() { // otherwise it is a client's keyring
-			return durable.WriteFile(s.KeyringPath(), ring.Encode(), 0o600)
+			return from, ring, nil
 		}
 	}
-	return nil
+	return "", nil, nil
 }
 
 // coreKeys extracts the core's keys and a new cluster's initial settings from the monitor's keyring. It returns nil if

@@ -23,7 +23,7 @@ func mkfsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mkfs",
 		Short: "Create a monitor's data directory",
-		Long: `Create a monitor's data directory.
+		Long: `Create a monitor's data directory. To create it and join a cluster in one step, use zeph-mon run --mkfs.
 
 The cluster file must name every monitor's store, because all monitors of a new cluster vote. A monitor that finds
 that its cluster already exists joins it as a new member, so to replace a lost directory, use the unchanged cluster

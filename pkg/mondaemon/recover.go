@@ -36,8 +36,8 @@ func recoverCommand() *cobra.Command {
 Stop every monitor first: recover does not run while another monitor is responding. Choose one directory, from the
 monitor that was most recently up to date. Anything that only the other monitors had committed is lost. Recover
 the directory, start the monitor, remove the others with zeph mon rm, and add new monitors with
-zeph-mon mkfs --join and zeph mon add. Never start any of the others from its old directory, because together they
-would form a second cluster.
+zeph-mon run --mkfs. Never start any of the others from its old directory, because together they would
+form a second cluster.
 
 With --from-osds, the maps, pools, rules and settings come from the OSDs. Use it when all monitors are lost, or
 when their directories come from an old backup. It creates the monitor's directory if necessary. List as many OSD
@@ -154,9 +154,10 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	errs := make([]error, len(cluster.Mons))
+	mons := r.WithKnownMonitors(cluster).Mons
+	errs := make([]error, len(mons))
 	var asking sync.WaitGroup
-	for i, m := range cluster.Mons {
+	for i, m := range mons {
 		if m.Name == r.name {
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/moncache"
 	"zeph/pkg/client"
 	"zeph/pkg/consensus"
 	"zeph/pkg/core"
@@ -28,31 +29,40 @@ func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run the monitor from its data directory",
-		Args:  daemon.NoArgs,
+		Long: `Run the monitor from its data directory.
+
+With --mkfs and an empty directory, a monitor joins the cluster if that is already running, and replaces any stopped
+monitor with the same name. The cluster file need not list the new monitor: --public-addr or --public-network sets its
+address, which the directory then remembers. If the cluster has keys, put zeph.mon.keyring next to the cluster file.`,
+		Example: "  zeph-mon run --mkfs --name d --data /var/lib/zeph/mon.d --public-addr 10.0.0.4",
+		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.validate(); err != nil {
+			if err := errors.Join(s.validate(), s.public.complete(cmd.Flags())); err != nil {
 				return err
 			}
+			ctx, serves := cmd.Context(), daemon.ReportStart()
 			if _, err := os.Stat(filepath.Join(s.Data, identityName)); first && errors.Is(err, fs.ErrNotExist) {
-				if err := s.TryListen(s.Endpoints(listenerNames, func(string) string { return "" })); err != nil {
-					return err
+				s.isNew = true
+				err := s.create(ctx, s.Logger(cmd.ErrOrStderr()).With("mon", s.name))
+				if ctx.Err() != nil {
+					return nil
 				}
-				if _, err := s.mkfs(false, consensus.MakeUnverified); err != nil {
+				if err != nil {
 					return err
 				}
 			}
-			return s.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return s.run(ctx, serves, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	s.flags(cmd.Flags())
-	cmd.Flags().BoolVar(&first, "mkfs", false, "create the directory first if it does not exist: for a new cluster, or to replace a lost directory")
+	s.public.flags(cmd.Flags())
+	cmd.Flags().BoolVar(&first, "mkfs", false, "create the directory first if it does not exist: for a new cluster, or to add or replace a monitor")
 	return cmd
 }
 
-// run runs the monitor until ctx is done or something fails. If the monitor turns out to have lost its previous
-// directory, it continues with a new identity.
-func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
-	serves := daemon.ReportStart()
+// run runs the monitor until ctx is done or something fails, and calls serves once it is ready. If the monitor turns
+// out to have lost its previous directory, it continues with a new identity.
+func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Writer) error {
 	ready := sync.OnceFunc(func() {
 		fmt.Fprintf(stdout, "ready mon.%s\n", s.name)
 		serves()
@@ -68,6 +78,31 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 			return errors.Join(err, err2)
 		}
 		s.Logger(stderr).Warn("the cluster already exists, but this directory is new: joining as a new member", "mon", s.name, "old", id.replaces.String(), "new", id.store.String(), "why", err)
+	}
+}
+
+const (
+	verifyWait = 500 * time.Millisecond // time for a new directory to find out that it replaces a lost one
+	rejoinWait = 10 * time.Second       // time for the replacement to become a member, unless there is no quorum
+)
+
+// readyUnlessJoining calls ready for a monitor that is listening. It holds back a monitor that is not a member yet, so
+// that an operator who replaces the monitors one by one does not stop the next one too early. Such a monitor is ready
+// as soon as it has joined.
+func (s *settings) readyUnlessJoining(id identity, ready func(), ended <-chan struct{}) {
+	var wait time.Duration
+	switch {
+	case id.joins && id.replaces.IsZero():
+		return
+	case id.joins && s.isNew:
+		wait = rejoinWait
+	case s.isNew:
+		wait = verifyWait
+	}
+	select {
+	case <-time.After(wait):
+		ready()
+	case <-ended:
 	}
 }
 
@@ -122,6 +157,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		case mon.Archive:
 			lines.add(e.Records)
 		case mon.Enrolled:
+			ready()
 			background.Go(func() {
 				if err := file.update(func(id *identity) { id.joins = false }); err != nil {
 					s.Logger(stderr).Warn("cannot record that the monitor is a member; the next start joins again", "mon", s.name, "err", err)
@@ -129,7 +165,8 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 			})
 		}
 	}
-	w, err = s.world(m, cluster, file, keys.world, ready, other, stderr)
+	listening := func() { background.Go(func() { s.readyUnlessJoining(id, ready, ended) }) }
+	w, err = s.world(m, cluster, file, keys.world, listening, other, stderr)
 	if err != nil {
 		return err
 	}
@@ -153,11 +190,15 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 	if err != nil {
 		return nil, err
 	}
-	endpoints := map[string]string{"control": m.Control, "bulk": m.Bulk, "hints": m.Hints}
+	endpoints := endpointsOf(m)
 	for _, name := range listenerNames {
 		if endpoints[name] == "" {
 			return nil, fmt.Errorf("cluster file %s: mon.%s: the %s address is missing", s.Cluster, s.name, name)
 		}
+	}
+	cache, err := s.monmapCache()
+	if err != nil {
+		return nil, err
 	}
 	store := file.id.store.String()
 	return world.New(world.Config{
@@ -167,6 +208,7 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 		Log: func(ways world.LogEnv) (world.LogMember, error) {
 			deliver := func(ev core.Event) {
 				if a, ok := ev.(core.Applied); ok {
+					cache(a.State.(*mon.State).Monmap())
 					err := file.update(func(id *identity) { id.requires |= a.State.(*mon.State).Requires() })
 					if err != nil { // retried when the next entry is applied
 						ways.Logger.Warn("cannot record the features that the cluster requires", "err", err)
@@ -184,4 +226,17 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 		Logger: s.Logger(stderr).With("mon", s.name), Software: daemon.Software("zeph-mon"),
 		Ready: ready, Other: other,
 	})
+}
+
+// monmapCache returns a function that caches each new monmap for this host. If the data directory is lost, the cache
+// tells its successor that the cluster file is outdated.
+func (s *settings) monmapCache() (func(wire.Monmap), error) {
+	file, err := s.ReadCluster()
+	var version uint64
+	return func(m wire.Monmap) {
+		if m.Version > version {
+			version = m.Version
+			moncache.Save(file, &m)
+		}
+	}, err
 }

@@ -19,7 +19,9 @@ var listenerNames = []string{"control", "bulk", "hints"}
 // settings holds a monitor's startup configuration.
 type settings struct {
 	daemon.Common
-	name string
+	name   string
+	public publicAddr
+	isNew  bool // this process created the data directory
 }
 
 func (s *settings) flags(f *pflag.FlagSet) {
@@ -45,17 +47,34 @@ func checkName(name string) error {
 	return nil
 }
 
-// mine returns this monitor's entry in the cluster file, and the whole file.
+// mine returns this monitor's entry in the cluster file, and the whole file. For a monitor that joined the cluster on
+// its own, the entry comes from the data directory until the file lists that directory's store.
 func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return nil, nil, err
 	}
+	me, saved := s.joined()
+	if id, err := readIdentity(s.Data); me != nil && err == nil && id.store == me.Store {
+		if id.joins { // its log does not know the other monitors yet, and the file may be outdated
+			cluster.Mons = saved.Mons
+		} else if listed, ok := cluster.Mon(s.name); !ok {
+			cluster.Mons = append(cluster.Mons, *me)
+		} else if listed.Store != me.Store {
+			*listed = *me
+		}
+	}
 	m, ok := cluster.Mon(s.name)
 	if !ok {
 		return nil, nil, fmt.Errorf("cluster file %s: mon.%s is missing", s.Cluster, s.name)
 	}
+	*m = s.public.apply(*m)
 	return m, cluster, nil
+}
+
+// endpointsOf returns a monitor's endpoints, by listener name.
+func endpointsOf(m *world.ClusterMon) map[string]string {
+	return map[string]string{"control": m.Control, "bulk": m.Bulk, "hints": m.Hints}
 }
 
 // mons converts the cluster file's monitors to the core's representation.

@@ -128,5 +128,5 @@ func (s *settings) connect(ctx context.Context, cluster *world.Cluster) (*client
 	if _, err := cluster.Keys.Find(auth.BootstrapName); err == nil {
 		name = "bootstrap-osd"
 	}
-	return client.Connect(ctx, client.Config{Cluster: cluster, Transport: transport, Name: name})
+	return client.Connect(ctx, client.Config{Cluster: s.WithKnownMonitors(cluster), Transport: transport, Name: name})
 }

@@ -37,7 +37,7 @@ class ClusterFile:
         folder = os.path.dirname(os.path.abspath(self.path))
         if os.path.exists(os.path.join(folder, "lab.json")):
             return f"if the lab has stopped, start it again: zeph lab up --dir {shlex.quote(folder)}"
-        return f"check that the cluster is running; the monitors' addresses are from {self.path}"
+        return f"check that the cluster is running; the monitors' addresses are from {self.path}; if all were replaced: zeph mon refresh --from HOST"
 
 
 def find(path: Optional[str] = None) -> ClusterFile:

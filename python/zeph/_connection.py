@@ -16,6 +16,7 @@ from typing import Any, NamedTuple, NoReturn, Optional
 
 from zeph import _cluster, errors
 from zeph._keyring import Entry, Keyrings
+from zeph._moncache import MonitorCache
 from zeph._monitors import CommandAnswer, Monitors
 from zeph._network import SILENCE, Network
 from zeph._placement import next_span, object_hash
@@ -108,10 +109,12 @@ class Connection:
         self.no_key = no_key                    # the places searched for a key; empty if one was found
         self.osd_timeout = self.mon_timeout = timeout
         self._client = Client(Network(sender), tickets, no_key)
-        self._finalizer = weakref.finalize(self, self._client.network.close)
+        closed = threading.Event()
+        self._finalizer = weakref.finalize(self, _close, self._client.network, closed)
         self._monitors = Monitors(self._client, file.monitors, file.advice())
         self._places = Places(self._monitors)
         tickets.ask = self._monitors.ticket
+        self._monitors.follow(MonitorCache(file), closed)
         self._lock = threading.Lock()           # guards _newest
         self._newest: dict[PG, Version] = {}    # newest version seen for each PG
 
@@ -233,6 +236,11 @@ class Connection:
     def position_after(self, namespace: str, name: str) -> Position:
         """Returns the position just after an object, whether it still exists or not."""
         return Position(object_hash(namespace, name), name + "\0")
+
+
+def _close(network: Network, closed: threading.Event) -> None:
+    closed.set()
+    network.close()
 
 
 def _deadline(timeout: float) -> float:

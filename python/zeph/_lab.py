@@ -23,11 +23,15 @@ def running() -> list[str]:
     return sorted(folder for folder in folders if _has_daemon(folder))
 
 
+def state_home() -> str:
+    """Returns the user's directory for files that outlive processes and sessions."""
+    return os.environ.get("XDG_STATE_HOME") or os.path.join(os.path.expanduser("~"), ".local", "state")
+
+
 def _registries() -> list[str]:
     """Returns the directories in which labs are registered: one per login session, and one that outlives it."""
     session = os.environ.get("XDG_RUNTIME_DIR") or (f"/run/user/{os.getuid()}" if hasattr(os, "getuid") else "")
-    state = os.environ.get("XDG_STATE_HOME") or os.path.join(os.path.expanduser("~"), ".local", "state")
-    return [os.path.join(folder, "zeph", "labs") for folder in (session, state) if folder]
+    return [os.path.join(folder, "zeph", "labs") for folder in (session, state_home()) if folder]
 
 
 def _has_daemon(folder: str) -> bool:

@@ -8,13 +8,14 @@ import time
 from typing import Any
 
 from zeph import errors
+from zeph._moncache import MonitorCache
 from zeph._network import Peer
 from zeph._request import Client, Request
 from zeph._session import Answer, Call
 from zeph._wire import Body, Class, Type
 
 SILENCE = 2.5           # seconds before trying another monitor
-LEARN_EVERY = 60.0      # seconds between checks for new monitors
+LEARN_EVERY = 15.0      # seconds between checks for new monitors
 JSON_PART = 1 << 19     # bytes of a command's reply expected at a time
 ADMIN = 8               # permission that a command needs
 
@@ -40,6 +41,21 @@ class Monitors:
         self._learn_at = time.monotonic() + LEARN_EVERY
         # The one that replied last comes first.
         self._peers = [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in endpoints.items()]
+        self._current: list[Peer] = []      # the monitors in the newest monmap; empty until that is known
+        self._cache: MonitorCache | None = None
+
+    def follow(self, cache: MonitorCache, closed: threading.Event) -> None:
+        """Tries the cached monitors first, and keeps the cache and the list up to date until closed is set. This happens
+        in the background, because all monitors may be replaced while the program is idle."""
+        def learn() -> None:
+            while not closed.wait(LEARN_EVERY):
+                self._learn(now=True)
+        self._cache, self._learn_at = cache, 0.0
+        self._peers = self._seeds()
+        threading.Thread(target=learn, name="zeph-monitors", daemon=True).start()
+
+    def _seeds(self) -> list[Peer]:
+        return [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in self._cache.seeds()] if self._cache else []
 
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
         """Sends a read-only command. Returns the decoded JSON."""
@@ -61,11 +77,11 @@ class Monitors:
     def _named(self, entity: str) -> Peer:
         """Returns a monitor, which may be newer than the cluster file."""
         with self._lock:
-            if all(peer.entity != entity for peer in self._peers):
+            if all(peer.entity != entity for peer in self._current or self._peers):
                 self._learn_at = 0.0
         self._learn()
         with self._lock:
-            for peer in self._peers:
+            for peer in self._current or self._peers:
                 if peer.entity == entity:
                     return peer
         raise errors.NotFound(f"there is no monitor {entity} (to list them: zeph mon ls)")
@@ -88,8 +104,10 @@ class Monitors:
                 answer = self._client.send(monitor, call, request, SILENCE)
                 if answer:
                     break
+                seeds = self._seeds()   # another process may have learned of new monitors
                 with self._lock:
                     self._learn_at = 0.0
+                    self._peers += [peer for peer in seeds if peer not in self._peers]
                     if self._peers[0] == monitor:
                         self._peers.append(self._peers.pop(0))
         except errors.Error as e:
@@ -97,16 +115,19 @@ class Monitors:
         self._learn()
         return answer
 
-    def _learn(self) -> None:
+    def _learn(self, now: bool = False) -> None:
         """Discovers monitors that are not in the cluster file, periodically and after one has failed to respond."""
         with self._lock:
-            if time.monotonic() < self._learn_at:
+            if time.monotonic() < self._learn_at and not now:
                 return
             self._learn_at = time.monotonic() + LEARN_EVERY
         try:
-            mons = self.query("mon ls", {}, time.monotonic() + SILENCE)["mons"]
+            monmap = self.query("mon ls", {}, time.monotonic() + SILENCE)
         except errors.Error:
             return
-        found = [Peer(m["addrs"]["control"], Class.CONTROL, f"mon.{m['name']}") for m in mons]
+        found = [Peer(m["addrs"]["control"], Class.CONTROL, f"mon.{m['name']}") for m in monmap["mons"] if m["addrs"].get("control")]
         with self._lock:
+            self._current = found
             self._peers += [peer for peer in found if peer not in self._peers]
+        if self._cache:
+            self._cache.save(monmap)

@@ -118,7 +118,9 @@ class Session:
 
     def hello(self) -> bytes:
         """Returns the first frame."""
-        body: Body = {1: int(self.of), 3: FEATURES, 4: LONGEST_FRAME, 5: WINDOW, 6: self.to, 8: SOFTWARE}
+        body: Body = {1: int(self.of), 3: FEATURES, 4: LONGEST_FRAME, 5: WINDOW, 8: SOFTWARE}
+        if not self.to.startswith("mon."):  # any monitor will do, such as one that has taken over this one's address
+            body[6] = self.to
         if self.sender.fsid:
             body[2] = self.sender.fsid
         header, encoded, key = Header(type=Type.HELLO, request=1), dumps(body), self.sender.key
@@ -138,6 +140,8 @@ class Session:
             raise Malformed(f"expected a welcome, received {h}")
         if h.flags & Flag.FAILED:
             raise Refused(body)
+        if self.to.startswith("mon.") and h.entity.startswith("mon."):
+            self.to = h.entity
         if h.session != body.get(1) or not any(h.session) or h.entity != self.to or not body.get(5):
             raise Malformed(f"the welcome of {h.entity} is not valid")
         self.id, self.gid, self.last_received = h.session, h.gid, 1

@@ -25,7 +25,7 @@ func (s *story) start(ctx context.Context, dir string) error {
 		return fmt.Errorf("%s: a lab already exists there: the demo needs a new directory", dir)
 	}
 	l, err := lab.Up(ctx, lab.Options{
-		Dir: dir, Progress: s,
+		Dir: dir, Progress: s, Unlisted: true,
 		Config: []lab.Setting{{Who: "mon", Name: "mon_osd_down_out_interval", Value: outAfter.String()}},
 	})
 	if err != nil {
@@ -241,7 +241,7 @@ func (s *story) restart(ctx context.Context) error {
 		return err
 	}
 	s.line("all daemons stopped in %.1f s", time.Since(began).Seconds())
-	if _, err := lab.Up(ctx, lab.Options{Dir: s.lab.Dir(), Progress: s, Timeout: s.moving()}); err != nil {
+	if _, err := lab.Up(ctx, lab.Options{Dir: s.lab.Dir(), Progress: s, Unlisted: true, Timeout: s.moving()}); err != nil {
 		return err
 	}
 	return s.connect(ctx)

@@ -5,7 +5,8 @@
 //	make demo ARGS='-size 1G DIR'    another directory and size; SIZE=1G does the same
 //
 // The demo never marks a daemon down itself; the cluster has to detect the failures. The exit code is 1 if anything was
-// lost or took too long. All processes and data are removed on exit, even after Ctrl-C.
+// lost or took too long. All processes and data are removed on exit, even after Ctrl-C. The demo's lab is not
+// registered as running, so the user's commands keep finding their own lab.
 package main
 
 import (
@@ -21,6 +22,7 @@ import (
 
 	"zeph/pkg/lab"
 	"zeph/pkg/units"
+	"zeph/pkg/world"
 )
 
 func main() {
@@ -43,6 +45,7 @@ func run(ctx context.Context) (err error) {
 	dir := flag.String("dir", "", "`DIR` for the cluster (default: a temporary one)")
 	keep := flag.Bool("keep", false, "keep the cluster's directory, with the logs")
 	flag.Parse()
+	os.Unsetenv(world.KeyringVariable) // it selects a key of the user's own cluster
 	folder := "."
 	if flag.NArg() > 0 {
 		folder = flag.Arg(0)

@@ -19,16 +19,21 @@ func monCommand(a *app.App) *cobra.Command {
 	var add struct{ store, bulk, hints string }
 	join := cmdline.Verb("add MON CONTROL --store UUID", "Add a monitor; CONTROL is its address for control messages", cmdline.ExactArgs("MON", "CONTROL"), func(cmd *cobra.Command, args []string) error {
 		if err := cmdline.Require(cmd, "store"); err != nil {
-			return err
+			return cmdline.WithAdvice(err, "a new monitor adds itself; on its host, run: zeph-mon run --mkfs --name %s --data DIR --public-addr HOST", render.Quoted(cmdline.MonID(args[0])))
 		}
 		return a.RunChange(cmd, "mon add", app.Arguments{"name": args[0], "control": args[1], "bulk": add.bulk, "hints": add.hints, "store": add.store})
 	})
 	join.Long = `Add a monitor whose data directory was created with zeph-mon mkfs --join. CONTROL is its address for
-control messages, such as tcp://10.0.0.4:7100.`
+control messages, such as tcp://10.0.0.4:7100.
+
+This command is rarely needed, because a monitor adds itself when it is started like this:
+
+  zeph-mon run --mkfs --name d --data /var/lib/zeph/mon.d --public-addr 10.0.0.4`
 	join.Flags().StringVar(&add.store, "store", "", "`UUID` of its store, as printed by zeph-mon mkfs")
 	join.Flags().StringVar(&add.bulk, "bulk", "", "its `ADDRESS` for large messages, such as snapshots")
 	join.Flags().StringVar(&add.hints, "hints", "", "its `ADDRESS` for hints, which announce new osdmaps")
 	remove := cmdline.AddYes(cmdline.Verb("rm MON --yes", "Remove a monitor", cmdline.ExactArgs("MON"), func(cmd *cobra.Command, args []string) error {
+		warnOfStranding(cmd.Context(), a, cmdline.MonID(args[0]))
 		if err := cmdline.RequireYes(cmd, yes, "mon.%s would be removed permanently, and the others would have to form a majority without it", cmdline.MonID(args[0])); err != nil {
 			return err
 		}
@@ -56,7 +61,7 @@ control messages, such as tcp://10.0.0.4:7100.`
 		app.AddWatch(cmdline.Verb("ls", "List the monitors", cmdline.ExactArgs(), app.RunQuery(a, "mon ls", nil, showMons))),
 		cmdline.Verb("dump", "List the monitors with their addresses and stores", cmdline.ExactArgs(), app.RunQuery(a, "mon dump", nil, showMonDump)),
 		cmdline.Verb("file", "Print a cluster file with the current monitors", cmdline.ExactArgs(), app.RunQuery(a, "mon dump", nil, showMonFile)),
-		join, remove, transfer, ok, monBackupCommand(a),
+		monRefreshCommand(a), join, remove, transfer, ok, monBackupCommand(a),
 	)
 }
 
@@ -92,7 +97,7 @@ func heardText(m *status.Mon) string {
 
 // showMonFile prints a cluster file, as in zeph mon file > zeph.yaml.
 func showMonFile(w *bufio.Writer, l *status.MonList) {
-	fmt.Fprintf(w, "# Monitors of monmap version %d.\nfsid: %s\nmons:\n", l.Version, render.Plain(l.FSID))
+	fmt.Fprintf(w, "%s %d.\nfsid: %s\nmons:\n", monFileHeader, l.Version, render.Plain(l.FSID))
 	for _, m := range l.Mons {
 		fmt.Fprintf(w, "  %s: {", world.QuoteName(m.Name))
 		for _, name := range []string{"control", "bulk", "hints"} {

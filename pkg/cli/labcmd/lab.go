@@ -143,7 +143,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		}
 		if err := refuseFlagsOfNewLab(cmd, opts.Dir); err != nil {
 			if !opts.Foreground {
-				return err
+				return errors.Join(err, printAddresses(a, opts.Dir))
 			}
 			a.Warn("%v", err) // a container restarts with the same command line
 		}
@@ -186,7 +186,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		return upLab(cmd.Context(), a, opts)
 	})
 	cmd.Long = `Start a cluster of processes on this machine and leave it running. If the directory already holds a
-cluster, that cluster is restarted with its data.
+cluster, that cluster is restarted with its data. If it is already running, its addresses are printed.
 
 Without --dir, the lab uses the directory of $ZEPH_CLUSTER if that holds a lab or is empty, and
 otherwise ~/.local/state/zeph/lab.`

@@ -9,6 +9,8 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -52,10 +54,57 @@ func runAsInit(a *app.App) error {
 // upLab starts a lab and, with -o, prints its description. Text output shows only the progress.
 func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
 	up, err := lab.Up(ctx, opts)
+	if running := (*lab.RunningError)(nil); errors.As(err, &running) && !opts.Foreground {
+		return reportRunning(a, opts, running)
+	}
 	if err != nil || a.Output == render.FormatTable {
 		return err
 	}
 	return printLab(a, up)
+}
+
+// reportRunning prints the addresses of a lab that is already running. It returns an error unless the lab has
+// everything that opts asks for.
+func reportRunning(a *app.App, opts lab.Options, running *lab.RunningError) error {
+	l, err := lab.Open(opts.Dir)
+	if err != nil {
+		return err
+	}
+	if !running.Complete {
+		return errors.Join(running, printAddresses(a, opts.Dir))
+	}
+	s3, page := l.S3(), l.PageAddress()
+	if opts.S3 && s3 == nil || opts.S3At != "" && (s3 == nil || !listensAt(s3.Endpoint, opts.S3At)) ||
+		!opts.Page && page != "" || opts.PageAt != "" && !listensAt(page, opts.PageAt) {
+		err := fmt.Errorf("%s: the lab is already running with other options", l.Dir())
+		return errors.Join(cmdline.WithAdvice(err, "stop it first, which keeps its data: zeph lab down --dir %s", l.Dir()), printAddresses(a, opts.Dir))
+	}
+	if a.Output == render.FormatTable {
+		fmt.Fprintln(a.Stderr, "the lab is already running")
+	}
+	return printLab(a, l)
+}
+
+// listensAt reports whether the server at a URL was started with the address HOST:PORT. Port 0 matches any port, and a
+// wildcard host matches any host.
+func listensAt(url, addr string) bool {
+	host, port, err := net.SplitHostPort(strings.TrimPrefix(url, "http://"))
+	wantHost, wantPort, _ := net.SplitHostPort(addr)
+	anyHost := wantHost == "" || net.ParseIP(wantHost).IsUnspecified()
+	return err == nil && (anyHost || host == wantHost) && (wantPort == "0" || port == wantPort)
+}
+
+// printAddresses describes the lab in dir if it is running, to accompany an error in text output.
+func printAddresses(a *app.App, dir string) error {
+	l, err := lab.Open(dir)
+	if err != nil || a.Output != render.FormatTable {
+		return nil
+	}
+	list, err := newLabList(l)
+	if err != nil || !slices.ContainsFunc(list.Daemons, func(d lab.Daemon) bool { return d.Pid != 0 }) {
+		return nil
+	}
+	return a.Print(list)
 }
 
 // upUntilSignal starts a lab, supervises it and prints the cluster log until a signal arrives, and then stops it. A

@@ -9,7 +9,8 @@ import (
 // Commands returns the commands for objects.
 func Commands(a *app.App) []*cobra.Command {
 	return []*cobra.Command{
-		putCommand(a), getCommand(a), catCommand(a), lsCommand(a), duCommand(a), statCommand(a), rmCommand(a), cpCommand(a),
-		appendCommand(a), truncateCommand(a), casCommand(a), xattrCommand(a), omapCommand(a), gcCommand(a), benchCommand(a), traceCommand(a),
+		hintAtOrder(a, putCommand(a)), hintAtOrder(a, getCommand(a)), hintAtOrder(a, appendCommand(a)), hintAtOrder(a, casCommand(a)),
+		hintAtTransfer(cpCommand(a)), catCommand(a), lsCommand(a), duCommand(a), statCommand(a), rmCommand(a),
+		truncateCommand(a), xattrCommand(a), omapCommand(a), gcCommand(a), benchCommand(a), traceCommand(a),
 	}
 }

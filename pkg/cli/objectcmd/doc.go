@@ -5,6 +5,7 @@
 //
 //	commands.go                           the list of commands
 //	target.go                             POOL/NAME parsing and shared helpers
+//	order.go                              advice for arguments in the wrong order
 //	put.go, get.go, range.go              whole objects and byte ranges
 //	object.go                             stat, rm, append, cas, gc
 //	copy.go                               cp of an object, a prefix or a pool

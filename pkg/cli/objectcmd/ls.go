@@ -14,13 +14,17 @@ import (
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
+	"zeph/pkg/status"
 )
 
 func lsCommand(a *app.App) *cobra.Command {
 	var long bool
 	var limit int
 	var after string
-	cmd := objectCommand(a, "ls POOL[/PREFIX]", "List objects, sorted by name", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+	cmd := objectCommand(a, "ls [POOL[/PREFIX]]", "List the pools, or a pool's objects", cmdline.ArgRange(0, "POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+		if len(args) == 0 {
+			return listPools(a, cmd, long)
+		}
 		t := parseTarget(args[0])
 		paged := cmd.Flags().Changed("limit") || after != ""
 		if limit < 0 || limit == 0 && cmd.Flags().Changed("limit") {
@@ -70,7 +74,7 @@ func lsCommand(a *app.App) *cobra.Command {
 		})
 	})
 	cmd.Long = `List objects, sorted by name. Names that contain newlines, tabs or other unprintable characters are
-shown as $'a\nb', a form that all commands accept.
+shown as $'a\nb', a form that all commands accept. Without POOL, list the pools.
 
 With --limit, a large pool can be listed in pages, which are in the cluster's internal order rather
 than sorted by name. If there are more objects, the output includes a token ("next" in JSON) that
@@ -80,6 +84,23 @@ once, whatever happens to other objects or to the cluster.`
 	cmd.Flags().IntVar(&limit, "limit", 0, "list at most this `number` of objects, and print a continuation token")
 	cmd.Flags().StringVar(&after, "after", "", "continue a listing from this `TOKEN`")
 	return cmd
+}
+
+// listPools prints the names of the pools. Its long and JSON forms are the same as the output of zeph pool ls.
+func listPools(a *app.App, cmd *cobra.Command, long bool) error {
+	for _, flag := range []string{"limit", "after", "namespace"} {
+		if cmd.Flags().Changed(flag) {
+			return cmdline.Usagef(cmd, "--%s needs a POOL", flag)
+		}
+	}
+	if table, _, err := cmd.Root().Find([]string{"pool", "ls"}); long && err == nil {
+		return table.RunE(cmd, nil)
+	}
+	return app.RunQuery(a, "pool ls", nil, func(w *bufio.Writer, l *status.Pools) {
+		for _, p := range l.Pools {
+			w.WriteString(render.OneLine(p.Name) + "\n")
+		}
+	})(cmd, nil)
 }
 
 type objectList struct {

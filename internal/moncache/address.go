@@ -1,0 +1,83 @@
+package moncache
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+
+	"zeph/pkg/messenger"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+	"zeph/pkg/world"
+)
+
+// defaultPort is a monitor's control port, unless its address names another one.
+const defaultPort = 7100
+
+// At returns a monitor that listens at HOST or HOST:PORT, on three consecutive ports.
+func At(name, addr string) (world.ClusterMon, error) {
+	host, port := addr, defaultPort
+	if h, p, err := net.SplitHostPort(addr); err == nil {
+		if port, err = strconv.Atoi(p); err != nil || port < 1 || port > 65533 {
+			return world.ClusterMon{}, errors.New("expected HOST or HOST:PORT, with a port from 1 to 65533")
+		}
+		host = h
+	}
+	if host == "" || strings.ContainsAny(host, "/\"' \t\n") || host == addr && strings.Contains(host, ":") && net.ParseIP(host) == nil {
+		return world.ClusterMon{}, errors.New("expected HOST or HOST:PORT, such as 10.0.0.1")
+	}
+	endpoint := func(port int) string { return "tcp://" + net.JoinHostPort(host, strconv.Itoa(port)) }
+	return world.ClusterMon{Name: name, Control: endpoint(port), Bulk: endpoint(port + 1), Hints: endpoint(port + 2)}, nil
+}
+
+// Identify returns the name of the cluster's monitor at a control address. The reply is not authenticated, so the name
+// is only good for opening a session.
+func Identify(ctx context.Context, transport messenger.Transport, fsid osdmap.UUID, control string) (string, error) {
+	self, err := wire.ParseEntity("client.probe")
+	if err != nil {
+		return "", err
+	}
+	m, err := messenger.New(messenger.Config{Entity: self, GID: wire.GID(world.NewSeed()), FSID: fsid, Transport: transport})
+	if err != nil {
+		return "", err
+	}
+	defer m.Close(ctx)
+	link := m.Link(messenger.Peer{Addrs: map[string]string{wire.Control.String(): control}}, wire.Control)
+	ping := &messenger.Message{Header: wire.Header{Type: wire.TypePing}, Body: wire.AppendBody(nil, &wire.Ping{})}
+	reply, err := link.Call(ctx, ping)
+	if err != nil {
+		return "", err
+	}
+	defer reply.Release()
+	name, ok := strings.CutPrefix(reply.Entity.String(), "mon.")
+	if !ok {
+		return "", fmt.Errorf("%v is not a monitor", reply.Entity)
+	}
+	return name, nil
+}
+
+// ClusterOf returns the cluster file that matches the reply to "mon dump".
+func ClusterOf(l *status.MonList) (*world.Cluster, error) {
+	fsid, err := osdmap.ParseUUID(l.FSID)
+	if err != nil {
+		return nil, fmt.Errorf("the list of monitors: %w", err)
+	}
+	c := &world.Cluster{FSID: fsid, Version: l.Version}
+	for _, m := range l.Mons {
+		if m.Addrs["control"] == "" {
+			continue // it is being added or removed
+		}
+		store, err := osdmap.ParseUUID(m.Store)
+		if err != nil {
+			return nil, fmt.Errorf("the list of monitors: mon.%s: %w", m.Name, err)
+		}
+		c.Mons = append(c.Mons, world.ClusterMon{
+			Name: m.Name, Control: m.Addrs["control"], Bulk: m.Addrs["bulk"], Hints: m.Addrs["hints"], Store: store,
+		})
+	}
+	return world.ParseCluster(c.Encode()) // validates the names
+}

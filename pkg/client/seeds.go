@@ -1,0 +1,61 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/internal/moncache"
+	"zeph/pkg/world"
+)
+
+// probeDelay is how long a client tries the monitors by name before it checks whether another monitor has taken over
+// one of their addresses.
+const probeDelay = time.Second
+
+// renamed is the cause of canceling a connection attempt because this monitor has another monitor's old address.
+type renamed struct{ world.ClusterMon }
+
+func (r renamed) Error() string { return "mon." + r.Name + " is now at " + r.Control }
+
+// Connect connects to a cluster. It returns once a monitor has sent the osdmap.
+//
+// If the cluster has monitors that are missing from cfg.Cluster, the client saves their addresses in the user's state
+// directory, so that later connections work even after all the monitors in cfg.Cluster have been replaced.
+func Connect(ctx context.Context, cfg Config) (*Client, error) {
+	if cfg.Cluster == nil || cfg.Transport == nil {
+		return nil, errors.New("connect: the Config needs a Cluster and a Transport")
+	}
+	seeds := moncache.Seeds(cfg.Cluster)
+	attempt, cancel := context.WithCancelCause(ctx)
+	var probes sync.WaitGroup
+	for _, m := range seeds {
+		if strings.HasPrefix(m.Control, "tcp://") {
+			probes.Go(func() { probe(attempt, cfg, m, seeds, cancel) })
+		}
+	}
+	c, err := connect(attempt, cfg, seeds)
+	cancel(nil)
+	probes.Wait()
+	if found := (renamed{}); err != nil && errors.As(context.Cause(attempt), &found) {
+		return connect(ctx, cfg, moncache.Merge([]world.ClusterMon{found.ClusterMon}, seeds))
+	}
+	return c, err
+}
+
+// probe calls found if the monitor at m's address is none of the seeds. A monitor rejects a session that is meant for
+// another monitor, so the client needs the new name.
+func probe(ctx context.Context, cfg Config, m world.ClusterMon, seeds []world.ClusterMon, found func(error)) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-time.After(probeDelay):
+	}
+	var err error
+	m.Name, err = moncache.Identify(ctx, cfg.Transport, cfg.Cluster.FSID, m.Control)
+	if err == nil && len(moncache.Merge(seeds, []world.ClusterMon{m})) > len(seeds) {
+		found(renamed{m})
+	}
+}

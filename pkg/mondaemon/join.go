@@ -1,0 +1,252 @@
+package mondaemon
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"zeph/internal/moncache"
+	"zeph/pkg/auth"
+	"zeph/pkg/client"
+	"zeph/pkg/consensus"
+	"zeph/pkg/daemon"
+	"zeph/pkg/durable"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+	"zeph/pkg/world"
+)
+
+// publicAddr holds the options that set a monitor's address where the cluster file cannot.
+type publicAddr struct {
+	addr, network string
+
+	// overrides is set if addr takes precedence over the cluster file. A value from the environment does not, because it
+	// may be meant for the host's OSDs.
+	overrides bool
+}
+
+func (p *publicAddr) flags(f *pflag.FlagSet) {
+	f.StringVar(&p.addr, "public-addr", "", "`HOST[:PORT]` of a monitor that joins a running cluster; it uses three ports, starting at PORT (default 7100)")
+	f.StringVar(&p.network, "public-network", "", "use this machine's address in the `network`, such as 10.0.0.0/24, if the cluster file has no address for the monitor on this machine")
+}
+
+// complete notes where --public-addr came from, and validates it.
+func (p *publicAddr) complete(f *pflag.FlagSet) error {
+	p.overrides = slices.ContainsFunc(daemon.Settings(f), func(s daemon.Setting) bool {
+		return s.Name == "public-addr" && s.From != "environment"
+	})
+	if _, err := moncache.At("", p.addr); err != nil && p.overrides {
+		return daemon.Usage(fmt.Errorf("--public-addr %q: %w", p.addr, err))
+	}
+	return nil
+}
+
+// apply returns m at the address that overrides the cluster file, if there is one. A host without a port leaves a
+// monitor on that host unchanged.
+func (p *publicAddr) apply(m world.ClusterMon) world.ClusterMon {
+	if !p.overrides || hostOf(m) == p.addr {
+		return m
+	}
+	at, _ := moncache.At(m.Name, p.addr) // already validated by complete
+	if at.Store = m.Store; at.Control == m.Control {
+		return m
+	}
+	return at
+}
+
+// hostOf returns the host of a monitor's control address, or "" if it does not use TCP.
+func hostOf(m world.ClusterMon) string {
+	if at, ok := strings.CutPrefix(m.Control, "tcp://"); ok {
+		host, _, _ := net.SplitHostPort(at)
+		return host
+	}
+	return ""
+}
+
+// isElsewhere reports whether a monitor's address belongs to another machine.
+func isElsewhere(m world.ClusterMon) bool {
+	l, err := net.Listen("tcp", net.JoinHostPort(hostOf(m), "0"))
+	if err == nil {
+		l.Close()
+	}
+	return errors.Is(err, syscall.EADDRNOTAVAIL)
+}
+
+// create creates the data directory for run --mkfs. A monitor that the cluster file describes correctly may be founding
+// a cluster, which it finds out when it runs. Any other monitor can only join an existing cluster.
+func (s *settings) create(ctx context.Context, log *slog.Logger) error {
+	file, err := s.ReadCluster()
+	if err != nil {
+		return err
+	}
+	me, why, err := s.joinsAs(file)
+	if err != nil {
+		return err
+	}
+	if why != "" {
+		log.Info("joining a running cluster", "why", why, "control", me.Control)
+		return s.join(ctx, file, me, log)
+	}
+	if err := s.TryListen(s.Endpoints(listenerNames, func(string) string { return "" })); err != nil {
+		return err
+	}
+	_, err = s.mkfs(false, consensus.MakeUnverified)
+	return err
+}
+
+// joinsAs returns the addresses with which a new monitor joins, and the reason why it cannot be founding a cluster. The
+// reason is empty if it can.
+func (s *settings) joinsAs(file *world.Cluster) (me world.ClusterMon, why string, err error) {
+	listed, ok := file.Mon(s.name)
+	hasAddr := s.public.addr != "" || s.public.network != ""
+	switch {
+	case !ok && !hasAddr:
+		return me, "", daemon.Usage(fmt.Errorf("cluster file %s: mon.%s is missing: to add it to the cluster, give its address with --public-addr or --public-network (ZEPH_PUBLIC_NETWORK)", s.Cluster, s.name))
+	case !ok:
+		why = "the cluster file does not list this monitor"
+	case s.public.apply(*listed) != *listed,
+		hasAddr && !s.public.overrides && len(s.Listen) == 0 && len(moncache.Seeds(file)) > 1 && isElsewhere(*listed):
+		why = "the cluster file lists this monitor at " + listed.Control
+	case len(moncache.Seeds(file)) > len(file.Mons):
+		// The monitors in an outdated file could otherwise found a second cluster with the same fsid.
+		return *listed, "the cluster has had other monitors according to " + moncache.Path(file) + "; to create a new cluster, remove that file", nil
+	default:
+		return me, "", nil
+	}
+	addr := s.public.addr
+	if addr == "" {
+		if addr, err = daemon.AddrIn(s.public.network); err != nil {
+			return me, "", fmt.Errorf("--public-network: %w", err)
+		}
+	}
+	if me, err = moncache.At(s.name, addr); err != nil {
+		return me, "", daemon.Usage(fmt.Errorf("--public-addr %q: %w", addr, err))
+	}
+	if ip := net.ParseIP(hostOf(me)); ip != nil && ip.IsUnspecified() {
+		return me, "", daemon.Usage(fmt.Errorf("--public-addr %q: expected the address at which others reach this monitor", addr))
+	}
+	return me, why, nil
+}
+
+// join creates the directory of a monitor that will add itself to the cluster. Nothing is created until the cluster has
+// responded and the monitor looks acceptable.
+func (s *settings) join(ctx context.Context, file *world.Cluster, me world.ClusterMon, log *slog.Logger) error {
+	if err := s.TryListen(s.Endpoints(listenerNames, func(name string) string { return endpointsOf(&me)[name] })); err != nil {
+		return err
+	}
+	current, err := s.awaitMonitors(ctx, file, log)
+	if err != nil {
+		return err
+	}
+	current.Mons = slices.DeleteFunc(current.Mons, func(m world.ClusterMon) bool { return m.Name == s.name })
+	if len(current.Mons) == 0 {
+		return fmt.Errorf("mon.%s is the only monitor, so it cannot be replaced under the same name: add a monitor with another name first", s.name)
+	}
+	for _, m := range current.Mons {
+		if m.Control == me.Control {
+			return fmt.Errorf("%s is the address of mon.%s: to replace that monitor, use --name %[2]s, or remove it first: zeph mon rm %[2]s --yes", me.Control, m.Name)
+		}
+	}
+
+	// If an earlier attempt was interrupted after it had created the log, the store id must stay the same.
+	me.Store = world.NewUUID()
+	_, err = os.Stat(filepath.Join(s.Data, "log.db"))
+	earlier, _ := s.joined()
+	resumes := err == nil && earlier != nil
+	if resumes {
+		me.Store = earlier.Store
+	}
+	current.Mons = append(current.Mons, me)
+	if err := durable.MkdirAll(s.Data, 0o755); err != nil {
+		return err
+	}
+	text := append([]byte("# The monitors when this monitor joined.\n"), current.Encode()...)
+	if err := durable.WriteFile(filepath.Join(s.Data, daemon.MonmapName), text, 0o640); err != nil {
+		return err
+	}
+	if err := consensus.Make(s.Data, s.name, me.Store.String(), nil); err != nil && !(resumes && errors.Is(err, fs.ErrExist)) {
+		return err
+	}
+	return identity{fsid: file.FSID, name: s.name, store: me.Store, joins: true}.write(s.Data)
+}
+
+// joined returns this monitor's entry in the list that join has saved, and the whole list. Both are nil if the
+// directory was created in another way.
+func (s *settings) joined() (*world.ClusterMon, *world.Cluster) {
+	saved, err := world.ReadCluster(filepath.Join(s.Data, daemon.MonmapName))
+	if err != nil {
+		return nil, nil
+	}
+	if me, ok := saved.Mon(s.name); ok {
+		return me, saved
+	}
+	return nil, nil
+}
+
+// askTimeout limits each attempt to get the list of monitors. A joining monitor logs a warning after each one.
+const askTimeout = 20 * time.Second
+
+// awaitMonitors returns the cluster's current monitors. It waits for as long as they have no quorum.
+func (s *settings) awaitMonitors(ctx context.Context, file *world.Cluster, log *slog.Logger) (*world.Cluster, error) {
+	keyring, _, err := s.findKeyring()
+	if err != nil {
+		return nil, err
+	}
+	cluster := *file
+	cluster.Keys = world.Keyrings{Path: keyring}
+	for {
+		current, err := s.askMonitors(ctx, &cluster)
+		switch {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case keyring == "" && (client.WantsKey(err) || errors.Is(err, wire.NoAccess)):
+			return nil, fmt.Errorf("the cluster has keys, so mon.%s needs the monitors' keyring: copy %s from another monitor's host", s.name, world.KeyringOf(s.Cluster, auth.MonName))
+		case errors.Is(err, wire.NoAccess):
+			return nil, fmt.Errorf("the cluster rejected the key in %s: %w", keyring, err)
+		case !errors.Is(err, client.ErrTimeout) && !errors.Is(err, wire.NoQuorum) && !errors.Is(err, client.ErrUnknown):
+			return current, err
+		}
+		log.Warn("waiting to join: check that the monitors have a quorum, that the keyring is theirs, and that the cluster file is current (zeph mon refresh)",
+			"cluster", s.Cluster, "keyring", keyring, "err", err)
+	}
+}
+
+func (s *settings) askMonitors(ctx context.Context, cluster *world.Cluster) (*world.Cluster, error) {
+	transport, err := s.Transport()
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.Connect(ctx, client.Config{Cluster: cluster, Transport: transport, Name: "mon-new", Timeout: askTimeout})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	if cluster.Keys.Path == "" {
+		// A cluster with optional keys serves this client without one, but would reject the monitor. Only a cluster that
+		// has keys can list them.
+		if _, err := c.MonCommand(ctx, "auth ls", nil); err == nil || errors.Is(err, wire.NoAccess) {
+			return nil, wire.NoAccess.Errorf("the cluster has keys")
+		}
+	}
+	answer, err := c.MonCommand(ctx, "mon dump", nil)
+	if err != nil {
+		return nil, err
+	}
+	var list status.MonList
+	if err := json.Unmarshal(answer.JSON, &list); err != nil {
+		return nil, fmt.Errorf("mon dump: unexpected reply %.60q", answer.JSON)
+	}
+	return moncache.ClusterOf(&list)
+}
