@@ -200,9 +200,9 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 	if err := ctx.Err(); err != nil {
 		return objecter.Done{}, err
 	}
-	timeout, byContext := c.cfg.Timeout, false
+	timeout := c.cfg.Timeout
 	if at, ok := ctx.Deadline(); ok && time.Until(at) < timeout {
-		timeout, byContext = max(time.Millisecond, time.Until(at)), true
+		timeout = max(time.Millisecond, time.Until(at))
 	}
 	done := make(chan objecter.Done, 1)
 	c.mu.Lock()
@@ -213,9 +213,7 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 	c.world.Post(event(tok, timeout))
 	select {
 	case d := <-done:
-		if byContext && errors.Is(d.Err, ErrTimeout) { // the core's timer can fire before the context's
-			d.Err = &canceledError{context.DeadlineExceeded, d.Err}
-		}
+		d.Err = withDeadline(d.Err)
 		return closedBy(d)
 	case <-c.ended:
 	case <-ctx.Done():

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"io"
 	"slices"
 
@@ -18,26 +19,26 @@ type content struct {
 const sumSpace = 64
 
 // readContent reads up to size+1 bytes from r.
-func readContent(r io.Reader, size int) (*content, error) {
+func readContent(ctx context.Context, r io.Reader, size int) (*content, error) {
 	guess := min(blindBytes, size)
 	if known, ok := r.(interface{ Len() int }); ok {
 		guess = min(known.Len(), size)
 	}
 	buf := buffers.Get(guess + sumSpace)[:guess+1]
-	n, err := io.ReadFull(r, buf)
-	if err == nil && n <= size {
+	n, err := fill(ctx, r, buf)
+	if err == nil && n == len(buf) && n <= size {
 		more := buffers.Get(size + sumSpace)[:size+1]
 		copy(more, buf)
 		buffers.Put(buf)
 		buf = more
 		var m int
-		m, err = io.ReadFull(r, buf[n:])
+		m, err = fill(ctx, r, buf[n:])
 		n += m
 	}
-	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		err = nil
+	if err != nil {
+		return nil, err
 	}
-	return &content{bytes: buf[:n]}, err
+	return &content{bytes: buf[:n]}, nil
 }
 
 // request builds a request from the steps in guard, the write of the content, and the steps in more, in that order.

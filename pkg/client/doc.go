@@ -27,6 +27,9 @@
 // a placeholder, or "void", record. docs/reference/striping.md describes the format and explains why a Put of any size
 // is atomic.
 //
+// Pool.Open and Pool.Create give access to an object through the interfaces of package io, and Pool.FS presents a whole
+// pool as an fs.FS.
+//
 // Apply executes several steps on one object atomically. Put and Apply can be conditional. Attribute names that start
 // with "zeph." are reserved for the library.
 //
@@ -38,11 +41,13 @@
 //	command.go     commands for monitors and OSDs
 //	errors.go      the errors that callers branch on
 //	pool.go        Pool, and object requests as lists of steps
+//	pools.go       CreatePool and RemovePool
 //	quota.go       adds a pool's usage to quota errors
 //	quote.go       printable object names
 //
 //	head.go        an object's record: its kind, manifest, checksum and notes
 //	put.go         Put, and unstriped puts
+//	input.go       reads the input of a Put without blocking past its deadline
 //	striping.go    striped puts
 //	get.go         Stat, Get and ReadAt
 //	write.go       Apply, and the writes that use it
@@ -53,6 +58,11 @@
 //	trace.go       Trace: the latency breakdown of one operation
 //	list.go        List
 //	gc.go          removes what interrupted puts left behind
+//
+//	file.go        Pool.Open and File
+//	readahead.go   the block cache of a File
+//	writer.go      Pool.Create and Writer
+//	fs.go          Pool.FS
 //
 //	retry.go       retries calls that conflict with other clients
 //	cleanup.go     removes notes and chunks

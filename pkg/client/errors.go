@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 
 	"zeph/pkg/objecter"
@@ -9,6 +10,13 @@ import (
 
 // Errors that callers can test for with errors.Is. An error that wraps ErrUnknown may also wrap ErrTimeout, so check
 // for ErrUnknown first. If a call's context is done, its error also wraps context.Canceled or context.DeadlineExceeded.
+//
+// Errors also match their equivalents in the standard library:
+//
+//	fs.ErrNotExist            ErrNotFound and ErrNoPool
+//	fs.ErrExist               ErrExists
+//	fs.ErrPermission          the client has no valid key, or its caps do not allow the operation
+//	context.DeadlineExceeded  every error that wraps ErrTimeout
 var (
 	ErrUnknown  = objecter.ErrUnknown // the write may have happened, or may still happen
 	ErrTimeout  = objecter.ErrTimeout // the call timed out; a write has not happened and never will
@@ -27,3 +35,11 @@ var (
 	ErrClosed  = errors.New("client is closed")                       // Close was called
 	ErrName    = errors.New("name cannot be used")
 )
+
+// withDeadline makes a timeout match context.DeadlineExceeded, whether the context or Config.Timeout set the limit.
+func withDeadline(err error) error {
+	if errors.Is(err, ErrTimeout) && !errors.Is(err, context.DeadlineExceeded) {
+		return &canceledError{context.DeadlineExceeded, err}
+	}
+	return err
+}

@@ -36,6 +36,8 @@ type fake struct {
 	before func(name string, body any) bool
 	after  func(name string, body any) bool // the same for replies to writes
 
+	noModified bool // replies to writes omit the modification time, as in release 0.2
+
 	unknown []wire.StepOp // steps that the OSDs reject, as if their release were older
 }
 
@@ -285,6 +287,9 @@ func (f *fake) write(w *wire.Write, bulk []byte) *wire.WriteReply {
 	}
 	f.seq++
 	reply.Version, reply.Results = wire.PGVersion{Epoch: f.omap.Epoch(), Seq: f.seq}, nil
+	if !f.noModified {
+		reply.Modified = 1
+	}
 	if o == nil {
 		delete(f.objects, key)
 	} else {

@@ -91,7 +91,7 @@ func (p Pool) wrap(verb, name string, err error) error {
 	if p.ns != "" {
 		name = QuoteName(p.ns) + "/" + name
 	}
-	return fmt.Errorf("%s %s/%s: %w", verb, p.name, name, err)
+	return fmt.Errorf("%s %s/%s: %w", verb, p.name, name, withDeadline(err))
 }
 
 // write sends a request that modifies an object.

@@ -33,7 +33,7 @@ type Info struct {
 	Name     string
 	Size     uint64
 	Version  Version
-	Modified time.Time // zero after a Put
+	Modified time.Time // when the object was last written, by the clock of its primary OSD
 	Striped  bool      // the object is stored in chunks
 	Sum      string    // hex xxhash64 of the data; empty if unknown
 
@@ -47,6 +47,13 @@ type Info struct {
 // Put is atomic at any size: readers see either the old data or the new data, even if this process crashes. Large
 // objects are streamed, with only a few chunks in memory at a time.
 //
+// Put stops when ctx is done, even if r is blocked. In that case one call to r.Read may still be in progress after Put
+// has returned; close r to end it. A large Put that fails removes its chunks before it returns. If the deadline of ctx
+// has passed, Put waits at most a second for that removal, which then continues in the background.
+//
+// OSDs of releases 0.1 and 0.2 do not return the modification time, so Put reads it in an extra request. If that fails,
+// or if the object has already changed again, Info.Modified comes from this machine's clock.
+//
 // While a large Put is in progress it leaves a note on the object, which changes the object's version. A concurrent
 // large Put with IfVersion may therefore fail with ErrMismatch.
 //
@@ -57,12 +64,11 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 		return Info{}, p.wrap("put", name, err)
 	}
 	limit := max(p.c.piece, opt.plainSize)
-	first, err := readContent(r, limit)
-	if err != nil {
-		return Info{}, p.wrap("put", name, fmt.Errorf("read the input: %w", err))
-	}
+	first, err := readContent(ctx, r, limit)
 	var info Info
 	switch {
+	case err != nil:
+		err = fmt.Errorf("read the input: %w", err)
 	case len(first.bytes) <= limit:
 		info, err = p.putPlain(ctx, name, first, opt)
 	case limit > p.c.piece:
@@ -71,10 +77,40 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 		info, err = p.putStriped(ctx, name, first.bytes, r, opt)
 	}
 	if err != nil {
+		if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) { // a custom cause need not match ctx.Err()
+			err = &canceledError{ctx.Err(), err}
+		}
 		return Info{}, p.wrap("put", name, err)
 	}
 	info.Name = name
+	if info.Modified.IsZero() {
+		info.Modified = p.modifiedAt(ctx, name, info.Version)
+	}
 	return info, nil
+}
+
+// modifiedOf returns the modification time in a reply, or the zero time if the reply has none.
+func modifiedOf(reply *wire.WriteReply) time.Time {
+	if reply.Modified == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(reply.Modified))
+}
+
+// modifiedTimeout limits how long an unresponsive OSD can delay a Put that has already succeeded.
+const modifiedTimeout = 5 * time.Second
+
+// modifiedAt reads the modification time of version v of an object, which has just been written. The write has
+// succeeded, so a failure here must not fail the Put: the current time is returned instead.
+func (p Pool) modifiedAt(ctx context.Context, name string, v Version) time.Time {
+	now := time.Now().Truncate(time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, modifiedTimeout)
+	defer cancel()
+	reply, _, err := p.read(ctx, name, step(wire.StepStat))
+	if err != nil || reply.Version != v {
+		return now
+	}
+	return time.UnixMilli(int64(reply.Modified))
 }
 
 // check returns an error if an attribute cannot be set.
@@ -143,14 +179,14 @@ const blindBytes = 64 << 10
 func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOptions) (Info, error) {
 	defer c.free()
 	w := &plainPut{content: c, sum: sumOf(c.bytes), opt: opt}
-	done := func(v Version) (Info, error) {
+	done := func(reply *wire.WriteReply) (Info, error) {
 		opt.reportProgress(len(c.bytes))
-		return Info{Size: uint64(len(c.bytes)), Version: v, Sum: w.sum}, nil
+		return Info{Size: uint64(len(c.bytes)), Version: reply.Version, Modified: modifiedOf(reply), Sum: w.sum}, nil
 	}
-	write := func(s steps) (Version, error) {
+	write := func(s steps) (*wire.WriteReply, error) {
 		reply, d, err := p.write(ctx, name, s)
 		c.sent(d.Sends, err)
-		return reply.Version, err
+		return reply, err
 	}
 	if (len(c.bytes) <= blindBytes || opt.IfExists) && opt.IfVersion == nil {
 		for _, absent := range []bool{true, false} {
@@ -161,9 +197,9 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 			if absent {
 				s = func() steps { return w.over(step(wire.StepAbsent)) }
 			}
-			v, err := write(s())
+			reply, err := write(s())
 			if err == nil {
-				return done(v)
+				return done(reply)
 			}
 			if errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
 				break
@@ -180,18 +216,18 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 			return Info{}, err
 		}
 		if opt.overtaken(before, h) {
-			return done(Version{}) // nothing was written, so any real version would refer to other content
+			return done(&wire.WriteReply{}) // nothing was written, so any real version would refer to other content
 		}
 		before = h
 		if err := opt.checkConditions(h); err != nil {
 			return Info{}, err
 		}
-		v, err := write(w.overHead(h, &r))
+		reply, err := write(w.overHead(h, &r))
 		if err == nil {
 			if h.manifest != nil {
 				p.removePieces(ctx, name, h.manifest)
 			}
-			return done(v)
+			return done(reply)
 		}
 		if err := r.retry(ctx, err); err != nil {
 			return Info{}, err

@@ -106,8 +106,11 @@ func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manif
 		if !ok {
 			break
 		}
+		if len(data) < size {
+			break // the reader has returned io.EOF, and a terminal would block if it were read again
+		}
 		var err error
-		if buf, err = nextPiece(r, size, i == 0, extra); err != nil {
+		if buf, err = nextPiece(ctx, r, size, i == 0, extra); err != nil {
 			team.wait()
 			return nil, fmt.Errorf("read the input: %w", err)
 		}
@@ -117,21 +120,21 @@ func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manif
 }
 
 // nextPiece reads the next chunk, which may be shorter than size. It returns an empty chunk at EOF.
-func nextPiece(r io.Reader, size int, second bool, extra byte) ([]byte, error) {
+func nextPiece(ctx context.Context, r io.Reader, size int, second bool, extra byte) ([]byte, error) {
 	buf := buffers.Get(size + sumSpace)[:size]
 	from := 0
 	if second {
 		buf[0], from = extra, 1
 	}
-	n, err := io.ReadFull(r, buf[from:])
-	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		err = nil
+	n, err := fill(ctx, r, buf[from:])
+	if err != nil {
+		return nil, err // the reader may still be writing to buf, so it must not be reused
 	}
 	if from+n == 0 {
 		buffers.Put(buf)
-		return nil, err
+		return nil, nil
 	}
-	return buf[:from+n], err
+	return buf[:from+n], nil
 }
 
 // piece stores one chunk and reports whether the buffer holding data can be reused. It cannot be if the chunk was sent
@@ -184,7 +187,7 @@ func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 			s.opt.guard(h, &r), isXattr(s.noteName(), s.note),
 			writeFull(nil), setXattr(attrKind, []byte(kindStriped)), setXattr(attrManifest, m.encode()), setXattr(attrSum, nil),
 			withName(wire.StepRemoveXattr, s.noteName(), nil), s.opt.attrs()))
-		info := Info{Size: m.Size, Version: reply.Version, Striped: true, Sum: m.Sum}
+		info := Info{Size: m.Size, Version: reply.Version, Modified: modifiedOf(reply), Striped: true, Sum: m.Sum}
 		switch {
 		case err == nil:
 		case errors.Is(err, ErrUnknown):
@@ -247,8 +250,28 @@ func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error
 }
 
 // abandon removes the note and chunks of a failed Put. If an OSD does not reply, whatever was not removed remains until
-// the next GC.
+// the next GC. Once the deadline of ctx has passed, abandon waits only briefly and leaves the removal running.
 func (s *stripedPut) abandon(ctx context.Context) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		s.removeAll(ctx)
+	}()
+	var overdue <-chan time.Time
+	if at, ok := ctx.Deadline(); ok {
+		overdue = time.After(max(time.Until(at), 0) + overtime)
+	}
+	select {
+	case <-done:
+	case <-overdue:
+	}
+}
+
+// overtime is how long a failed Put may wait for its cleanup after its deadline.
+const overtime = time.Second
+
+// removeAll removes the put's note and then its chunks.
+func (s *stripedPut) removeAll(ctx context.Context) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()
 	for r := (retries{c: s.p.c}); ; {

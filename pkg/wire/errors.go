@@ -1,6 +1,9 @@
 package wire
 
-import "fmt"
+import (
+	"fmt"
+	"io/fs"
+)
 
 // Code is a machine-readable reason for a failure. Codes may be added, but a number never changes its meaning.
 type Code uint16
@@ -128,6 +131,19 @@ func (c Code) Error() string {
 	return fmt.Sprintf("error code %d", uint16(c))
 }
 
+// Is makes errors.Is match a code with the equivalent error of package io/fs.
+func (c Code) Is(target error) bool {
+	switch c {
+	case NotFound, NoPool:
+		return target == fs.ErrNotExist
+	case Exists:
+		return target == fs.ErrExist
+	case NoAccess:
+		return target == fs.ErrPermission
+	}
+	return false
+}
+
 // Outcome returns the outcome of a request that failed with the code. It is Ambiguous for an unknown code, which a
 // newer peer may send.
 func (c Code) Outcome() Outcome {
@@ -164,6 +180,9 @@ func (e *Error) Error() string {
 	}
 	return e.Code.Error() + ": " + e.Text
 }
+
+// Is makes errors.Is match the rejection of an unauthenticated sender with fs.ErrPermission.
+func (e *Error) Is(target error) bool { return e.Keys && target == fs.ErrPermission }
 
 // Unwrap returns the code.
 func (e *Error) Unwrap() error { return e.Code }

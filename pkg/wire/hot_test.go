@@ -97,7 +97,7 @@ func TestScanDeclines(t *testing.T) {
 		{"an argument of 28", []byte{0xbc, 0, 0, 0, 0}, false},
 		{"keys out of order", []byte{0xa2, 2, 0x80, 1, 0xa2, 1, 7, 2, 9}, true},
 		{"a key twice", []byte{0xa2, 1, 0xa2, 1, 7, 2, 9, 1, 0xa2, 1, 7, 2, 9}, false},
-		{"an unknown key", []byte{0xa1, 4, 0}, true},
+		{"an unknown key", []byte{0xa1, 23, 0}, true},
 		{"key 0", []byte{0xa1, 0, 0}, true},
 		{"a negative key", []byte{0xa1, 0x20, 0}, true},
 		{"a key of text", []byte{0xa1, 0x61, '1', 0}, true},

@@ -1,5 +1,7 @@
 package wire
 
+import "zeph/pkg/osdmap"
+
 import "time"
 
 // Millis is a duration in milliseconds.
@@ -26,6 +28,9 @@ type WriteReply struct {
 	Version PGVersion `cbor:"1,keyasint"`
 	Results []Result  `cbor:"2,keyasint,omitempty"` // one per step, up to the first that failed; empty: all succeeded
 	Times   *Times    `cbor:"3,keyasint,omitempty"` // latency breakdown, if the request was traced
+	// The object's new modification time, in milliseconds since 1970. It may be absent from the reply to a resend, and
+	// releases 0.1 and 0.2 never send it.
+	Modified osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -70,6 +75,7 @@ func (w *WriteReply) AppendCBOR(b []byte) []byte {
 	m.version(1, w.Version)
 	m.results(2, w.Results)
 	m.times(3, w.Times)
+	m.intUnlessZero(4, int64(w.Modified))
 	return m.b
 }
 
@@ -87,6 +93,8 @@ func (w *WriteReply) scan(b []byte) bool {
 			w.Results = s.results(w.Results)
 		case 3:
 			w.Times = s.times()
+		case 4:
+			w.Modified = osdmap.UnixMilli(s.int())
 		default:
 			s.decline()
 		}

@@ -9,6 +9,7 @@ import (
 	"hash"
 	"io"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -75,6 +76,7 @@ func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs
 		}
 		d.name = name
 		if _, err := b.pool.Put(ctx, d.name, in, client.PutOptions{Xattrs: all}); err != nil {
+			in.stop()
 			if errors.Is(err, client.ErrUnknown) { // the write may still complete after the removal
 				b.store.run.leave()
 			}
@@ -104,12 +106,14 @@ func (b *space) dropData(ctx context.Context, name string) {
 
 // bodyReader counts and hashes the bytes that are read through it. It records the underlying reader's error.
 type bodyReader struct {
-	r      io.Reader
-	sum    hash.Hash
-	size   int64
-	err    error
-	first  [1]byte
-	peeked bool // first holds a byte that was read from r but not yet returned
+	mu      sync.Mutex // held during Read
+	stopped bool
+	r       io.Reader
+	sum     hash.Hash
+	size    int64
+	err     error
+	first   [1]byte
+	peeked  bool // first holds a byte that was read from r but not yet returned
 }
 
 // peek reads the first byte, to find out whether the body is empty.
@@ -121,8 +125,20 @@ func (b *bodyReader) peek() {
 	}
 }
 
+// stop waits for a Read in progress and rejects further reads. A canceled Put may return while its last Read is still
+// running, but the HTTP server reuses the body as soon as the handler returns.
+func (b *bodyReader) stop() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.stopped = true
+}
+
 func (b *bodyReader) Read(p []byte) (n int, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	switch {
+	case b.stopped:
+		return 0, io.ErrClosedPipe
 	case len(p) == 0:
 		return 0, nil
 	case b.peeked:
