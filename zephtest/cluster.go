@@ -29,7 +29,7 @@ type Cluster struct {
 	log     *slog.Logger
 	daemons []*daemon
 	admin   *client.Client
-	planned int // number of monitors that planMon has named, including removed ones
+	planned int // number of monitors ever created, including removed ones
 }
 
 // Option configures the cluster that Start creates.
@@ -229,7 +229,7 @@ func (c *Cluster) Kill(name string) {
 	c.daemon(name).kill()
 }
 
-// Stop shuts a daemon down gracefully, as SIGTERM does. An OSD tells the cluster that it is stopping.
+// Stop shuts a daemon down gracefully, as SIGTERM does. An OSD notifies the monitors before it exits.
 func (c *Cluster) Stop(name string) {
 	c.t.Helper()
 	d := c.daemon(name)

@@ -23,7 +23,8 @@ import (
 // daemon is a monitor or an OSD, running or not.
 type daemon struct {
 	name string
-	// make creates a world and a core for a new incarnation, and returns them with a function that closes their store.
+	// make creates the runtime (world) and the state machine (core) each time the daemon starts. It also returns a
+	// function that closes their store.
 	make func() (*world.World, core.Core, func() error, error)
 	// discard releases resources shared across the daemon's incarnations, such as an in-memory store.
 	discard func()
@@ -113,8 +114,8 @@ func (c *Cluster) newMon(m world.ClusterMon) *daemon {
 }
 
 // createMon creates a monitor. For a new cluster, first and mons describe the initial monitors. If they are empty, the
-// monitor waits until it is added to the running cluster. Its log is not synced, because that matters only if the
-// machine crashes.
+// monitor waits until it is added to the running cluster. Its Raft log skips fsync, which only matters if the machine
+// crashes.
 func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.Mon) *daemon {
 	c.t.Helper()
 	dir := filepath.Join(c.dir, "mon."+m.Name)

@@ -52,7 +52,7 @@ func (c *Cluster) enroll(id osdmap.OSDID) {
 	}
 }
 
-// A daemon requires every peer to authenticate until it learns the cluster's own policy.
+// untilTold is a daemon's initial policy: every peer must authenticate until the daemon receives the cluster's policy.
 var untilTold = core.Demand{Mons: true, OSDs: true, Clients: true}
 
 // monAuth returns the keys of a monitor, for its core and for its world.

@@ -17,7 +17,7 @@ type Fault int
 // The network faults.
 const (
 	None    Fault = iota
-	Silence       // nothing passes, but connections stay open, as when a cable is pulled
+	Silence       // traffic stops, but connections stay open, as when a cable is pulled
 	Refusal       // connections are closed and new ones refused, as by a firewall that rejects packets
 )
 
@@ -33,7 +33,7 @@ type network struct {
 	conns   map[*conn]bool
 }
 
-// way is the direction from one daemon to another. It does not matter which of them opened the connection.
+// way is a direction of traffic between two daemons, regardless of which one opened the connection.
 type way struct{ from, to string }
 
 func newNetwork() *network {

@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// removeNote removes a note from an object's record, and removes the record too if it is void and has no other notes.
-// It reports whether the note was present.
+// removeNote removes a large put's in-progress marker (its note) from an object's record. If the record is only a
+// placeholder (void) and has no other notes, removeNote removes the whole record. It reports whether the note was
+// present.
 func (p Pool) removeNote(ctx context.Context, name string, h *head, note string, r *retries) (bool, error) {
 	found := false
 	for _, n := range h.notes {

@@ -53,7 +53,7 @@ type Client struct {
 	cfg   Config
 	world *world.World
 	ended chan struct{} // closed when the client's event loop (its world) has stopped
-	err   error         // what world.Run returned; set before ended is closed
+	err   error         // result of world.Run; set before the ended channel is closed
 	stop  context.CancelFunc
 	noKey *world.NoKeyError             // lists the paths searched for a key; nil if a key was found
 	now   atomic.Pointer[osdmap.Map]    // the newest osdmap; nil until the first one arrives
@@ -160,8 +160,8 @@ func (c *Client) clusterOf(m *wire.Monmap) *world.Cluster {
 // GID returns the random number that identifies this connection to the cluster.
 func (c *Client) GID() wire.GID { return c.world.GID() }
 
-// effect executes the effects that are specific to a client's core. The world calls it on the core's event loop, so it
-// must not block.
+// effect executes the effects that are specific to a client's core. It runs on the core's event loop, so it must not
+// block.
 func (c *Client) effect(e core.Effect) {
 	switch e := e.(type) {
 	case objecter.Done:
@@ -246,7 +246,7 @@ func closedBy(d objecter.Done) (objecter.Done, error) {
 	return d, d.Err
 }
 
-// canceledError is the error of an operation whose context is done. It wraps both the context's error and the
+// canceledError is the error of an operation that was canceled or timed out. It wraps both a context error and the
 // operation's outcome.
 type canceledError struct{ context, outcome error }
 

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/buffers"
 )
 
-// content buffers the data of an unstriped Put. The data for a request's later steps is appended to the same buffer,
-// which avoids copying the content.
+// content buffers the data of an unstriped Put. The payloads of the steps that follow the write, such as attribute
+// values, are appended to the same buffer, which avoids copying the data.
 type content struct {
 	bytes []byte // has spare capacity; see sumSpace
 	inUse bool   // an unanswered request may still reference the buffer
@@ -50,8 +50,8 @@ func (c *content) request(guard steps, more ...steps) steps {
 	return steps{slices.Concat(guard.steps, writeFull(c.bytes).steps, r.steps), append(c.bytes, r.bulk...)}
 }
 
-// sent records the outcome of a request that was sent n times. The buffer is only safe to modify if the request was
-// sent once and got a reply.
+// sent records the outcome of a request that used the buffer and was transmitted n times. The buffer is only safe to
+// modify if the request was sent once and got a reply.
 func (c *content) sent(n int, err error) {
 	c.inUse = c.inUse || n != 1 || err != nil && !isConflict(err)
 }

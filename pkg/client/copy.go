@@ -85,7 +85,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		opt.omap = &omapPage{rows: opt.omap.rows[:n], more: true}
 	}
 	putCtx := ctx
-	if len(later) > 0 || opt.omap != nil && opt.omap.more { // the caller must learn whether an incomplete copy exists
+	if len(later) > 0 || opt.omap != nil && opt.omap.more { // await the reply, to report a partial copy
 		var cancel context.CancelFunc
 		putCtx, cancel = withGrace(ctx)
 		defer cancel()

@@ -17,7 +17,8 @@ func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, remo
 	if !errors.Is(err, ErrDamaged) {
 		return h, false, err
 	}
-	// Only a corrupt object has the zero version, so a conflict means that another client replaced or removed it first.
+	// The zero version matches only a corrupt object, so this never removes a healthy one. A conflict means that
+	// another client has already replaced or removed the object.
 	_, _, err = p.write(ctx, name, all(isVersion(Version{}), step(wire.StepRemove)))
 	if removed = err == nil; !removed && !isConflict(err) {
 		return nil, false, err

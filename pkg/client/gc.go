@@ -111,7 +111,8 @@ func (g *sweep) checkAll(ctx context.Context) error {
 }
 
 // check decides whether to keep a generation. A generation is kept if the object's manifest names it, or if the object
-// still has the put's note and the put may still be running. The notes of a void record are checked the same way.
+// still has the put's note and the put may still be running. For an empty record, check applies the same test to the
+// notes of puts that have stored no chunks.
 func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error {
 	p := g.p
 	p.ns = gen.ns
@@ -125,7 +126,7 @@ func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error 
 		}
 		note := g.noteOf(h, gen)
 		if note == nil && gen.gen != "" && p.ns == gen.ns {
-			p.ns += "/" // retry with the other namespace that shares this chunk namespace; see Pool.pieces
+			p.ns += "/" // namespaces "x" and "x/" store their chunks together, so check both; see Pool.pieces
 			continue
 		}
 		if note == nil {
@@ -164,8 +165,8 @@ func (g *sweep) markForRemoval(gen generation, f *pieceStats) {
 	g.result.Bytes += f.bytes
 }
 
-// noteOf returns a generation's note in an object's record, or nil if there is none. For a void record it returns any
-// note whose generation has no chunks.
+// noteOf returns a generation's note in an object's record, or nil if there is none. If gen identifies an empty record
+// instead of a put, noteOf returns any note whose put has stored no chunks.
 func (g *sweep) noteOf(h *head, gen generation) *wire.Pair {
 	for i := range h.notes {
 		of := strings.TrimPrefix(h.notes[i].Name, attrNote)

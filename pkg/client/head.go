@@ -21,13 +21,13 @@ const (
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
 	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
-	attrNote     = "zeph.put."     // prefix of a put's note; followed by the generation, with the start time as value
+	attrNote     = "zeph.put."     // a put's note is named attrNote + generation; its value is the start time
 )
 
 const (
 	kindPlain   = "plain"   // the record contains the object's data
 	kindStriped = "striped" // the data is in the chunks that the manifest names
-	kindVoid    = "void"    // there is no object, only the notes of puts in progress
+	kindVoid    = "void"    // a placeholder: the object does not exist yet, but large puts to it are in progress
 )
 
 // manifest identifies the chunks of a striped object.
@@ -72,7 +72,7 @@ func (p Pool) pieces() Pool {
 
 // head is the parsed record of an object, without its data.
 type head struct {
-	stored   bool // the record exists; it may be void
+	stored   bool // the record exists, possibly only as a placeholder (kindVoid)
 	kind     string
 	hasKind  bool // the record has the attrKind attribute, which other clients may omit
 	version  Version

@@ -34,8 +34,8 @@ type ListOptions struct {
 // The relative order of two objects never changes, whatever happens to other objects, PGs or OSDs. A caller can
 // therefore resume a listing at any later time by setting After to the last name it saw.
 //
-// An empty record may belong to a striped object or be void, so List reads the attributes of all empty records, several
-// at a time. Sum is only set for striped and empty objects.
+// An object that the OSD lists as empty may in fact be striped, or be a placeholder for a put in progress. List
+// therefore reads the attributes of each such object, several at a time. Sum is only set for striped and empty objects.
 func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces, Omap: opt.OmapBytes}

@@ -95,7 +95,7 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 // ticketCore is the core of a client that only logs in. It tries each monitor in turn until one replies.
 type ticketCore struct {
 	mons  []core.Dest
-	calls uint64 // the newest token, which also selects the monitor to ask
+	calls uint64 // number of calls so far; used as the token, and to pick the next monitor
 	ask   *wire.TicketAsk
 	until time.Duration // when to give up
 }

@@ -120,7 +120,7 @@ func (a answer) last() []byte {
 	return a.parts[len(a.parts)-1]
 }
 
-// free releases the buffer for later replies. Calling it is optional, but saves time if the parts are large.
+// free returns the buffer to the pool for reuse. Calling it is optional, but saves time if the parts are large.
 func (a answer) free() { buffers.Put(a.memory) }
 
 // read sends a read-only request for an object.

@@ -25,7 +25,7 @@ type PutOptions struct {
 
 	omap *omapPage // if not nil, replaces the omap
 
-	plainSize int // size of an unstriped Copy source larger than a chunk, so that the copy stays unstriped
+	plainSize int // if larger than a chunk, data up to this size stays unstriped; set by Copy
 }
 
 // Info describes an object.
@@ -54,8 +54,8 @@ type Info struct {
 // OSDs of releases 0.1 and 0.2 do not return the modification time, so Put reads it in an extra request. If that fails,
 // or if the object has already changed again, Info.Modified comes from this machine's clock.
 //
-// While a large Put is in progress it leaves a note on the object, which changes the object's version. A concurrent
-// large Put with IfVersion may therefore fail with ErrMismatch.
+// A large Put starts by adding an in-progress marker (a note) to the object, which changes the object's version. A
+// concurrent large Put with IfVersion may therefore fail with ErrMismatch.
 //
 // A Put without conditions or attributes may be overwritten by a concurrent large Put before anyone can read it. In
 // that case Put returns a version, possibly zero, that never satisfies IfVersion.
@@ -151,8 +151,8 @@ func (o *PutOptions) checkConditions(h *head) error {
 	return nil
 }
 
-// guard returns steps that fail if the object has changed since the caller's conditions were checked against the record
-// h.
+// guard returns steps that fail if the object has changed in a way that matters to this put. h is the record that the
+// caller's conditions were checked against.
 func (o *PutOptions) guard(h *head, r *retries) steps {
 	if o.IfVersion != nil {
 		return h.unchanged()

@@ -65,8 +65,8 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 // minTries is the number of attempts that a call may always make, even after running out of time.
 const minTries = 20
 
-// canCountXattrs reports whether conditions may use the "count xattrs" step. The first attempt avoids it, because OSDs
-// that run an older release reject it.
+// canCountXattrs reports whether conditions may use the "count xattrs" step. OSDs of older releases reject that step,
+// so it is only tried after a conflict.
 func (r *retries) canCountXattrs() bool { return r.conflicts > 0 && !r.noCountXattrs }
 
 // isConflict reports whether a write was rejected because the object was not in the expected state.
@@ -74,8 +74,8 @@ func isConflict(err error) bool {
 	return !errors.Is(err, ErrUnknown) && (errors.Is(err, ErrExists) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrMismatch))
 }
 
-// sameLayout returns steps that fail if the object's kind or manifest differs from h. Other clients can still change a
-// plain object's data, and any object's attributes, omap and notes, without causing a conflict.
+// sameLayout returns steps that fail if the object's kind or manifest has changed since h was read. Other clients can
+// still change a plain object's data, and any object's attributes, omap and notes, without causing a conflict.
 func (h *head) sameLayout(r *retries) steps {
 	switch {
 	case !h.stored:

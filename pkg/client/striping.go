@@ -28,8 +28,9 @@ type stripedPut struct {
 
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
 
-// putStriped stores an object in chunks. It adds a note to the object's record, stores the chunks, and then switches
-// the manifest if the note is still there. first holds the first chunk plus one more byte.
+// putStriped stores an object in chunks. It adds an in-progress marker (a note) to the object's record and stores the
+// chunks. It then commits by switching the manifest, unless GC has removed the note in the meantime. first holds the
+// first chunk plus one more byte.
 func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Reader, opt PutOptions) (Info, error) {
 	var gen [16]byte
 	rand.Read(gen[:])
@@ -137,8 +138,8 @@ func nextPiece(ctx context.Context, r io.Reader, size int, second bool, extra by
 	return buf[:from+n], nil
 }
 
-// piece stores one chunk and reports whether the buffer holding data can be reused. It cannot be if the chunk was sent
-// twice, because the first send may still be in progress.
+// piece stores one chunk and reports whether the buffer holding data can be reused. The buffer cannot be reused if the
+// chunk was resent, because the first send may still be in progress.
 func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, error) {
 	sum := sumOf(data)
 	_, d, err := s.p.pieces().write(ctx, wire.PieceName(s.gen, i, s.name), steps{
@@ -155,8 +156,9 @@ func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, er
 	return d.Sends == 1, nil
 }
 
-// asTimeout converts an ErrUnknown from an early step into ErrTimeout or context.Canceled for the Put as a whole. Early
-// steps are invisible until the manifest is switched, so it does not matter whether they happened.
+// asTimeout converts an ErrUnknown from an early step into ErrTimeout or context.Canceled for the Put as a whole. The
+// early steps, which store the note and the chunks, are invisible to readers until the manifest is switched, so it does
+// not matter whether they happened.
 func asTimeout(err error) error {
 	switch {
 	case !errors.Is(err, ErrUnknown):

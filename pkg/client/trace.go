@@ -44,8 +44,8 @@ type Traced struct {
 // Trace executes one operation and collects a latency breakdown from every OSD involved.
 //
 // By default it traces a write, without touching the object: the write goes to a probe object that maps to the same PG,
-// and therefore to the same OSDs. The probe is created and removed in one transaction, so it leaves nothing behind
-// whatever happens, and no reader ever sees it. With opt.Read, Trace reads the object itself.
+// and therefore to the same OSDs. The probe is created and removed in one transaction, so no reader ever sees it, and
+// not even a crash can leave it behind. With opt.Read, Trace reads the object itself.
 func (p Pool) Trace(ctx context.Context, name string, opt TraceOptions) (*Traced, error) {
 	verb := "trace a write to the PG of"
 	if opt.Read {
@@ -166,8 +166,8 @@ func (p Pool) mapped(ctx context.Context) (*osdmap.Map, *osdmap.Pool, error) {
 // probeMark appears in the name of every probe object that Trace writes.
 const probeMark = ".zeph-trace."
 
-// probeName returns an unused object name that maps to the same PG. It starts with the object's own name, so prefix
-// caps that allow writing the object also allow writing the probe.
+// probeName returns an unused object name that maps to the same PG. The name starts with the object's own name, so that
+// caps that are limited to a name prefix cover the probe as well.
 func (p Pool) probeName(ctx context.Context, name string) (string, error) {
 	_, pool, err := p.mapped(ctx)
 	if err != nil {

@@ -18,11 +18,12 @@ type chooser struct {
 	wantType TypeID   // type of the items to choose
 	leaf     *chooser // for chooseleaf, finds a device below each chosen bucket; otherwise nil
 
-	isLeaf bool // whether this is another chooser's leaf
+	isLeaf bool // whether this is the nested device search of a chooseleaf step
 }
 
-// firstn fills out from the front with distinct items and returns how many it found. If an item cannot be found, later
-// ones move up. This suits replicas, whose order only determines the primary.
+// firstn fills out from the front with distinct items and returns how many it found. If no item is found for a
+// position, later items shift forward to close the gap. This suits replicated pools, where the order only determines
+// the primary.
 func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 	placed := 0
 	for replica := 0; replica < c.n && placed < len(out); replica++ {
@@ -85,7 +86,7 @@ func (c *chooser) testFirstn(f finding, out, leaves []ItemID, placed int) Outcom
 }
 
 // leafAttempt returns the initial attempt number for the device search below a bucket. With the vary_r tunable, the
-// number depends on the outer attempt, so that the same failures do not repeat in another bucket. With the stable
+// number depends on the outer attempt, so that a retry does not repeat the draws that have just failed. With the stable
 // tunable, it does not depend on the position, so that the failure of one device does not change the draws for later
 // positions.
 func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
@@ -178,9 +179,9 @@ type finding struct {
 
 // descend draws from one bucket after another, until it finds an item of the wanted type.
 //
-// In round 0 all draws use the given attempt number. Each later round of indep increases the attempt number by the
-// number of positions, so that no two positions ever use the same attempt number. A uniform bucket whose size is a
-// multiple of that stride would choose the same items in every round, so its stride is one larger.
+// In round 0 all draws use the given attempt number. Each later round of indep increases the attempt number by a stride
+// equal to the number of positions, so that no two positions ever use the same attempt number. A uniform bucket whose
+// size is a multiple of that stride would choose the same items in every round, so its stride is one larger.
 func (c *chooser) descend(at *bucket, attempt uint32, round, position, failedHere int) finding {
 	for {
 		size := len(at.items)

@@ -17,8 +17,8 @@ type shadowKey struct {
 
 // RebuildShadows returns a map with new shadow trees. Call it after a change of devices, classes, buckets or weights;
 // Ceph does the same whenever a class changes. Existing shadows keep their ids. Classes that are used by neither a
-// device nor a rule's take step are removed. In weight sets, a shadow's weights are derived from the original bucket's
-// weights. As in Ceph, its ids are not derived from the original's.
+// device nor a rule's take step are removed. In weight sets, a shadow inherits the original bucket's weight overrides
+// but, as in Ceph, not its id overrides.
 //
 // Apart from its shadows, the map must be valid. Like Ceph, RebuildShadows cannot shadow a non-empty uniform bucket and
 // leaves the trees incomplete in that case. If a rule's take step refers to a missing shadow, the resulting map is
@@ -110,7 +110,7 @@ type shadowBuilder struct {
 	byID     map[ItemID]*Bucket
 	classOf  map[ItemID]string
 	knownIDs map[shadowKey]ItemID
-	used     map[ItemID]bool   // ids of all buckets, and those in knownIDs
+	used     map[ItemID]bool   // ids of all buckets, plus the ids in knownIDs
 	nextFree ItemID            // all ids above this one are in use
 	built    map[shadowKey]int // index in shadows
 	shadows  []shadowBucket    // each shadow comes after the shadows that it contains
@@ -214,9 +214,9 @@ func (s *shadowBuilder) finish(known map[shadowKey]ItemID) {
 }
 
 // addWeights adds the shadows' weights to a weight set that covers their originals. A device keeps its weight from the
-// original bucket. A bucket gets the sum of the set's weights for its shadow, or its regular weight if the set has
-// none. (Ceph differs: with several positions it sums only the last one, and it uses 0 for a bucket that is not in the
-// set.)
+// original bucket. A child bucket gets the sum of the weights that the set has for that child's shadow, or its regular
+// weight if the set has no entry for it. (Ceph differs: with several positions it sums only the last one, and it uses 0
+// for a bucket that is not in the set.)
 func (s *shadowBuilder) addWeights(set *ChooseArgs) {
 	args := make(map[ItemID]ChooseArg)
 	for _, a := range set.Args {

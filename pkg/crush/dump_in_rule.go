@@ -13,7 +13,7 @@ func readRule(n node, types map[string]TypeID) Rule {
 	if n.has("rule_name") {
 		r.Name = n.at("rule_name").name()
 	}
-	if n.has("min_size") { // min_size and max_size: until Ceph 17
+	if n.has("min_size") { // only printed by releases before Ceph 17
 		r.MinSize = int(n.at("min_size").int(0, maxRuleSize))
 	}
 	if n.has("max_size") {
@@ -25,8 +25,9 @@ func readRule(n node, types map[string]TypeID) Rule {
 	return r
 }
 
-// readRules reads the rules. The text format and pools before Ceph 12 refer to a rule by its ruleset, which can differ
-// from the rule's id. The ruleset is therefore used as the id, unless several rules share one.
+// readRules reads the rules. A rule has both an id and a ruleset number, which can differ. The text format refers to a
+// rule by its ruleset, and so do pools from before Ceph 12. The ruleset is therefore used as the id, unless several
+// rules share one.
 func readRules(list []node, types map[string]TypeID) []Rule {
 	var rules []Rule
 	seen := make(map[RuleID]bool)

@@ -86,7 +86,7 @@ func (n node) at(key string) node {
 	child := newNode(n.r, n.path+"."+key, n.kind+"."+key, value)
 	switch {
 	case !ok:
-		child.value = n.value // for the position in the error
+		child.value = n.value // so that the error points at the enclosing object
 		child.fail("missing")
 	case value.Twice():
 		child.fail("appears twice, with different values")

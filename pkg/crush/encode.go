@@ -16,7 +16,7 @@ import (
 //	     4     1  version  1; readers reject other versions
 //	     5     …  body     wireMap in CBOR, core deterministic encoding (RFC 8949, 4.2.1)
 //
-// Each map has exactly one encoding, and readers reject all others.
+// Each map has exactly one valid encoding, and readers reject non-canonical input.
 const (
 	magic         = "ZCRU"
 	binaryVersion = 1

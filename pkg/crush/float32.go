@@ -26,9 +26,9 @@ func parseTextWeight(s string) (Weight, error) {
 func formatTextWeight(w Weight) (text string, exact bool) {
 	const most = 16 // a 16-bit fraction needs at most 16 decimal digits
 	for digits := 3; digits <= most; digits++ {
-		// Parsing rounds down, so every decimal from w to just below w+1 gives w. The decimal nearest to w is best, but
-		// may be below w. If any decimal of this precision lies in the range, the one nearest the range's midpoint does
-		// too.
+		// Parsing rounds down, so every decimal from w to just below w+1 gives w. Try the decimal nearest to w first.
+		// It may be below w, so then try the one nearest to w+0.5, which is in the range if any decimal with this many
+		// digits is.
 		for _, raw := range [...]float64{float64(w), float64(w) + 0.5} {
 			s := strconv.FormatFloat(raw/float64(One), 'f', digits, 64)
 			if back, err := parseTextWeight(s); err == nil && back == w {

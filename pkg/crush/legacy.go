@@ -29,7 +29,7 @@ func (b *bucket) permuted(x, r uint32, p *permutation) int {
 	return int(p.order[want])
 }
 
-// permutation is the prefix computed so far of a bucket's permutation for input x.
+// permutation caches the part of a bucket's permutation for input x that has been computed so far.
 type permutation struct {
 	bucket *bucket
 	x      uint32

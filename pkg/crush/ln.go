@@ -7,7 +7,7 @@ import "math/bits"
 // 2^48.
 //
 // The argument is shifted left until it lies in [2^15, 2^16]; call the result x. The shift count gives the exponent.
-// The first table gives logarithms in steps of 1/128 of an octave. What remains is a ratio 1 + fine/2^15, whose
+// The first table gives logarithms in steps of 1/128 of an octave. The remaining factor is 1 + fine/2^15, whose
 // logarithm is in the second table.
 func negLog(u uint16) uint64 {
 	x := uint64(u) + 1

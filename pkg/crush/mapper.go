@@ -159,7 +159,7 @@ func (mp *Mapper) Map(dst []ItemID, s *Scratch, q Query) []ItemID {
 // settings are the tunables in effect while a rule runs; its steps may override them. They count attempts, not retries.
 type settings struct {
 	tries         int // descents for each position
-	leafTries     int // descents of chooseleaf below each chosen bucket; 0: see leafTriesFor
+	leafTries     int // chooseleaf descents below each chosen bucket; if 0, leafTriesFor decides
 	localTries    int
 	localFallback int
 	descendOnce   bool
@@ -231,13 +231,13 @@ func (r *run) choose(step Step) {
 	}
 	n := int(step.Arg1)
 	if n <= 0 {
-		n += r.q.Count // 0 means the query's count; a negative n means that many fewer
+		n += r.q.Count // n ≤ 0 is relative to the query's count
 	}
 	c := r.chooser(step, n)
 	s.next, s.leaves = s.next[:0], s.leaves[:0]
 	for _, id := range s.chosen {
 		from := r.mp.bucket(id)
-		if n <= 0 || from == nil { // nothing lies below a device or a hole left by an indep step
+		if n <= 0 || from == nil { // devices, and holes left by an indep step, have no children
 			continue
 		}
 		at, left := len(s.next), r.q.Count-len(s.next)

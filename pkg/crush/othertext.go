@@ -13,7 +13,7 @@ var mapWords = []string{
 }
 
 // isOtherText reports whether a line is clearly not part of the map, such as a title, a command line or a prompt. A
-// line that is shaped like a declaration is treated as a declaration with a typo.
+// line that resembles a declaration does not count, so that the parser reports a typo instead of skipping it.
 func isOtherText(line []byte) bool {
 	words := strings.Fields(string(line))
 	if len(words) == 0 || words[0][0] == '#' {

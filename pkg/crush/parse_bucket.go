@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// maxTextWeight is the largest weight that crushtool accepts for a bucket. For devices, crushtool's limit is 100, which
-// is too low for today's disks, and Ceph's own commands accept larger weights.
+// maxTextWeight is the largest weight that crushtool accepts for a bucket. Zeph applies it to devices too: crushtool
+// limits those to 100, which is too low for today's disks and lower than what Ceph's other commands accept.
 const maxTextWeight = 65535 * One
 
 // bucketDecl is a bucket as it is written in the text. Buckets are built after all of them have been read, because
@@ -118,9 +118,9 @@ func (p *textParser) itemDecl() itemDecl {
 	return it
 }
 
-// swapForwardReferences swaps a bucket's declaration with that of any item that it contains but that is declared later,
-// as crushtool does. This resolves only simple cases. In other cases the item is still unknown when the bucket is
-// built, which is an error.
+// swapForwardReferences handles a bucket that is declared before one of its items by swapping the two declarations, as
+// crushtool does. This resolves only simple cases. In other cases the item is still unknown when the bucket is built,
+// which is an error.
 func swapForwardReferences(decls []*bucketDecl) error {
 	index := make(map[string]int) // each declaration's index in the text; as in crushtool, never updated
 	for i, d := range decls {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Select returns the item that an operator means by a word: a device for 3 or osd.3, and a bucket for h1 or host=h1. A
-// device need not be in the map, and m may be nil.
+// Select resolves a command-line argument to an item: "3" and "osd.3" name a device, and "h1" and "host=h1" name a
+// bucket. A device need not be in the map, and m may be nil.
 func (m *Map) Select(word string) (ItemID, error) {
 	if n, err := strconv.ParseUint(strings.TrimPrefix(word, "osd."), 10, 31); err == nil {
 		return ItemID(n), nil
@@ -26,8 +26,8 @@ func (m *Map) Select(word string) (ItemID, error) {
 	return None, fmt.Errorf("osd %q: expected an id such as 3 or osd.3, or an existing host, rack or other CRUSH bucket", word)
 }
 
-// SelectDevices returns the devices that words stand for, in the order of the words and without duplicates. Each word
-// is read by Select, and a bucket stands for all devices below it. An empty bucket is an error.
+// SelectDevices resolves each word with Select and returns the devices in that order, without duplicates. A bucket
+// expands to all devices below it. An empty bucket is an error.
 func (m *Map) SelectDevices(words ...string) ([]ItemID, error) {
 	var all []ItemID
 	seen := make(map[ItemID]bool)

@@ -28,7 +28,8 @@ func (b *bucket) straw2(x, r uint32, weights []Weight, ids []ItemID) int {
 			}
 			n := negLog(uint16(hashes[i]))
 
-			// n < best·w is the same as n/w < best, but needs no division. The condition is rarely true.
+			// n < best·w is the same as n/w < best, but needs no division. Few items beat the best so far, so most skip
+			// the division.
 			if hi, lo := bits.Mul64(best, uint64(w)); hi != 0 || n < lo {
 				if q := n / uint64(w); q < best {
 					winner, best = start+i, q

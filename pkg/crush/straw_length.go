@@ -10,10 +10,10 @@ import (
 // proportion to their weights. It goes through the items by ascending weight. At each step up in weight, the straws of
 // all heavier items are scaled up by a root of a weight ratio.
 //
-// Ceph stores the result in its binary map, but not in its text or JSON, so it is recomputed exactly as in Ceph, bugs
-// included. Version 0 miscounts the remaining items if weights are equal or zero. Both versions lose the upper bits if
-// weights differ by more than 2^16. Each floating-point operation is rounded separately, and the root is rounded
-// correctly, so the result is the same on every machine.
+// Ceph stores the factors in its binary map but not in its text or JSON, so this function recomputes them exactly as
+// Ceph does, bugs included. Version 0 miscounts the remaining items if weights are equal or zero. Both versions lose
+// the upper bits if weights differ by more than 2^16. Each floating-point operation is rounded separately, and the root
+// is rounded correctly, so the result is the same on every machine.
 func strawLengths(weights []Weight, version int) []uint32 {
 	order := make([]int, len(weights))
 	for i := range order {

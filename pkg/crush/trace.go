@@ -33,7 +33,7 @@ type Straw2Draw struct {
 	Quotient uint64
 }
 
-// Outcome says whether an item was accepted, or why it was rejected.
+// Outcome indicates whether an item was accepted, or why it was rejected.
 type Outcome uint8
 
 const (

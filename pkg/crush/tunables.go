@@ -1,8 +1,8 @@
 package crush
 
-// Tunables determine how often the mapper retries, and where it continues after a failure. Ceph introduced new values
-// over the years to reduce data movement, and a map keeps the values that it was created with. See "Tunables" in Ceph's
-// CRUSH documentation.
+// Tunables determine how many times the mapper retries, and where it continues after a failure. Ceph introduced new
+// values over the years to reduce data movement, and a map keeps the values that it was created with. See "Tunables" in
+// Ceph's CRUSH documentation.
 type Tunables struct {
 	LocalTries         int // retries within a bucket after a collision; 0 since bobtail
 	LocalFallbackTries int // retries within a bucket by permutation; 0 since bobtail

@@ -227,8 +227,8 @@ func (v *validator) rule(r *Rule) {
 	}
 }
 
-// choose checks a choose step. It returns the largest number of descents that the step can make below one bucket. That
-// is one descent per attempt per item, plus, for chooseleaf, the descents below each bucket that was found.
+// choose checks a choose step. It returns the largest number of descents that the step can make below one bucket. Each
+// attempt for each item takes one descent, and chooseleaf adds further descents below each bucket that it finds.
 func (v *validator) choose(r *Rule, step int, s Step, set *settings) int {
 	if s.Arg1 < -maxChoose || s.Arg1 > maxChoose {
 		v.fail("rule %q step %d: cannot choose %d items, at most %d", r.Name, step, s.Arg1, maxChoose)

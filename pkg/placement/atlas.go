@@ -148,7 +148,7 @@ func (a *Atlas) Next(t *Table, m *osdmap.Map) (*Table, error) {
 }
 
 func (a *Atlas) table(m *osdmap.Map, make func() (*Table, error)) (*Table, error) {
-	if m.Epoch() == 0 { // the empty map: each core has its own, and its table is empty
+	if m.Epoch() == 0 { // not worth caching: each core has its own empty map
 		return make()
 	}
 	s := a.entry(m)

@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Capacity is the number of replicas that a rule has room for on a set of OSDs. CRUSH may still find fewer, because it
-// gives up after a limited number of tries.
+// Capacity is the number of replicas of one PG that a rule can place on a set of OSDs. CRUSH may still find fewer,
+// because it gives up after a limited number of tries.
 type Capacity struct {
-	// Most and Least are the number of replicas if the rule's steps choose the best and the worst buckets. They differ
+	// Most and Least are the best and worst case, depending on which buckets the rule's steps choose. They differ
 	// if a step can choose a bucket that has too few items for the next step.
 	Most, Least int
 
@@ -45,7 +45,8 @@ func (c *Constraints) Capacity(usable func(osdmap.OSDID) bool) Capacity {
 	return total
 }
 
-// capacityBelow returns the capacity below an item that is the parent of level l. paths leads to its usable OSDs.
+// capacityBelow returns the capacity of the subtree below item, from which level l chooses. paths holds the path to
+// each usable OSD in that subtree.
 func (c *Constraints) capacityBelow(t *Take, item crush.ItemID, l int, paths [][]crush.ItemID) Capacity {
 	if l == len(t.levels) {
 		if len(paths) == 0 {
@@ -78,7 +79,8 @@ func (c *Constraints) capacityBelow(t *Take, item crush.ItemID, l int, paths [][
 	return room
 }
 
-// describeLevel says that an item has only n usable items of the type that level l chooses.
+// describeLevel returns the text for Capacity.Limit when item contains only n usable items of the type that level l
+// chooses.
 func (c *Constraints) describeLevel(t *Take, item crush.ItemID, l, n int) string {
 	m := c.osds.Crush()
 	if last := t.levels[len(t.levels)-1].kind; last != 0 {

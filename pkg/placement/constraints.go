@@ -13,8 +13,8 @@ import (
 //
 // Each take … emit sequence of the rule fills consecutive positions of the mapping. The OSDs at those positions must be
 // marked in, have a CRUSH weight, and lie below the bucket that the sequence takes, which also determines their device
-// class. Within each bucket chosen by one step, the OSDs may span no more buckets than the next step chooses. The OSDs
-// do not have to be up.
+// class. They must also respect each step's count: if a step chooses 2 hosts per rack, the OSDs in one rack may span at
+// most 2 hosts. The OSDs do not have to be up.
 type Constraints struct {
 	osds  *osdmap.Map
 	rule  string
@@ -90,7 +90,7 @@ func (t *Take) addStep(step crush.Step, size int) {
 // weight.
 func (t *Take) findDevices(m *osdmap.Map) {
 	t.devices = make([]device, m.MaxOSD())
-	weighted := make(map[crush.ItemID]bool) // by visited item: whether its path had nonzero weight
+	weighted := make(map[crush.ItemID]bool) // for each visited item, whether its path had nonzero weight
 	var visit func(id crush.ItemID, d device)
 	visit = func(id crush.ItemID, d device) {
 		if had, seen := weighted[id]; seen && (had || d.weight == 0) {
@@ -264,7 +264,8 @@ func (c *Constraints) violation(mapping []osdmap.OSDID) violation {
 	return violation{}
 }
 
-// checkLevel checks that the OSDs use at most n items of level l below each item of the level above.
+// checkLevel checks that the OSDs respect the count of level l: below each item of the parent level, they may use at
+// most that many distinct items.
 func (t *Take) checkLevel(part []osdmap.OSDID, l int) violation {
 	if t.levels[l].n >= len(part) {
 		return violation{}

@@ -26,7 +26,7 @@
 //	moves.go       the data that moves between two tables
 //	domains.go     whether a mapping respects the failure domains of its rule
 //	constraints.go the mappings that a rule permits, for upmaps
-//	capacity.go    how many replicas a rule has room for
+//	capacity.go    how many replicas a rule can place
 //	unreached.go   OSDs that no rule can choose
 //	compare.go     other placement algorithms, to compare with CRUSH
 //	score.go       the measurements of that comparison

@@ -10,7 +10,8 @@ import (
 // epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
 // then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
 //
-// Two more such values are omitted here, because neither can change on its own between consecutive epochs:
+// Two other values that define an interval are omitted here, because neither can change on its own between consecutive
+// epochs:
 //
 //   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
 //   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).

@@ -15,9 +15,9 @@ type Moves struct {
 	Remapped int `json:"remapped"` // PGs with at least one replica that moves
 	Copies   int `json:"copies"`   // replicas that move to another OSD
 
-	// Least is the minimum number of replicas that any algorithm would have to move to fill the OSDs as the new table
-	// does. It is the larger of two numbers: the replicas that OSDs gain, and the replicas that PGs are missing because
-	// OSDs are gone.
+	// Least is the minimum number of replicas that any algorithm would have to move to reach the new table's
+	// distribution over the OSDs. It is the larger of two numbers: the replicas that OSDs gain, and the replicas that
+	// PGs are missing because OSDs are gone.
 	Least int `json:"least"`
 
 	Bytes      uint64 `json:"bytes"`
@@ -127,8 +127,8 @@ func (c *comparison) pieceSizes(old, now *osdmap.Pool) []uint64 {
 }
 
 // hashParts returns the relative share of the hash space that belongs to the PG with the given seed, in a pool of n
-// PGs. The share is 2 if the PG whose seed differs only in the highest bit does not exist yet, and 1 otherwise (see
-// stableMod).
+// PGs. The share is 2 if the PG has not split yet, and 1 otherwise. A PG has split if its sibling exists, whose seed
+// differs only in the highest bit (see stableMod).
 func hashParts(seed, n uint32) uint64 {
 	half := uint32(1) << bits.Len32(n-1) >> 1
 	if half > 0 && seed < half && seed+half >= n {

@@ -29,8 +29,8 @@ crush rm NAME
 pool set POOL size|min_size|rule|pg_num VALUE`
 
 // Imagine returns the map as it would be after a plan. A plan is a list of edits, separated by semicolons, such as "osd
-// out 3; crush weight osd.5 2.0". Each edit is checked like a real change, except for pg_num, which takes effect at
-// once instead of in steps, and may even be lowered.
+// out 3; crush weight osd.5 2.0". Each edit is checked like a real change, except for pg_num, which takes effect
+// immediately instead of in steps, and may even be lowered.
 func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	edits := 0
 	for edit := range strings.SplitSeq(plan, ";") {
@@ -178,7 +178,7 @@ func drainOSD(m *osdmap.Map, id osdmap.OSDID) (*osdmap.Map, error) {
 // weighItem sets the CRUSH weight of a device, or of each device below a bucket.
 func weighItem(m *osdmap.Map, name, weight string) (*osdmap.Map, error) {
 	if item, _ := m.Crush().Select(name); item.IsBucket() {
-		name = m.Crush().ItemName(item) // without its type, as in host=h1
+		name = m.Crush().ItemName(item) // drops a type prefix such as "host="
 	}
 	return editItem(m, name, func(c *crush.Map, item crush.ItemID) (*crush.Map, error) {
 		w, err := crush.ParseWeight(weight)
@@ -258,7 +258,7 @@ func splitClass(words []string) (class string, where []string) {
 	return words[0], words[1:]
 }
 
-// placeItem does what "zeph crush add" does: it adds an OSD of the osdmap to the CRUSH map. If the CRUSH map already
+// placeItem does what "zeph crush add" does: it adds an existing OSD to the CRUSH map. If the CRUSH map already
 // contains the OSD, or if the item is a bucket, the item is moved instead.
 func placeItem(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	name := words[0]

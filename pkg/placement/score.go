@@ -25,7 +25,8 @@ type Score struct {
 // Movement counts the replicas that a change moved.
 type Movement struct {
 	Moved int `json:"moved"`
-	// Replicas gained by devices, which is the minimum that any algorithm must move to reach the same fill.
+	// Least is the number of replicas that devices gained. No algorithm can reach the same distribution with fewer
+	// moves.
 	Least int `json:"least"`
 }
 
@@ -37,8 +38,8 @@ type Trial struct {
 	Inputs uint32   // the inputs are 0 to Inputs-1
 	Only   []string // names of the algorithms to run; empty means all
 
-	// Own, if set, creates an additional algorithm to compare, once for each of the three clusters. nodes lists the
-	// devices that the rule can choose.
+	// Own, if set, creates an additional algorithm to compare. Run calls it once for each of the three clusters that it
+	// measures. nodes lists the devices that the rule can choose.
 	Own func(m *crush.Map, nodes []Node) (Algorithm, error)
 }
 
