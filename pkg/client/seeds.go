@@ -15,7 +15,8 @@ import (
 // one of their addresses.
 const probeDelay = time.Second
 
-// renamed is the cause of canceling a connection attempt because this monitor has another monitor's old address.
+// renamed cancels a connection attempt when a different monitor is found at a known monitor's address. It identifies
+// the monitor that was found.
 type renamed struct{ world.ClusterMon }
 
 func (r renamed) Error() string { return "mon." + r.Name + " is now at " + r.Control }
