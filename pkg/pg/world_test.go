@@ -290,6 +290,7 @@ func (w *world) time(o *testOSD) core.Time {
 
 // settle processes events until the system is quiescent. No time passes.
 func (w *world) settle() {
+	first := w.newest().Epoch()
 	for again := true; again; {
 		again = false
 		for _, o := range w.osds {
@@ -308,6 +309,9 @@ func (w *world) settle() {
 		again = w.monitor() || again
 		if w.steps++; w.steps > 1_000_000 {
 			w.t.Fatal("events do not end")
+		}
+		if w.newest().Epoch() > first+100 {
+			w.t.Fatal("the acting set keeps changing")
 		}
 	}
 }
