@@ -22,8 +22,8 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
 
 # The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
-# favor compile time: no debug information, and no inlining in the packages where tests spend little time. With
-# -trimpath, each module that depends on this one would compile it again.
+# favor compile time: no debug information, and no inlining in the packages where tests spend little time. -trimpath is
+# omitted, because it would make each module that depends on this one compile it again.
 SUITES    = test lint test-all
 NO_INLINE = github.com/... golang.org/x/text/... google.golang.org/... net/http/... crypto/tls crypto/x509 text/... html/... \
 	zeph/gateway/... zeph/scripts/... zeph/pkg/cli/... zeph/pkg/chaos/... zeph/pkg/lab zeph/pkg/learn zeph/pkg/client zeph/test/...
@@ -177,7 +177,7 @@ wasm: ## compile the pure packages and the simulator for the browser
 	@GOOS=js GOARCH=wasm GOFLAGS=-trimpath go build $(PURE)
 	@GOOS=js GOARCH=wasm GOFLAGS=-trimpath go vet ./cmd/play
 
-# A check whose tool is missing says so and passes, except in CI. Python is checked with Debian's tools.
+# A check whose tool is missing prints a notice and passes, except in CI. Python is checked with Debian's tools.
 NPM    = if [ ! -d test/page/node_modules ]; then echo "skipped: npm ci --prefix test/page installs the tools"; [ -z "$$CI" ]; exit; fi;
 PYTHON = /usr/bin/python3
 NEEDS  = needed=$(1); $(PYTHON) -c "import $$needed" 2>/dev/null || { echo "skipped: apt-get install $(2)"; [ -z "$$CI" ]; exit; };

@@ -10,8 +10,8 @@
 version: "3.8"
 
 # The cluster keeps serving while a new image is rolled out. A daemon that is asked to stop keeps running until the
-# cluster can do without it, for at most two minutes (ZEPH_STOP_WAIT). Swarm updates the three monitors at once, and the
-# OSDs one by one.
+# cluster no longer needs it, for at most two minutes (ZEPH_STOP_WAIT). Swarm updates the three monitors at once, and
+# the OSDs one by one.
 x-limits: &limits
   resources: {limits: {memory: 1g}}
   restart_policy: {condition: any, delay: 2s}

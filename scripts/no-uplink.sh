@@ -26,7 +26,7 @@ if [ "${ZEPH_NO_UPLINK:-}" != "$$" ]; then
 fi
 
 ip link set lo up
-export GOPROXY=off GOFLAGS="${GOFLAGS:-} -mod=readonly" # a missing module is an error at once, not a timeout
+export GOPROXY=off GOFLAGS="${GOFLAGS:-} -mod=readonly" # a missing module fails immediately instead of timing out
 
 if ! command -v dockerd >/dev/null; then
 	exec "$@"

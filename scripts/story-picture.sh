@@ -22,7 +22,7 @@ done
 bin/zeph learn check "$dir/lab1" >/dev/null || test $? = 1
 
 sandbox=
-test "$(id -u)" != 0 || sandbox=--no-sandbox # Chromium refuses to run as root with one
+test "$(id -u)" != 0 || sandbox=--no-sandbox # Chromium does not run as root with its sandbox enabled
 chromium --headless $sandbox --user-data-dir="$dir/browser" --hide-scrollbars --window-size=1400,900 --virtual-time-budget=3000 \
 	--screenshot="$PWD/docs/images/story.png" "file://$dir/lab1/story.html#t=4.25&theme=light" 2>/dev/null
 echo "docs/images/story.png"

@@ -91,7 +91,7 @@ func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(c
 		earlier, meanwhile := figuresOf(r.Between(began, changed)), figuresOf(r.Between(changed, clean))
 		later := figuresOf(r.Between(clean, ended))
 		v[before], v[during], v[after] = earlier[opsPerS], meanwhile[opsPerS], later[opsPerS]
-		// Speed depends on the number of OSDs, so compare with the mean of before and after.
+		// Speed depends on the number of OSDs, so the baseline is the mean of the rates before and after the change.
 		v[slower] = 100 * (1 - meanwhile[opsPerS]/((earlier[opsPerS]+later[opsPerS])/2))
 		v[p99Before], v[p99During] = earlier[p99], meanwhile[p99]
 	}
@@ -124,8 +124,8 @@ func movedBytes(was, is []status.PG) float64 {
 	return sum
 }
 
-// awaitClean waits until all PGs have stayed clean for a while, and returns when they became clean. The delay gives the
-// OSDs time to report pending work.
+// awaitClean waits until all PGs have stayed clean for a while, and returns the time at which they became clean. The
+// delay gives the OSDs time to report pending work.
 func (c *cluster) awaitClean(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, 3*time.Minute, fmt.Errorf("not all PGs are clean after three minutes"))
 	defer cancel()
@@ -200,7 +200,7 @@ func (c *cluster) addTogether(ctx context.Context, n int) error {
 	return nil
 }
 
-// added returns the number of epochs over which the new OSDs came up.
+// added returns the number of map epochs that it took for the new OSDs to come up.
 func added(was, is map[osdmap.OSDID]osdmap.Epoch) int {
 	in := map[osdmap.Epoch]bool{}
 	for id, from := range is {

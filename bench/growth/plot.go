@@ -19,7 +19,7 @@ type panel struct {
 	curves []curve
 }
 
-// curve plots one metric (figure) from all readings with the given row name.
+// curve plots one metric across all readings that have the given row name.
 type curve struct{ label, row, figure string }
 
 var panels = []panel{

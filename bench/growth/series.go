@@ -60,7 +60,7 @@ const (
 	before     = "writes/s before"
 	during     = "meanwhile"
 	after      = "after"
-	slower     = "slower %" // slowdown relative to the mean of before and after
+	slower     = "slower %" // relative to the mean of the rates before and after the change
 	p99Before  = "p99 ms before"
 	p99During  = "p99 ms meanwhile"
 	bootEpochs = "epochs that add OSDs"
@@ -111,7 +111,7 @@ func (b *bench) add(row string, at float64, v values) error {
 	return b.save(r)
 }
 
-// either returns quick in a quick run, and whole otherwise.
+// either selects a parameter: it returns the argument quick in a quick run, and the argument whole in a full run.
 func either[T any](b *bench, whole, quick T) T {
 	if b.quick {
 		return quick

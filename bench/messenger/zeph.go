@@ -173,7 +173,7 @@ func newZephClient(link *messenger.Link, l load, answered func(uint64), failed f
 		s.empty = l.empty
 		s.done = func(m *messenger.Message, err error) {
 			if l.oneWay && errors.Is(err, messenger.ErrQueueFull) {
-				// This is the final count request, and the queue is still full of one-way messages.
+				// The final request, which asks for the message count, found the queue still full of one-way messages.
 				s.full = true
 				return
 			}

@@ -20,8 +20,7 @@ const (
 	// minPGBytes is the size below which splitting a PG only adds overhead.
 	minPGBytes = 64 << 20
 
-	// urgentFactor is how many times smaller than ideal a pool's pg_num must be before growth is worth the data
-	// movement.
+	// urgentFactor is the ratio of the ideal to the current pg_num at which growing a pool is worth the data movement.
 	urgentFactor = 4
 )
 

@@ -40,9 +40,9 @@ func (g *group) name(m *crush.Map) string {
 
 // setShares divides the OSDs into groups, and gives each its share and limit.
 //
-// Roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. Neither
-// class could then reach a single mean fill computed over all connected OSDs. Instead, the root that puts the highest
-// fill on its OSDs becomes a group, and the process repeats with the remaining roots and OSDs.
+// Roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. One mean
+// fill for all of these OSDs would be unreachable, because most data cannot move between classes. Instead, the root
+// that puts the highest fill on its OSDs becomes a group, and the process repeats with the remaining roots and OSDs.
 func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	var taken big.Int
 	for roots := c.roots(); len(roots) > 0; {

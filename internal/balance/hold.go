@@ -29,14 +29,14 @@ func Hold(in Input, opt Options) *Plan {
 	return pl.finish()
 }
 
-// way is an option for avoiding one backfill, by putting an OSD that has the data back at a position in the mapping.
+// way is one way to avoid a backfill: an OSD that still has the PG's data returns to a given position in the mapping.
 type way struct {
 	at int
 	to osdmap.OSDID
 }
 
-// returns lists the ways to bring a mapping closer to where the PG's data is, whether or not they are legal. Those that
-// put an OSD under the correct root for its position are listed first.
+// returns lists the candidate moves (see way) that bring a mapping closer to where the PG's data is, whether or not
+// they are legal. Those that put an OSD under the correct root for its position are listed first.
 func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 	var ways, foreign []way
 	for at, id := range mapping {

@@ -133,8 +133,8 @@ const (
 	allowanceDivisor = 20
 
 	// overheadDivisor sets the fixed cost of a move, which is the source OSD's share divided by this number. The cost
-	// reflects that each move adds an upmap and forces a PG to peer. Without it, many tiny PGs would always beat one
-	// that is slightly too large.
+	// reflects that each move adds an upmap and forces a PG to peer. Without it, moving many tiny PGs would always
+	// score better than moving one PG that is slightly too large.
 	overheadDivisor = 8192
 
 	// negligibleDivisor excludes an OSD's smallest PGs from a plan if their total size is less than the OSD's excess

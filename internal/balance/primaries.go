@@ -84,7 +84,8 @@ func (c *cluster) newElection(p *pool) *election {
 }
 
 // primaryOf returns the up primary that a PG would have given the specified pg_upmap_primaries entry. Primary affinity
-// is applied after the entry, so an OSD with a lower affinity rejects a matching fraction of the PGs.
+// is applied after the entry, so an OSD with a lower affinity declines the primary role for a corresponding fraction of
+// its PGs.
 func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
 	primary, seed := osdmap.NoOSD, placement.Seed(&p.pool.Pool, p.id)
 	for _, id := range slices.DeleteFunc(withPrimary(p.osds, entry), c.osdmap.IsDown) {
@@ -103,7 +104,8 @@ func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
 func (e *election) shift(gives, takes func(osdmap.OSDID) bool) {
 	via := make([]*seat, len(e.led)) // by OSD: the PG through which the search has reached it
 	for start := range osdmap.OSDID(len(e.led)) {
-		// After a failed search, the marks in via are kept, because no OSD that the search reached leads to a taker.
+		// After a failed search, the marks in via are kept, because none of the OSDs that it reached leads to a taker,
+		// so later searches can skip them.
 		for via[start] == nil && gives(start) {
 			reached, end := e.search(start, via, takes)
 			if end == osdmap.NoOSD {

@@ -17,8 +17,8 @@ type rule struct {
 }
 
 // cephStep is a choose step as Ceph's monitors check it. They apply each step to the whole mapping rather than to the
-// positions below one bucket, so for a rule with nested steps or several take steps they drop upmaps that the rule
-// permits.
+// positions below one bucket. As a result, they drop some valid upmaps if the rule has nested steps or several take
+// steps.
 type cephStep struct {
 	leaf    bool
 	n       int

@@ -26,7 +26,7 @@ type planResult struct {
 const shownObstacles = 10
 
 func (r *planResult) WriteText(w *bufio.Writer) {
-	// Names come from the map, so a line break in a name must not be able to end the comment.
+	// Names come from the map and are untrusted: a line break in a name must not be able to end the shell comment.
 	comment := func(format string, args ...any) {
 		fmt.Fprintf(w, "# %s\n", render.OneLine(fmt.Sprintf(format, args...)))
 	}

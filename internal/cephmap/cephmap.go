@@ -103,7 +103,7 @@ func (cl *Map) Encode() []byte {
 		e.versioned(3, 1, func() { e.osdPart(cl) })
 		e.zeros(4)
 	})
-	// The checksum covers all bytes before it, and has no final inversion.
+	// The checksum covers all bytes before it, and omits the usual final inversion of a CRC.
 	sum := ^crc32.Checksum(e.buf[:len(e.buf)-4], crc32.MakeTable(crc32.Castagnoli))
 	binary.LittleEndian.PutUint32(e.buf[len(e.buf)-4:], sum)
 	return e.buf

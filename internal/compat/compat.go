@@ -68,7 +68,7 @@ func (c *Clients) Note(m *core.Received, now time.Duration) bool {
 	return isNew
 }
 
-// Report returns the clients that were seen recently; see Memory.
+// Report returns the clients that were seen within the period set by Memory.
 func (c *Clients) Report(now time.Duration) []wire.OldClient {
 	var list []wire.OldClient
 	for _, s := range c.seen {

@@ -41,7 +41,7 @@ func (l Limits) Share(used, size uint64) uint64 {
 // IsFull reports whether a store has reached the full ratio.
 func (l Limits) IsFull(used, size uint64) bool { return reaches(used, size, l.ratios.Full) }
 
-// LargestWrite returns the growth above which writes to an otherwise idle store are rejected.
+// LargestWrite returns the largest number of bytes that one write may add to a store with no other writes in flight.
 func (l Limits) LargestWrite(used, size uint64) uint64 {
 	space := l.Share(used, size)
 	if l.ratios.Full > 0 {
@@ -51,12 +51,13 @@ func (l Limits) LargestWrite(used, size uint64) uint64 {
 	return space - space/5 // the inverse of WithOverhead
 }
 
-// chunkWrite is the growth of the largest write that a put sends: a 4 MiB chunk with its name and attributes.
+// chunkWrite is the number of bytes added by the largest write that a put sends: a 4 MiB chunk with its name and
+// attributes.
 const chunkWrite = 4<<20 + 4<<10
 
 // StopsRecovery reports whether a store is too full for recovery and backfill. They stop at the backfillfull ratio, or
-// earlier if a writer's Share would no longer hold a chunk. At most a fifth of the store is set aside for that purpose,
-// so that a very small store can still recover.
+// earlier if a writer's Share would no longer hold a chunk. At most a fifth of the store is kept free for writers in
+// this way, so that a very small store can still recover.
 func (l Limits) StopsRecovery(used, size uint64) bool {
 	forClients := min(2*l.writers*WithOverhead(chunkWrite), size/5)
 	return reaches(used, size, l.ratios.BackfillFull) || reaches(used+forClients, size, store.FullAt)

@@ -35,7 +35,7 @@ func At(name, addr string) (world.ClusterMon, error) {
 }
 
 // Identify returns the name of the cluster's monitor at a control address. The reply is not authenticated, so the name
-// is only good for opening a session.
+// must be used only to open a session.
 func Identify(ctx context.Context, transport messenger.Transport, fsid osdmap.UUID, control string) (string, error) {
 	self, err := wire.ParseEntity("client.probe")
 	if err != nil {

@@ -123,8 +123,8 @@ func Save(file *world.Cluster, m *wire.Monmap) {
 	}
 	cached, mons := read(path), world.ClusterOf(file.FSID, m).Mons
 	for i, now := range mons {
-		// If the file lists the same store at another address, the file wins. It may describe a copy of the cluster,
-		// whose monmap still has the addresses of the original.
+		// If the file lists the same store at another address, the file takes precedence, because it may describe a
+		// copy of the cluster, whose monmap still has the addresses of the original.
 		if listed, ok := file.Mon(now.Name); ok && listed.Store == now.Store {
 			mons[i] = *listed
 		}
@@ -157,7 +157,7 @@ func replace(path string, text []byte) error {
 	return os.Rename(f.Name(), path)
 }
 
-// OldFiles returns the monitors of each outdated cluster file that the user has used with a cluster.
+// OldFiles returns the monitors listed in each outdated cluster file that this user has used to reach the cluster.
 func OldFiles(fsid osdmap.UUID) (files [][]world.ClusterMon) {
 	dir, start := filepath.Split(prefix(fsid))
 	entries, _ := os.ReadDir(dir) // a missing directory is an empty cache

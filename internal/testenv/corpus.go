@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// Corpus runs a file of cases that python/tests/test_corpus.py runs too. read returns the result for a file's content,
-// or an error.
+// Corpus runs a file of test cases that is shared with python/tests/test_corpus.py. read returns the result for a
+// file's content, or an error.
 //
 // A case is a line "== TITLE -> RESULT" followed by the content, in which %XX is a byte. The result of an error is
 // "rejected". Before the first case, a line "$NAME=TEXT" defines an abbreviation. Each case is also run as various

@@ -1,6 +1,6 @@
-// Package textfile reads text as editors, shells and web pages leave it: with a byte-order mark, in UTF-16, with any
-// line ending, or with non-breaking spaces. Every text file that Zeph reads goes through this package; object data
-// never does. python/zeph/_files.py implements the same rules.
+// Package textfile reads text in the forms that editors, shells and web pages produce: with a byte-order mark, in
+// UTF-16, with any line ending, or with non-breaking spaces. Every text file that Zeph reads goes through this package;
+// object data never does. python/zeph/_files.py implements the same rules.
 package textfile
 
 import (

@@ -107,9 +107,10 @@ func fields(text, separators string) []string {
 // errSyntax does not quote the line, which may contain a secret.
 var errSyntax = errors.New("expected a section such as [client.app], then lines such as key = …")
 
-// UpdateKeyring returns the text of a keyring file in which e's keys and ticket, and its caps unless they are nil,
-// replace the old ones. It adds a section if e has none, and turns invalid lines in e's section into comments. All
-// other sections, lines and comments are kept, even if they are invalid. It returns false if old is not a keyring.
+// UpdateKeyring returns the text of a keyring file with e's section updated. The keys and ticket are always replaced,
+// and the caps are replaced unless e's caps are nil. It adds a section if e has none, and turns invalid lines in e's
+// section into comments. All other sections, lines and comments are kept, even if they are invalid. It returns false if
+// old is not a keyring.
 func UpdateKeyring(old []byte, e *Entry) (text []byte, ok bool) {
 	lines, newline, err := splitKeyring(old)
 	hasSection := slices.ContainsFunc(lines, func(l line) bool { return l.kind == headingLine })

@@ -14,8 +14,9 @@ var errLost = errors.New("the tree and the freelist do not match: the tree conta
 // count, it is stored before the ids. The list does not include its own pages.
 //
 // If the stored list differs from the expected one, either the list or the tree may be wrong, because a flipped bit in
-// the tree can lead to a stale copy of a node that looks valid. The freelist is therefore only blamed if it differs
-// from the expected one in a single bit or is not a freelist at all. Otherwise freelistIsDamaged returns an error.
+// the tree can lead to a stale copy of a node that looks valid. The freelist is therefore considered corrupt only if it
+// differs from the expected one in a single bit or is not a freelist at all. Otherwise freelistIsDamaged returns an
+// error.
 func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if id == noFreelist {
 		return false, nil

@@ -13,9 +13,9 @@ import (
 //	          in a branch: offset of the key u32, its length u32, page id of the child u64
 //	rows      keys and values, in the order of the elements, without gaps
 //
-// The top of the tree has one key-value pair (row) per bucket, and each bucket's own nodes are below its row, so every
-// node is either above the buckets or inside one. A bucket that fits in a quarter of a page is called small, or inline:
-// its only node is stored in the value of its row.
+// The top-level tree has one key-value pair (row) per bucket, and that row points to the bucket's own subtree. Every
+// node therefore belongs either to the top-level tree ("above the buckets") or to one bucket. A bucket that fits in a
+// quarter of a page is called small, or inline: its only node is stored in the value of its row.
 //
 // Bbolt checks only the page id and the type and trusts the rest; with a wrong overflow count, for example, it would
 // free pages of other nodes. But each field can be derived from the others, so a node can be validated on its own.

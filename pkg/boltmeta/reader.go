@@ -156,8 +156,8 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 	return n, nil
 }
 
-// longestNode limits the bytes allocated for a node whose header may be corrupt. Bbolt ends a node after the row that
-// fills its page, and no row is this large.
+// longestNode limits the bytes allocated for a node whose header may be corrupt. A valid node is always smaller,
+// because bbolt ends a node after the row that fills its page, and no row is this large.
 const longestNode = 64 << 20
 
 func (r *Reader) read(at position, buffer *[]byte) (node, error) {

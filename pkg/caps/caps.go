@@ -146,8 +146,7 @@ func (c *Caps) AllowsPool(p Perm, pool string) bool {
 	return c.AllowsOSD(p, &Scope{Pool: pool, Namespaces: true, Everything: true})
 }
 
-// PrefersPool reports whether some grant is specific to the named pool, and no grant gives the same access to the other
-// pool.
+// PrefersPool reports whether the caps have a grant for pool whose access they do not also grant for other.
 func (c *Caps) PrefersPool(pool, other string) bool {
 	return slices.ContainsFunc(c.grants, func(g grant) bool {
 		return g.pool != nil && *g.pool == pool && !slices.ContainsFunc(c.grants, func(h grant) bool {
@@ -157,7 +156,7 @@ func (c *Caps) PrefersPool(pool, other string) bool {
 	})
 }
 
-// WithPool returns a copy of the caps in which every grant for the named pool is duplicated for the other pool.
+// WithPool returns a copy of the caps in which every grant for pool also applies to other.
 func (c *Caps) WithPool(pool, other string) *Caps {
 	all := slices.Clone(c.grants)
 	for _, g := range c.grants {

@@ -142,8 +142,8 @@ func (c *Common) listen(names []string) (map[string]string, error) {
 	return listen, errors.Join(errs...)
 }
 
-// Endpoints returns the endpoints to listen on, by name. Names without a --listen flag get their endpoint from the
-// fallback function, otherwise.
+// Endpoints returns the endpoints to listen on, by name. For a name that has no --listen flag, it calls otherwise to
+// get the default endpoint.
 func (c *Common) Endpoints(names []string, otherwise func(name string) string) map[string]string {
 	listen, _ := c.listen(names) // Complete has already reported any errors
 	for _, name := range names {

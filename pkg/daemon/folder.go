@@ -63,8 +63,8 @@ func (c *Common) watchFolder(ctx context.Context) error {
 }
 
 // sleepUntilNext sleeps until the clock reaches the next multiple of the given interval, and returns false if ctx is
-// done first. Aligning the deadlines lets all periodic tasks share one wakeup, which costs more than the tasks
-// themselves.
+// done first. Aligning the deadlines lets all periodic tasks share one wakeup, which matters because a wakeup costs
+// more than the tasks themselves.
 func sleepUntilNext(ctx context.Context, every time.Duration) bool {
 	now := time.Now()
 	timer := time.NewTimer(now.Truncate(every).Add(every).Sub(now))

@@ -44,8 +44,8 @@ func parseClaims(payload []byte) (claims, error) {
 		}
 		texts := textsOf(value)
 		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
-			// Rules tolerate a missing _verified flag, so a null or malformed flag must become false rather than be
-			// dropped.
+			// Trust rules accept a token that has no _verified flag, so a null or malformed flag must become false
+			// rather than be dropped.
 			texts = []string{"false"}
 		}
 		if len(texts) > 0 {

@@ -92,7 +92,7 @@ func (t *transport) answer(req *http.Request) (*http.Response, []byte, error) {
 		return t.ask(req.Context(), req)
 	}
 	a, first := t.keep(req.URL.String())
-	if first { // others may wait for the response, so detach from the first caller's context
+	if first { // other callers may share the response, so detach from this caller's context
 		ctx := context.WithoutCancel(req.Context())
 		go func() {
 			a.resp, a.body, a.err = t.ask(ctx, req.Clone(ctx))

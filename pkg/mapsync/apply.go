@@ -51,9 +51,8 @@ func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, 
 	}
 }
 
-// SameHistory reports whether two maps with the same epoch can be the same map, judging by when they were created
-// (protocol 14.13). The first argument is a message's Made field, which is 0 if the sender does not know the creation
-// time.
+// SameHistory reports whether two maps with the same epoch may be identical, based on their creation times (protocol
+// 14.13). The first argument is a message's Made field, which is 0 if the sender does not know the creation time.
 func SameHistory(theirs, ours osdmap.UnixMilli) bool { return theirs == 0 || theirs == ours }
 
 // Continues reports whether pushed changes are consistent with the history of map m, as far as can be determined from

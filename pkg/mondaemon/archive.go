@@ -177,7 +177,7 @@ func readTail(f *os.File) (tail []byte, from int64, err error) {
 	return tail, from, err
 }
 
-// readKnown returns the heads of the newest records in the directory.
+// readKnown returns the hashes of the newest records in the directory.
 func (a *archive) readKnown() (map[string]bool, error) {
 	files, err := filepath.Glob(filepath.Join(a.dir, "*.jsonl"))
 	if err != nil {

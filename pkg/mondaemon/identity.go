@@ -31,7 +31,7 @@ type identity struct {
 	fsid     osdmap.UUID
 	name     string
 	store    osdmap.UUID
-	replaces osdmap.UUID // store id listed in the cluster file; zero if that id is this store's or is absent
+	replaces osdmap.UUID // the lost store's id, as listed in the cluster file; zero if there is none
 	joins    bool        // the monitor has yet to become a member
 
 	requires osdmap.Features // features required by the state that this monitor has applied

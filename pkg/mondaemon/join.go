@@ -53,8 +53,8 @@ func (p *publicAddr) complete(f *pflag.FlagSet) error {
 	return nil
 }
 
-// apply returns m at the address that overrides the cluster file, if there is one. A host without a port leaves a
-// monitor on that host unchanged.
+// apply returns m with its address replaced by --public-addr, if that setting overrides the cluster file. If the
+// setting has no port and m is already on that host, m keeps its ports.
 func (p *publicAddr) apply(m world.ClusterMon) world.ClusterMon {
 	if !p.overrides || hostOf(m) == p.addr {
 		return m
@@ -84,8 +84,9 @@ func isElsewhere(m world.ClusterMon) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
-// create creates the data directory for run --mkfs. A monitor that the cluster file describes correctly may be founding
-// a cluster, which it finds out when it runs. Any other monitor can only join an existing cluster.
+// create creates the data directory for run --mkfs. If the cluster file describes this monitor correctly, the monitor
+// may be a founding member of a new cluster; that is determined at startup. Any other monitor can only join an existing
+// cluster.
 func (s *settings) create(ctx context.Context, log *slog.Logger) error {
 	file, err := s.ReadCluster()
 	if err != nil {
@@ -106,8 +107,8 @@ func (s *settings) create(ctx context.Context, log *slog.Logger) error {
 	return err
 }
 
-// joinsAs returns the addresses with which a new monitor joins, and the reason why it cannot be founding a cluster. The
-// reason is empty if it can.
+// joinsAs returns the addresses with which a new monitor joins, and the reason why it cannot be a founding member of a
+// new cluster. The reason is empty if it may be one.
 func (s *settings) joinsAs(file *world.Cluster) (me world.ClusterMon, why string, err error) {
 	listed, ok := file.Mon(s.name)
 	hasAddr := s.public.addr != "" || s.public.network != ""
@@ -120,7 +121,7 @@ func (s *settings) joinsAs(file *world.Cluster) (me world.ClusterMon, why string
 		hasAddr && !s.public.overrides && len(s.Listen) == 0 && len(moncache.Seeds(file)) > 1 && isElsewhere(*listed):
 		why = "the cluster file lists this monitor at " + listed.Control
 	case len(moncache.Seeds(file)) > len(file.Mons):
-		// The monitors in an outdated file could otherwise found a second cluster with the same fsid.
+		// Without this check, the monitors in an outdated file could create a second cluster with the same fsid.
 		return *listed, "the cluster has had other monitors according to " + moncache.Path(file) + "; to create a new cluster, remove that file", nil
 	default:
 		return me, "", nil
@@ -198,7 +199,7 @@ func (s *settings) joined() (*world.ClusterMon, *world.Cluster) {
 // askTimeout limits each attempt to get the list of monitors. A joining monitor logs a warning after each one.
 const askTimeout = 20 * time.Second
 
-// awaitMonitors returns the cluster's current monitors. It waits for as long as they have no quorum.
+// awaitMonitors returns the cluster's current monitors. It blocks until they have a quorum.
 func (s *settings) awaitMonitors(ctx context.Context, file *world.Cluster, log *slog.Logger) (*world.Cluster, error) {
 	keyring, _, err := s.findKeyring()
 	if err != nil {
@@ -234,8 +235,8 @@ func (s *settings) askMonitors(ctx context.Context, cluster *world.Cluster) (*wo
 	}
 	defer c.Close()
 	if cluster.Keys.Path == "" {
-		// A cluster with optional keys serves this client without one, but would reject the monitor. Only a cluster that
-		// has keys can list them.
+		// If authentication is optional, the cluster serves this keyless client but would reject a keyless monitor.
+		// "auth ls" detects that case, because it fails with a different error in a cluster without keys.
 		if _, err := c.MonCommand(ctx, "auth ls", nil); err == nil || errors.Is(err, wire.NoAccess) {
 			return nil, wire.NoAccess.Errorf("the cluster has keys")
 		}

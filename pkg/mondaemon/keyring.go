@@ -41,8 +41,8 @@ func (s *settings) keys() (k keys, err error) {
 	return k, nil
 }
 
-// takeKeyring copies the monitors' keyring into the data directory, unless the directory already has one. Without that
-// keyring, the monitor has no keys.
+// takeKeyring copies the monitors' keyring into the data directory, unless the directory already has one. If no keyring
+// is found, the monitor runs without keys.
 func (s *settings) takeKeyring() error {
 	if _, err := os.Lstat(s.KeyringPath()); err == nil {
 		return nil

@@ -86,9 +86,9 @@ const (
 	rejoinWait = 10 * time.Second       // time for the replacement to become a member, unless there is no quorum
 )
 
-// readyUnlessJoining calls ready for a monitor that is listening. It holds back a monitor that is not a member yet, so
-// that an operator who replaces the monitors one by one does not stop the next one too early. Such a monitor is ready
-// as soon as it has joined.
+// readyUnlessJoining calls ready for a monitor that is listening. If the monitor is not a member yet, the call is
+// delayed until it has joined, so that an operator who replaces the monitors one by one does not stop the next one too
+// early.
 func (s *settings) readyUnlessJoining(id identity, ready func(), ended <-chan struct{}) {
 	var wait time.Duration
 	switch {
@@ -228,8 +228,8 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 	})
 }
 
-// monmapCache returns a function that caches each new monmap for this host. If the data directory is lost, the cache
-// tells its successor that the cluster file is outdated.
+// monmapCache returns a function that caches each new monmap for this host. If the data directory is lost, the
+// replacement monitor can tell from the cache that the cluster file is outdated.
 func (s *settings) monmapCache() (func(wire.Monmap), error) {
 	file, err := s.ReadCluster()
 	var version uint64

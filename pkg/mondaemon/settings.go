@@ -56,7 +56,7 @@ func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	}
 	me, saved := s.joined()
 	if id, err := readIdentity(s.Data); me != nil && err == nil && id.store == me.Store {
-		if id.joins { // its log does not know the other monitors yet, and the file may be outdated
+		if id.joins { // its log does not list the other monitors yet, and the file may be outdated
 			cluster.Mons = saved.Mons
 		} else if listed, ok := cluster.Mon(s.name); !ok {
 			cluster.Mons = append(cluster.Mons, *me)

@@ -29,7 +29,7 @@
 //	mapServer        serve.go                          serves osdmaps to peers
 //	fetcher          fetch.go, outdated.go             fetches osdmaps; detects monitors with stale maps
 //	heartbeats       beat.go, neighbours.go, paths.go  which OSDs to ping, and the pings (protocol 15)
-//	                 report.go, drift.go               failure reports; clock drift
+//	heartbeats       report.go, drift.go               failure reports; clock drift
 //	portTester       reach.go                          probes the ports of an OSD that wants to boot again
 //	commits          commits.go                        disk commit latency
 //	leases           leases.go                         batches all PGs' leases into one message per peer
@@ -39,7 +39,7 @@
 //	waiting          waiting.go                        messages that wait for a newer osdmap
 //	ops              ops.go, slow.go, served.go        requests in progress: limits, slow requests, statistics
 //	lifecycle        boot.go, stop.go                  the phases, from joining to shutdown
-//	                 flap.go, moved.go                 reasons to wait before the OSD boots
+//	lifecycle        flap.go, moved.go                 reasons to wait before the OSD boots
 //	clusterSettings  configure.go, settings.go         settings from the monitors
 //	beacons          beacon.go                         reports the state of the OSD and its PGs to the leader
 //	commands         command.go                        operator commands

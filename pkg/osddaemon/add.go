@@ -116,8 +116,8 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 	return id, a.writeDropIn(id.OSD, dir)
 }
 
-// dropIn extends the unit, which does not follow the link, to an OSD's real directory. The link belongs to the OSD's
-// user, so root must not act on its target.
+// dropIn is a systemd drop-in that gives the unit an OSD's real directory. The unit itself does not follow the symbolic
+// link to that directory, because the OSD's user owns the link and could redirect what root does.
 const dropIn = `# Written by zeph-osd add.
 [Unit]
 RequiresMountsFor=%[1]s
@@ -162,7 +162,7 @@ func (a *adder) checkUnused(dir string) error {
 	}
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), "."+reservationName) { // the second is its temporary file
+		if e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), "."+reservationName) { // temporary reservation
 			return fmt.Errorf("it is not empty: it contains %s", e.Name())
 		}
 	}
@@ -172,7 +172,7 @@ func (a *adder) checkUnused(dir string) error {
 	return err
 }
 
-// link makes path lead to dir. It replaces an empty directory, such as an unused mount point.
+// link makes path a symbolic link to dir. It replaces an empty directory, such as an unused mount point.
 func link(dir, path string) error {
 	if isSameFile(path, dir) {
 		return nil

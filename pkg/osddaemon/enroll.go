@@ -73,8 +73,9 @@ type registerFunc func(context.Context, *world.Cluster, auth.Key) (known bool, e
 // enrollPause is the time between attempts to register a key.
 const enrollPause = time.Second
 
-// enrollWait is how long an OSD waits for a keyless cluster to acquire keys. The client only connects to monitors that
-// have the cluster key, so such a cluster will have keys as soon as its last monitor has restarted.
+// enrollWait is how long an OSD waits for a keyless cluster to acquire keys. The enrolling client connects only to
+// monitors that have the cluster key, so a keyless cluster is in the middle of enabling keys, and will have them once
+// its last monitor has restarted.
 const enrollWait = 10 * time.Second
 
 // drawnKey returns the key in DATA/keyring.new, generating one and writing the file if necessary.

@@ -28,7 +28,7 @@ func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 		if s.id < 0 {
 			s.id = int32(had.OSD)
 		}
-		s.endReservation() // in case create was interrupted just before it did so
+		s.endReservation() // in case create was interrupted before it removed the reservation
 		return nil
 	case !errors.Is(err, disk.ErrNoStore):
 		return err
@@ -45,8 +45,9 @@ func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 	return err
 }
 
-// reservationName is the file that holds the UUID of a store between the request for its id and its creation. The
-// monitors return the same id for the same UUID, so an interrupted attempt does not leave an unused id behind.
+// reservationName is the file that holds a new store's UUID from the time the OSD requests an id until the store is
+// created. The monitors return the same id for the same UUID, so an interrupted attempt does not leave an unused id
+// behind.
 const reservationName = "store.new"
 
 // create creates the store, with an id from the monitors if --id was not given.

@@ -18,8 +18,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD listens on loopback by default. That works for as long as the whole cluster is on one machine, whichever
-// address the monitors have (docs/decisions/0025-weights-and-loopback.md).
+// An OSD listens on loopback by default. That works as long as the whole cluster is on one machine, regardless of the
+// monitors' addresses (docs/decisions/0025-weights-and-loopback.md).
 
 // distance is how far away an endpoint is.
 type distance uint8
@@ -72,7 +72,7 @@ func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, other
 	}
 	own, err := net.InterfaceAddrs()
 	if err != nil {
-		return "", nil // without them, every daemon would seem to be on another machine
+		return "", nil // without this machine's addresses, every daemon would seem to be remote
 	}
 	var mine osdmap.Addr
 	for _, a := range addrs {
@@ -113,7 +113,7 @@ func hostOf(endpoint string) string {
 	return endpoint
 }
 
-// loopbackAdvice names the setting that puts a listener on loopback.
+// loopbackAdvice names the setting that caused a listener to use loopback.
 func (s *settings) loopbackAdvice(name string) string {
 	advice := "set --public-network (ZEPH_PUBLIC_NETWORK) or --public-addr"
 	if at := s.pinned(name); at != "" && !isWildcard(at) {

@@ -48,18 +48,18 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 	if err != nil || m.Crush() == nil {
 		return nil
 	}
-	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) { // only the monitors know where that OSD runs, and which id is free
+	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) { // ask the monitors, whose error names that OSD's host and a free id
 		_, err := c.MonCommand(ctx, "osd new", client.Args{"id": strconv.Itoa(int(s.id)), "dry_run": "true"})
 		if errors.Is(err, client.ErrExists) {
 			return fmt.Errorf("--id %d: %w", s.id, err)
 		}
 	}
-	// Create no store that the monitors would reject: the directory may be the mount point of a missing disk.
+	// Do not create a store that the monitors would reject: the directory may be the mount point of a missing disk.
 	if o, _ := m.OSD(osdmap.OSDID(s.id)); !o.Store.IsZero() && o.LostAt <= o.UpFrom {
 		return fmt.Errorf("%s has no store, but osd.%d had one: if its disk is not mounted, mount it; if this disk replaces it: zeph osd replace %[2]d --yes; to add an OSD instead, omit --id",
 			s.Data, s.id)
 	}
-	if s.make { // mkfs alone does not know the addresses that run will get
+	if s.make { // only with run --mkfs: a separate mkfs does not know the OSD's addresses
 		if _, err := s.checkLoopback(ctx, s.plannedAddrs(), upOSDs(m), true); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@
 //	info    wire.PGInfo: history, intervals, and the bounds of the log
 //	log     wire.PGEntry by version
 //	rows    missing/VERSION   objects that are in the log but not in this replica
-//	        dup/VERSION       results of requests whose log entries were trimmed
+//	rows    dup/VERSION       results of requests whose log entries were trimmed
 //	objects the clients' objects
 //
 // # Merging logs

@@ -44,7 +44,8 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	}
 }
 
-// orWaiting returns a, unless one of the down OSDs is already running and waits to rejoin.
+// orWaiting returns an answer that names the first down OSD that is running and waiting to rejoin, or a if there is
+// none.
 func orWaiting(down []status.Going, a Answer) Answer {
 	for _, g := range down {
 		if g.Waits != "" {

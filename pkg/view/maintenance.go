@@ -21,7 +21,7 @@ func maintained(down []status.Going) []string {
 	return names
 }
 
-// afterMaintenance answers what happens next while only OSDs in maintenance are down.
+// afterMaintenance returns the answer to "what happens next?" when all down OSDs are in maintenance.
 func afterMaintenance(down []status.Going) Answer {
 	return Answer{Level: Warn, Text: "Waiting for the maintenance to end",
 		Detail: "start " + listOf(namesOf(down), "OSDs") + ", then run: zeph host maintenance exit " + down[0].Maintenance}

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// stalled returns the largest data movement that something holds back, or nil.
+// stalled returns the largest data movement that is blocked, or nil if there is none.
 func stalled(s *status.Status) *status.Moving {
 	i := slices.IndexFunc(s.Moving, func(m status.Moving) bool { return m.Stalled != "" })
 	if i < 0 {
@@ -26,7 +26,7 @@ func activeCheck(s *status.Status, codes ...string) *status.Check {
 }
 
 // stallHeadline returns the headline for a cluster that rejects writes for lack of space, or whose data movement is
-// held back. It returns false if neither is the case.
+// blocked. It returns false if neither is the case.
 func stallHeadline(s *status.Status) (Verdict, bool) {
 	mv := stalled(s)
 	c := activeCheck(s, "OSD_FULL", "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL")
@@ -42,8 +42,8 @@ func stallHeadline(s *status.Status) (Verdict, bool) {
 	return Verdict{}, false
 }
 
-// stallNext answers what the operator must do before writes or data movement can continue. It returns false if nothing
-// holds them back.
+// stallNext returns what the operator must do before writes or data movement can continue. It returns false if neither
+// is blocked.
 func stallNext(s *status.Status) (Answer, bool) {
 	a := Answer{Level: Warn, Text: "Needs your action"}
 	if c := activeCheck(s, "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL"); c != nil && len(c.Next) > 1 {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/units"
 )
 
-// JudgeFrame returns the verdict for a frame, whose PGs must be complete. Whereas Judge knows only what the monitors
-// know, JudgeFrame also uses what only a lab or the simulator can see: processes that are not working although the map
-// shows them as up, and clients that are waiting.
+// JudgeFrame returns the verdict for a frame, which must list all PGs. Judge uses only the monitors' status, whereas
+// JudgeFrame also uses information that is available only in a lab or the simulator: processes that are not working
+// although the map shows them as up, and clients that are waiting.
 func JudgeFrame(f *Frame) Verdict {
 	t := truth{f, make(map[osdmap.OSDID]string)}
 	if f.Status == nil {

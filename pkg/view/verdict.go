@@ -204,7 +204,7 @@ func sentence(text string) string {
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// dataOf answers whether the data is safe.
+// dataOf returns the answer to "is the data safe?".
 func dataOf(s *status.Status) Answer {
 	p := &s.PGs
 	lost := pgsWith(p, "down", "incomplete", "stale")
@@ -237,7 +237,7 @@ func lastCopy(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Warn, Text: "Only one copy left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data will be lost"}
 }
 
-// clientsOf answers whether clients are served.
+// clientsOf returns the answer to "are clients served?".
 func clientsOf(s *status.Status) Answer {
 	p := &s.PGs
 	waiting := waitingPGs(p)
@@ -267,7 +267,8 @@ func clientsOf(s *status.Status) Answer {
 	return a
 }
 
-// nextOf answers what happens next: what the cluster does on its own, or else what the operator should do.
+// nextOf returns the answer to "what happens next?": what the cluster does on its own, or else what the operator should
+// do.
 func nextOf(s *status.Status, daemons []Daemon) Answer {
 	if a, ok := stallNext(s); ok {
 		return a
@@ -314,7 +315,7 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 	return Answer{Level: Good, Text: "Nothing to do"}
 }
 
-// nextStep answers what happens next to a pool that is being resized.
+// nextStep returns the answer to "what happens next?" for a pool that is being resized.
 func nextStep(r *status.Resize) Answer {
 	a := Answer{Level: Busy, Text: "More PGs move to their own OSDs"}
 	switch {

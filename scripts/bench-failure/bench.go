@@ -145,7 +145,7 @@ func (b *bench) victim(ctx context.Context, i int) (osdmap.OSDID, []string, erro
 	return id, names, err
 }
 
-// restartOSD stops an OSD and starts it again at once, as for an upgrade.
+// restartOSD stops an OSD and starts it again immediately, as for an upgrade.
 func (b *bench) restartOSD(ctx context.Context, i int) (sample, error) {
 	id, names, err := b.victim(ctx, i)
 	if err != nil {

@@ -50,7 +50,7 @@ while [ "$(date +%s)" -lt "$end" ]; do
 		[ $code = 0 ] || grep -E '^(✗|–|zeph:)' "$run.txt" | cut -c1-200 || true
 	done
 done
-zeph chaos clean >/dev/null || true # it prints the error
+zeph chaos clean >/dev/null || true # zeph prints any error itself
 set --
 while read -r run; do
 	set -- "$@" "$run"

@@ -21,7 +21,7 @@ func (c *testCase) rules() {
 				Name: fmt.Sprintf("rule%d", id),
 				Type: []crush.RuleType{crush.Replicated, crush.Erasure}[c.rand.IntN(2)],
 
-				// crushtool uses these numbers if it is given none.
+				// crushtool tests this range of replica counts if the command line specifies none.
 				MinSize: c.count,
 				MaxSize: c.count,
 				Steps:   c.steps(shape),
@@ -96,7 +96,7 @@ func (c *testCase) choose(op crush.Op, t crush.TypeID) crush.Step {
 	case c.chance(30):
 		n = c.between(1, 6)
 	case c.chance(20):
-		n = -c.between(1, min(3, c.count)) // that many fewer than the rule should return
+		n = -c.between(1, min(3, c.count)) // a negative count is subtracted from the rule's full count
 	}
 	return crush.Step{Op: op, Arg1: int32(n), Arg2: int32(t)}
 }

@@ -38,7 +38,8 @@ func main() {
 	}
 	_, err := fmt.Sscan(strings.Join(os.Args[4:], " "), &size, &threads, &objects, &seconds)
 	must(err)
-	// A blocking C call holds its P until Go's monitor thread takes it away, which would count against Ceph.
+	// A blocking C call holds its P until the Go runtime reclaims it. Without a P for each thread, that delay would
+	// make Ceph look slower than it is.
 	runtime.GOMAXPROCS(threads + 1)
 
 	ctx, operation, pool := context.Background(), os.Args[3], connect(os.Args[1], os.Args[2])

@@ -143,7 +143,7 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	if key.Entity == "" {
 		return key.account(), nil
 	}
-	e, ok, err := a.entity(key.Entity, since) // the entity may have been created together with the key
+	e, ok, err := a.entity(key.Entity, since) // the entity may be as new as the key
 	if err != nil {
 		return auth.Account{}, apiError(err, subject{})
 	}
@@ -210,7 +210,7 @@ func (a *access) decider(account string) (func(action auth.Action, bucket, key s
 		case action == auth.ListAllMyBucketsAction, permits(e.osd, a.pool, action, bucket, key):
 			return allowed
 		case a.owns(account, bucket):
-			return denied // the owner's caps were narrowed; otherwise ownership would allow everything
+			return denied // the owner no longer has caps for this, and ownership must not override them
 		}
 		return undecided
 	}, nil

@@ -76,7 +76,7 @@ func (k Keys) encryptAll(ctx context.Context) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	var lost error // one key that cannot be decrypted must not keep the others in plaintext
+	var lost error // reported last, so that one undecryptable key does not stop the migration
 	for _, e := range all {
 		if e.Secret != nil && e.Secret.PoolKey == k.cipher.currentID() {
 			continue

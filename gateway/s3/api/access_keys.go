@@ -76,7 +76,7 @@ type keyEntry struct {
 // encryptedKey is the encoding of an entry with an encrypted secret. A plaintext entry is encoded as a Key.
 type encryptedKey struct {
 	// Release 0.2 must fail to parse the entry, because it would otherwise accept requests signed with an empty secret.
-	// It expects a timestamp in this field and quotes the invalid value in its error message.
+	// That release expects a timestamp in this field, so it fails here and shows the notice in its error message.
 	Notice string `json:"created"`
 
 	Key    *Key             `json:"key"`

@@ -343,7 +343,7 @@ func (b *s3Backend) ListParts(_ context.Context, in *s3.ListPartsInput) (s3respo
 		return none, apiError(err, of)
 	}
 	limit := int(*in.MaxParts)
-	// One extra part reveals whether the list is truncated.
+	// Fetch one extra part to find out whether the list is truncated.
 	parts, err := b.store.Parts(b.ctx, of.bucket, of.key, of.upload, after, limit+1)
 	if err != nil {
 		return none, apiError(err, of)

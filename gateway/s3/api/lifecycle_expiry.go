@@ -174,7 +174,7 @@ func (p *pass) versions(ctx context.Context) error {
 				batch = append(batch, removal{o, ""})
 			}
 		case o.Key != last.Key || o.Modified.After(last.Modified):
-			// The key changed during the listing. The next pass will see it in order.
+			// The key's versions changed during the listing, so they arrived out of order. Leave them to the next pass.
 		default:
 			marker = nil
 			if p.rules.expiresOlder(&o, last.Modified, older, p.now) && !isLocked(o, p.now, false) {
@@ -240,7 +240,7 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 		switch {
 		case err == nil:
 			p.removed++
-		case !isMissing(err) && !errors.Is(err, errChanged): // otherwise a client got there first
+		case !isMissing(err) && !errors.Is(err, errChanged): // ignore objects that a client changed first
 			errs = append(errs, err)
 		}
 	}

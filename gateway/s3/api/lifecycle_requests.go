@@ -64,7 +64,7 @@ func (r *request) deleteLifecycle() (*response, error) {
 		r.backend.setLifecycle(r.bucket, nil, nil)
 }
 
-// setLifecycle replaces the lifecycle of a bucket, or removes it if doc is nil. The next pass is due at once.
+// setLifecycle replaces the lifecycle of a bucket, or removes it if doc is nil. The next pass becomes due immediately.
 func (b *s3Backend) setLifecycle(name string, doc, minimumSize []byte) error {
 	return b.change(name, func(e *bucket.Bucket) error {
 		setSetting(e, settingLifecycle, doc)

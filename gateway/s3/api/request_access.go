@@ -100,8 +100,8 @@ func (r *request) checkStar() error {
 }
 
 // checkStarInConditions rejects the request if the bucket's policy matches a pattern against a value that contains an
-// asterisk. StringLike has the flaw described at literalStar, and the gateway cannot substitute the asterisks in its
-// inputs.
+// asterisk. versitygw's StringLike operator mishandles such values (see literalStar), and the gateway has no way to
+// replace the asterisks in them.
 func (r *request) checkStarInConditions() error {
 	for _, in := range [][2]string{
 		{"aws:Referer", r.Get(fiber.HeaderReferer)}, {"aws:UserAgent", r.Get(fiber.HeaderUserAgent)},
@@ -213,7 +213,7 @@ func mayBypass(ctx context.Context, of subject) bool {
 		r.authorize(withoutACLs{r.backend}, of, auth.BypassGovernanceRetentionAction) == nil
 }
 
-// checkPrivate returns an error if an object was stored with a private ACL and the reader's only access comes from the
+// checkPrivate returns an error if an object was stored with a private ACL and the caller has access only through the
 // bucket's ACL.
 func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
 	r := requestOf(ctx)

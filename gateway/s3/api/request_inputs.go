@@ -25,8 +25,8 @@ const (
 		"x-amz-user-agent x-amz-api-version x-amz-cf-id x-amz-te"
 )
 
-// The gated headers, which are rejected unless the operation supports them. HTTP lets a server ignore the standard ones
-// on a read, but ignoring them on a write would change data that the client wanted to protect.
+// Gated headers are rejected unless the operation supports them. HTTP lets a server ignore the standard headers in this
+// list on a read, but ignoring them on a write would change data that the client wanted to protect.
 const (
 	gatedHeaders = "x-amz-* x-minio-*"
 	gatedOnWrite = "if-match if-none-match if-modified-since if-unmodified-since if-range range content-range"
@@ -195,8 +195,8 @@ func (r *request) checkParameter(name, value string) error {
 	case name == "x-id":
 		return r.checkID()
 	case !taken && (value != "" || strings.ContainsAny(name, "0123456789")) && r.reads() && r.key != "" && !r.signed():
-		// Web pages link to public objects with a cache buster such as ?v=2. It cannot be mistaken for a subresource,
-		// which has neither a value nor a digit in its name.
+		// Web pages link to public objects with a cache buster such as ?v=2. Such a parameter cannot be mistaken for a
+		// subresource, because a subresource has no value, and its name contains no digits.
 		return nil
 	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // would delete the object
 		return invalid("InvalidArgument", "Version id cannot be the empty string")

@@ -57,8 +57,8 @@ func unimplemented(*request) (*response, error) {
 const (
 	copySource = "x-amz-copy-source"
 
-	// s3cmd and the AWS Common Runtime carry these headers over from the source of a copy, or from a put that they
-	// split into parts. The operations that list them ignore them.
+	// s3cmd and the AWS Common Runtime repeat headers from the source of a copy, or from a put that they split into
+	// parts. Operations that list these headers accept them but ignore them.
 	sourceEcho = " x-amz-tagging-count"
 	putEcho    = " x-amz-sdk-checksum-algorithm"
 

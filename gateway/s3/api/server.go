@@ -80,7 +80,7 @@ func New(cfg Config) (*Server, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Root == (Credentials{}) {
-		// Versitygw requires a root user, so generate one with secret credentials.
+		// Versitygw requires a root user, so generate one with random credentials that are never disclosed.
 		cfg.Root = Credentials{rand.Text(), rand.Text()}
 	}
 	if err := cfg.Root.Check(); err != nil {

@@ -38,7 +38,7 @@ const bucketLifetime = time.Second
 // catalogue caches bucket records. The zero value is ready for use.
 type catalogue struct {
 	mu      sync.Mutex
-	changes int // number of changes made by this gateway; a record read before a change may be stale
+	changes int // counts this gateway's changes, to detect records that went stale while being read
 	known   map[string]knownBucket
 
 	// editing serializes edits. All records are in one object, so only one of several concurrent edits could succeed.
@@ -292,8 +292,8 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	})
 }
 
-// seal clears out a bucket that holds no object versions and seals its index. It returns the name of the index removal,
-// or ErrNotEmpty if a version exists.
+// seal clears out a bucket that holds no object versions and seals its index. It returns the name that identifies this
+// removal (see index.Index.Seal), or ErrNotEmpty if a version exists.
 func (b *space) seal(ctx context.Context) (removal string, err error) {
 	for {
 		err := b.empty(ctx)

@@ -22,7 +22,7 @@ type garbage struct {
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
 	Needed string    `json:"needed,omitempty"` // with Upload: name of the list of parts to keep
 	After  time.Time `json:"after"`
-	Run    string    `json:"run"` // the run that is responsible for removal while it is alive
+	Run    string    `json:"run"` // the gateway run that removes the data, unless that run dies
 }
 
 // cleaner removes garbage, including the leftovers of dead runs.
@@ -192,7 +192,7 @@ func (b *space) removeGarbage(ctx context.Context, g *garbage) error {
 	case g.Listed:
 		parts, err := b.parts(ctx, g.Data)
 		if errors.Is(err, client.ErrNotFound) {
-			return nil // removed before the gateway exited
+			return nil // already removed by a gateway that then exited
 		}
 		if err != nil {
 			return err

@@ -22,8 +22,8 @@ const (
 	attrUpload = "s3.upload" // the upload object that the part belongs to
 )
 
-// dataID returns the part of a data object's name that makes it unique. The rest is a prefix of the key, for
-// readability.
+// dataID returns the part of a data object's name that makes it unique. The rest of the name is a prefix of the key,
+// included only for readability.
 func dataID(name string) string {
 	id, _, _ := strings.Cut(name, ".")
 	return id

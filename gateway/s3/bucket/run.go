@@ -26,14 +26,14 @@ const (
 // run is one incarnation of a gateway. Its ID is part of the names of its data objects, so another gateway can find
 // what it left behind.
 //
-// A run writes a heartbeat periodically. If the heartbeats stop for a while, another run marks it dead and removes its
-// unreferenced data. A gateway that was merely paused sees the mark, continues under a new ID, and verifies that the
-// data it wrote earlier still exists.
+// A run writes a heartbeat periodically. If its heartbeats stop for a while, another run marks it as dead and removes
+// its unreferenced data. A gateway that was merely paused sees the mark, continues under a new ID, and verifies that
+// the data it wrote earlier still exists.
 type run struct {
 	pool  client.Pool // the default namespace
 	times times
 	names atomic.Uint64 // number of names generated
-	left  atomic.Bool   // this run may have left behind old unreferenced data
+	left  atomic.Bool   // this run may have left unreferenced data older than unnamedFor
 
 	mu      sync.Mutex
 	id      string
@@ -58,7 +58,7 @@ type touched struct {
 type runRow struct {
 	Begun time.Time `json:"begun"`
 	Last  time.Time `json:"last"`            // time of the last heartbeat
-	Left  bool      `json:"left,omitempty"`  // the run may have left old unreferenced data
+	Left  bool      `json:"left,omitempty"`  // the run may have left unreferenced data older than unnamedFor
 	Ended bool      `json:"ended,omitempty"` // the gateway has exited, and its leftovers are recorded in the indexes
 	Dead  bool      `json:"dead,omitempty"`  // another run is removing its unreferenced data
 
@@ -148,9 +148,9 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether this run is guaranteed to still own the data, meaning that no other run can have treated it as
-// abandoned. It measures the time since the last heartbeat on both the monotonic and the wall clock, because the
-// monotonic clock may stop during suspend and the wall clock may be stepped.
+// owns reports whether this run is guaranteed to still own the data, meaning that no other run can have treated the
+// data as abandoned. It measures the time since the last heartbeat on both the monotonic and the wall clock, because
+// the monotonic clock may stop during suspend and the wall clock may be stepped.
 func (r *run) owns(data string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -210,7 +210,7 @@ func forgetRun(ctx context.Context, pool client.Pool, id string, keep map[string
 		}
 	}
 	if len(keep) == 0 {
-		rows = append(rows, rowRun+id) // last, so that another run retries if this is interrupted
+		rows = append(rows, rowRun+id) // removed last, so that another run resumes an interrupted cleanup
 	}
 	for some := range slices.Chunk(rows, rowsAtOnce) {
 		if err := pool.RemoveOmap(ctx, runsObject, some...); err != nil {

@@ -91,7 +91,7 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 }
 
 // unnamedFor bounds the age of a dead run's unreferenced data, measured back from the run's last heartbeat. The bound
-// does not apply if the run recorded that it left older data. It is longer than both the duration of any index request
+// does not apply if the run recorded that it left older data. The value exceeds both the duration of any index request
 // and any clock skew.
 const unnamedFor = time.Hour
 

@@ -118,8 +118,9 @@ func (v *versions) name(ctx context.Context, o *Object) error {
 }
 
 // confirm returns an error if data was removed before an entry could reference it, which happens if this gateway was
-// paused for so long that another one declared it dead. The other gateway marks data as garbage before removing it, and
-// marking changes the index. So either this update fails and is retried, or the other gateway sees the entry.
+// paused for so long that another one declared it dead. The check is free of races because the other gateway marks data
+// as garbage in the index before removing it: either that mark makes this update fail and retry, or the other gateway
+// sees the new entry and keeps the data.
 func (v *versions) confirm(ctx context.Context, data string) error {
 	if data == "" || v.b.store.run.owns(data) {
 		return nil

@@ -203,7 +203,7 @@ func (b *batch) write(ctx context.Context) (done bool, err error) {
 	s.version, err = s.x.pool.Apply(ctx, s.name, w)
 	switch {
 	case errors.Is(err, client.ErrTooLarge) && !b.full:
-		b.many = true // retry, since the removals can succeed on their own
+		b.many = true // retry with only the removals, which can still succeed
 		return false, nil
 	case errors.Is(err, client.ErrUnknown) && !b.full:
 		return b.resolve(ctx, string(note), err)
@@ -241,7 +241,7 @@ func (b *batch) resolve(ctx context.Context, note string, unknown error) (done b
 		case now.Version != b.version:
 			return true, unknown // another process has removed the xattr
 		}
-		// The write may still be applied, so fence it off with another write.
+		// The write may still be applied, so fence it off by changing the shard's version with another write.
 		_, err = s.x.pool.Apply(ctx, s.name, new(client.Write).IsVersion(b.version).SetXattr(s.x.writer, s.note()))
 		if err == nil {
 			return false, nil

@@ -49,7 +49,8 @@ func (s *shard) stateIfEmpty(ctx context.Context, kinds []byte) (*client.State, 
 // the remaining rows can still be read. It returns the name of the removal, or "" if there is no index.
 //
 // Another gateway may concurrently remove the index and create a new one with the same name, so Seal marks the index
-// first and then calls confirm. An error from confirm means that Seal has marked the wrong index, which is then kept.
+// first and then calls confirm. An error from confirm means that Seal has marked the new index by mistake, so it does
+// not remove that index.
 func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) (name string, err error) {
 	first := x.shards[0]
 	for {

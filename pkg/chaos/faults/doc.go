@@ -1,10 +1,12 @@
 // Package faults executes the steps and random faults of a scenario on real processes. pkg/scenario has their
 // catalogue; stepFuncs and randomKinds map its entries to actions.
 //
-//	       Breaker                the fault phase; undoes everything; loses an OSD permanently
-//	stepper       striker         the scenario's steps │ its random faults
-//	injector      operator        faults of daemons, and which are active │ commands, and what to restore
-//	       Journal                the faults file, and the failures
+//	Breaker   runs the fault phase, undoes all faults, and can lose an OSD permanently
+//	stepper   executes the scenario's steps
+//	striker   injects the scenario's random faults
+//	injector  injects faults into daemons, and tracks which are active
+//	operator  sends operator commands, and tracks what must be restored
+//	Journal   records the faults in a file, and collects failures
 //
 // A failed step or fault does not stop the run, but is recorded in the journal and causes a failing verdict.
 //

@@ -176,8 +176,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		head, _ = hex.DecodeString(hash) // a malformed hash simply fails to match
 		return head, true
 	}
-	// Only release 0.2 omits the previous hash. If the next record includes it, someone may have removed it from this
-	// record.
+	// Only release 0.2 omits the previous hash. If the next record has that field, it may have been stripped from this
+	// record to hide tampering.
 	next := t.records[v.First+1]
 	if len(next) > 0 {
 		hash, _ = next[0].previous()

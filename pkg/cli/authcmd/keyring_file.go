@@ -38,8 +38,9 @@ func replacedContent(path string) ([]byte, error) {
 	return os.ReadFile(at)
 }
 
-// isExported reports whether a file is exactly what --out writes for one entity. Such a file is replaced, so that a
-// script that exports several keys through one file does not give each client the keys of the previous ones.
+// isExported reports whether a file is exactly what --out writes for one entity. Such a file is replaced rather than
+// merged. Otherwise, a script that reuses one file to export several keys would give each client the keys of all
+// earlier clients.
 func isExported(text []byte) bool {
 	ring, err := auth.ParseKeyring(text)
 	return err == nil && len(ring.Entries) == 1 && ring.Entries[0].Name != auth.MonName &&

@@ -20,7 +20,7 @@ import (
 // omitting those for which Zeph has no value.
 type cephAnswer struct {
 	json  func(context.Context, cephQuestion) (any, error)
-	plain func(answer any) string // Ceph's text output, for scripts that cannot parse Zeph's
+	plain func(answer any) string // Ceph's text output, for scripts that cannot parse Zeph's format
 }
 
 // cephQuestion is the input to a cephAnswer.

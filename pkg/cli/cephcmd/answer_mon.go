@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// quorumOf returns the ranks and names of the leader and the monitors that respond to it. A monitor's rank is its
-// position in the list.
+// quorumOf returns the ranks and names of the monitors in quorum: the leader and those that respond to it. A monitor's
+// rank is its position in the list.
 func quorumOf(l *status.MonList) (ranks []int, names []string) {
 	ranks, names = []int{}, []string{}
 	for rank, m := range l.Mons {

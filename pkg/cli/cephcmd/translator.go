@@ -147,7 +147,7 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 		// A command with its own --out flag writes the file itself, so its output is not replaced by a cephAnswer.
 		return tr.runTranslation(ctx, t, answerCommand(tr.app, c.answer, given, t))
 	}
-	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // a script would trust the unfiltered output
+	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // scripts would assume that it is filtered
 		err := fmt.Errorf("%s: the output cannot be limited to %s", strings.Join(l.words, " "), dropped)
 		return cmdline.WithAdvice(cmdline.Usage(err), "for the full output: zeph %s", quotedLine(t.args))
 	} else if dropped != "" {

@@ -172,7 +172,7 @@ const (
 	stopGrace   = 3 * time.Second // time for an OSD that has just been stopped to be marked down
 )
 
-// wait reports progress until the OSDs are safe to destroy. It outlasts a loss of quorum.
+// wait reports progress until the OSDs are safe to destroy. It keeps waiting if the monitors lose quorum.
 func (d *drain) wait(ctx context.Context) error {
 	shown, shownAt := "", time.Now()
 	for {
@@ -231,7 +231,8 @@ func (d *drain) refreshMap(ctx context.Context) error {
 	return err
 }
 
-// drainProgress describes what is left to do. While no data moves, it adds the health checks, which may say why.
+// drainProgress describes what is left to do. While no data moves, it adds the health checks, which may explain the
+// stall.
 func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	if r.Unknown != "" {
 		return r.Unknown
@@ -280,7 +281,7 @@ func (d *drain) remove(ctx context.Context) error {
 		}
 		args := idsArgument(d.osds).With("yes", "true")
 		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
-		if isUnknownCommand(err) { // older monitors cannot keep the stores from joining again
+		if isUnknownCommand(err) { // older monitors can only purge, which lets the stores rejoin
 			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
 		}
 		if err != nil {
@@ -300,7 +301,8 @@ func (d *drain) remove(ctx context.Context) error {
 	return nil
 }
 
-// appendBuckets appends the names of a bucket and of those below it, innermost first, unless names has them already.
+// appendBuckets appends the names of a bucket and of those below it, innermost first, skipping any that are already in
+// names.
 func appendBuckets(names []string, m *crush.Map, item crush.ItemID) []string {
 	b, ok := m.Bucket(item)
 	if !ok || slices.Contains(names, b.Name) {

@@ -86,7 +86,8 @@ func currentMonitors(ctx context.Context, a *app.App, file world.Cluster, seed w
 	}
 	defer c.Close()
 	list, err := app.Ask[status.MonList](ctx, app.ClusterConnection{Client: c}, "mon dump", nil)
-	// A key that may not list the monitors, such as client.bootstrap-osd, still gets the monmap along with the osdmap.
+	// An entity that is not allowed to list the monitors, such as client.bootstrap-osd, still receives the monmap along
+	// with the osdmap.
 	if sent := c.Cluster(); errors.Is(err, wire.NoAccess) && sent != &file && sent.Version >= file.Version {
 		return sent, nil
 	}
@@ -96,7 +97,8 @@ func currentMonitors(ctx context.Context, a *app.App, file world.Cluster, seed w
 	return moncache.ClusterOf(list)
 }
 
-// useDaemonKey selects the monitors' or the OSDs' keyring if the user has not chosen a key and has no other.
+// useDaemonKey selects the client.bootstrap-osd key, or else the monitors' keyring, if the user has not specified a key
+// and there is no client.admin key.
 func useDaemonKey(o *client.OpenOptions) {
 	keys := &o.Cluster.Keys
 	if _, err := keys.Find(auth.AdminName); err == nil || o.Name != "" || o.KeyFile != "" || keys.Path != "" {
@@ -133,8 +135,9 @@ const monFileHeader = "# Monitors of monmap version"
 // strandCheckTimeout limits the wait for the list of monitors, which is only needed for a warning.
 const strandCheckTimeout = 5 * time.Second
 
-// warnOfStranding prints a warning if a monitor is the last one left from a cluster file. It checks the file in use and
-// the outdated files that this user has used before, because other hosts probably have copies of them.
+// warnOfStranding prints a warning if a monitor that is being removed is the last remaining one that a cluster file
+// lists. It checks the file in use and the outdated files that this user has used before, because other hosts probably
+// have copies of them.
 func warnOfStranding(ctx context.Context, a *app.App, name string) {
 	file, _, err := a.ReadCluster()
 	if err != nil {

@@ -35,7 +35,8 @@ func ReplaceOSDs(a *app.App, cmd *cobra.Command, ids []string, force bool) error
 	args := app.Arguments{"ids": strings.Join(ids, ","), "yes": "true", "force": app.BoolArg(force)}
 	err := a.RunChange(cmd, "osd replace", args)
 	if isUnknownCommand(err) {
-		// Older monitors do the same on "osd destroy", but only after all replicas have been rebuilt elsewhere.
+		// Older monitors offer only "osd destroy", which has the same effect but is allowed only after all replicas
+		// have been rebuilt elsewhere.
 		return a.RunChange(cmd, "osd destroy", args)
 	}
 	return err

@@ -130,7 +130,8 @@ func monsText(m *status.Mons) string {
 	return text
 }
 
-// osdsCount summarizes the OSDs. It names each limit that keeps OSDs in once, unless the text in said already has.
+// osdsCount summarizes the OSDs. If a limit prevents down OSDs from being marked out, it names that limit once, or not
+// at all if said (the output so far) already mentions it.
 func osdsCount(o *status.OSDCounts, said string) string {
 	text := fmt.Sprintf("%d up, %d in", o.Up, o.In)
 	if o.Total != o.Up {

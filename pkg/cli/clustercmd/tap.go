@@ -133,7 +133,7 @@ type tap struct {
 	inBucket bool // the command line names a bucket, so each message is labeled with its OSD
 }
 
-// perOSD turns the tap of a bucket into one for each of its OSDs that is up.
+// perOSD expands a tap on a CRUSH bucket into one tap for each OSD in that bucket that is up.
 func (t *tap) perOSD(cmd *cobra.Command) ([]*tap, error) {
 	m, err := t.cluster.Map(cmd.Context(), client.MapOptions{})
 	if err != nil {

@@ -32,8 +32,8 @@ func selectDaemons(cmd *cobra.Command, l *lab.Lab, namesOf daemonNames, words []
 	return all, nil
 }
 
-// osdNames returns the OSD that word names, or the lab's OSDs in a bucket. Of a bucket, it omits the OSDs that the
-// command has nothing to do for, so that "start h1" works while some OSDs of h1 are running.
+// osdNames returns the OSD that word names, or the lab's OSDs in a bucket. For a bucket, it omits the OSDs to which the
+// command does not apply, so that "start h1" works while some OSDs of h1 are running.
 func (f *labFlags) osdNames(cmd *cobra.Command, l *lab.Lab, word string) ([]string, error) {
 	if id, err := cmdline.OSDNumber(word); err == nil {
 		return []string{"osd." + id}, nil
@@ -132,7 +132,7 @@ func (f *labFlags) crushMap(ctx context.Context, l *lab.Lab, daemons []lab.Daemo
 	return m.Crush()
 }
 
-// appOf makes the invocation connect to the lab's cluster, and returns it.
+// appOf points the App at the lab's cluster file and returns the App.
 func (f *labFlags) appOf(l *lab.Lab) *app.App {
 	f.app.Cluster = l.ClusterFile()
 	return f.app

@@ -54,7 +54,7 @@ func (l courseList) WriteText(w *bufio.Writer) {
 // gradeResult is a grade. Its JSON form is a list with one object per claim.
 type gradeResult struct {
 	*learn.Grade
-	saved bool // whether the result and the story were saved in the answer's directory
+	saved bool // whether the result and the run's narrative were saved in the answer's directory
 }
 
 func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claims) }

@@ -100,7 +100,7 @@ func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.A
 }
 
 // untilLabEnds returns a context that is canceled once this process no longer serves the web UI of the lab in dir,
-// because another process removed the lab or stopped it without stopping the web UI.
+// which happens if another process removes or stops the lab but leaves this process running.
 func untilLabEnds(ctx context.Context, dir string) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {

@@ -40,8 +40,8 @@ func Cause(err error) error {
 	return err
 }
 
-// Unwritable returns the error for a file that cannot be replaced. The file itself may still be writable, for example
-// if it is a mount point or in another user's directory.
+// Unwritable returns the error for a file that cannot be replaced. This can happen even if the file itself is writable,
+// for example if it is a mount point or is in another user's directory.
 func Unwritable(to string, err error) error {
 	err = Error(client.QuoteName(to), Cause(err))
 	if info, e := os.Stat(to); e == nil && info.Mode().IsRegular() {

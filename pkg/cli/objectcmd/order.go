@@ -16,8 +16,9 @@ import (
 	"zeph/pkg/client"
 )
 
-// hintAtOrder makes a command that takes POOL/NAME and then FILE suggest that order if it fails because the two seem to
-// be swapped. It never swaps them itself, because some pairs of arguments are valid either way.
+// hintAtOrder wraps a command whose arguments are POOL/NAME and FILE. If the command fails and the arguments appear to
+// be swapped, the error suggests the correct order. It never swaps them itself, because some pairs of arguments are
+// valid either way.
 func hintAtOrder(a *app.App, cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -198,7 +198,7 @@ type simResult struct {
 	Source    string   `json:"source"`
 	Replay    string   `json:"replay"`
 	Last      []string `json:"last_events,omitempty"`
-	withStory bool     // whether to print the story as well
+	withStory bool     // whether to print a chronological account of the run as well
 }
 
 // simulate runs a simulation and captures any panic in the result. If record is not nil, it receives frames for the web

@@ -36,8 +36,9 @@ func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []o
 		}
 		short, least := 0, int(pool.Size)
 		for _, at := range after.Pool(pool.ID) {
-			// Raw includes OSDs that are down, which only delay the drain. CRUSH still picks from a bucket in which
-			// every item has weight 0, so the drained OSDs must be excluded here.
+			// Use the raw mapping, which includes OSDs that are down, because they delay the drain but do not prevent
+			// it. CRUSH still picks from a bucket in which every item has weight 0, so the drained OSDs must be
+			// excluded here.
 			n := len(slices.DeleteFunc(slices.Clone(at.Raw), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD || slices.Contains(osds, id) }))
 			if n < int(pool.Size) {
 				short, least = short+1, min(least, n)

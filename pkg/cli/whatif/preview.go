@@ -37,8 +37,8 @@ func PlanEdit(plan string) Edit {
 	return Edit{Text: plan, Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.Imagine(m, plan) }}
 }
 
-// WordsEdit returns the edit for a single plan-language change that is already split into words. The words may
-// therefore contain names that a plan cannot express.
+// WordsEdit returns the edit for a single change, such as "osd out 3", that is already split into words. Because the
+// words are not parsed again, they may contain names that the plan syntax cannot express.
 func WordsEdit(words ...string) Edit {
 	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.ImagineEdit(m, words) }}
 }

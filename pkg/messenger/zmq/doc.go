@@ -31,9 +31,9 @@
 //
 //	transport.go, settings.go, endpoint.go   the Transport, its settings, and endpoint syntax
 //	listener.go, conn.go                     accepting, and one connection
-//	guard.go, greeting.go, ready.go,         the handshake
-//	property.go
+//	guard.go, greeting.go, ready.go          the handshake
+//	property.go                              metadata properties in the handshake
 //	ipc*.go, fd_*.go                         socket files, and inherited sockets
-//	writev_*.go, peek_*.go, sockopt*.go,     system calls
-//	gauge_linux.go, arrival_linux.go
+//	writev_*.go, peek_*.go, sockopt*.go      system calls
+//	gauge_linux.go, arrival_linux.go         Linux-only system calls
 package zmq
