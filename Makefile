@@ -94,9 +94,12 @@ sim: ## simulate clusters under faults in virtual time (SEEDS=1-1000)
 chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run every scenario on real processes, seed after seed (HOURS=1, TARGET=lab, ARGS=directory)
 	@PATH="$(CURDIR)/bin:$$PATH" sh scripts/chaos/hours.sh "$(or $(HOURS),1)" "$(or $(TARGET),lab)" $(ARGS)
 
+# Inlining our own code would make the WebAssembly download a tenth larger, and no faster.
+WASM = -gcflags=zeph/...=-l
+
 page: ## write the simulator with its web UI to dist/page/, for any web server
 	@rm -rf dist/page && mkdir -p dist/page
-	@GOOS=js GOARCH=wasm go build -trimpath -buildvcs=false -ldflags='-s -w' -o dist/page/play.wasm ./cmd/play
+	@GOOS=js GOARCH=wasm go build -trimpath -buildvcs=false $(WASM) -ldflags='-s -w' -o dist/page/play.wasm ./cmd/play
 	@cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" pkg/page/static/* dist/page/
 	@go run ./cmd/play > dist/page/about.json
 	@echo "dist/page is ready; to look at it: python3 -m http.server -d dist/page"
