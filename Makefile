@@ -127,7 +127,7 @@ image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without 
 	@go run ./scripts/image-tar -version "$$(git describe --tags --always --dirty 2>/dev/null || echo unknown)" \
 		-revision "$$(git rev-parse HEAD 2>/dev/null || echo unknown)"
 
-wheel: ## build the Python package into dist/, with the version of git's tag
+wheel: ## build the Python package into dist/, with the version of git's tag if there is one
 	@rm -rf dist/python && mkdir -p dist && cp -r python dist/python && cp LICENSE dist/python
 	@version=$$(git describe --tags --exact-match 2>/dev/null) && echo "__version__ = \"$${version#v}\"" >dist/python/zeph/_version.py; \
 	cd dist/python && $(PYTHON) -W ignore -c "import setuptools.build_meta as b; print('dist/' + b.build_wheel('..'))" | tail -1 && rm -r ../python
@@ -205,8 +205,11 @@ race: ## test the main module with the race detector, using cached results
 s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway, using cached results
 	@go test -C gateway/s3 ./...
 
+PYTHON_MODULES  = zmq,cryptography,yaml,cbor2,xxhash
+PYTHON_PACKAGES = python3-zmq python3-cryptography python3-yaml python3-cbor2 python3-xxhash
+
 python-test: ## test the Python package; in CI no test may be skipped
-	@$(call NEEDS,zmq,python3-zmq python3-cryptography) cd python && out=$$($(PYTHON) -m unittest discover -s tests 2>&1) || { echo "$$out"; exit 1; }; \
+	@$(call NEEDS,$(PYTHON_MODULES),$(PYTHON_PACKAGES)) cd python && out=$$($(PYTHON) -m unittest discover -s tests 2>&1) || { echo "$$out"; exit 1; }; \
 		case "$$CI:$$out" in ?*:*skipped=*) echo "$$out"; exit 1;; esac
 
 page-test: page-vet ## test the web UI in Chromium, and keep screenshots in dist/pictures

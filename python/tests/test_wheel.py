@@ -8,21 +8,35 @@ import tempfile
 import unittest
 import zipfile
 
+import zeph
+
 SOURCE = pathlib.Path(__file__).parents[1]
 
 
+def build(directory: str) -> pathlib.Path:
+    """Builds the wheel in a directory, and returns its path."""
+    try:
+        import setuptools  # noqa: F401
+        import wheel  # noqa: F401
+    except ImportError as error:
+        raise unittest.SkipTest(f"{error}: apt-get install python3-setuptools python3-wheel")
+    copy = shutil.copytree(SOURCE, os.path.join(directory, "python"), ignore=shutil.ignore_patterns(".*", "tests"))
+    program = "import setuptools.build_meta as b; b.build_wheel('..')"
+    subprocess.run([sys.executable, "-c", program], cwd=copy, check=True, capture_output=True, timeout=60)
+    [file] = pathlib.Path(directory).glob("zeph-*-py3-none-any.whl")
+    return file
+
+
 class Wheel(unittest.TestCase):
+    def test_missing_dependencies_are_named(self) -> None:
+        program = "import sys; sys.modules.update(cbor2=None, xxhash=None); import zeph"
+        done = subprocess.run([sys.executable, "-c", program], cwd=SOURCE, check=False, capture_output=True, text=True, timeout=60)
+        self.assertIn("(pip install cbor2 xxhash, or apt-get install python3-cbor2 python3-xxhash)", done.stderr)
+
     def test_build_and_import(self) -> None:
-        try:
-            import setuptools  # noqa: F401
-            import wheel  # noqa: F401
-        except ImportError as error:
-            self.skipTest(f"{error}: apt-get install python3-setuptools python3-wheel")
         with tempfile.TemporaryDirectory() as folder:
-            copy = shutil.copytree(SOURCE, os.path.join(folder, "python"), ignore=shutil.ignore_patterns(".*", "tests"))
-            build = "import setuptools.build_meta as b; b.build_wheel('..')"
-            subprocess.run([sys.executable, "-c", build], cwd=copy, check=True, capture_output=True, timeout=60)
-            [file] = pathlib.Path(folder).glob("zeph-*-py3-none-any.whl")
+            file = build(folder)
+            self.assertEqual(f"zeph-{zeph.__version__}-py3-none-any.whl", file.name)
             names = set(zipfile.ZipFile(file).namelist())
             sources = {str(path.relative_to(SOURCE)) for path in (SOURCE / "zeph").rglob("*") if path.suffix in (".py", ".typed")}
             self.assertEqual(sources, {name for name in names if name.startswith("zeph/")})

@@ -2,7 +2,7 @@
 import unittest
 
 from zeph._placement import object_hash, pg_of
-from zeph._wire import HEADER, Header, Malformed, Type, dumps, loads, parse
+from zeph._wire import HEADER, Flag, Header, Malformed, Type, dumps, loads, parse
 
 HELLO = """5a455048 01 00 0100 35000000 00 03 0000 00000000000000000000000000000000 0100000000000000 0100000000000000 00a8da769b010000
     efcdab8967452301 636c69656e742e61646d696e0000000000000000000000000000000000000000 00000000 35000000 0000000000000000
@@ -31,8 +31,16 @@ class TestWire(unittest.TestCase):
             self.assertEqual(loads(bytes.fromhex(encoded)), value)
         self.assertIsNone(loads(b"\xf6"))
         for wrong in ("", "0000", "18", "5f4101ff", "a201000100", "a1", "62c328", "9b7fffffffffffffff", "81" * 9 + "00",
-                      "fb0000000000000000", "a1a000"):
+                      "fb0000000000000000", "a1a000", "a20100180100", "a20100f500", "c24101", "d823612a", "d81c81d81d00", "f7", "ff", "1c",
+                      "5b7fffffffffffffff", "7affffffff", "baffffffff", "9affffffff00", "81" * 100_000, "63eda080", "8219"):
             self.assertRaises(Malformed, loads, bytes.fromhex(wrong))
+        self.assertEqual({1: 5, 2: None}, loads(memoryview(bytes.fromhex("a202f618011805"))))   # not the shortest form
+
+    def test_only_what_daemons_accept_is_encoded(self) -> None:
+        self.assertEqual("a40103171bffffffffffffffff18180319010000",
+                         dumps({256: 0, 24: Flag.REPLY | Flag.FAILED, 23: (1 << 64) - 1, 1: Type.PING}).hex())
+        for wrong in (1 << 64, 1.5, {1}, "\ud800"):
+            self.assertRaises(ValueError, dumps, {1: wrong})
 
     def test_placement_groups(self) -> None:
         for namespace, name, hashed, of_32, of_100 in (

@@ -9,6 +9,7 @@
 
 zeph.errors describes the errors. zeph.rados mirrors Ceph's rados module, for programs that were written for it.
 """
+from zeph import _dependencies  # noqa: F401 (first, so that it can explain a failing import)
 from zeph._version import __version__
 from zeph._wire import Version
 from zeph._write import Write

@@ -6,8 +6,10 @@ from collections import deque
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import BinaryIO, Callable, Iterator, TypeVar
 
+from xxhash import xxh64
+
 from zeph import _steps as steps
-from zeph._checksum import checksum, xxh64
+from zeph._checksum import checksum
 from zeph._connection import Step
 from zeph._put import PARALLEL
 from zeph._record import PIECE, SUM, Manifest, Record, Records, piece_name

@@ -9,8 +9,10 @@ from datetime import datetime, timezone
 from itertools import chain, islice
 from typing import BinaryIO, Iterator, Union, cast
 
+from xxhash import xxh64
+
 from zeph import _steps as steps
-from zeph._checksum import checksum, xxh64
+from zeph._checksum import checksum
 from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict

@@ -10,6 +10,8 @@ import enum
 import struct
 from typing import Any, NamedTuple, Union
 
+import cbor2
+
 Bytes = Union[bytes, bytearray, memoryview]
 Body = dict[int, Any]
 
@@ -19,6 +21,9 @@ KINDS = {"mon": 1, "osd": 2, "client": 3}             # by the part of an entity
 TAG = 16                                              # bytes that encryption adds to a body, and to bulk
 LONGEST_NAME = 32                                     # longest entity name, in bytes
 LONGEST_FRAME = (16 << 20) + (64 << 10)               # on the data class, in bytes
+
+_DEEPEST = 8                                          # levels of nesting in a body
+_BYTES, _TEXT, _ARRAY, _MAP, _SIMPLE = 2, 3, 4, 5, 7  # CBOR's major types; 0 and 1 are integers
 
 
 class Mode(enum.IntEnum):
@@ -122,27 +127,9 @@ def parse(frame: Bytes) -> Header:
 
 def dumps(value: Any) -> bytes:
     """Returns the deterministic CBOR of an int, bool, bytes, str, list or dict of these."""
-    if isinstance(value, bool):
-        return b"\xf5" if value else b"\xf4"
-    if isinstance(value, int):
-        return _head(0, value) if value >= 0 else _head(1, -1 - value)
-    if isinstance(value, (bytes, bytearray, memoryview)):
-        return _head(2, len(value)) + bytes(value)
-    if isinstance(value, str):
-        text = value.encode()
-        return _head(3, len(text)) + text
-    if isinstance(value, (list, tuple)):
-        return _head(4, len(value)) + b"".join(map(dumps, value))
-    pairs = sorted((dumps(k), dumps(v)) for k, v in value.items())
-    return _head(5, len(pairs)) + b"".join(k + v for k, v in pairs)
-
-
-def _head(major: int, n: int) -> bytes:
-    """Returns the head of an item: its major type and a number, in as few bytes as possible."""
-    if n < 24:
-        return bytes((major << 5 | n,))
-    size = 0 if n < 1 << 8 else 1 if n < 1 << 16 else 2 if n < 1 << 32 else 3
-    return bytes((major << 5 | 24 + size,)) + n.to_bytes(1 << size, "big")
+    encoded: bytes = cbor2.dumps(value, canonical=True)
+    _check(encoded)     # cbor2 also encodes floats and integers over 64 bits, which daemons reject
+    return encoded
 
 
 def body_of(data: Bytes) -> Body:
@@ -156,45 +143,51 @@ def body_of(data: Bytes) -> Body:
 def loads(data: Bytes) -> Any:
     """Decodes data, which must contain exactly one value."""
     data = bytes(data)
+    _check(data)
+    return cbor2.loads(data)
+
+
+def _check(data: bytes) -> None:
+    """Raises Malformed unless data is one item in the subset of CBOR that messages use.
+
+    cbor2 cannot be restricted to that subset. It would accept duplicate keys and trailing bytes, evaluate tags such as
+    regular expressions, and in old versions allocate whatever length the input claims.
+    """
     try:
-        value, end = _item(data, 0, 8)
-    except (IndexError, UnicodeDecodeError, TypeError) as e:
+        end = _skip(data, 0, _DEEPEST)[1]
+    except IndexError:
+        raise Malformed("CBOR is incomplete") from None
+    except UnicodeDecodeError as e:
         raise Malformed(f"CBOR: {e}") from e
     if end != len(data):
-        raise Malformed(f"{len(data) - end} bytes after the CBOR")
-    return value
+        raise Malformed("CBOR is incomplete" if end > len(data) else f"{len(data) - end} bytes after the CBOR")
 
 
-def _item(data: bytes, at: int, depth: int) -> tuple[Any, int]:
-    """Returns the item at an offset, and the offset after it. depth is the number of levels that may follow."""
+def _skip(data: bytes, at: int, depth: int) -> tuple[int | None, int]:
+    """Checks the item at an offset, which may contain depth more levels.
+
+    Returns its value if it is an integer, and the offset after it, which is past the end if the item is truncated.
+    """
     major, n, at = data[at] >> 5, data[at] & 31, at + 1
-    if major == 7 and 20 <= n <= 22:
-        return (False, True, None)[n - 20], at
-    if depth < 0 or major > 5 or n > 27:
-        raise Malformed("CBOR is nested too deeply, or has a type that messages do not use")
+    if major == _SIMPLE and 20 <= n <= 22:  # false, true and null
+        return None, at
+    if depth < 0 or major > _MAP or n > 27:
+        raise Malformed("CBOR is nested too deeply, or has a type that messages do not use, such as a float or an integer over 64 bits")
     if n > 23:
         size = 1 << n - 24
-        n, at = int.from_bytes(_slice(data, at, size), "big"), at + size
-    if major < 2:
+        n, at = int.from_bytes(data[at:at + size], "big"), at + size
+    if major < _BYTES:
         return (-1 - n if major else n), at
-    if major < 4:
-        chunk = _slice(data, at, n)
-        return (chunk.decode() if major == 3 else chunk), at + n
-    if n > len(data):
-        raise Malformed("CBOR is incomplete")
-    items = []
-    for _ in range(n if major == 4 else 2 * n):
-        item, at = _item(data, at, depth - 1)
-        items.append(item)
-    if major == 4:
-        return items, at
-    pairs = dict(zip(items[::2], items[1::2]))
-    if len(pairs) != n:
-        raise Malformed("a CBOR map has a duplicate key")
-    return pairs, at
-
-
-def _slice(data: bytes, at: int, n: int) -> bytes:
-    if at + n > len(data):
-        raise Malformed("CBOR is incomplete")
-    return data[at:at + n]
+    if major == _TEXT:
+        data[at:at + n].decode()
+    if major < _ARRAY:
+        return None, at + n
+    keys = set()
+    for _ in range(n):
+        if major == _MAP:
+            key, at = _skip(data, at, depth - 1)
+            if key is None or key in keys:
+                raise Malformed("a CBOR map has a duplicate key, or one that is not an integer")
+            keys.add(key)
+        at = _skip(data, at, depth - 1)[1]
+    return None, at

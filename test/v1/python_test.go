@@ -31,7 +31,7 @@ func pythonChanges(t *testing.T, old, now string) string {
 // TestPythonAPI compares the public names and signatures of the Python package with 0.2.
 func TestPythonAPI(t *testing.T) {
 	begin(t)
-	needPython(t, "zmq, cryptography, yaml")
+	needPython(t, "zmq, cryptography, yaml, cbor2, xxhash")
 	if changes := pythonChanges(t, filepath.Join(v02.source(t), "python"), filepath.Join(root, "python")); changes != "" {
 		t.Errorf("incompatible with 0.2:\n%s", changes)
 	}
