@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"zeph/internal/cutgate"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/backend"
 	"zeph/pkg/messenger/zmq"
@@ -185,9 +186,13 @@ func (c *Common) ReadCluster() (*world.Cluster, error) {
 	return f, nil
 }
 
-// Transport returns the configured transport.
+// Transport returns the configured transport. In a lab, the transport also enforces the lab's partitions.
 func (c *Common) Transport() (messenger.Transport, error) {
-	return backend.Named(c.Messenger, zmq.Settings{})
+	t, err := backend.Named(c.Messenger, zmq.Settings{})
+	if file := os.Getenv(cutgate.Env); err == nil && file != "" {
+		t = cutgate.Wrap(t, file)
+	}
+	return t, err
 }
 
 // Logger returns a logger that writes to w at the configured level and in the configured format.

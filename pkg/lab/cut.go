@@ -59,13 +59,15 @@ func (c Cut) String() string {
 	return text
 }
 
-// Cut creates a partition, which lasts until Heal or Rejoin, even across restarts of the daemon. The lab must support
-// partitions (Options.Cuts or Options.Netns).
+// Cut creates a partition, which lasts until Heal or Rejoin, even across restarts of the daemon. Without Options.Cuts
+// or Options.Netns, the cut must not set Refuse, Large, Port or Queue, or list Clients in From.
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
 	c = c.upgraded()
 	return l.update(ctx, func(s *state) error {
 		if !s.supportsCuts() {
-			return fmt.Errorf("%s: %w", l.dir, ErrNoCuts)
+			if err := l.checkGates(s, c); err != nil {
+				return err
+			}
 		}
 		if err := s.checkCut(c); err != nil {
 			return err
@@ -87,9 +89,10 @@ func (l *Lab) Cut(ctx context.Context, c Cut) error {
 	})
 }
 
+// supportsCuts reports whether the lab has a packet filter.
 func (s *state) supportsCuts() bool { return s.Groups != 0 || s.Netns }
 
-// CanCut returns nil if this lab's daemons can be partitioned, and otherwise an error that explains why not.
+// CanCut returns nil if this lab supports every kind of Cut, and otherwise an error that explains why not.
 func (l *Lab) CanCut() error {
 	s, err := l.load()
 	switch {
@@ -163,8 +166,11 @@ func (s *state) checkCut(c Cut) error {
 	return nil
 }
 
-// applyCuts replaces the packet filter rules with the rules for the lab's current cuts.
+// applyCuts enforces the lab's current cuts, and no others.
 func (l *Lab) applyCuts(s *state) error {
+	if !s.supportsCuts() {
+		return l.writeGates(s)
+	}
 	if !s.Netns {
 		return l.filter().Set(s.filterRules())
 	}
@@ -185,7 +191,7 @@ func (l *Lab) setUpNetwork(s *state) error {
 		return l.applyCuts(s)
 	}
 	if s.Groups == 0 {
-		return nil
+		return l.writeGates(s)
 	}
 	if err := CanCut(s.Host); err != nil {
 		return err
@@ -203,7 +209,7 @@ func (l *Lab) removeNetworkFaults(s *state) error {
 		return l.setRouterRules(nil)
 	}
 	if s.Groups == 0 {
-		return nil
+		return l.writeGates(s)
 	}
 	return errors.Join(l.filter().Remove(), l.applyDetours(s))
 }

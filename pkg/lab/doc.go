@@ -2,6 +2,7 @@
 //
 //	DIR/zeph.yaml   the cluster file: the fsid and the monitors' addresses
 //	DIR/lab.json    the lab's state: names, pids, addresses, directories (see Daemon)
+//	DIR/cuts/       the peers that each daemon is partitioned from, unless the lab has a packet filter
 //	DIR/lab.lock    held while a process changes any of the above
 //	DIR/mon.a/      a monitor's data, stderr (log) and stdout
 //	DIR/osd.0/      the same for an OSD
@@ -40,6 +41,7 @@
 //
 //	control.go, restart.go  killing, stopping, pausing and restarting daemons; adding OSDs
 //	cut.go, filter.go       partitions (cuts) and their packet filter rules
+//	gates.go                partitions without a packet filter
 //	group_ids.go            how the packet filter identifies daemons that share an address
 //	network.go              one network namespace per daemon, with a router between them
 //	delay.go, queue_*.go    delayed and throttled packets

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// ErrNoCuts means that the lab was created without support for partitions.
-var ErrNoCuts = errors.New("this lab does not support partitions: create one with zeph lab up --cuts")
+// ErrNoCuts means that the lab was created without the packet filter that a network fault needs.
+var ErrNoCuts = errors.New("this network fault needs a lab with a packet filter: create one with zeph lab up --cuts")
 
 // CanCut returns nil if this machine can partition daemons that listen on host, and otherwise an error that explains
 // why not.

@@ -24,7 +24,7 @@ type Options struct {
 	Capacity uint64 // bytes per OSD; default: a share of the free space in Dir
 
 	Auth bool // require authentication from clients and daemons
-	Cuts bool // allow partitions; requires root and iptables (see CanCut)
+	Cuts bool // enforce partitions with a packet filter; requires root and iptables (see CanCut)
 	// Netns allows partitions and gives each daemon its own network namespace and address. It also requires the ip
 	// command (see CanNetns).
 	Netns bool

@@ -201,7 +201,7 @@ otherwise ~/.local/state/zeph/lab.`
 	f.IntVar(&opts.Pool.PGs, "pg-num", 32, "`number` of placement groups in the first pool")
 	f.BoolVar(&opts.NoPool, "no-pool", false, "do not create a pool")
 	f.StringVar(&auth, "auth", "none", "authentication `MODE`: cephx requires keys from clients and daemons; none does not")
-	f.BoolVar(&opts.Cuts, "cuts", false, "allow network partitions (zeph lab osd cut); requires root and iptables")
+	f.BoolVar(&opts.Cuts, "cuts", false, "enforce partitions with a packet filter, which allows all flags of zeph lab osd cut; requires root and iptables")
 	f.BoolVar(&noPage, flagNoPage, false, "do not start the web UI (zeph serve)")
 	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` of the web UI, such as 0.0.0.0:9283; it is read-only if other machines can reach it (default a port on 127.0.0.1)")
 	f.BoolVar(&opts.S3, flagS3, false, "also start the S3 gateway (zeph-s3) and print its address and keys")

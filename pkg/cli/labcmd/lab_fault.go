@@ -45,7 +45,7 @@ func labSlow(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Comm
 func labCut(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Command {
 	var cut lab.Cut
 	var way string
-	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network; requires a lab started with --cuts", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
+	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
 		c := cut
 		c.Daemon = daemon
 		err := l.Cut(ctx, c)
@@ -75,8 +75,8 @@ func labCut(a *app.App, f *labFlags, what string, name daemonNames) *cobra.Comma
 	}
 	cmd.Flags().StringSliceVar(&cut.From, "from", nil, "partition it only from these `DAEMONS`, such as osd.1,mon.a,h2 (default all daemons and clients)")
 	cmd.Flags().StringVar(&way, "way", "", "`DIRECTION` to block: out for what it sends, in for what it receives (default both)")
-	cmd.Flags().BoolVar(&cut.Large, "large", false, "drop only packets over 1,000 bytes, like an MTU mismatch")
-	cmd.Flags().StringVar(&cut.Port, "port", "", "drop only packets to its port `NAME`, such as cluster.data")
-	cmd.Flags().BoolVar(&cut.Refuse, "refuse", false, "reset and refuse connections instead of dropping packets")
+	cmd.Flags().BoolVar(&cut.Large, "large", false, "drop only packets over 1,000 bytes, like an MTU mismatch; requires lab up --cuts")
+	cmd.Flags().StringVar(&cut.Port, "port", "", "drop only packets to its port `NAME`, such as cluster.data; requires lab up --cuts")
+	cmd.Flags().BoolVar(&cut.Refuse, "refuse", false, "reset and refuse connections instead of dropping packets; requires lab up --cuts")
 	return cmd
 }

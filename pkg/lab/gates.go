@@ -1,0 +1,76 @@
+package lab
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"zeph/internal/cutgate"
+)
+
+// In a lab without a packet filter, the daemons enforce partitions themselves; see package cutgate.
+
+// gateFile returns the path of a daemon's rules.
+func (l *Lab) gateFile(d *Daemon) string { return filepath.Join(l.dir, "cuts", d.Name) }
+
+// gateEnv returns the environment that makes a daemon follow its rules.
+func (l *Lab) gateEnv(s *state, d *Daemon) []string {
+	if s.supportsCuts() {
+		return nil
+	}
+	return []string{cutgate.Env + "=" + l.gateFile(d)}
+}
+
+// checkGates returns an error unless the daemons can enforce a cut themselves.
+func (l *Lab) checkGates(s *state, c Cut) error {
+	if c.Refuse || c.Large || c.Port != "" || c.Queue > 0 || slices.Contains(c.From, Clients) {
+		return fmt.Errorf("%s: %w", l.dir, ErrNoCuts)
+	}
+	for _, d := range s.running() {
+		if !cutgate.IsObeyed(l.gateFile(d), d.Pid) {
+			return fmt.Errorf("%s is still starting, or must be restarted with this release; until then, %w", d.Name, ErrNoCuts)
+		}
+	}
+	return nil
+}
+
+// writeGates replaces each daemon's rules with the rules for the lab's current cuts.
+func (l *Lab) writeGates(s *state) error {
+	var err error
+	for _, d := range s.Daemons {
+		err = errors.Join(err, cutgate.Write(l.gateFile(d), s.gateRules(d)))
+	}
+	return err
+}
+
+// gateRules returns a daemon's rules.
+func (s *state) gateRules(d *Daemon) cutgate.Rules {
+	var r cutgate.Rules
+	block := func(port int, out, in bool) {
+		if out {
+			r.Out = append(r.Out, port)
+		}
+		if in {
+			r.In = append(r.In, port)
+		}
+	}
+	for _, c := range s.Cuts {
+		out, in := c.Direction != In, c.Direction != Out
+		if c.Daemon == d.Name && len(c.From) == 0 {
+			block(cutgate.Everyone, out, in)
+			continue
+		}
+		for _, peer := range s.Daemons {
+			for _, a := range peer.Addresses {
+				switch {
+				case c.Daemon == d.Name && slices.Contains(c.From, peer.Name):
+					block(cutgate.PortOf(a.Addr), out, in)
+				case c.Daemon == peer.Name && (len(c.From) == 0 || slices.Contains(c.From, d.Name)):
+					block(cutgate.PortOf(a.Addr), in, out)
+				}
+			}
+		}
+	}
+	return r
+}
