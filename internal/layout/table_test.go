@@ -41,7 +41,8 @@ pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat             -
 pkg/history          core  -                                                 porcupine
 pkg/scenario         core  status,units,internal/yamlfile                    yaml
-pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -
+internal/preview     core  scenario,view,internal/balance                    -
+pkg/sim              core  core,mon,osd,objecter,store/mem,history,internal/preview  -
 
 internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
@@ -58,6 +59,7 @@ pkg/messenger/messengertest/script io wire,internal/script                   -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script     -
 internal/diskspace   io    -                                                 -
 pkg/durable          io    -                                                 -
+internal/cutgate     io    messenger,durable                                 -
 pkg/blockio          io    internal/diskspace                                -
 pkg/blockio/powerloss io   blockio                                           -
 pkg/boltmeta         io    blockio                                           bbolt
@@ -69,20 +71,20 @@ pkg/lab/running      io    durable,internal/textfile                         -
 internal/moncache    io    world,status,lab/running                          -
 pkg/client           io    objecter,messenger/zmq,internal/moncache          xxhash
 pkg/trace            io    client,view                                       -
-pkg/daemon           io    client,messenger/backend,units,internal/diskspace  cobra,pflag,yaml
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
-pkg/lab              io    client,internal/diskspace                         -
+pkg/lab              io    client,internal/diskspace,internal/cutgate        -
 pkg/chaos/targets    io    lab,scenario                                      yaml
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
 pkg/chaos/watch      io    chaos/workload                                    -
-pkg/chaos/faults     io    chaos/watch                                       -
+pkg/chaos/faults     io    chaos/watch,internal/preview                      -
 pkg/chaos/verdict    io    chaos/workload                                    -
 pkg/chaos            io    chaos/faults,chaos/verdict                        -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim                                          -
 pkg/metrics          io    status                                            prometheus
-pkg/serve            io    page,metrics,chaos,trace                          -
+pkg/serve            io    page,metrics,chaos,trace,internal/loadgen         -
 pkg/learn            io    page,sim,lab                                      yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage              cobra,pflag

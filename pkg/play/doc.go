@@ -7,7 +7,9 @@
 //	start(seed, yaml)       starts a cluster for a scenario, replacing the previous one: {ok}
 //	advance(us, budget_ms)  advances virtual time to us microseconds after the clients started, stopping early after
 //	                        budget_ms of real time. Returns the time reached.
-//	do(step)                takes a step, such as {"do": "kill", "osd": ["3"]}; durations are in nanoseconds: {ok}
+//	do(step)                takes a step, such as {"do": "kill", "osd": ["3"]}; durations are in nanoseconds: {ok}.
+//	                        If the step was taken but had no effect, the key setback says why.
+//	preview(step)           a view.Preview of the data that a step would move
 //	frame(from, pg)         a view.Frame with the log lines from seq from on, and pg's latest messages if pg is set
 //	done()                  the run so far as a scenario file: {yaml}
 //	finish()                heals the faults and checks the run: a sim.Report, such as {ok, violations, trace_hash, …}

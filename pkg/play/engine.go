@@ -32,6 +32,7 @@ var calls = map[string]call{
 	"start":   {2, (*Engine).start, true},
 	"advance": {2, (*Engine).advance, false},
 	"do":      {1, (*Engine).step, false},
+	"preview": {1, (*Engine).preview, false},
 	"frame":   {2, (*Engine).frame, false},
 	"done":    {0, (*Engine).done, false},
 	"finish":  {0, func(e *Engine, _ arguments) (any, error) { return e.live.Finish(), nil }, false},
@@ -146,7 +147,19 @@ func (e *Engine) step(a arguments) (any, error) {
 	if err := a.get(0, &s); err != nil {
 		return nil, err
 	}
-	return ok, e.live.Do(s)
+	setback, err := e.live.Try(s)
+	if setback != "" {
+		return map[string]any{"ok": true, "setback": setback}, err
+	}
+	return ok, err
+}
+
+func (e *Engine) preview(a arguments) (any, error) {
+	var s scenario.Step
+	if err := a.get(0, &s); err != nil {
+		return nil, err
+	}
+	return e.live.Preview(s)
 }
 
 func (e *Engine) frame(a arguments) (any, error) {

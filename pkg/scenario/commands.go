@@ -39,6 +39,16 @@ func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 		return toOSDs("osd down"), nil
 	case "reweight":
 		return toOSDs("osd reweight", "weight", s.To), toOSDs("osd reweight", "weight", "1")
+	case "drain":
+		return toOSDs("osd drain", "yes", "true"), nil
+	case "weight":
+		for _, osd := range osds {
+			do = append(do, Command{Name: "crush weight", Args: []string{"name", osd, "weight", s.To}})
+		}
+		return do, nil
+	case "create":
+		args := []string{"name", s.Pool, "pg_num", strconv.Itoa(s.PGs), "size", strconv.Itoa(s.Size), "yes", "true"}
+		return []Command{{Name: "pool create", Args: args}}, nil
 	case "flag":
 		flag := []string{"flag", s.Flag}
 		return []Command{{Name: "flag set", Args: flag}}, []Command{{Name: "flag unset", Args: flag}}

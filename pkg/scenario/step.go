@@ -43,20 +43,21 @@ type Step struct {
 
 	// For slow: latency added to each commit. For delay: latency added to each message.
 	By time.Duration `json:"by,omitempty" yaml:"by"`
-	// For fill: how full the disk becomes, such as 97 %. For reweight: a weight, such as 0.5. For balancer: on or
-	// off.
+	// For fill: how full the disk becomes, such as 97 %. For reweight and weight: a weight, such as 0.5. For
+	// balancer and load: on or off.
 	To string `json:"to,omitempty" yaml:"to"`
 	// For add: the number of OSDs.
 	Count int `json:"count,omitempty" yaml:"count"`
 	// For kill: also cut the machine's power, so that connections time out instead of being refused.
 	Power bool `json:"power,omitempty" yaml:"power"`
-	// For pool: the name of the pool. Default: the first pool.
+	// For pool: the name of the pool. Default: the first pool. For create: the name of the new pool.
 	Pool string `json:"pool,omitempty" yaml:"pool"`
-	// For pool: the number of replicas of each object.
+	// For pool and create: the number of replicas of each object.
 	Size int `json:"size,omitempty" yaml:"size"`
 	// For pool: the number of replicas that must be available to serve clients.
 	Min int `json:"min_size,omitempty" yaml:"min_size"`
 	// For pool: the new, higher number of PGs. The PGs split in steps, and pgp_num is then raised to match.
+	// For create: the initial number.
 	PGs int `json:"pg_num,omitempty" yaml:"pg_num"`
 	// For pool: the lease duration.
 	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`
@@ -125,6 +126,14 @@ func (s *Step) Share() Percent {
 	return p
 }
 
+// HostOf returns the number of the host on which an `add` step puts the OSD with the given id.
+func (s *Step) HostOf(id int) int {
+	if hosts := s.Selectors(); len(hosts) > 0 {
+		return hosts[0].N
+	}
+	return id
+}
+
 // IsFromOthers reports whether the other side of a network step includes `others`, which is the default.
 func (s *Step) IsFromOthers() bool { return s.From == nil || s.From.Has(Others) }
 
@@ -139,7 +148,7 @@ func (s *Step) String() string {
 	switch s.Do {
 	case "check":
 		add(" that ", s.That.String())
-	case "balancer":
+	case "balancer", "load":
 		to = " "
 	case "flag":
 		add(" ", s.Flag)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -203,7 +204,7 @@ func (s *Scenario) checkSelectors(c *checker, path string, verb *Verb, ts Select
 			c.exists(len(t.Name) == 1 && int(t.Name[0]-'a') < s.Mons, path, "%s: the cluster has %s, named from mon.a", t,
 				units.CountText(s.Mons, "monitor"))
 		case Host:
-			c.exists(t.N < s.Hosts || verb.Name == "add", path, "%s: the cluster has %s, numbered from h0", t,
+			c.exists(verb.Name == "add" || s.hasHost(t.N), path, "%s: the cluster has %s, numbered from h0", t,
 				units.CountText(s.Hosts, "host"))
 		case Rack:
 			c.exists(t.N < s.Racks, path, "%s: the cluster has %s", t, units.CountText(s.Racks, "rack"))
@@ -222,12 +223,37 @@ func (s *Scenario) addedOSDs() int {
 	return n
 }
 
+// hasHost reports whether a host exists from the start, or a step adds it.
+func (s *Scenario) hasHost(n int) bool {
+	id := s.OSDs
+	for i := range s.Steps {
+		for range s.Steps[i].Count {
+			if s.Steps[i].HostOf(id) == n {
+				return true
+			}
+			id++
+		}
+	}
+	return n < s.Hosts
+}
+
+// poolsBefore returns the pools that exist just before the given step, or after all steps if the step is nil.
+func (s *Scenario) poolsBefore(step *Step) []Pool {
+	pools := s.AllPools()
+	for i := 0; i < len(s.Steps) && &s.Steps[i] != step; i++ {
+		if made := &s.Steps[i]; made.Do == "create" {
+			pools = append(pools, Pool{Name: made.Pool, PGs: made.PGs})
+		}
+	}
+	return pools
+}
+
 // checkPG checks that a placement group exists.
 func (s *Scenario) checkPG(c *checker, path, id string) {
 	pool, seed, _ := strings.Cut(id, ".")
 	n, _ := strconv.Atoi(pool)
 	pg, _ := strconv.ParseUint(seed, 16, 32)
-	pools := s.AllPools()
+	pools := s.poolsBefore(nil)
 	ok := n >= 1 && n <= len(pools) && pg < uint64(s.mostPGs(n-1, nil))
 	c.exists(ok, path, "pg %s: the cluster has %s, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x",
 		id, units.CountText(len(pools), "pool"), s.mostPGs(0, nil)-1)
@@ -249,7 +275,7 @@ func (s *Scenario) UsesBalancer() bool {
 
 // mostPGs returns the nth pool's pg_num just before the given step, or after all steps if the step is nil.
 func (s *Scenario) mostPGs(n int, before *Step) int {
-	pools := s.AllPools()
+	pools := s.poolsBefore(before)
 	most := pools[n].PGs
 	for i := 0; i < len(s.Steps) && &s.Steps[i] != before; i++ {
 		if cmp.Or(s.Steps[i].Pool, pools[0].Name) == pools[n].Name {
@@ -272,8 +298,11 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		if err := p.UnmarshalText([]byte(step.To)); err != nil || p < 100 {
 			c.want(false, path+".to", "to %q: expected a share of the disk, such as 97 %%", step.To)
 		}
-	case step.Do == "balancer":
+	case step.Do == "balancer" || step.Do == "load":
 		c.want(step.To == "on" || step.To == "off", path+".to", "to %q: expected on or off", step.To)
+	case step.Do == "weight":
+		_, err := crush.ParseWeight(step.To)
+		c.want(err == nil, path+".to", "to: %v", err)
 	case step.Do == "reweight":
 		whole, part, _ := strings.Cut(step.To, ".")
 		ok := whole == "1" && strings.Trim(part, "0") == "" || whole == "0" && strings.Trim(part, "0123456789") == ""
@@ -283,10 +312,17 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		_, err := osdmap.ParseFlag(step.Flag)
 		c.want(err == nil, path+".flag", "%v", err)
 	}
+	c.want(step.Count >= 0, path+".count", "count %d: expected at least 1", step.Count)
+	if step.Do == "create" {
+		taken := slices.ContainsFunc(s.poolsBefore(step), func(p Pool) bool { return p.Name == step.Pool })
+		c.exists(!taken, path+".pool", "pool %s already exists", step.Pool)
+		c.want(!strings.ContainsAny(step.Pool, "/ "), path+".pool", "pool %q: expected a name without spaces and slashes", step.Pool)
+		c.want(step.PGs >= 0 && step.Size >= 0, path, "pg_num %d, size %d: expected at least 1 for both", step.PGs, step.Size)
+	}
 	if step.Do == "pool" {
 		c.want(step.Size == 0 || step.Min <= step.Size, path+".min_size", "min_size %d: expected 1 to %d, the size", step.Min, step.Size)
 		names := []string{}
-		for _, p := range s.AllPools() {
+		for _, p := range s.poolsBefore(step) {
 			names = append(names, p.Name)
 		}
 		if step.Pool != "" && !slices.Contains(names, step.Pool) && !c.anyCluster {

@@ -13,7 +13,7 @@ type Verb struct {
 	On    []SelectorKind // what it can act on; nil if it has no `on` key
 
 	Where     []string // targets that support it
-	ByHand    bool     // it can also be applied manually to a running cluster
+	ByHand    bool     // it can also be applied manually to a running cluster; a lab allows some more
 	ByCommand bool     // it is an operator command, which needs no access to processes, disks or links
 	NoFault   bool     // not counted as a fault; for strike, the injected fault is counted instead
 }
@@ -33,11 +33,15 @@ var Verbs = []Verb{
 		Needs: []string{"to"}, Where: everywhere, ByCommand: true},
 	{Name: "check", Doc: "a condition must hold now, or the run fails",
 		Needs: []string{"that"}, Where: everywhere, NoFault: true},
+	{Name: "create", Doc: "an empty pool is created, which the workload does not use",
+		Needs: []string{"pool", "pg_num", "size"}, Where: everywhere, ByCommand: true},
 	{Name: "cut", Doc: "messages between two sides are silently dropped", Undo: "heal",
 		Needs: []string{"on"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere, ByHand: true},
 	{Name: "delay", Doc: "messages between two sides are delayed", Undo: "heal",
 		Needs: []string{"on", "by"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere},
 	{Name: "down", Doc: "OSDs are marked down; those that are still running rejoin automatically",
+		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByCommand: true},
+	{Name: "drain", Doc: "the CRUSH weight of OSDs is set to 0; they keep serving until their data has moved",
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByCommand: true},
 	{Name: "fill", Doc: "OSD disks are filled to the percentage in `to`", Undo: "make space again",
 		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere},
@@ -45,12 +49,14 @@ var Verbs = []Verb{
 		Needs: []string{"flag"}, Where: everywhere, ByCommand: true},
 	{Name: "hang", Doc: "OSD event loops stall, but the OSDs still respond to pings", Undo: "resume",
 		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
-	{Name: "heal", Doc: "all links work again",
-		Where: everywhere, ByHand: true, NoFault: true},
+	{Name: "heal", Doc: "all links work again; with `on`, only those broken by the steps that acted on exactly these daemons",
+		On: onProcesses, Where: everywhere, ByHand: true, NoFault: true},
 	{Name: "in", Doc: "OSDs are marked in", Undo: "out",
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByHand: true, ByCommand: true},
 	{Name: "kill", Doc: "processes are killed (SIGKILL) and lose whatever was not durable", Undo: "start",
 		Needs: []string{"on"}, Takes: []string{"power"}, On: onProcesses, Where: everywhere, ByHand: true},
+	{Name: "load", Doc: "the workload is turned `to` on or off", Undo: "turn it back",
+		Needs: []string{"to"}, Where: onlySim, NoFault: true},
 	{Name: "lose", Doc: "OSD disks are destroyed; operators declare them lost, and the OSDs come back with empty ones",
 		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
 	{Name: "out", Doc: "OSDs are marked out, so that their data moves elsewhere", Undo: "in",
@@ -83,6 +89,8 @@ var Verbs = []Verb{
 		Needs: []string{"random"}, Where: onlySim, NoFault: true},
 	{Name: "wait", Doc: "nothing happens until the step's time or condition",
 		Where: everywhere, NoFault: true},
+	{Name: "weight", Doc: "the CRUSH weight of OSDs is set `to` a number; they start with 1",
+		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere, ByCommand: true},
 }
 
 // VerbNames returns the names of all verbs.

@@ -34,6 +34,8 @@ type collector struct {
 	feed *feed
 	wake chan struct{} // signals the loop to poll immediately
 
+	loaded func() bool // reports whether the web UI's load is running
+
 	mu       sync.Mutex
 	cluster  *client.Client // nil while disconnected
 	answers  metrics.State
@@ -50,6 +52,8 @@ type collector struct {
 	logSeq uint64        // newest log line that was read
 	epoch  osdmap.Epoch
 	home   map[string][]osdmap.OSDID // each PG's home OSDs in that epoch
+
+	balancer *status.Balancer // nil unless the cluster is a lab
 }
 
 func newCollector(cfg Config, f *feed) *collector {
@@ -190,7 +194,8 @@ func (c *collector) collect(ctx context.Context) {
 func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	f := view.Frame{TimeMS: time.Now().UnixMilli(), Log: log}
 	if c.cfg.Lab != nil {
-		f.Daemons, _ = daemonsOf(c.cfg.Lab) // fails only if the lab was removed, which also shows as no quorum
+		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab) // fails only if the lab was removed, which shows as no quorum
+		f.Load, f.Balancer = c.loaded(), c.balancer
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
@@ -236,6 +241,12 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 		questions = append(questions,
 			func() error { return query(ctx, cluster, "df", nil, &a.Space) },
 			func() error { return query(ctx, cluster, "mon ls", nil, &a.Mons) })
+	}
+	if c.cfg.Lab != nil {
+		questions = append(questions, func() error {
+			_ = query(ctx, cluster, "balancer status", nil, &c.balancer) // older monitors have no balancer
+			return nil
+		})
 	}
 	err = together(questions...)
 	if err == nil {

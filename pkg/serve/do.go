@@ -29,7 +29,7 @@ type Act string
 const (
 	None     Act = "none"     // read-only
 	Operator Act = "operator" // operator commands, such as marking an OSD out
-	Faults   Act = "faults"   // operator commands and fault injection; labs only
+	Faults   Act = "faults"   // also loads, growth and fault injection; labs only
 )
 
 // Acts returns the values that ParseAct accepts.
@@ -57,6 +57,7 @@ type actions struct {
 	token  string
 	feed   *feed
 	with   *collector
+	load   *load
 	taken  taken
 
 	life    context.Context // canceled when the server shuts down
@@ -71,16 +72,17 @@ func (a *actions) about(act Act, about *page.About) {
 	a.verbs = chaos.OperatorVerbs()
 	if act == Faults {
 		can, cannot := a.hands.FaultVerbs()
-		a.verbs, a.cannot = append(a.verbs, can...), cannot
+		a.verbs, a.cannot = slices.Concat(a.verbs, can, []string{"load"}), cannot
 	}
 	about.Verbs, about.Cannot, about.Token = a.verbs, a.cannot, a.token
 }
 
-// do executes the step in the request body.
-func (a *actions) do(w http.ResponseWriter, r *http.Request) {
+// requested returns the step in the request body. If the step is not allowed, it responds with an error and returns
+// nil.
+func (a *actions) requested(w http.ResponseWriter, r *http.Request) *scenario.Step {
 	if err := a.check(r); err != nil {
 		refuse(w, http.StatusForbidden, err)
-		return
+		return nil
 	}
 	step, err := readStep(http.MaxBytesReader(w, r.Body, maxStep))
 	switch {
@@ -92,6 +94,37 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		refuse(w, http.StatusBadRequest, err)
+		return nil
+	}
+	return step
+}
+
+// preview responds with the data movement that the step in the request body would cause.
+func (a *actions) preview(w http.ResponseWriter, r *http.Request) {
+	step := a.requested(w, r)
+	if step == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), askTimeout)
+	defer cancel()
+	c, err := a.with.connected(ctx)
+	if err != nil {
+		refuse(w, http.StatusServiceUnavailable, err)
+		return
+	}
+	p, err := a.hands.Preview(ctx, step, c)
+	if err != nil {
+		refuse(w, codeOf(err), err)
+		return
+	}
+	text, _ := json.Marshal(p) // has only strings and integers
+	answer(w, text)
+}
+
+// do executes the step in the request body.
+func (a *actions) do(w http.ResponseWriter, r *http.Request) {
+	step := a.requested(w, r)
+	if step == nil {
 		return
 	}
 	// Once started, a step runs to completion even if the browser disconnects.
@@ -134,9 +167,17 @@ func readStep(body io.Reader) (*scenario.Step, error) {
 // take executes a step and announces it to all browsers. A step with a duration is undone when the duration elapses or
 // the server shuts down.
 func (a *actions) take(ctx context.Context, step *scenario.Step) error {
+	if step.Do == "load" {
+		return a.switchLoad(ctx, step)
+	}
 	c, err := a.with.connected(ctx)
 	if err != nil {
 		return err
+	}
+	if slices.Contains([]string{"add", "create", "pool"}, step.Do) {
+		if _, err := a.taken.initialShape(ctx, c, true); err != nil {
+			return err
+		}
 	}
 	began := time.Now()
 	undo, err := a.hands.Take(ctx, step, c, a.with.leader())
@@ -161,6 +202,24 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 		})
 	}
 	return nil
+}
+
+// switchLoad starts or stops the load. The step is not recorded, because a scenario has its own workload.
+func (a *actions) switchLoad(ctx context.Context, step *scenario.Step) error {
+	err := step.Validate()
+	switch {
+	case err != nil:
+	case step.For != 0:
+		err = errors.New("load: expected no key for: turn the load off with another step")
+	case step.To == "on":
+		err = a.load.start(ctx)
+	default:
+		a.load.stop()
+	}
+	if err == nil {
+		a.say(step.String())
+	}
+	return err
 }
 
 // say appends a line to the log shown in the web UI.

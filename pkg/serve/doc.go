@@ -13,7 +13,8 @@
 //	feed.go       the newest frames and log lines, and their readers
 //	events.go     frames as server-sent events
 //	ask.go        read-only commands
-//	do.go         steps taken in the web UI: operator commands, and faults in a lab
+//	do.go         steps taken in the web UI: operator commands, and growth and faults in a lab
+//	load.go       the load that the web UI can start in a lab
 //	replay.go     these steps as a scenario
 //	truth.go      the actual state of a lab's processes, regardless of what the monitors know
 package serve

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +25,7 @@ type taken struct {
 	mu    sync.Mutex
 	steps []scenario.Step // At is relative to began
 	began time.Time
+	shape *scenario.Scenario // the cluster before the first step that made it grow; nil until then
 }
 
 // add records a step that was taken at the given time.
@@ -40,6 +42,38 @@ func (t *taken) add(step scenario.Step, at time.Time) {
 	}
 }
 
+// initialShape returns the cluster's shape without the OSDs and pools that steps have added or changed. Before such a
+// step, the caller must set keep.
+func (t *taken) initialShape(ctx context.Context, cluster *client.Client, keep bool) (scenario.Scenario, error) {
+	t.mu.Lock()
+	shape := t.shape
+	t.mu.Unlock()
+	if shape != nil {
+		return *shape, nil
+	}
+	shape, err := shapeOf(ctx, cluster)
+	if err != nil {
+		return scenario.Scenario{}, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if keep && t.shape == nil {
+		t.shape = shape
+	}
+	return *shape, nil
+}
+
+// renumbered returns selectors with hosts and racks numbered from 0, as in a scenario, instead of from 1, as in a lab.
+func renumbered(all scenario.Selectors) scenario.Selectors {
+	all = slices.Clone(all)
+	for i, t := range all {
+		if t.Kind == scenario.Host || t.Kind == scenario.Rack {
+			all[i].N = max(0, t.N-1)
+		}
+	}
+	return all
+}
+
 // list returns the recorded steps, shifted so that the first one occurs at firstStep.
 func (t *taken) list() []scenario.Step {
 	t.mu.Lock()
@@ -47,6 +81,7 @@ func (t *taken) list() []scenario.Step {
 	steps := make([]scenario.Step, len(t.steps))
 	for i, s := range t.steps {
 		s.At += firstStep - t.steps[0].At
+		s.On, s.From = renumbered(s.On), renumbered(s.From)
 		steps[i] = s
 	}
 	return steps
@@ -66,13 +101,13 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusServiceUnavailable, err)
 		return
 	}
-	s, err := shapeOf(ctx, cluster)
+	s, err := a.taken.initialShape(ctx, cluster, false)
 	if err != nil {
 		refuse(w, codeOf(err), err)
 		return
 	}
-	s.Steps = steps
-	if s.Fill(); s.Validate() != nil { // scenarios reject some pools, such as those with more replicas than hosts
+	s.Steps, s.Pools = steps, slices.Clone(s.Pools) // Fill modifies the pools
+	if s.Fill(); s.Validate() != nil {              // scenarios reject some pools, such as those with more replicas than hosts
 		s.Pools = nil
 		s.Fill()
 	}

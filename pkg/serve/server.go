@@ -41,6 +41,8 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{cfg: cfg, feed: newFeed()}
 	s.collector = newCollector(cfg, s.feed)
 	s.actions = &actions{hands: chaos.NewHands(cfg.Lab), token: rand.Text(), feed: s.feed, with: s.collector}
+	s.actions.load = &load{connect: cfg.Connect, say: s.actions.say}
+	s.collector.loaded = s.actions.load.running.Load
 	return s, nil
 }
 
@@ -69,6 +71,7 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	err := server.Serve(at)
 	stop()
 	cancel()
+	s.actions.load.stop()
 	s.actions.undoing.Wait()
 	<-collected
 	if errors.Is(err, http.ErrServerClosed) {
@@ -91,6 +94,7 @@ func (s *Server) handler(local bool) http.Handler {
 	own.HandleFunc("GET /api/frame", s.frame)
 	own.HandleFunc("GET /api/ask", s.ask)
 	own.HandleFunc("POST /api/do", s.actions.do)
+	own.HandleFunc("POST /api/preview", s.actions.preview)
 	own.HandleFunc("GET /api/done", s.actions.done)
 
 	mux := http.NewServeMux()

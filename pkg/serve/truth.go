@@ -7,21 +7,20 @@ import (
 	"zeph/pkg/view"
 )
 
-// daemonsOf returns the actual state of a lab's processes, regardless of what the monitors know.
-func daemonsOf(l *lab.Lab) ([]view.Daemon, error) {
+// truthOf returns the actual state of a lab's processes and partitions, regardless of what the monitors know.
+func truthOf(l *lab.Lab) (daemons []view.Daemon, sides [][]string, err error) {
 	list, err := l.List()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	cuts, err := l.Cuts()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var names []string
 	for i := range list {
 		names = append(names, list[i].Name)
 	}
-	all := []view.Daemon{}
 	for i := range list {
 		d := &list[i]
 		one := view.Daemon{Name: d.Name, State: stateOf(d.State), CutFrom: cutFrom(d.Name, names, cuts)}
@@ -31,9 +30,12 @@ func daemonsOf(l *lab.Lab) ([]view.Daemon, error) {
 		case slices.Contains(d.Faults, lab.DiskSlow):
 			one.Disk = "slow"
 		}
-		all = append(all, one)
+		daemons = append(daemons, one)
 	}
-	return all, nil
+	for _, p := range lab.Partitions(cuts) {
+		sides = append(sides, p.Side)
+	}
+	return daemons, sides, nil
 }
 
 func stateOf(s lab.State) view.State {

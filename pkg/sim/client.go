@@ -23,6 +23,7 @@ type client struct {
 	next            uint64
 	open            map[uint64]*request // in-flight requests by token; never iterated
 	lanes           int                 // number of concurrent operations
+	idleLanes       int                 // lanes that wait for the workload to be turned on
 	readsPerMillion int                 // reads per million operations
 	longestPause    time.Duration       // longest pause between two operations in a lane
 	stopped         bool                // whether the client has stopped issuing operations
@@ -103,7 +104,11 @@ func (cl *client) scheduleNext() {
 	number, life := cl.ops, cl.process
 	r := cl.randOf(number)
 	cl.c.w.After(drawDuration(r, 0, cl.longestPause), func() {
-		if cl.process == life {
+		switch {
+		case cl.process != life:
+		case cl.c.idle:
+			cl.idleLanes++
+		default:
 			cl.beginRandom(number, r, true)
 		}
 	})
@@ -113,7 +118,7 @@ func (cl *client) scheduleNext() {
 func (cl *client) crash() {
 	cl.n.Crash(false)
 	cl.process++
-	cl.epoch = 0
+	cl.epoch, cl.idleLanes = 0, 0
 	for token := uint64(1); token <= cl.next; token++ {
 		if r := cl.open[token]; r != nil && r.done == nil {
 			r.op.Outcome = history.Unknown

@@ -68,6 +68,10 @@ type Cluster struct {
 	story           narrator
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
+	laterPools      []string      // names of the pools that steps create; they stay empty
+	partitions      []*partition  // link faults of steps, oldest first
+	idle            bool          // a step has turned the workload off
+	setback         string        // why the latest step had no effect; see Live.Try
 	longestSetLease time.Duration // longest read_lease_interval set on any pool during the run
 	lost            int           // the OSD that was removed permanently, or -1
 	// Whether a fault may destroy a replica. This is true if all PGs have been clean since a replica was last

@@ -40,6 +40,7 @@ func (c *Cluster) repeatCommand(name string, args ...string) {
 // accepted later, but the rejection is noted only once.
 func (c *Cluster) narrateRefusal(name string, err error) {
 	text := name + " is refused: " + err.Error()
+	c.setback = text
 	if !slices.ContainsFunc(c.story.lines, func(t StoryLine) bool { return t.Text == text }) {
 		c.narrate("sim", text)
 	}

@@ -43,6 +43,12 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	for _, cl := range c.clients {
 		f.Clients = append(f.Clients, cl.waits())
 	}
+	for _, p := range c.partitions {
+		if p.drops {
+			f.Partitions = append(f.Partitions, p.side)
+		}
+	}
+	f.Load = !c.idle
 	f.Verdict = view.JudgeFrame(f)
 	return f
 }
@@ -58,6 +64,7 @@ func (v *viewer) askLeader(f *view.Frame) {
 	if s, err := core.Look("status"); err == nil {
 		f.Status = s.(*status.Status)
 		f.Tree, f.PGs, f.Use = look[*status.OSDTree](core, "osd tree"), look[*status.PGList](core, "pg ls"), look[*status.OSDDF](core, "osd df")
+		f.Balancer = look[*status.Balancer](core, "balancer status")
 		v.c.updateStates(f)
 		f.Home = v.homeOf(core.State().Map())
 	}

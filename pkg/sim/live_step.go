@@ -55,11 +55,8 @@ func (l *Live) checkStep(s scenario.Step) error {
 	}
 	alone := l.first
 	alone.Expect = nil
-	for _, taken := range l.run.c.cfg.Steps[:l.run.c.timeline.taken] {
-		alone.OSDs += taken.Count
-	}
 	s.At, s.After, s.When, s.Within = 0, 0, nil, 0
-	alone.Steps = []scenario.Step{s}
+	alone.Steps = append(slices.Clone(l.run.c.cfg.Steps[:l.run.c.timeline.taken]), s) // they may have added OSDs and pools
 	return alone.Validate()
 }
 

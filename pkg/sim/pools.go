@@ -109,6 +109,9 @@ func (c *Cluster) minSize(object string) int {
 // pgName returns a placement group's name as written in scenarios, which number pools from 1.
 func (c *Cluster) pgName(id osdmap.PGID) string {
 	n := slices.IndexFunc(c.pools, func(p createdPool) bool { return p.id == id.Pool })
+	if n < 0 { // a step created the pool
+		return id.String()
+	}
 	return osdmap.PGID{Pool: osdmap.PoolID(n + 1), Seed: id.Seed}.String()
 }
 

@@ -24,7 +24,7 @@ type splits struct {
 	index     map[osdmap.PGID]int // position in children; never iterated
 }
 
-// children returns the PGs that splits have added to the scenario's pools.
+// children returns the PGs that splits and create steps have added to the scenario's PGs.
 func (c *Cluster) children() []osdmap.PGID {
 	s := &c.splits
 	for s.nextState < len(c.log.states) {
@@ -37,18 +37,21 @@ func (c *Cluster) children() []osdmap.PGID {
 	return s.children
 }
 
-// noteSplits records the PGs that a map adds to existing pools, and checks that they start on their parents' OSDs.
+// noteSplits records the PGs that a map adds by a split or for a create step, and checks that the children of a split
+// start on their parents' OSDs.
 func (c *Cluster) noteSplits(before, m *osdmap.Map) {
 	s := &c.splits
 	for pool := range m.Pools() {
 		was, known := before.Pool(pool.ID)
-		for seed := was.PGNum; known && seed < pool.PGNum; seed++ {
+		for seed := was.PGNum; (known || slices.Contains(c.laterPools, pool.Name)) && seed < pool.PGNum; seed++ {
 			child := osdmap.PGID{Pool: pool.ID, Seed: seed}
 			if s.index == nil {
 				s.index = make(map[osdmap.PGID]int)
 			}
 			s.index[child], s.children = len(s.children), append(s.children, child)
-			c.judgeChild(m, &pool, was.PGOf(seed), child)
+			if known {
+				c.judgeChild(m, &pool, was.PGOf(seed), child)
+			}
 		}
 	}
 }

@@ -31,8 +31,9 @@ var stepFuncs = map[string]stepFunc{
 	"delay":  onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
 	"fill":   (*striker).fill,
 	"hang":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),
-	"heal":   once(func(st *striker, _ *scenario.Step) { st.c.w.HealAll() }),
+	"heal":   (*striker).heal,
 	"kill":   onNodes(func(st *striker, s *scenario.Step, o *Node) { st.c.hold(o); st.c.crash(o, s.Power) }, releaseNode),
+	"load":   (*striker).switchLoad,
 	"lose":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.loseDisk(o) }, nil),
 	"pause":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
 	"refuse": onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
@@ -91,7 +92,7 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
 		from := st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
-		return w.inject(func() {
+		end := w.inject(func() {
 			eachPair(nodes, from, func(a, b *Node) {
 				if s.Way != "in" {
 					do(w, s, a, b)
@@ -101,6 +102,7 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 				}
 			})
 		})
+		return st.c.trackPartition(s, nodes, end)
 	}
 }
 
@@ -118,7 +120,10 @@ func eachPair(side, other []*Node, do func(a, b *Node)) {
 // operate executes a step that consists of operator commands, sending them in OSD id order.
 func (st *striker) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
-	if s.Do == "pool" {
+	switch {
+	case s.Do == "create":
+		c.laterPools = append(c.laterPools, s.Pool)
+	case s.Do == "pool" && !slices.Contains(c.laterPools, s.Pool):
 		c.recordPoolChange(s)
 	}
 	osds := slices.DeleteFunc(slices.Clone(c.osds), func(o *Node) bool { return !slices.Contains(nodes, o) })
@@ -207,7 +212,7 @@ func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 func (st *striker) rotOn(o *Node) {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {
-		c.narrate("sim", "nothing rots on "+o.name+": other replicas may be corrupt or missing")
+		c.noEffect("nothing rots on " + o.name + ": other replicas may be corrupt or missing")
 		return
 	}
 	pool, _ := c.state().Map().Pool(c.pool)
@@ -218,7 +223,7 @@ func (st *striker) rotOn(o *Node) {
 			return
 		}
 	}
-	c.narrate("sim", "nothing rots on "+o.name+": it has no object with enough intact replicas")
+	c.noEffect("nothing rots on " + o.name + ": it has no object with enough intact replicas")
 }
 
 // rotIn corrupts an object in one placement group, and reports whether it found a suitable one.
@@ -257,11 +262,7 @@ func (st *striker) addOSDs(s *scenario.Step) {
 	c := st.c
 	for range s.Count {
 		id := len(c.osds)
-		host := id
-		if t := s.Selectors(); len(t) > 0 {
-			host = t[0].N
-		}
-		c.hosts = append(c.hosts, host)
+		c.hosts = append(c.hosts, s.HostOf(id))
 		c.addOSD(id)
 		c.osds[id].Start()
 	}
@@ -289,4 +290,10 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 	if p == &c.pools[0] {
 		c.cfg.Size, c.cfg.MinSize = p.Size, p.MinSize
 	}
+}
+
+// noEffect notes in the story why a step did nothing.
+func (c *Cluster) noEffect(why string) {
+	c.setback = why
+	c.narrate("sim", why)
 }

@@ -110,7 +110,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	undo := func() {
 		if back != nil && !t.striker.faultsEnded {
 			what := s.Selectors().String() + s.Flag
-			if s.Do == "balancer" {
+			if s.Do == "balancer" || s.Do == "load" {
 				what = s.String()
 			}
 			c.narrate("step", verb.Undo+": "+what+selected)
@@ -127,10 +127,12 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	t.scheduleNext()
 }
 
-// endSteps cleans up after the steps by releasing held nodes, unsetting flags and turning the balancer off.
+// endSteps cleans up after the steps by releasing held nodes, resuming the workload, unsetting flags and turning the
+// balancer off.
 func (c *Cluster) endSteps() {
 	c.timeline.judgeUntaken()
 	c.held = nil
+	c.setIdle(false)
 	for i := range c.cfg.Steps {
 		if s := &c.cfg.Steps[i]; s.Flag != "" {
 			c.commandUntilDone("flag unset", "flag", s.Flag)

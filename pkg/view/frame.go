@@ -31,6 +31,12 @@ type Frame struct {
 	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set only in labs and the
 	// simulator.
 	Daemons []Daemon `json:"daemons,omitempty"`
+	// Partitions lists the partitions that can be healed separately, each as the sorted names on one of its sides. Like
+	// Load and Balancer, it is set only in labs and the simulator.
+	Partitions [][]string       `json:"partitions,omitempty"`
+	Load       bool             `json:"load,omitempty"` // whether the load that the web UI controls is running
+	Balancer   *status.Balancer `json:"balancer,omitempty"`
+
 	Clients []Client `json:"clients,omitempty"` // only in the simulator
 	// Messages holds the selected PG's most recent messages, oldest first. It is set only in the simulator.
 	Messages []Message `json:"messages,omitempty"`

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
+	"zeph/pkg/scenario"
 )
 
 // lab is a cluster of processes on this machine.
@@ -51,11 +53,27 @@ func (l *lab) zeph(args ...string) string {
 
 var address = regexp.MustCompile(`http://\S+`)
 
-// TestFiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong. When
+// TestLab runs the tests that need a lab. They share it, and each leaves it healthy except for the last.
+func TestLab(t *testing.T) {
+	testenv.Program(t, "chromium", "chromium") // skip before building anything
+	l := startLab(t, "mon/balancer_interval=1s", "mon/target_max_misplaced_ratio=1")
+	t.Run("five seconds", func(t *testing.T) { fiveSeconds(t, l) })
+	t.Run("actions", func(t *testing.T) {
+		p := newTab(t, 1366, 768)
+		p.open(l.page)
+		useEveryAction(p, "h2", "demo")
+		eval[any](p, button("header", "copy as scenario")+".click()")
+		p.says("dialog[open]", "do: balancer")
+		if _, err := scenario.Parse("copied", []byte(eval[string](p, `[...document.querySelectorAll('dialog pre')].at(-1).textContent`))); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// fiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong. When
 // the same cluster is served without its lab directory, the UI has no fault buttons and rejects fault injection.
-func TestFiveSeconds(t *testing.T) {
-	p := newTab(t, 1440, 900) // first, so that it skips without a browser before building anything
-	l := startLab(t)
+func fiveSeconds(t *testing.T, l *lab) {
+	p := newTab(t, 1366, 768)
 	p.open(l.page)
 	p.wait(`document.querySelector('h1').innerText === 'All is well'`)
 	p.picture("well")
@@ -69,6 +87,8 @@ func TestFiveSeconds(t *testing.T) {
 		t.Errorf("the page needed %v to show that osd.3 is down", took)
 	}
 	p.picture("down")
+	p.fits()
+	p.act(".faults", "Start", "has been started")
 
 	p.click("header button.plain")
 	p.wait(`document.querySelector('dialog[open]')?.innerText.includes('do: kill')`)
@@ -92,16 +112,18 @@ func TestFiveSeconds(t *testing.T) {
 	p.open(other)
 	p.click("[data-osd='1'] .name")
 	p.wait(`document.querySelector('#selection h2').innerText.startsWith('osd.1')`)
-	if n := eval[int](p, `document.querySelectorAll('.faults button').length`); n != 0 {
+	if n := eval[int](p, `document.querySelectorAll('.faults button, #tools button').length`); n != 0 {
 		t.Errorf("%d buttons break a cluster that is not a lab", n)
 	}
-	reply, err := http.Post(other+"/api/do", "application/json", strings.NewReader(`{"do":"kill","on":"osd.1"}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = reply.Body.Close()
-	if reply.StatusCode != http.StatusForbidden {
-		t.Errorf("POST api/do: %s, want 403", reply.Status)
+	for _, route := range []string{other + "/api/do", other + "/api/preview", l.page + "/api/do", l.page + "/api/preview"} {
+		reply, err := http.Post(route, "application/json", strings.NewReader(`{"do":"drain","on":"osd.1"}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = reply.Body.Close()
+		if reply.StatusCode != http.StatusForbidden {
+			t.Errorf("POST %s without a token: %s, want 403", route, reply.Status)
+		}
 	}
 }
 

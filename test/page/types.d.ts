@@ -21,6 +21,23 @@ interface Answer {
   seconds?: number
 }
 
+interface Balancer {
+  active: boolean
+  mode: string
+  tolerance_share: number
+  state: string
+  reason?: string
+  planned_ms?: number
+  upmaps: number
+  upmap_primaries: number
+}
+
+interface Change {
+  osd: number
+  gains: number
+  loses: number
+}
+
 interface Check {
   code: string
   severity: string
@@ -70,6 +87,9 @@ interface Frame {
   log?: LogLine[]
   mons?: string[]
   daemons?: Daemon[]
+  partitions?: string[][]
+  load?: boolean
+  balancer?: Balancer
   clients?: Client[]
   messages?: Message[]
 }
@@ -232,6 +252,14 @@ interface PGCounts {
 interface PGList {
   pgs: PG[]
   known: boolean
+}
+
+interface Preview {
+  text: string
+  warning?: string
+  obstacle?: string
+  changes?: Change[]
+  up?: Record<string, number[]>
 }
 
 interface Resize {

@@ -30,6 +30,7 @@ func TestTypes(t *testing.T) {
 		reflect.TypeFor[page.Kind]():          union(page.Cluster, page.Lab, page.Simulator, page.Recorded),
 	}}
 	w.name(reflect.TypeFor[view.Frame]())
+	w.name(reflect.TypeFor[view.Preview]())
 	w.name(reflect.TypeFor[page.About]())
 	w.name(reflect.TypeFor[scenario.Step]())
 	slices.Sort(w.written)

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/preview"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -18,7 +20,8 @@ import (
 // Hands executes individual scenario steps on a running cluster, for interactive use. A step's effect lasts until
 // another step undoes it. Operator commands work on any cluster, but faults can be injected only into a lab.
 type Hands struct {
-	target *targets.Attached // nil if the cluster is not a lab
+	lab    *lab.Lab          // nil if the cluster is not a lab
+	target *targets.Attached // nil if lab is nil
 }
 
 // NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
@@ -26,19 +29,23 @@ func NewHands(l *lab.Lab) *Hands {
 	if l == nil {
 		return &Hands{}
 	}
-	return &Hands{target: targets.Attach(l)}
+	return &Hands{lab: l, target: targets.Attach(l)}
 }
 
 // The verbs that Hands supports.
 var operatorVerbs, faultVerbs = verbsByHand()
 
-// verbsByHand returns the verbs available interactively, split into operator commands and all other verbs.
+// labVerbs lists the verbs that only a lab supports interactively, even those that are operator commands.
+var labVerbs = []string{"add", "balancer", "create", "drain", "pool", "rot", "weight"}
+
+// verbsByHand returns the verbs available interactively, split into the commands that work on any cluster and the
+// verbs that need a lab.
 func verbsByHand() (commands, others []string) {
 	for i := range scenario.Verbs {
 		switch v := &scenario.Verbs[i]; {
 		case v.ByHand && v.ByCommand:
 			commands = append(commands, v.Name)
-		case v.ByHand:
+		case v.ByHand || slices.Contains(labVerbs, v.Name):
 			others = append(others, v.Name)
 		}
 	}
@@ -51,7 +58,7 @@ func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }
 // FaultVerbs returns the fault verbs that this lab supports, and maps each unsupported verb to the reason, such as a
 // missing tool.
 func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
-	cannot = map[string]string{"rot": "a lab does not know which data is on a disk; scenarios do: zeph chaos run"}
+	cannot = map[string]string{}
 	for _, verb := range faultVerbs {
 		if err := h.can(verb); err != nil {
 			cannot[verb] = err.Error()
@@ -75,28 +82,17 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if err := step.Validate(); err != nil {
 		return nil, err
 	}
-	layoutWith, err := h.layout(ctx, c, leader)
+	if !slices.Contains(operatorVerbs, step.Do) {
+		if err := h.checkLabStep(ctx, step, c); err != nil {
+			return nil, err
+		}
+	}
+	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) { return h.layout(ctx, c, leader) })
 	if err != nil {
 		return nil, err
 	}
-	if slices.Contains(operatorVerbs, step.Do) {
-		return (&operator{client: c}).takeStep(ctx, step, layoutWith(nil))
-	}
-	if !slices.Contains(faultVerbs, step.Do) {
-		return nil, fmt.Errorf("%s: expected one of: %s", step.Do, strings.Join(slices.Concat(operatorVerbs, faultVerbs), ", "))
-	}
-	if err := h.can(step.Do); err != nil {
-		return nil, fmt.Errorf("%s: %w", step.Do, err)
-	}
-	if step.Selectors().Has(scenario.Clients) {
-		return nil, fmt.Errorf("%s: a lab does not control its clients: expected daemons", step.Do)
-	}
-	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) {
-		daemons, err := h.target.Daemons(ctx)
-		return layoutWith(daemons), err
-	})
-	if err != nil {
-		return nil, err
+	if scenario.VerbNamed(step.Do).ByCommand {
+		return (&operator{client: c}).takeStep(ctx, step, l)
 	}
 	daemons := l.Select(step.Selectors()...)
 	undoes := func(verb string) error {
@@ -107,7 +103,14 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 		return nil, undoes("kill")
 	case "resume":
 		return nil, undoes("pause")
+	case "add":
+		return nil, h.addOSDs(ctx, step, c)
+	case "rot":
+		return nil, targets.InParallel(daemons, func(osd string) error { return h.rot(ctx, c, osd) })
 	case "heal":
+		if len(daemons) > 0 {
+			return nil, h.target.HealSide(ctx, daemons)
+		}
 		return nil, h.target.Heal(ctx)
 	}
 	faults := faultsOf(step, daemons)
@@ -122,21 +125,60 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}, err
 }
 
-// layout returns a function that builds a scenario.Layout from a list of daemons, using the cluster's current osdmap
-// and the given leader.
-func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (func([]targets.Daemon) *scenario.Layout, error) {
+// checkLabStep returns an error unless a step that needs a lab can be taken now.
+func (h *Hands) checkLabStep(ctx context.Context, step *scenario.Step, c *client.Client) error {
+	if !slices.Contains(faultVerbs, step.Do) {
+		return fmt.Errorf("%s: expected one of: %s", step.Do, strings.Join(slices.Concat(operatorVerbs, faultVerbs), ", "))
+	}
+	if err := h.can(step.Do); err != nil {
+		return fmt.Errorf("%s: %w", step.Do, err)
+	}
+	if step.Selectors().Has(scenario.Clients) {
+		return fmt.Errorf("%s: a lab does not control its clients: expected daemons", step.Do)
+	}
+	if !preview.Supports(step.Do) {
+		return nil
+	}
+	p, err := h.Preview(ctx, step, c)
+	if err == nil && p.Obstacle != "" {
+		err = errors.New(p.Obstacle)
+	}
+	return err
+}
+
+// layout returns the cluster's current layout, with the given leader. A lab has a layout even while its monitors are
+// unreachable.
+func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (*scenario.Layout, error) {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil && h.target == nil {
 		return nil, err
 	}
-	var pgs []osdmap.PGID
-	if m != nil {
-		for p := range m.Pools() {
-			for seed := range p.PGNum {
-				pgs = append(pgs, osdmap.PGID{Pool: p.ID, Seed: seed})
-			}
+	var daemons []targets.Daemon
+	if h.target != nil {
+		if daemons, err = h.target.Daemons(ctx); err != nil {
+			return nil, err
 		}
 	}
 	r := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
-	return func(daemons []targets.Daemon) *scenario.Layout { return newLayout(daemons, m, pgs, leader, r) }, nil
+	if m == nil {
+		return newLayout(daemons, nil, nil, leader, r), nil
+	}
+	if h.target == nil {
+		for id := range m.OSDs() {
+			daemons = append(daemons, targets.Daemon{Name: id.String()})
+		}
+	}
+	locations := preview.Locations(m.Crush())
+	for i := range daemons { // the map takes precedence, because an OSD may have been moved since the lab created it
+		daemons[i].Location = cmp.Or(locations[daemons[i].Name], daemons[i].Location)
+	}
+	var pgs []osdmap.PGID
+	for p := range m.Pools() {
+		for seed := range p.PGNum {
+			pgs = append(pgs, osdmap.PGID{Pool: p.ID, Seed: seed})
+		}
+	}
+	l := newLayout(daemons, m, pgs, leader, r)
+	l.FirstPool = preview.FirstPool(m).Name
+	return l, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"zeph/pkg/chaos/record"
@@ -17,6 +18,8 @@ import (
 type stepper struct {
 	*cluster
 	rand *rand.Rand // used only by the takeSteps goroutine
+
+	partitions map[string][]undoFunc // undoes the link faults of steps, keyed by sideOf
 }
 
 // takeSteps executes a scenario's steps in order, each when it is due.
@@ -121,11 +124,17 @@ func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenar
 }
 
 func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
-	all, err := linkFaultsOf(s, l, l.Select(s.Selectors()...))
+	daemons := l.Select(s.Selectors()...)
+	all, err := linkFaultsOf(s, l, daemons)
 	if err != nil {
 		return nil, err
 	}
-	return st.injector.inject(ctx, all), nil
+	if st.partitions == nil {
+		st.partitions = make(map[string][]undoFunc)
+	}
+	side, undo := sideOf(s, daemons), st.injector.inject(ctx, all)
+	st.partitions[side] = append(st.partitions[side], undo)
+	return undo, nil
 }
 
 func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
@@ -144,8 +153,21 @@ func (st *stepper) resume(ctx context.Context, s *scenario.Step, l *scenario.Lay
 	return nil, st.injector.undoVerbs(ctx, l.Select(s.Selectors()...), "pause")
 }
 
-func (st *stepper) heal(ctx context.Context, _ *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
-	return nil, st.injector.undoVerbs(ctx, st.injector.daemonNames(), targets.NetworkVerbs...)
+func (st *stepper) heal(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	if len(s.Selectors()) == 0 {
+		return nil, st.injector.undoVerbs(ctx, st.injector.daemonNames(), targets.NetworkVerbs...)
+	}
+	undos := st.partitions[sideOf(s, l.Select(s.Selectors()...))]
+	if undos == nil {
+		st.journal.Log("nothing is healed: no partition has %v as its side", s.Selectors())
+	}
+	return nil, targets.InParallel(undos, func(undo undoFunc) error { return undo(ctx) })
+}
+
+// sideOf identifies the side of a partition that consists of the given daemons, and the clients if the step selects
+// them.
+func sideOf(s *scenario.Step, daemons []string) string {
+	return fmt.Sprint(sortedSet(slices.Clone(daemons)), s.Selectors().Has(scenario.Clients))
 }
 
 func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {

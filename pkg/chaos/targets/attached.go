@@ -3,7 +3,9 @@ package targets
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"zeph/pkg/lab"
 )
@@ -14,10 +16,13 @@ type Attached struct{ *labTarget }
 // Attach returns a Target for an already running lab.
 func Attach(l *lab.Lab) *Attached { return &Attached{&labTarget{folder: l.Dir()}} }
 
-// Can returns nil if this lab supports a verb, and otherwise an error that explains why not. Partitions work only if
-// the lab was started with support for them.
+// Can returns nil if this lab supports a verb, and otherwise an error that explains why not. Only a lab with a
+// packet filter can refuse connections.
 func (t Attached) Can(verb string) error {
-	if !slices.Contains([]string{"cut", "refuse", "heal"}, verb) {
+	if verb == "cut" || verb == "heal" {
+		return nil
+	}
+	if verb != "refuse" {
 		return t.labTarget.Can(verb)
 	}
 	l, err := t.open()
@@ -36,6 +41,29 @@ func (t Attached) Heal(ctx context.Context) error {
 	cuts, err := l.Cuts()
 	for _, c := range cuts {
 		err = errors.Join(err, l.Heal(ctx, c))
+	}
+	return err
+}
+
+// HealSide removes the partitions that have exactly the given daemons on one side; see lab.Partitions.
+func (t Attached) HealSide(ctx context.Context, daemons []string) error {
+	l, err := t.open()
+	if err != nil {
+		return err
+	}
+	cuts, err := l.Cuts()
+	if err != nil {
+		return err
+	}
+	side := slices.Sorted(slices.Values(daemons))
+	matching := slices.DeleteFunc(lab.Partitions(cuts), func(p lab.Partition) bool { return !slices.Equal(p.Side, side) })
+	if len(matching) == 0 {
+		return fmt.Errorf("no partition has %s as its side", strings.Join(daemons, ", "))
+	}
+	for _, p := range matching {
+		for _, c := range p.Cuts {
+			err = errors.Join(err, l.Heal(ctx, c))
+		}
 	}
 	return err
 }

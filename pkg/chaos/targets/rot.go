@@ -1,9 +1,11 @@
 package targets
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -50,5 +52,26 @@ func flipBitsInFile(path, text string) (places int, err error) {
 			return places, err
 		}
 		at += len(text)
+	}
+}
+
+// FlipBit flips one bit in the data block of an OSD's store that has the given content.
+func (t Attached) FlipBit(osd string, content []byte) error {
+	f, err := os.OpenFile(filepath.Join(t.dir(), osd, "block"), os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	blocks, block := bufio.NewReaderSize(f, 1<<20), make([]byte, len(content))
+	for at := int64(0); ; at += int64(len(block)) {
+		if _, err := io.ReadFull(blocks, block); errors.Is(err, io.EOF) {
+			return fmt.Errorf("%s has not stored the block to corrupt: try again when its PGs are clean", osd)
+		} else if err != nil {
+			return err
+		}
+		if bytes.Equal(block, content) {
+			_, err := f.WriteAt([]byte{block[0] ^ 1}, at)
+			return errors.Join(err, f.Sync())
+		}
 	}
 }

@@ -75,12 +75,13 @@ const origin = () => {
 function middleOf(osd, pg) {
   const grid = gridOf(osd)
   const place = grid?.places.findIndex(copy => copy?.pg.pg === pg) ?? -1
-  const svg = document.querySelector(`[data-osd="${osd}"] svg`)?.getBoundingClientRect()
-  if (!svg) return null
+  const svg = document.querySelector(`[data-osd="${osd}"] svg`)
+  if (!(svg instanceof SVGSVGElement)) return null
+  const { width, height } = svg.viewBox.baseVal
+  const middle = grid && place >= 0 ? new DOMPoint((place % grid.columns) * pitch + 8, Math.floor(place / grid.columns) * pitch + 8) : new DOMPoint(width / 2, height / 2)
+  const { x, y } = middle.matrixTransform(svg.getScreenCTM() ?? undefined)
   const [x0, y0] = origin()
-  if (!grid || place < 0) return [svg.x + svg.width / 2 - x0, svg.y + svg.height / 2 - y0]
-  const scale = svg.width / (grid.columns * pitch - 2)
-  return [svg.x - x0 + ((place % grid.columns) * pitch + 8) * scale, svg.y - y0 + (Math.floor(place / grid.columns) * pitch + 8) * scale]
+  return [x - x0, y - y0]
 }
 
 /**

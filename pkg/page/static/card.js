@@ -27,11 +27,12 @@ export function stateOf({ moment: { frame } }, osd) {
   const out = osd.reweight === 0
   if (down) return out ? { tag: 'down, out', look: 'out' } : { tag: 'down', look: 'down' }
   const process = frame.daemons?.find(d => d.name === osd.name)
-  if (!process) return out ? { tag: 'out', look: 'leaving' } : { tag: '', look: '' }
+  const member = out ? { tag: 'out', look: 'leaving' } : osd.crush_weight === 0 ? { tag: 'weight 0', look: 'leaving' } : { tag: '', look: '' }
+  if (!process) return member
   if (process.state !== 'runs') return { tag: process.state, look: 'dead' }
   if (2 * (process.cut_from?.length ?? 0) >= (frame.daemons?.length ?? 0) - 1) return { tag: 'cut off', look: 'dead' }
   if (process.disk) return { tag: `${process.disk} disk`, look: 'slow' }
-  return out ? { tag: 'out', look: 'leaving' } : { tag: '', look: '' }
+  return member
 }
 
 /**
@@ -49,7 +50,8 @@ export function card(page, osd, grid, small) {
   const share = use?.known && osd.status === 'up' ? Math.round(100 * use.used_share) : -1
   const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') : '').join()
   const deviation = use?.deviation_share === undefined ? null : Math.round(100 * use.deviation_share)
-  const same = [tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
+  const change = page.aim?.preview?.changes?.find(c => c.osd === osd.id)
+  const same = [change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
   return lazy('button', {
     key: osd.name, same, class: `osd ${look}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
     onclick: (/** @type {MouseEvent} */ event) => {
@@ -57,19 +59,28 @@ export function card(page, osd, grid, small) {
       page.choose(pg ? { pg } : { osd: osd.id })
     },
   }, () => {
-    const here = grid.places.filter(copy => copy !== null && copy.cell !== 'missing')
+    const here = grid.places.filter(copy => copy !== null && copy.cell !== 'missing' && copy.cell !== 'arrives')
     const leads = here.filter(copy => copy?.pg.primary === osd.id).length
     const up = osd.status === 'up'
     return [
-      h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag), up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),
+      h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag),
+        change ? changeOf(change) : up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),
       up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}`),
       cellsOf(page, osd, grid, cursor),
-      !small && page.moment.frame.use?.osds.some(u => u.deviation_share !== undefined) && loadBar(deviation),
-      !small && page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
-        ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0'])),
+      !small && h('span', { class: 'gauges' },
+        page.moment.frame.use?.osds.some(u => u.deviation_share !== undefined) && loadBar(deviation),
+        page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
+          ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0']))),
     ]
   })
 }
+
+/**
+ * changeOf renders the numbers of replicas that the previewed step would move to and from an OSD.
+ * @param {Change} change
+ */
+const changeOf = ({ gains, loses }) => h('small', { class: 'change' },
+  gains > 0 && h('b', { class: 'arrives' }, `+${gains}`), loses > 0 && h('b', { class: 'leaves' }, `−${loses}`))
 
 /**
  * loadBar compares the size of an OSD's PGs with its share, which is the mark in the middle of the bar.
@@ -137,10 +148,9 @@ const pgAtCursor = ({ cursor }, osd, grid) => cursor?.osd === osd.id ? grid.plac
  */
 export function pgUnder(event, { columns, places }) {
   const svg = event.target instanceof Element ? event.target.closest('svg') : null
-  if (!svg) return null
-  const box = svg.getBoundingClientRect()
-  const cell = box.width / (columns - 2 / pitch)
-  const column = Math.floor((event.clientX - box.x) / cell)
-  const row = Math.floor((event.clientY - box.y) / cell)
-  return column < columns ? places[row * columns + column]?.pg.pg ?? null : null
+  const toScreen = svg?.getScreenCTM()
+  if (!toScreen) return null
+  const { x, y } = new DOMPoint(event.clientX, event.clientY).matrixTransform(toScreen.inverse())
+  const [column, row] = [Math.floor(x / pitch), Math.floor(y / pitch)]
+  return column >= 0 && column < columns ? places[row * columns + column]?.pg.pg ?? null : null
 }

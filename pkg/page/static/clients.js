@@ -11,5 +11,5 @@ export function drawClients(page) {
   const others = clients.length - waiting.length
   draw($('clients'),
     ...waiting.map(c => h('span', { key: c.name, class: 'client' }, h('b', {}, c.name), ` has waited ${((c.waits_ms ?? 0) / 1000).toFixed(1)} s: ${c.op}`)),
-    others > 0 && (waiting.length > 0 ? `${others} more being served` : `${count(others, 'client')} active, none waiting`))
+    others > 0 && (!page.moment.frame.load ? 'The load is off' : waiting.length > 0 ? `${others} more being served` : `${count(others, 'client')} active, none waiting`))
 }

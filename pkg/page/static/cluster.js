@@ -16,6 +16,8 @@ const silence = 10_000 // milliseconds without a frame before the server counts 
 export function cluster(about) {
   let last = Date.now()
   let open = false
+  const post = (/** @type {string} */ address, /** @type {Step} */ step) =>
+    request(address, { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' }, body: JSON.stringify(step) })
   return {
     async open(page) {
       page.history.keep = kept
@@ -46,9 +48,8 @@ export function cluster(about) {
     length: () => shortest,
     controls: () => about.verbs?.length ? [h('button', { class: 'plain', onclick: copySteps }, 'copy as scenario')] : [],
     ask: (name, args) => request(`api/ask?${new URLSearchParams({ name, ...args })}`),
-    act: about.verbs?.length ? async step => {
-      await request('api/do', { method: 'POST', headers: { 'Zeph-Token': about.token ?? '' }, body: JSON.stringify(step) })
-    } : undefined,
+    act: about.verbs?.length ? async step => { await post('api/do', step) } : undefined,
+    preview: step => post('api/preview', step),
   }
 }
 

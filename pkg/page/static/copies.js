@@ -10,17 +10,23 @@ import { kindOf } from './states.js'
  */
 
 /**
- * copiesByOSD returns each OSD's replicas, in PG order.
+ * copiesByOSD returns each OSD's replicas, including those that the previewed step would move to it.
  * @param {Page} page
  */
 export function copiesByOSD(page) {
   /** @type {Map<number, Copy[]>} */
   const copies = new Map()
-  eachCopy(page, (osd, pg, cell) => {
+  /** @type {(osd: number, pg: PG, cell: Cell) => void} */
+  const add = (osd, pg, cell) => {
     const list = copies.get(osd)
     if (list) list.push({ pg, cell })
     else copies.set(osd, [{ pg, cell }])
-  })
+  }
+  const previewed = page.aim?.preview?.up ?? {}
+  eachCopy(page, (osd, pg, cell) => add(osd, pg, pg.up.includes(osd) && previewed[pg.pg]?.includes(osd) === false ? 'leaves' : cell))
+  for (const pg of page.moment.pgs) {
+    for (const osd of previewed[pg.pg] ?? []) if (!pg.up.includes(osd) && !pg.acting.includes(osd)) add(osd, pg, 'arrives')
+  }
   return copies
 }
 
@@ -66,7 +72,7 @@ function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
 }
 
 /** @type {Record<Cell, number>} */
-const badness = { missing: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, misplaced: 8, clean: 9, none: 10 }
+const badness = { missing: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, misplaced: 8, leaves: 9, arrives: 10, clean: 11, none: 12 }
 
 /**
  * worstFirst orders replicas from least to most healthy.

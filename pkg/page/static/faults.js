@@ -1,66 +1,99 @@
-// Buttons that take a scenario step, such as killing an OSD.
-import { closeDialog, openDialog } from './dialog.js'
+// The actions on selected daemons: faults, and changes that move data to or from OSDs.
+import { actionButtons } from './actions.js'
 import { h } from './dom.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
+ * @typedef {import('./actions.js').Action} Action
  *
- * Fault is a button. If it moves data, `question` explains what will move, and the user must confirm.
- * @typedef {{label: string, step: Step, mends?: boolean, question?: string}} Fault
+ * Target is a daemon, a host or a rack.
+ * @typedef {object} Target
+ * @property {string} name such as osd.3 or host h1
+ * @property {string[]} daemons
  */
 
 const lasts = 20e9 // nanoseconds until a disk fault clears
 
 /**
- * faultsOf returns what can be done to a daemon in its current state.
- * @param {string} name such as osd.3
- * @param {Daemon | undefined} process
- * @param {boolean} runs
- * @returns {Fault[]}
+ * actionGrid renders the buttons of a selection.
+ * @param {Page} page
+ * @param {(Action | false | undefined)[]} actions
  */
-export function faultsOf(name, process, runs) {
-  const on = name
-  const paused = process?.state === 'paused' || process?.state === 'hung'
-  if (paused) return [{ label: 'Resume', step: { do: 'resume', on }, mends: true }, { label: 'Kill', step: { do: 'kill', on } }]
-  if (!runs) return [{ label: 'Start', step: { do: 'start', on }, mends: true }]
-  /** @type {Fault[]} */
-  const faults = [
-    { label: 'Kill', step: { do: 'kill', on } },
-    { label: 'Pause', step: { do: 'pause', on } },
-    process?.cut_from?.length ? { label: 'Heal links', step: { do: 'heal' }, mends: true } : { label: 'Cut off', step: { do: 'cut', on } },
-  ]
-  if (!name.startsWith('osd.')) return faults
-  return [...faults,
-    { label: 'Slow disk', step: { do: 'slow', on, by: 300e6, for: lasts } },
-    { label: 'Hang disk', step: { do: 'stick', on, for: lasts } },
-    { label: 'Corrupt a block', step: { do: 'rot', on } }]
+export function actionGrid(page, actions) {
+  const buttons = actionButtons(page, actions)
+  return buttons.length > 0 && h('div', { key: 'faults', class: 'faults' }, ...buttons)
 }
 
 /**
- * faultButtons renders buttons for the available steps. One that needs a missing tool is disabled and says why.
- * @param {Page} page
- * @param {Fault[]} faults
- */
-export function faultButtons(page, faults) {
-  const { verbs = [], cannot = {} } = page.about
-  const offered = faults.filter(({ step }) => verbs.includes(step.do) || step.do in cannot)
-  if (!page.source.act || offered.length === 0) return null
-  return h('div', { class: 'faults' }, ...offered.map(({ label, step, mends, question }) => {
-    const why = verbs.includes(step.do) ? '' : cannot[step.do]
-    return h('button', { key: `${label} ${step.on}`, class: mends ? 'mends' : '', title: why, 'aria-disabled': why ? 'true' : null, onclick: () => why ? page.refuse(`${label}: ${why}`) : question ? ask(page, label, question, step) : page.act(step) }, label)
-  }))
-}
-
-/**
- * ask asks the user to confirm a step.
- * @param {Page} page
+ * actionOn returns an action on some of a target's daemons, or false if there are none.
+ * @param {Target} target
+ * @param {string[]} daemons
  * @param {string} label
- * @param {string} question
  * @param {Step} step
+ * @param {(name: string) => string} done
+ * @returns {Action | false}
  */
-function ask(page, label, question, step) {
-  openDialog(`${label}: ${step.on}`, h('p', {}, question), h('button', { class: 'plain', onclick: () => {
-    closeDialog()
-    page.act(step)
-  } }, label))
+function actionOn(target, daemons, label, step, done) {
+  const whole = daemons.length === target.daemons.length
+  const selectable = /^(host h|rack r)\d+$/.test(target.name) // scenarios know only these names
+  const harmless = !['kill', 'pause', 'cut', 'slow', 'stick', 'rot'].includes(step.do)
+  const on = whole && selectable ? target.name : daemons.join(', ')
+  return daemons.length > 0 && { label, step: { ...step, on }, done: done(whole ? target.name : on), harmless }
+}
+
+/**
+ * faultsOf returns the faults that can be injected into a target in its current state, or undone.
+ * @param {Page} page
+ * @param {Target} target
+ */
+export function faultsOf({ moment: { frame } }, target) {
+  const { daemons } = target
+  const inState = (/** @type {string[]} */ ...states) => daemons.filter(name => frame.daemons?.some(d => d.name === name && states.includes(d.state)))
+  const running = inState('runs')
+  const isCut = frame.partitions?.some(side => isSameSet(side, daemons))
+  const disks = daemons.length === 1 && daemons[0].startsWith('osd.') ? running : []
+  return [
+    actionOn(target, inState('dead'), 'Start', { do: 'start' }, name => `${name} has been started`),
+    actionOn(target, inState('paused', 'hung'), 'Resume', { do: 'resume' }, name => `${name} is running again`),
+    actionOn(target, inState('runs', 'paused', 'hung'), 'Kill', { do: 'kill' }, name => `${name} has been killed`),
+    actionOn(target, running, 'Pause', { do: 'pause' }, name => `${name} is paused`),
+    isCut ? healing(target) : running.length > 0 && actionOn(target, daemons, 'Cut off', { do: 'cut' }, name => `${name} is partitioned from all other daemons`),
+    actionOn(target, disks, 'Slow disk', { do: 'slow', by: 300e6, for: lasts }, name => `each commit on ${name} takes 300 ms longer, for 20 s`),
+    actionOn(target, disks, 'Hang disk', { do: 'stick', for: lasts }, name => `the disk of ${name} hangs for 20 s`),
+    actionOn(target, disks, 'Corrupt', { do: 'rot' }, name => `a block on ${name} is corrupt, which goes unnoticed until it is read: try Deep scrub`),
+  ]
+}
+
+/**
+ * healing returns the action that heals the partition around a target.
+ * @param {Target} target
+ */
+export const healing = target => actionOn(target, target.daemons, 'Heal', { do: 'heal' }, name => `the partition of ${name} is healed`)
+
+/**
+ * @param {string[]} a
+ * @param {string[]} b
+ */
+export const isSameSet = (a, b) => a.length === b.length && a.every(name => b.includes(name))
+
+/**
+ * movesOf returns the actions that move data to or from a target's OSDs.
+ * @param {Target} target
+ * @param {TreeNode[]} osds
+ */
+export function movesOf(target, osds) {
+  const those = (/** @type {(osd: TreeNode) => boolean} */ test) => osds.filter(test).map(osd => osd.name)
+  const weighted = those(osd => osd.crush_weight > 0)
+  const weigh = (/** @type {string} */ label, /** @type {number} */ factor) => {
+    const to = String(+(osds[0].crush_weight * factor).toFixed(4))
+    return osds.length === 1 && actionOn(target, weighted, label, { do: 'weight', to }, name => `${name} has CRUSH weight ${to}`)
+  }
+  return [
+    actionOn(target, those(osd => osd.reweight === 0), 'Mark in', { do: 'in' }, name => `${name} is marked in`),
+    actionOn(target, those(osd => osd.reweight > 0), 'Mark out', { do: 'out' }, name => `${name} is marked out`),
+    actionOn(target, weighted, 'Drain', { do: 'drain' }, name => `${name} has CRUSH weight 0, and keeps serving until its data has moved`),
+    actionOn(target, those(osd => osd.crush_weight === 0), 'Undrain', { do: 'weight', to: '1' }, name => `${name} has a CRUSH weight again`),
+    weigh('Weight ÷2', 0.5),
+    weigh('Weight ×2', 2),
+  ]
 }

@@ -1,4 +1,5 @@
 // Entry point: determines what to show, and redraws it whenever something changes.
+import { drawOutcome } from './actions.js'
 import { follow } from './address.js'
 import { drawArrows } from './arrows.js'
 import { drawClients } from './clients.js'
@@ -13,6 +14,7 @@ import { recorded, recording } from './recording.js'
 import { drawSelection } from './selection.js'
 import { simulator } from './simulator.js'
 import { drawStrip, listenToStrip } from './strip.js'
+import { drawTools } from './tools.js'
 import { drawTop, followTheme } from './top.js'
 import { drawVerdict, drawWaiting } from './verdict.js'
 
@@ -22,10 +24,12 @@ function drawAll(page) {
   if (!page.moment) return drawWaiting(page)
   drawTop(page)
   drawVerdict(page)
+  drawTools(page)
+  drawSelection(page)
+  drawOutcome(page)
   drawMap(page)
   drawClients(page)
   drawMessages(page)
-  drawSelection(page)
   drawLog(page)
   drawPlayer(page)
   drawStrip(page)

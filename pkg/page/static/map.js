@@ -50,11 +50,28 @@ export function drawMap(page) {
     return host.osds.map(osd => card(page, osd, grids.get(osd.id) ?? { columns: 1, rows: 1, places: [] }, detail === 'small'))
   }
   $('racks').className = units ? 'units' : detail
-  draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: 'rack', style: { flexGrow: String(rack.hosts.length) } },
-    rack.name && h('h3', {}, `rack ${rack.name}`),
-    h('div', { class: 'hosts' }, ...rack.hosts.map(host => h('div', { key: host.name, class: 'host' },
-      h('h3', {}, units ? host.name : `host ${host.name}`), ...content(host)))))))
+  const tallest = racks.reduce((n, rack) => rack.hosts.reduce((n, host) => Math.max(n, host.osds.length), n), 1)
+  const gridTemplateRows = detail === 'cards' ? `auto repeat(${tallest}, 1fr)` : '' // gives all cards the same height
+  draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: `rack${chosenClass(page, rack.name)}`, style: { flexGrow: String(rack.hosts.length) } },
+    rack.name && title(page, rack.name, `rack ${rack.name}`),
+    h('div', { class: 'hosts' }, ...rack.hosts.map(host => h('div', { key: host.name, class: `host${chosenClass(page, host.name)}`, style: { gridTemplateRows } },
+      title(page, host.name, units ? host.name : `host ${host.name}`), ...content(host)))))))
 }
+
+/**
+ * @param {Page} page
+ * @param {string} bucket
+ */
+const chosenClass = ({ chosen }, bucket) => chosen && 'bucket' in chosen && chosen.bucket === bucket ? ' chosen' : ''
+
+/**
+ * title renders the heading of a host or rack, which selects it.
+ * @param {Page} page
+ * @param {string} bucket
+ * @param {string} text
+ */
+const title = (page, bucket, text) => h('h3', {}, bucket &&
+  h('button', { 'data-bucket': bucket, 'aria-pressed': String(chosenClass(page, bucket) !== ''), onclick: () => page.choose({ bucket }) }, text))
 
 /** @param {Page} page */
 function drawLegend(page) {

@@ -3,13 +3,14 @@ import { History } from './history.js'
 
 /**
  * Choice is what the user selected.
- * @typedef {{osd: number} | {pg: string} | {mon: string}} Choice
+ * @typedef {{osd: number} | {pg: string} | {mon: string} | {bucket: string}} Choice
  *
  * Source supplies frames. Only a simulator can advance; only labs and simulators act.
  * @typedef {object} Source
  * @property {(page: Page) => Promise<void>} open starts supplying frames
  * @property {(name: string, args: Record<string, string>) => Promise<any>} [ask] sends the cluster a read-only command
- * @property {(step: Step) => Promise<void>} [act] takes a step of a scenario
+ * @property {(step: Step) => Promise<string | void>} [act] takes a step; the result says why it had no effect, if so
+ * @property {(step: Step) => Promise<Preview>} [preview] computes the data movement that a step would cause
  * @property {(ms: number) => Promise<number>} [advance] advances virtual time up to ms, and returns the time reached
  * @property {(pg: string) => void} [watch] selects the PG whose messages to include, if any
  * @property {() => import('./dom.js').Child[]} [controls] source-specific controls for the header
@@ -39,8 +40,12 @@ export class Page {
   goal = 0
   /** @type {string[]} warnings about URL parameters that could not be honored */
   notices = []
-  /** the error from the last click, if any */
-  refusal = ''
+  /** @type {{level: 'busy' | 'good' | 'error', text: string} | null} the progress or result of the last action */
+  outcome = null
+  /** @type {import('./actions.js').Aim | null} */
+  aim = null
+  /** set until the next draw has scrolled a new selection into view */
+  reveal = false
 
   #asked = false
 
@@ -61,6 +66,11 @@ export class Page {
 
   get last() {
     return this.history.moments.length - 1
+  }
+
+  /** whether an earlier time than the newest is shown; several moments can have the same time */
+  get past() {
+    return this.moment.time < this.history.moments[this.last].time
   }
 
   /** whether the newest moment is out of date */
@@ -103,7 +113,8 @@ export class Page {
    */
   choose(what) {
     this.chosen = JSON.stringify(what) === JSON.stringify(this.chosen) ? null : what
-    this.refusal = ''
+    this.reveal = this.chosen !== null
+    if (this.outcome?.level !== 'busy') this.outcome = null
     this.source.watch?.(this.chosen && 'pg' in this.chosen ? this.chosen.pg : '')
     this.changed()
   }
@@ -120,20 +131,14 @@ export class Page {
     this.changed()
   }
 
-  /** @param {string} why */
-  refuse(why) {
-    this.refusal = why
-    this.changed()
-  }
-
-  /** @param {Step} step */
-  async act(step) {
-    this.refusal = ''
-    try {
-      await this.source.act?.(step)
-    } catch (error) {
-      this.refusal = error instanceof Error ? error.message : String(error)
-    }
+  /**
+   * report shows the progress or result of an action in the status line, in place of any preview.
+   * @param {'busy' | 'good' | 'error'} level
+   * @param {string} text
+   */
+  report(level, text) {
+    this.outcome = { level, text }
+    this.aim = null
     this.changed()
   }
 }

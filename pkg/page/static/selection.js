@@ -1,9 +1,11 @@
-// The box beside the map: the selected OSD, PG or monitor, what is wrong with it, and what to do.
+// The box beside the map: the selected OSD, host, rack, PG or monitor, what is wrong with it, and what to do.
 import { advice } from './advice.js'
+import { ofBucket } from './buckets.js'
 import { stateOf } from './card.js'
 import { $, draw, h } from './dom.js'
-import { faultButtons, faultsOf } from './faults.js'
+import { actionGrid, faultsOf, movesOf } from './faults.js'
 import { kindOf, kinds } from './states.js'
+import { splitting } from './tools.js'
 import { count, duration, list, osdName, sentence, size } from './words.js'
 
 /**
@@ -13,12 +15,30 @@ import { count, duration, list, osdName, sentence, size } from './words.js'
 
 /** @param {Page} page */
 export function drawSelection(page) {
-  const { chosen } = page
-  const parts = !chosen ? nothing(page) : 'pg' in chosen ? ofPG(page, chosen.pg) : 'osd' in chosen ? ofOSD(page, chosen.osd) : ofMon(page, chosen.mon)
   const box = $('selection')
   const focused = box.contains(document.activeElement)
-  draw(box, ...parts, page.refusal && h('p', { class: 'refusal', role: 'alert' }, sentence(page.refusal)))
+  draw(box, ...panel(page))
   if (focused && document.activeElement === document.body) box.focus() // keep the tab order if the button is gone
+  if (page.reveal) {
+    box.scrollTop = 0
+    box.scrollIntoView({ block: 'nearest' }) // on a phone, the box is below the map
+  }
+  page.reveal = false
+}
+
+/**
+ * panel describes what is selected. Each panel puts its buttons directly below the title, where they stay in place
+ * while the text changes.
+ * @param {Page} page
+ * @returns {Child[]}
+ */
+function panel(page) {
+  const { chosen } = page
+  if (!chosen) return nothing(page)
+  if ('pg' in chosen) return ofPG(page, chosen.pg)
+  if ('osd' in chosen) return ofOSD(page, chosen.osd)
+  if ('bucket' in chosen) return ofBucket(page, chosen.bucket)
+  return ofMon(page, chosen.mon)
 }
 
 /**
@@ -35,7 +55,7 @@ function nothing(page) {
   const check = status?.health.checks.find(c => !c.muted)
   if (check) return [h('h2', {}, sentence(check.summary)), ...explained(page, check, {})]
   const act = page.source.act && page.about.verbs?.length
-  return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD can be killed, paused, cut off or slowed down. A PG shows where its copies are.' : 'An OSD shows its state. A PG shows where its copies are.')]
+  return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD, a host, a rack or a monitor can be killed, paused or cut off. A PG shows where its copies are.' : 'An OSD shows its state. A PG shows where its copies are.')]
 }
 
 /**
@@ -66,27 +86,15 @@ function ofOSD(page, id) {
   const about = down ? `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}` : tag ? `${tag}${process && process.state !== 'runs' ? ', but the map does not show this yet' : ''}` : 'up'
   const leads = pgs.filter(pg => pg.primary === id).length
   const here = pgs.filter(pg => pg.acting.includes(id)).length
+  const target = { name, daemons: [name] }
   return [
     h('h2', {}, name, h('small', {}, about)),
+    actionGrid(page, [...faultsOf(page, target), ...movesOf(target, [node])]),
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),
-    !down && h('p', {}, `${count(here, 'PG')}, primary for ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}.`),
+    !down && h('p', {}, `${count(here, 'PG')}, primary for ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}. CRUSH weight ${node.crush_weight}.`),
     ...checks.slice(0, 2).flatMap(check => explained(page, check, { OSD: String(id) })),
-    faultButtons(page, [...faultsOf(name, process, process ? process.state === 'runs' : !down), ...membership(page, node)]),
   ]
-}
-
-/**
- * membership returns the buttons that move data to or from an OSD.
- * @param {Page} page
- * @param {TreeNode} osd
- * @returns {import('./faults.js').Fault[]}
- */
-function membership({ moment: { pgs } }, { id, name, reweight }) {
-  const held = pgs.filter(pg => pg.acting.includes(id))
-  const bytes = size(held.reduce((sum, pg) => sum + pg.bytes, 0))
-  if (reweight === 0) return [{ label: 'Mark in', step: { do: 'in', on: name }, mends: true, question: `${name} will be back in. CRUSH will move PGs and their data onto it.` }]
-  return [{ label: 'Mark out', step: { do: 'out', on: name }, question: `${name} has ${count(held.length, 'PG')} with ${bytes}. All of it will be copied to other OSDs.` }]
 }
 
 /**
@@ -113,9 +121,17 @@ function ofPG(page, name) {
     follow.length > 0 && `${list(follow.map(osdName))} ${follow.length > 1 ? 'are replicas' : 'is a replica'}`,
     away.length > 0 && `${list(away.map(osdName))} ${away.length > 1 ? 'are' : 'is'} ${kind === 'misplaced' ? 'yet to be backfilled' : 'missing'}`,
   ].filter(Boolean).join(', ')
+  const primaryRuns = frame.daemons?.some(d => d.name === osdName(pg.primary) && d.state !== 'dead')
   const checks = kind === 'clean' ? [] : (frame.status?.health.checks ?? []).filter(c => c.code.startsWith('PG_') || c.code.startsWith('OBJECT_'))
   return [
     h('h2', {}, `PG ${name}`, h('small', {}, kinds.find(k => k.kind === kind)?.means)),
+    actionGrid(page, [
+      primaryRuns && { label: 'Kill primary', step: { do: 'kill', on: `primary of pg ${name}` }, done: `${osdName(pg.primary)} has been killed` },
+      kind === 'inconsistent'
+        ? { label: 'Repair', step: { do: 'repair', on: `pg ${name}` }, done: `repairing PG ${name} from the intact replicas`, harmless: true }
+        : { label: 'Deep scrub', step: { do: 'scrub', on: `pg ${name}`, deep: true }, done: `PG ${name} is being scrubbed; it turns inconsistent if a replica is corrupt`, harmless: true },
+      splitting(pgs, pg.pool, 'Split pool'),
+    ]),
     h('p', { class: 'mono' }, pg.state),
     h('p', {}, `${who}.`),
     pg.upmapped && h('p', {}, `An upmap places it on ${list(pg.upmapped.map(osdName))}, which CRUSH did not choose.`),
@@ -123,11 +139,6 @@ function ofPG(page, name) {
     pg.blocked_by.length > 0 && h('p', {}, `It is waiting for ${list(pg.blocked_by.map(osdName))}.`),
     h('p', {}, `${count(pg.objects, 'object')} including chunks, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`),
     ...checks.slice(0, 1).flatMap(check => explained(page, check, { PG: name })),
-    faultButtons(page, [
-      { label: 'Kill its primary', step: { do: 'kill', on: `primary of pg ${name}` } },
-      { label: 'Scrub', step: { do: 'scrub', on: `pg ${name}` }, mends: true },
-      ...(kind === 'inconsistent' ? [{ label: 'Repair', step: { do: 'repair', on: `pg ${name}` }, mends: true }] : []),
-    ]),
   ]
 }
 
@@ -169,8 +180,8 @@ function ofMon(page, mon) {
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
   return [
     h('h2', {}, name, h('small', {}, about)),
+    actionGrid(page, faultsOf(page, { name, daemons: [name] })),
     mons && h('p', {}, `${mons.quorum.length} of ${count(mons.total, 'monitor')} in quorum. The map can only change while a majority is.`),
     ...checks.slice(0, 1).flatMap(check => explained(page, check, {})),
-    faultButtons(page, faultsOf(name, process, !gone)),
   ]
 }

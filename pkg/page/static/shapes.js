@@ -2,7 +2,7 @@
 // cells of a kind on an OSD, which keeps a map with thousands of cells fast.
 import { h } from './dom.js'
 
-/** @typedef {import('./states.js').Kind | 'source' | 'planned' | 'missing' | 'none'} Cell */
+/** @typedef {import('./states.js').Kind | 'source' | 'planned' | 'missing' | 'leaves' | 'arrives' | 'none'} Cell */
 
 const square = 'm5 3h6a2 2 0 0 1 2 2v6a2 2 0 0 1-2 2h-6a2 2 0 0 1-2-2v-6a2 2 0 0 1 2-2z'
 
@@ -18,6 +18,8 @@ const shapes = {
   inconsistent: 'm8 .5l7.5 7.5l-7.5 7.5l-7.5-7.5z',
   unknown: 'm13.5 8a5.5 5.5 0 1 1-11 0a5.5 5.5 0 1 1 11 0',
   missing: 'm4 4l8 8m0-8l-8 8',
+  leaves: 'm3 1h10a2 2 0 0 1 2 2v10a2 2 0 0 1-2 2h-10a2 2 0 0 1-2-2v-10a2 2 0 0 1 2-2zm1 6v2h8v-2z',
+  arrives: 'm3 1h10a2 2 0 0 1 2 2v10a2 2 0 0 1-2 2h-10a2 2 0 0 1-2-2v-10a2 2 0 0 1 2-2zm1 6v2h3v3h2v-3h3v-2h-3v-3h-2v3z',
   none: 'm9.1 8a1.1 1.1 0 1 1-2.2 0a1.1 1.1 0 1 1 2.2 0z',
 }
 

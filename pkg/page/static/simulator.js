@@ -23,7 +23,7 @@ const first = {
   about: 'Six healthy OSDs: break something',
   intro: '',
   look: [
-    'Select an OSD and kill it. Its copies turn into crosses immediately, but the map needs a moment to notice',
+    'Select an OSD, a host or a rack, and kill it. Its copies turn into crosses immediately, but the map needs a moment to notice',
     'Clients block briefly. Then the PGs continue with the remaining copies',
     'After 12 seconds the OSD is marked out, and arrows show where its data is being recovered',
     'Select a PG to see its copies and the messages of its last write',
@@ -97,17 +97,28 @@ class Simulator {
   }
 
   /** @param {Step} step */
-  act(step) {
-    return this.#inTurn(async () => {
+  async act(step) {
+    let setback = ''
+    await this.#inTurn(async () => {
       const page = this.#page
       if (!page) return
-      if (this.#ended || page.at < page.last) await this.#goBack(page.moment.time * 1000)
+      if (this.#ended || page.past) await this.#goBack(page.moment.time * 1000)
       const taken = { at: this.#now, step }
-      await this.call('do', step)
+      setback = (await this.call('do', step)).setback ?? ''
       this.#taken.push(taken)
       await this.#look()
+      page.show(page.last)
       page.playing = true
     })
+    return setback
+  }
+
+  /**
+   * @param {Step} step
+   * @returns {Promise<Preview>}
+   */
+  preview(step) {
+    return this.call('preview', step)
   }
 
   /** @param {string} pg */
@@ -249,6 +260,7 @@ class Simulator {
     history.replaceState(null, '', `#${new URLSearchParams({ lesson: this.#lessons[lesson].name, seed: String(seed) })}`) // a shareable link
     if (this.#page) {
       this.#page.notices = []
+      this.#page.outcome = null
       this.#page.playing = false // stops any fast-forward
     }
     await this.#inTurn(async () => {

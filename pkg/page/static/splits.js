@@ -34,14 +34,14 @@ export function positions(pgs, firstPGNum) {
   })
   if (blocks.size * 2 ** depth > sparsest * pgs.length) return positions(pgs, new Map())
   const across = Math.max(8, Math.ceil(Math.sqrt(2 * blocks.size)))
-  const height = 2 ** Math.ceil(depth / 2)
-  const width = 2 ** depth / height
+  const width = 2 ** Math.ceil(depth / 2)
+  const height = 2 ** depth / width
   const at = lineages.map(({ block, path }) => {
     let [column, row] = [block % across, Math.floor(block / across)]
-    for (let i = 0; i < depth; i++) { // splits alternate between rows and columns
+    for (let i = 0; i < depth; i++) { // splits alternate between columns and rows
       const half = (path >> i) & 1
-      if (i % 2 === 0) row = 2 * row + half
-      else column = 2 * column + half
+      if (i % 2 === 0) column = 2 * column + half
+      else row = 2 * row + half
     }
     return row * across * width + column
   })

@@ -5,8 +5,8 @@ import { clock } from './words.js'
 
 /** @typedef {import('./page.js').Page} Page */
 
-const band = { top: 20, height: 30 }
-const base = band.top + band.height + 20 // baseline of the operations graph
+const band = { top: 20, height: 20 }
+const base = band.top + band.height + 18 // baseline of the operations graph
 const ticks = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600]
 
 /** @param {Page} page */
@@ -61,18 +61,10 @@ export function drawStrip(page) {
   }
   pen.stroke()
 
-  let free = 0
   pen.font = `600 12px ${font}`
-  for (const line of page.history.log) {
-    if (line.channel !== 'step' || line.time_ms < start) continue
-    const at = x(line.time_ms)
-    pen.fillStyle = color('ink')
-    pen.fillRect(at - 0.75, 4, 1.5, band.top + band.height - 4)
-    if (at < free) continue
-    const wide = pen.measureText(line.text).width
-    pen.fillText(line.text, Math.min(at + 5, width - wide), 13)
-    free = at + wide + 12
-  }
+  pen.fillStyle = color('ink')
+  const steps = page.history.log.filter(line => line.channel === 'step' && line.time_ms >= start)
+  drawSteps(pen, steps.map(line => ({ at: x(line.time_ms), text: line.text })), width)
 
   pen.font = `12px ${font}`
   pen.fillStyle = color('dim')
@@ -81,7 +73,7 @@ export function drawStrip(page) {
   for (let t = Math.ceil(start / tick) * tick; t < start + long - tick / 4; t += tick) {
     const text = clock(t, true)
     const left = x(t) - pen.measureText(text).width / 2
-    if (left > 0 && t > start) pen.fillText(text, left, height - 3)
+    if (left > 0 && t > start && 2 * x(t) - left < width) pen.fillText(text, left, height - 3)
   }
 
   const now = x(page.moment.time)
@@ -93,10 +85,31 @@ export function drawStrip(page) {
   pen.fillStyle = color('soft')
   pen.fillText(text, left, base - 2)
   pen.fillStyle = color('ink')
-  pen.fillRect(now - 1.25, band.top - 4, 2.5, base - band.top + 6)
+  pen.fillRect(now - 1.25, band.top, 2.5, base - band.top + 2)
   pen.beginPath()
-  pen.arc(now, band.top - 4, 4.5, 0, 7)
+  pen.arc(now, band.top - 1, 4, 0, 7)
   pen.fill()
+}
+
+/**
+ * drawSteps marks the steps and labels them. Newer labels take precedence, so an older one is shortened or left out.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {{at: number, text: string}[]} steps oldest first
+ * @param {number} width
+ */
+function drawSteps(pen, steps, width) {
+  let end = width // where the free space for labels ends
+  for (const { at, text } of steps.reverse()) {
+    const wide = (/** @type {string} */ label) => pen.measureText(label).width
+    const left = end === width ? Math.max(0, Math.min(at + 5, width - wide(text))) : at + 5
+    let label = text
+    for (let n = text.length - 1; label && left + wide(label) > end; n--) label = n < 4 ? '' : `${text.slice(0, n)}…`
+    const top = label && left > at ? 4 : band.top - 3 // a short mark stays below the labels
+    pen.fillRect(at - 0.75, top, 1.5, band.top + band.height - top)
+    if (!label) continue
+    pen.fillText(label, left, 12)
+    end = Math.min(left, at) - 8
+  }
 }
 
 /**

@@ -39,7 +39,7 @@ export function list(names) {
 export function sentence(text = '') {
   if (!text) return ''
   const first = /^(osd|mon|zeph)\b/.test(text) ? text : text[0].toUpperCase() + text.slice(1)
-  return /[.?!:]$/.test(first) ? first : first + '.'
+  return /[.?!:…]$/.test(first) ? first : first + '.'
 }
 
 /** @param {number} id */

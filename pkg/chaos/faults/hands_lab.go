@@ -1,0 +1,147 @@
+package faults
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"zeph/internal/preview"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+	"zeph/pkg/store"
+	"zeph/pkg/view"
+)
+
+// Preview returns the data movement that a step would cause now.
+func (h *Hands) Preview(ctx context.Context, step *scenario.Step, c *client.Client) (*view.Preview, error) {
+	if err := step.Validate(); err != nil {
+		return nil, err
+	}
+	now, err := h.growable(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	pgs, err := targets.Query[status.PGList](ctx, c, "pg ls", nil)
+	if err != nil {
+		return nil, err
+	}
+	now.PGs = pgs.PGs
+	l, err := h.layout(ctx, c, "")
+	if err != nil {
+		return nil, err
+	}
+	osds := l.Select(step.Selectors()...)
+	if len(osds) == 0 && len(step.Selectors()) > 0 && step.Do != "add" { // add may name a host that does not exist yet
+		return nil, fmt.Errorf("no OSD matches %q", step.Selectors())
+	}
+	return preview.Of(step, osds, now)
+}
+
+// growable returns the newest map, and the ids and locations that added OSDs get.
+func (h *Hands) growable(ctx context.Context, c *client.Client) (preview.Cluster, error) {
+	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	if err != nil {
+		return preview.Cluster{}, err
+	}
+	now := preview.Cluster{Map: m, Locate: func(host int) string { return locate(m, fmt.Sprint("h", host)) }}
+	for id := range m.OSDs() {
+		now.NextID = int(id) + 1
+	}
+	if h.lab == nil {
+		return now, nil
+	}
+	daemons, err := h.lab.List() // includes OSDs that have not booted yet, or have been purged
+	for i := range daemons {
+		if t, err := scenario.ParseSelector(daemons[i].Name); err == nil && t.Kind == scenario.OneOSD {
+			now.NextID = max(now.NextID, t.N+1)
+		}
+	}
+	return now, err
+}
+
+// locate returns a host's CRUSH location. A new host goes into the rack with the fewest hosts.
+func locate(m *osdmap.Map, host string) string {
+	all := preview.Locations(m.Crush())
+	if at, ok := all[host]; ok {
+		return at
+	}
+	hosts := make(map[string]int) // by the location of their rack
+	for _, at := range all {
+		if self, above, _ := strings.Cut(at, " "); strings.HasPrefix(self, "host=") {
+			hosts[above]++
+		}
+	}
+	emptiest := ""
+	for _, rack := range slices.Sorted(maps.Keys(hosts)) {
+		if emptiest == "" || hosts[rack] < hosts[emptiest] {
+			emptiest = rack
+		}
+	}
+	return strings.TrimSpace("host=" + host + " " + emptiest)
+}
+
+// addOSDs adds a step's OSDs to the lab in parallel.
+func (h *Hands) addOSDs(ctx context.Context, step *scenario.Step, c *client.Client) error {
+	now, err := h.growable(ctx, c)
+	if err != nil {
+		return err
+	}
+	ids := make([]int, step.Count)
+	for i := range ids {
+		ids[i] = now.NextID + i
+	}
+	return targets.InParallel(ids, func(id int) error {
+		_, err := h.lab.AddOSD(ctx, id, now.Locate(step.HostOf(id)))
+		return err
+	})
+}
+
+// rotNamespace holds the objects that rot corrupts.
+const rotNamespace = "bit-rot"
+
+// rot corrupts one block on an OSD's disk. It stores a new object for the purpose, because unique random data can be
+// found on the disk of a running OSD, and because none of the user's data is then at risk.
+func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
+	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	if err != nil {
+		return err
+	}
+	poolName, name := objectOn(m, osd)
+	if name == "" {
+		return errors.New(osd + " serves no PG, so it has no data to corrupt")
+	}
+	pool, err := c.Pool(ctx, poolName)
+	if err == nil {
+		pool, err = pool.Namespace(rotNamespace)
+	}
+	if err != nil {
+		return err
+	}
+	data := make([]byte, 64<<10) // large enough to bypass the journal, whose replay would repair the block
+	_, _ = rand.Read(data)       // never fails
+	if _, err := pool.WriteAt(ctx, name, 0, data); err != nil {
+		return fmt.Errorf("store an object to corrupt: %w", err)
+	}
+	return h.target.FlipBit(osd, data[:store.BlockSize])
+}
+
+// objectOn returns the pool and name of a new object that an OSD would store, or empty strings if it finds none.
+func objectOn(m *osdmap.Map, osd string) (pool, name string) {
+	for p := range m.Pools() {
+		for range 20 * p.PGNum { // misses a given PG with a probability below 1e-4
+			name := rand.Text()
+			if slices.Contains(actingNames(m, placement.Object{Namespace: rotNamespace, Name: name}.PG(&p)), osd) {
+				return p.Name, name
+			}
+		}
+	}
+	return "", ""
+}

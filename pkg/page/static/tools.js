@@ -1,0 +1,110 @@
+// The actions on the whole cluster, above the map, and the ongoing partitions and balancing, below it.
+import { actionButtons, take } from './actions.js'
+import { adding, osdsBelow } from './buckets.js'
+import { closeDialog, openDialog } from './dialog.js'
+import { $, draw, h } from './dom.js'
+import { healing, isSameSet } from './faults.js'
+import { list } from './words.js'
+
+/**
+ * @typedef {import('./page.js').Page} Page
+ * @typedef {import('./actions.js').Action} Action
+ */
+
+const mostSplits = 3 // with more pools, the others are split from the panel of one of their PGs
+
+/** @param {Page} page */
+export function drawTools(page) {
+  const { frame, pgs } = page.moment
+  const nodes = frame.tree?.nodes ?? []
+  const harmless = true
+  const balancing = frame.balancer?.active
+  const corrupt = pgs.filter(pg => pg.state.includes('inconsistent')).map(pg => `pg ${pg.pg}`)
+  const pools = [...new Set(pgs.map(pg => pg.pool))]
+  // Other clusters have no toolbar, because acting on all of their PGs at once is not a matter for one click.
+  draw($('tools'), page.about.kind !== 'cluster' && page.source.act ? actionButtons(page, [
+    frame.load
+      ? { label: 'Stop load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
+      : { label: 'Start load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },
+    ...growth(nodes),
+    newPool(page, pools, nodes.filter(n => n.type === 'host').length),
+    ...pools.slice(0, mostSplits).map(pool => splitting(pgs, pool, `Split ${pool}`)),
+    balancing
+      ? { label: 'Balancer off', step: { do: 'balancer', to: 'off' }, done: 'the balancer is off; its upmaps stay', harmless }
+      : { label: 'Balancer on', step: { do: 'balancer', to: 'on' }, done: 'the balancer is on; rings mark the replicas that it places', harmless },
+    corrupt.length > 0
+      ? { label: 'Repair', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
+      : pgs.length > 0 && { label: 'Deep scrub', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
+  ]) : [])
+  draw($('ongoing'), ...(frame.partitions ?? []).map(side => partition(page, nodes, side)),
+    balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
+}
+
+/**
+ * growth returns the actions that add an OSD to the smallest host, and a host of the same size.
+ * @param {TreeNode[]} nodes
+ */
+function growth(nodes) {
+  const hosts = nodes.filter(n => n.type === 'host' && /^h\d+$/.test(n.name))
+    .map(n => ({ number: Number(n.name.slice(1)), osds: n.children.length }))
+    .sort((a, b) => a.osds - b.osds || a.number - b.number)
+  const next = Math.max(0, ...hosts.map(host => host.number)) + 1
+  return [hosts.length > 0 && adding('Add OSD', `h${hosts[0].number}`, 1), adding('Add host', `h${next}`, hosts[0]?.osds || 1)]
+}
+
+/**
+ * splitting returns the action that doubles a pool's number of PGs.
+ * @param {PG[]} pgs
+ * @param {string} pool
+ * @param {string} label
+ * @returns {Action}
+ */
+export function splitting(pgs, pool, label) {
+  const now = pgs.filter(pg => pg.pool === pool).length
+  const target = 2 ** (Math.floor(Math.log2(now)) + 1)
+  return { label, step: { do: 'pool', pool, pg_num: target }, done: `pool ${pool} is splitting into ${target} PGs`, harmless: true }
+}
+
+/**
+ * newPool returns the action that opens the form for a new pool. Its preview uses the form's defaults.
+ * @param {Page} page
+ * @param {string[]} pools
+ * @param {number} hosts
+ * @returns {Action}
+ */
+function newPool(page, pools, hosts) {
+  let n = pools.length + 1
+  while (pools.includes(`pool${n}`)) n++
+  const label = 'New pool'
+  const step = { do: 'create', pool: `pool${n}`, pg_num: 16, size: Math.max(1, Math.min(3, hosts)) }
+  const field = (/** @type {string} */ text, /** @type {import('./dom.js').Props} */ props) => h('label', {}, text, h('input', { required: true, ...props }))
+  const submit = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault()
+    const form = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget))
+    const pool = String(form.get('pool'))
+    closeDialog()
+    take(page, { label, step: { do: 'create', pool, pg_num: Number(form.get('pgs')), size: Number(form.get('size')) }, done: `pool ${pool} has been created` })
+  }
+  const open = () => openDialog(label, h('p', {}, 'A new pool is empty, so no data moves. Each replica of a PG goes to a different host.'),
+    h('form', { onsubmit: submit },
+      field('Name', { name: 'pool', value: step.pool }),
+      field('PGs', { name: 'pgs', type: 'number', min: 1, value: String(step.pg_num) }),
+      field('Replicas', { name: 'size', type: 'number', min: 1, value: String(step.size) }),
+      h('button', { class: 'plain confirm' }, 'Create')))
+  return { label, step, done: '', harmless: true, open }
+}
+
+/**
+ * partition renders a partition, with a button that heals it.
+ * @param {Page} page
+ * @param {TreeNode[]} nodes
+ * @param {string[]} side
+ */
+function partition(page, nodes, side) {
+  const bucket = side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
+    .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name)))
+  const name = bucket ? `${bucket.type} ${bucket.name}` : list(side)
+  const hasClients = side.some(node => node.startsWith('client.')) // a step can only name them all
+  const daemons = [...side.filter(node => !node.startsWith('client.')), ...(hasClients ? ['clients'] : [])]
+  return h('span', { key: side.join(), class: 'partition' }, `${name} partitioned`, ...actionButtons(page, [healing({ name, daemons })]))
+}

@@ -1,0 +1,135 @@
+package serve
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mrand "math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"zeph/internal/loadgen"
+	"zeph/pkg/client"
+)
+
+// The load is light enough for a laptop: 80 operations per second, on 64 MiB in each pool.
+const (
+	loadNamespace = "load" // keeps the load's objects apart from the user's
+	loadObjects   = 256    // per pool
+	loadSize      = 256 << 10
+	loadWorkers   = 4
+	loadInterval  = 50 * time.Millisecond // between the operations of a worker
+	loadRewrites  = 8                     // one in this many operations overwrites an existing object
+	loadLap       = 10 * time.Second      // interval between reports of failures
+	loadTime      = 15 * time.Minute      // a forgotten load stops after this long, to spare the disk
+)
+
+// load reads and writes objects in all pools of a lab, on request.
+type load struct {
+	connect func(context.Context) (*client.Client, error)
+	say     func(string) // appends a line to the log
+
+	running atomic.Bool
+	mu      sync.Mutex // serializes start and stop
+	cancel  context.CancelFunc
+	done    sync.WaitGroup
+}
+
+// start runs the load in the background until stop is called. ctx limits only the startup.
+func (l *load) start(ctx context.Context) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.running.Load() {
+		return errors.New("the load is already running")
+	}
+	c, err := l.connect(ctx) // not the collector's connection, which closes when no browser is open
+	if err != nil {
+		return err
+	}
+	if _, err := pickPool(ctx, c); err != nil {
+		return errors.Join(err, c.Close())
+	}
+	life, cancel := context.WithTimeout(context.Background(), loadTime)
+	l.cancel = cancel
+	l.running.Store(true)
+	l.done.Go(func() {
+		defer l.running.Store(false)
+		defer c.Close()
+		defer cancel()
+		l.run(life, c)
+	})
+	return nil
+}
+
+// stop stops the load, if it is running, and waits for it.
+func (l *load) stop() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.cancel != nil {
+		l.cancel()
+	}
+	l.done.Wait()
+}
+
+func (l *load) run(ctx context.Context, c *client.Client) {
+	data := make([]byte, loadSize)
+	_, _ = rand.Read(data) // never fails
+	driver := loadgen.Load{
+		Workers:  loadWorkers,
+		Interval: func() time.Duration { return loadInterval },
+		Op:       func(ctx context.Context, _, n int) error { return loadOp(ctx, c, n, data) },
+	}.Start(ctx)
+	defer driver.Stop()
+	laps := time.NewTicker(loadLap)
+	defer laps.Stop()
+	for {
+		select {
+		case <-laps.C:
+			if lap := driver.Lap(); lap.Failed > 0 {
+				l.say(fmt.Sprintf("load: %d failed: %v", lap.Failed, lap.Errors[0]))
+			}
+		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				l.say(fmt.Sprintf("load off after %v", loadTime))
+			}
+			return
+		}
+	}
+}
+
+// loadOp runs the nth operation. It writes an object that is missing, so the load also fills new pools.
+func loadOp(ctx context.Context, c *client.Client, n int, data []byte) error {
+	pool, err := pickPool(ctx, c)
+	if err != nil {
+		return err
+	}
+	name := fmt.Sprint("object.", n%loadObjects)
+	if mrand.IntN(loadRewrites) > 0 {
+		if _, _, err := pool.Get(ctx, name); !errors.Is(err, client.ErrNotFound) {
+			return err
+		}
+	}
+	_, err = pool.Put(ctx, name, bytes.NewReader(data), client.PutOptions{})
+	return err
+}
+
+// pickPool returns the load's namespace in a random pool.
+func pickPool(ctx context.Context, c *client.Client) (client.Pool, error) {
+	m, err := c.Map(ctx, client.MapOptions{})
+	if err != nil {
+		return client.Pool{}, err
+	}
+	pools := slices.Collect(m.Pools())
+	if len(pools) == 0 {
+		return client.Pool{}, errors.New("the cluster has no pool to write to: create one first")
+	}
+	pool, err := c.Pool(ctx, pools[mrand.IntN(len(pools))].Name)
+	if err != nil {
+		return pool, err
+	}
+	return pool.Namespace(loadNamespace)
+}

@@ -1,0 +1,62 @@
+package sim
+
+import (
+	"errors"
+	"time"
+
+	"zeph/internal/preview"
+	"zeph/pkg/core"
+	"zeph/pkg/mon"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+	"zeph/pkg/view"
+)
+
+// Preview returns the data movement that a step would cause now. It does not affect the run.
+func (l *Live) Preview(s scenario.Step) (*view.Preview, error) {
+	if err := l.checkStep(s); err != nil {
+		return nil, err
+	}
+	c := l.run.c
+	leader := c.log.servingLeader()
+	if leader == nil {
+		return nil, errNoLeader
+	}
+	pgs, err := leader.Core().(*mon.Core).Look("pg ls")
+	if err != nil {
+		return nil, errNoLeader
+	}
+	st := &striker{c.strikeRun, core.RandFor(c.cfg.Seed, "preview"), nil}
+	return preview.Of(&s, st.layout().Select(s.Selectors()...), preview.Cluster{
+		Map: c.state().Map(), PGs: pgs.(*status.PGList).PGs, NextID: len(c.osds),
+		Locate: func(host int) string { return scenario.Location(host, c.cfg.Racks) },
+	})
+}
+
+var errNoLeader = errors.New("the monitors have no leader, so the map cannot change")
+
+// replyTime is how long Try waits for the replies to a step's commands, in virtual time.
+const replyTime = 200 * time.Millisecond
+
+// Try is like Do, but also reports on the outcome. It returns an error without taking the step if the step's preview
+// finds an obstacle. setback says why a step that was taken has had no effect so far.
+func (l *Live) Try(s scenario.Step) (setback string, err error) {
+	if preview.Supports(s.Do) {
+		p, err := l.Preview(s)
+		if err != nil {
+			return "", err
+		}
+		if p.Obstacle != "" {
+			return "", errors.New(p.Obstacle)
+		}
+	}
+	c := l.run.c
+	c.setback = ""
+	if err := l.Do(s); err != nil {
+		return "", err
+	}
+	for end := c.w.now + replyTime; scenario.VerbNamed(s.Do).ByCommand && len(c.operator.open) > 0 && c.w.now < end; {
+		c.w.Run(c.w.now + time.Millisecond)
+	}
+	return c.setback, nil
+}

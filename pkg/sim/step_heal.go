@@ -1,0 +1,46 @@
+package sim
+
+import (
+	"slices"
+
+	"zeph/pkg/scenario"
+)
+
+// partition is a link fault that a step has injected, and that has not ended yet.
+type partition struct {
+	side  []string // the nodes that the step's `on` key selected, sorted
+	drops bool     // false for a delay
+	end   func()
+}
+
+// trackPartition records a step's link faults until they end, and returns a function that ends them.
+func (c *Cluster) trackPartition(s *scenario.Step, nodes []*Node, end func()) func() {
+	p := &partition{side: slices.Sorted(slices.Values(namesOf(nodes))), drops: s.Do != "delay"}
+	p.end = func() {
+		c.partitions = slices.DeleteFunc(c.partitions, func(o *partition) bool { return o == p })
+		end()
+	}
+	c.partitions = append(c.partitions, p)
+	return p.end
+}
+
+// heal ends the link faults of the steps that selected exactly these nodes, or all link faults if the step has no `on`.
+func (st *striker) heal(s *scenario.Step, nodes []*Node) (undo func()) {
+	c := st.c
+	if len(s.Selectors()) == 0 {
+		c.partitions = nil
+		c.w.HealAll()
+		return nil
+	}
+	side, healed := slices.Sorted(slices.Values(namesOf(nodes))), false
+	for _, p := range slices.Clone(c.partitions) {
+		if slices.Equal(p.side, side) {
+			p.end()
+			healed = true
+		}
+	}
+	if !healed {
+		c.noEffect("nothing is healed: no partition has " + s.Selectors().String() + " as its side")
+	}
+	return nil
+}

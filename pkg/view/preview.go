@@ -1,0 +1,21 @@
+package view
+
+import "zeph/pkg/osdmap"
+
+// Preview describes the data movement that a step would cause.
+type Preview struct {
+	Text     string `json:"text"`               // such as "14 of 32 PGs are remapped, and 21 MiB moves"
+	Warning  string `json:"warning,omitempty"`  // what the step would break
+	Obstacle string `json:"obstacle,omitempty"` // why the step is rejected, and what to do first
+
+	Changes []Change `json:"changes,omitempty"` // ordered by OSD
+	// Up holds the new OSDs of each remapped PG. It is empty for a split, because the new PGs are not on the map yet.
+	Up map[string][]osdmap.OSDID `json:"up,omitempty"`
+}
+
+// Change is the number of PG replicas that would move to and from an OSD.
+type Change struct {
+	OSD   osdmap.OSDID `json:"osd"`
+	Gains int          `json:"gains"`
+	Loses int          `json:"loses"`
+}

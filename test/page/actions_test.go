@@ -1,0 +1,205 @@
+package page
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"zeph/pkg/play"
+	"zeph/pkg/scenario"
+	"zeph/pkg/sim"
+)
+
+// button returns a JavaScript expression for the button with a label, inside the elements that a selector matches.
+func button(within, label string) string {
+	return fmt.Sprintf(`[...document.querySelectorAll(%q)].find(b => b.innerText === %q)`, within+" button", label)
+}
+
+// says waits until an element's text matches a JavaScript regular expression.
+func (p *tab) says(selector, pattern string) {
+	p.t.Helper()
+	p.wait(fmt.Sprintf(`/%s/.test(document.querySelector(%q)?.innerText)`, pattern, selector))
+}
+
+// middle waits for an element and returns the coordinates of its center.
+func (p *tab) middle(element string) (x, y float64) {
+	p.t.Helper()
+	p.wait(element)
+	at := eval[[]float64](p, `{ const r = `+element+`.getBoundingClientRect(); [r.x + r.width / 2, r.y + r.height / 2] }`)
+	return at[0], at[1]
+}
+
+// act clicks a button and waits for the status line to report the outcome.
+func (p *tab) act(within, label, outcome string) {
+	p.t.Helper()
+	p.wait(button(within, label))
+	eval[any](p, button(within, label)+".click()")
+	p.says("#outcome:is(.good, .error)", outcome)
+}
+
+// choose selects an OSD, host or rack by the title of its panel, such as osd.3 or host h1.
+func (p *tab) choose(title string) {
+	p.t.Helper()
+	selector := fmt.Sprintf(`[data-osd="%s"] .name`, strings.TrimPrefix(title, "osd."))
+	if _, bucket, ok := strings.Cut(title, " "); ok {
+		selector = fmt.Sprintf(`[data-bucket="%s"]`, bucket)
+	}
+	p.do(chromedp.MouseClickXY(p.middle(fmt.Sprintf("document.querySelector(%q)", selector))))
+	p.says("#selection h2", "^"+title)
+}
+
+// settles waits until the cluster has the given numbers of OSDs and PGs, and all PGs are clean.
+func (p *tab) settles(osds, pgs int) {
+	p.t.Helper()
+	p.wait(fmt.Sprintf(`document.querySelectorAll('.osd:not(.down, .dead)').length === %d && !document.querySelector('.resize') &&
+		/^%d PGs\s+%[2]d\s+clean/.test(document.querySelector('#legend').innerText)`, osds, pgs))
+}
+
+// previews gives a button the keyboard focus, and waits for its preview.
+func (p *tab) previews(within, label string) {
+	p.t.Helper()
+	p.wait(button(within, label))
+	eval[any](p, `document.activeElement.blur(); `+button(within, label)+".focus({ focusVisible: true })")
+	p.says("#outcome.preview", "^"+label+": ")
+}
+
+// readReplicas is an expression for the number of PGs on each card.
+const readReplicas = `[...document.querySelectorAll('.osd')].map(card => parseInt(card.querySelector('small')?.innerText))`
+
+// moves previews and takes an action, and waits until the PGs are where the preview said they would be. pgs is the
+// number of PGs afterwards.
+func (p *tab) moves(within, label, outcome string, pgs int) {
+	p.t.Helper()
+	want, splits := eval[[]int](p, readReplicas), pgs/eval[int](p, `parseInt(document.querySelector('.total').innerText)`)
+	p.previews(within, label)
+	p.wait(`document.querySelector('.change')`)
+	for i, change := range eval[[]int](p, `[...document.querySelectorAll('.osd')].map(card =>
+		[...card.querySelectorAll('.change b')].reduce((n, b) => n + Number(b.innerText.replace('−', '-')), 0))`) {
+		want[i] = want[i]*splits + change
+	}
+	p.picture("preview " + label)
+	p.act(within, label, outcome)
+	p.wait(fmt.Sprintf(`'[' + %s.join(' ') + ']' === '%v'`, readReplicas, want))
+	p.settles(len(want), pgs)
+}
+
+// grows previews and takes an action that adds OSDs, and waits until they hold as many PGs as the preview said.
+func (p *tab) grows(label string, osds int) {
+	p.t.Helper()
+	p.previews("#tools", label)
+	gets := regexp.MustCompile(`would get (\d+) replicas`).FindStringSubmatch(p.text("#outcome"))
+	if gets == nil {
+		p.t.Fatalf("the preview of %s is %q", label, p.text("#outcome"))
+	}
+	old := eval[int](p, `document.querySelectorAll('.osd').length`)
+	p.act("#tools", label, "^Added")
+	p.wait(fmt.Sprintf(`document.querySelectorAll('.osd').length === %d && [...document.querySelectorAll('.osd')]
+		.filter(card => card.dataset.osd >= %d).reduce((n, card) => n + parseInt(card.querySelector('small')?.innerText), 0) === %s`, osds, old, gets[1]))
+	p.settles(osds, 32)
+}
+
+// fits checks that neither the window nor the map scrolls, and that all action buttons are visible.
+func (p *tab) fits() {
+	p.t.Helper()
+	for _, what := range eval[[]string](p, `[
+		...[document.documentElement, document.querySelector('#map')].filter(e => e.scrollHeight > e.clientHeight || e.scrollWidth > e.clientWidth),
+		...[...document.querySelectorAll('#tools button, .faults button, .osd')].filter(e => {
+			const r = e.getBoundingClientRect()
+			return !e.contains(document.elementFromPoint(r.x + r.width / 2, r.bottom - 2))
+		})].map(e => e.id || e.innerText.slice(0, 20))`) {
+		p.t.Errorf("%q does not fit", what)
+	}
+}
+
+// useEveryAction takes all actions on a healthy cluster of six OSDs on three hosts, whose load is off. host is the name
+// of a host that contains neither osd.0 nor osd.5, and pool is the name of the only pool.
+func useEveryAction(p *tab, host, pool string) {
+	p.settles(6, 32)
+	p.act("#tools", "Start load", "^Clients are reading")
+	p.says(".answers div:nth-child(2) p", "^[1-9]")
+	p.act("#tools", "Stop load", "has stopped")
+	p.wait(button("#tools", "Start load"))
+
+	p.choose("osd.0")
+	p.fits()
+	p.act(".faults", "Corrupt", "is corrupt")
+	p.act("#tools", "Deep scrub", "being scrubbed")
+	p.wait(`document.querySelector('.osd .cell.inconsistent')`)
+	p.act("#tools", "Repair", "^Repairing")
+	p.settles(6, 32)
+
+	p.act(".faults", "Cut off", "^osd.0 is partitioned")
+	p.choose("host " + host)
+	p.act(".faults", "Cut off", "is partitioned")
+	p.wait(`document.querySelectorAll('.osd.down').length === 3`) // the monitors have noticed
+	p.fits()
+	p.picture("partitions")
+	p.act(".partition:first-child", "Heal", "osd.0 is healed")
+	p.wait(`document.querySelector('[data-osd="0"]:not(.down, .dead)') && document.querySelectorAll('.osd.down').length === 2`)
+	p.says("#ongoing", "^host "+host+` partitioned\s+Heal$`)
+	p.act(".faults", "Heal", "is healed")
+	p.settles(6, 32)
+
+	p.act(".faults", "Drain", "add a host first")
+	p.grows("Add host", 8)
+	p.moves(".faults", "Drain", "has CRUSH weight 0", 32)
+	p.moves(".faults", "Undrain", "again", 32)
+	p.grows("Add OSD", 9)
+	p.choose("osd.5")
+	p.moves(".faults", "Weight ×2", "has CRUSH weight 2", 32)
+	p.moves("#tools", "Split "+pool, "into 64 PGs", 64)
+
+	create := func(name, outcome string) {
+		eval[any](p, button("#tools", "New pool")+".click()")
+		eval[any](p, fmt.Sprintf(`{ const form = document.querySelector('dialog[open] form'); form.pool.value = %q; form.pgs.value = 4; form.requestSubmit() }`, name))
+		p.says("#outcome:is(.good, .error)", outcome)
+	}
+	create(pool, "already exists")
+	create("more", "has been created")
+	p.settles(9, 68)
+
+	p.previews("#tools", "Balancer on")
+	p.act("#tools", "Balancer on", "balancer is on")
+	p.wait(`document.querySelector('.osd .upmap')`)
+	p.picture("balanced")
+	p.act("#tools", "Balancer off", "balancer is off")
+
+	p.choose("rack r1")
+	p.act(".faults", "Pause", "^Rack r1 is paused")
+	p.act(".faults", "Resume", "running again")
+}
+
+// TestActionsInTheSimulator also checks that the actions break no guarantee, and that their scenario repeats the run.
+func TestActionsInTheSimulator(t *testing.T) {
+	lesson := scenario.Lesson{Name: "quick", Look: []string{}, Text: `
+cluster: {mons: 3, osds: 6, hosts: 3, racks: 2, pg_num: 32}
+settings: {balancer_interval: 1s, target_max_misplaced_ratio: 100 %}
+workload: {writers: 1, readers: 1, objects: 64, think: 20ms}
+`}
+	server := httptest.NewServer(play.NewServer(lesson))
+	defer server.Close()
+	p := newTab(t, 1366, 768)
+	p.open(server.URL + "#lesson=quick&t=2")
+	eval[any](p, `document.querySelector('#player [aria-label^=speed]').click()`)
+	p.act("#tools", "Stop load", "has stopped")
+	useEveryAction(p, "h1", "sim")
+
+	hash := judged(p)
+	if title := p.text("dialog h2"); title != "All guarantees held" {
+		t.Errorf("the checkers say: %s", p.text("dialog"))
+	}
+	eval[any](p, `document.querySelector('dialog').close(); `+button("header", "copy as scenario")+".click()")
+	p.wait(`document.querySelectorAll('dialog pre').length === 2`)
+	text := eval[string](p, `document.querySelectorAll('dialog pre')[1].textContent`)
+	s, err := scenario.Parse("copied", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if report := sim.Run(sim.Options{Seed: 1, Scenario: s}); report.TraceHash != hash {
+		t.Errorf("the copied file has the hash %s, and the web UI %s:\n%s", report.TraceHash, hash, text)
+	}
+}
