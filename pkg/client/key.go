@@ -15,7 +15,7 @@ func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.
 	if a := withClusterKey(keys); a != nil {
 		return a, nil, nil
 	}
-	find := func() (*auth.Entry, error) { return keys.Find(name) }
+	find := func() (*auth.Entry, error) { return keys.FindComplete(name) }
 	e, err := find()
 	if errors.As(err, &missing) {
 		return nil, missing, nil

@@ -86,7 +86,7 @@ func (s *settings) drawnKey(cluster *world.Cluster) (auth.Key, error) {
 			return e.Key, nil
 		}
 	}
-	bootstrap, err := cluster.Keys.Find(auth.BootstrapName)
+	bootstrap, err := cluster.Keys.FindComplete(auth.BootstrapName)
 	if err != nil {
 		return auth.Key{}, err
 	}

@@ -77,8 +77,13 @@ func joinErrors(errs []error) string {
 }
 
 // Find returns an entity's section from the first keyring that has it. If there is none, the error is a *NoKeyError. An
-// unparsable keyring or an unusable key results in a different error.
-func (k *Keyrings) Find(name string) (*auth.Entry, error) {
+// unparsable keyring or a key of a Ceph cluster results in a different error.
+func (k *Keyrings) Find(name string) (*auth.Entry, error) { return k.find(name, false) }
+
+// FindComplete is like Find, but also rejects a section that is missing a line needed to authenticate.
+func (k *Keyrings) FindComplete(name string) (*auth.Entry, error) { return k.find(name, true) }
+
+func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 	if k.Ring != nil {
 		if e, ok := k.Ring.Entry(name); ok {
 			return e, nil
@@ -95,10 +100,10 @@ func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := ring.Check(name); err != nil {
+		e, ok := ring.Entry(name)
+		if err := ring.Check(name); err != nil && (complete || !ok) {
 			return nil, fmt.Errorf("keyring %s: %w", files[i], err)
 		}
-		e, ok := ring.Entry(name)
 		if ok && (!e.Key.IsZero() || !e.Signer.IsZero()) {
 			return e, nil
 		}

@@ -60,6 +60,9 @@ func TestFindKey(t *testing.T) {
 	if _, err := c.Keys.Find("client.bob"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%v: not recognized as a missing file", err)
 	}
+	if _, err := c.Keys.FindComplete("client.app"); err == nil || !strings.Contains(err.Error(), `no line "cluster`) {
+		t.Errorf("a section with only a key: got %v", err)
+	}
 
 	for _, place := range []string{filepath.Join(dir, "all"), dir} {
 		t.Setenv(KeyringVariable, place)
