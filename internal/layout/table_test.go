@@ -39,11 +39,13 @@ pkg/mon/query        core  mon/health                                        -
 pkg/mon              core  mapsync,mon/query,internal/compat                 cbor
 pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat             -
+internal/browse      core  -                                                 -
 pkg/history          core  -                                                 porcupine
 pkg/scenario         core  status,units,internal/yamlfile                    yaml
 internal/preview     core  scenario,view,internal/balance                    -
-pkg/sim              core  core,mon,osd,objecter,store/mem,history,internal/preview  -
+pkg/sim              core  core,mon,osd,objecter,store/mem,history,internal/preview,internal/browse  -
 
+internal/why         io    placement                                         -
 internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
@@ -82,9 +84,9 @@ pkg/chaos/faults     io    chaos/watch,internal/preview                      -
 pkg/chaos/verdict    io    chaos/workload                                    -
 pkg/chaos            io    chaos/faults,chaos/verdict                        -
 pkg/page             io    view                                              -
-pkg/play             io    page,sim                                          -
+pkg/play             io    page,sim,trace,internal/why                       -
 pkg/metrics          io    status                                            prometheus
-pkg/serve            io    page,metrics,chaos,trace,internal/loadgen         -
+pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/why,internal/browse  -
 pkg/learn            io    page,sim,lab                                      yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage              cobra,pflag
@@ -99,7 +101,7 @@ pkg/cli/whatif       io    internal/pgsizes                                  cob
 pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,osd,view           cobra
 pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,pflag,progress
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
-pkg/cli/crushcmd     io    cli/whatif                                        cobra
+pkg/cli/crushcmd     io    cli/whatif,internal/why                           cobra
 pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag
 pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra

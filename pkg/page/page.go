@@ -29,6 +29,10 @@ type About struct {
 	Verbs  []string          `json:"verbs,omitempty"`  // allowed steps, such as kill; empty if read-only
 	Cannot map[string]string `json:"cannot,omitempty"` // why a verb is unavailable, such as needing root
 
+	// MaxUpload is the size of the largest file that the web UI may store, in bytes. If it is 0, the web UI has no
+	// access to objects.
+	MaxUpload int64 `json:"max_upload,omitempty"`
+
 	// Only for recordings:
 	OpenMS int64    `json:"open_ms,omitempty"` // frame time to show first; 0 for the first frame
 	Title  string   `json:"title,omitempty"`   // headline of the text beside the map

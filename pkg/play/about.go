@@ -12,5 +12,5 @@ import (
 // About describes the simulator to the web UI. engine is worker or http.
 func About(engine string) page.About {
 	verbs := slices.DeleteFunc(scenario.VerbNames(), func(verb string) bool { return verb == "wait" || verb == "check" })
-	return page.About{Kind: page.Simulator, Engine: engine, Verbs: verbs}
+	return page.About{Kind: page.Simulator, Engine: engine, Verbs: verbs, MaxUpload: scenario.MaxPut}
 }

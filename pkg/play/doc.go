@@ -11,6 +11,9 @@
 //	                        If the step was taken but had no effect, the key setback says why.
 //	preview(step)           a view.Preview of the data that a step would move
 //	frame(from, pg)         a view.Frame with the log lines from seq from on, and pg's latest messages if pg is set
+//	put(step, base64)       takes a put step that stores the given content: {ok}
+//	objects(op, pool, args) inspects objects without affecting the run. op is list, with the args after and match, or
+//	                        one of place, stat, get, trace and stored, with the arg object.
 //	done()                  the run so far as a scenario file: {yaml}
 //	finish()                heals the faults and checks the run: a sim.Report, such as {ok, violations, trace_hash, …}
 //

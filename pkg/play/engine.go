@@ -34,6 +34,8 @@ var calls = map[string]call{
 	"do":      {1, (*Engine).step, false},
 	"preview": {1, (*Engine).preview, false},
 	"frame":   {2, (*Engine).frame, false},
+	"put":     {2, (*Engine).put, false},
+	"objects": {3, (*Engine).objects, false},
 	"done":    {0, (*Engine).done, false},
 	"finish":  {0, func(e *Engine, _ arguments) (any, error) { return e.live.Finish(), nil }, false},
 }

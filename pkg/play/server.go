@@ -41,8 +41,8 @@ type engine struct {
 // maxEngines is the number of tabs that can simulate at once. Beyond that, the least recently used engine is evicted.
 const maxEngines = 16
 
-// maxBody is the maximum request size in bytes, with room for a 1 MiB scenario.
-const maxBody = 2 << 20
+// maxBody is the maximum request size in bytes, with room for a scenario or for the largest object in base64.
+const maxBody = scenario.MaxPut * 3 / 2
 
 // NewServer returns the handler for the simulator's web UI. The given lessons are listed before the built-in ones.
 func NewServer(lessons ...scenario.Lesson) *Server {

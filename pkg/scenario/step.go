@@ -50,7 +50,7 @@ type Step struct {
 	Count int `json:"count,omitempty" yaml:"count"`
 	// For kill: also cut the machine's power, so that connections time out instead of being refused.
 	Power bool `json:"power,omitempty" yaml:"power"`
-	// For pool: the name of the pool. Default: the first pool. For create: the name of the new pool.
+	// For pool and put: the name of the pool. Default: the first pool. For create: the name of the new pool.
 	Pool string `json:"pool,omitempty" yaml:"pool"`
 	// For pool and create: the number of replicas of each object.
 	Size int `json:"size,omitempty" yaml:"size"`
@@ -61,6 +61,10 @@ type Step struct {
 	PGs int `json:"pg_num,omitempty" yaml:"pg_num"`
 	// For pool: the lease duration.
 	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`
+	// For put: the name of the object.
+	Object string `json:"object,omitempty" yaml:"object"`
+	// For put: the size of the object in bytes, up to 4 MiB. Default 0.
+	Bytes int `json:"bytes,omitempty" yaml:"bytes"`
 	// For flag: the name of the flag, such as noout.
 	Flag string `json:"flag,omitempty" yaml:"flag"`
 	// For scrub: read all data instead of comparing only metadata.
@@ -152,6 +156,8 @@ func (s *Step) String() string {
 		to = " "
 	case "flag":
 		add(" ", s.Flag)
+	case "put":
+		return s.putText()
 	case "strike":
 		add(" ", s.Random)
 	}

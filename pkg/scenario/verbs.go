@@ -65,6 +65,8 @@ var Verbs = []Verb{
 		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true},
 	{Name: "pool", Doc: "a pool's size, min_size, pg_num or read_lease_interval is changed",
 		Takes: []string{"pool", "size", "min_size", "pg_num", "read_lease_interval"}, Where: everywhere, ByCommand: true},
+	{Name: "put", Doc: "an object is written once, outside the workload",
+		Needs: []string{"object"}, Takes: []string{"pool", "bytes"}, Where: onlySim, NoFault: true},
 	{Name: "refuse", Doc: "connections between two sides are reset and new ones are refused, as by a rejecting firewall", Undo: "heal",
 		Needs: []string{"on"}, Takes: []string{"from"}, On: onDaemons, Where: everywhere, ByHand: true},
 	{Name: "repair", Doc: "corrupt objects in placement groups are repaired",

@@ -44,6 +44,7 @@ type collector struct {
 	began    time.Time     // start time of the poll that produced c.answers
 	changed  time.Time     // when the web UI last changed the cluster; older answers are stale
 	asked    chan struct{} // closed when new answers arrive
+	used     time.Time     // when a poll or a request last needed the connection
 	turned   time.Time     // when the loop last ran
 	answered time.Time     // when a monitor last replied, or the connection was opened
 
@@ -88,7 +89,7 @@ func (c *collector) turn() time.Duration {
 	defer c.mu.Unlock()
 	c.turned = time.Now()
 	lost := c.answers.Err != nil && time.Since(c.answered) > lostTime
-	if c.cluster != nil && (lost || !watched && time.Since(c.began) > idleTime) {
+	if c.cluster != nil && (lost || !watched && time.Since(c.used) > idleTime) {
 		_ = c.cluster.Close()
 		c.cluster = nil
 	}
@@ -344,6 +345,7 @@ func query[T any](ctx context.Context, cluster *client.Client, name string, args
 func (c *collector) connected(ctx context.Context) (*client.Client, error) {
 	c.mu.Lock()
 	cluster := c.cluster
+	c.used = time.Now()
 	c.mu.Unlock()
 	if cluster != nil {
 		return cluster, nil

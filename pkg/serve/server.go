@@ -88,6 +88,9 @@ func (s *Server) handler(local bool) http.Handler {
 		about.Kind = page.Lab
 	}
 	s.actions.about(s.cfg.Act, &about)
+	if s.hasObjects() {
+		about.MaxUpload = maxUpload
+	}
 	own := http.NewServeMux()
 	own.Handle("/", page.Handler(about))
 	own.HandleFunc("GET /api/events", s.events)
@@ -96,6 +99,8 @@ func (s *Server) handler(local bool) http.Handler {
 	own.HandleFunc("POST /api/do", s.actions.do)
 	own.HandleFunc("POST /api/preview", s.actions.preview)
 	own.HandleFunc("GET /api/done", s.actions.done)
+	own.HandleFunc("GET /api/place", s.place)
+	own.HandleFunc("POST /api/objects/{op}", s.objects)
 
 	mux := http.NewServeMux()
 	mux.Handle("/", page.Guard(local, own))

@@ -295,6 +295,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	if reply, ok := d.Body.(*wire.WriteReply); ok && op.Outcome == history.Done && reply.Version.Compare(cl.c.acked[op.Object].version) > 0 {
 		cl.c.acked[op.Object] = ackedWrite{reply.Version, op.Kind == history.Remove, op.Begin, cl.c.intervalOf(op.Object)}
 		cl.c.judgeDurability(&op, reply.Version)
+		cl.c.writes.complete(op.Object, op.End-op.Begin, &d)
 	}
 	cl.c.history = append(cl.c.history, op)
 }

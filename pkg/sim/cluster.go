@@ -52,6 +52,7 @@ type Cluster struct {
 	osds           []*Node
 	clients        []*client
 	operator       *client
+	writes         writeLog
 	lister         *lister // nil until a pg_num is raised
 	tenants        []*tenant
 	capsDelay      time.Duration // how long OSDs may keep honoring old caps after a change
@@ -68,7 +69,7 @@ type Cluster struct {
 	story           narrator
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
-	laterPools      []string      // names of the pools that steps create; they stay empty
+	laterPools      []string      // names of the pools that steps create; the workload does not use them
 	partitions      []*partition  // link faults of steps, oldest first
 	idle            bool          // a step has turned the workload off
 	setback         string        // why the latest step had no effect; see Live.Try

@@ -38,6 +38,7 @@
 //	judge*.go, reached.go            checkers, and the rare states that runs should reach
 //	story.go                         a human-readable account of the run
 //	live.go, live_step.go            interactive runs
+//	live_objects.go, live_writes.go  objects in an interactive run: reading and storing them, and timing their writes
 //	frame*.go, recording.go          snapshots of a run for the web UI
 //	shrink.go, try.go                minimization of failing runs
 //	trace*.go                        the trace, its hash, and sequence diagrams

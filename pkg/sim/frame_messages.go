@@ -33,6 +33,7 @@ func (v *viewer) noteMessage(from, to *Node, m *message, about subject) {
 	if about.pg == (osdmap.PGID{}) || m.typ == wire.TypePGLeases {
 		return
 	}
+	v.timeWrite(from, m, about)
 	ring := v.messages[about.pg]
 	if ring == nil {
 		ring = new(messageRing)

@@ -36,6 +36,7 @@ var stepFuncs = map[string]stepFunc{
 	"load":   (*striker).switchLoad,
 	"lose":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.loseDisk(o) }, nil),
 	"pause":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
+	"put":    once((*striker).put),
 	"refuse": onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
 	"resume": onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Resume() }, nil),
 	"rot":    onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.rotOn(o) }, nil),

@@ -7,13 +7,11 @@
 package trace
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
-	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/view"
 	"zeph/pkg/wire"
@@ -71,33 +69,17 @@ const asker = "client"
 
 func osdName(id osdmap.OSDID) string { return id.String() }
 
-// Options configures Run.
-type Options struct {
-	client.TraceOptions
-	// Tries is the number of operations to run; 0 means one. The trace with the median time is returned. The first try
-	// takes longer if it has to open connections between OSDs.
-	Tries int
-}
-
-// Run executes an operation and returns its latency breakdown.
-func Run(ctx context.Context, p client.Pool, name string, opt Options) (*Trace, error) {
-	var all []*Trace
-	var tries []int64
-	for range max(1, opt.Tries) {
-		t, err := p.Trace(ctx, name, opt.TraceOptions)
-		if err != nil {
-			return nil, err
-		}
-		one := newTrace(name, opt.Read, t)
-		one.Piece = opt.Piece
-		all, tries = append(all, one), append(tries, one.TotalUS)
-	}
-	slices.SortStableFunc(all, func(a, b *Trace) int { return cmp.Compare(a.TotalUS, b.TotalUS) })
-	median := all[len(all)/2]
-	if len(all) > 1 {
-		median.TriesUS, median.Worst = tries, all[len(all)-1].Text
-	}
-	return median, nil
+// Timings holds what was measured during an operation. It mirrors client.Traced, so that the simulator can build a
+// Trace in a browser, where the client library is not available.
+type Timings struct {
+	PG      osdmap.PGID
+	Epoch   osdmap.Epoch
+	Acting  []osdmap.OSDID // the primary first; must not be empty
+	Left    []osdmap.OSDID // OSDs that stopped serving the PG during the operation
+	Total   time.Duration  // from the call to the reply
+	Took    time.Duration  // from the last attempt to the reply
+	Sends   int            // number of attempts
+	Primary *wire.Times    // nil if the primary reported no timings
 }
 
 // builder arranges the stages of an operation on a timeline.
@@ -106,15 +88,14 @@ type builder struct {
 	op string // name of the client's request
 }
 
-func newTrace(name string, read bool, c *client.Traced) *Trace {
+// FromTimings returns the latency breakdown of a read or write of the named object.
+func FromTimings(name string, read bool, c *Timings) *Trace {
 	t := &Trace{
-		Op: "write", Object: name, Pieces: c.Pieces, PG: c.PG.String(), Epoch: c.Epoch, Acting: c.Acting,
-		TimeMS: c.Began.UnixMilli(), TotalUS: c.Total.Microseconds(), Sends: c.Sends, Left: c.Left,
+		Op: "write", Object: name, PG: c.PG.String(), Epoch: c.Epoch, Acting: c.Acting,
+		TotalUS: c.Total.Microseconds(), Sends: c.Sends, Left: c.Left,
 	}
 	if read {
 		t.Op = "read"
-	} else {
-		t.Probe = c.Object
 	}
 	b := builder{t, t.Op}
 	b.build(c)
@@ -124,7 +105,7 @@ func newTrace(name string, read bool, c *client.Traced) *Trace {
 }
 
 // build converts the client's timings into stages and messages.
-func (b *builder) build(c *client.Traced) {
+func (b *builder) build(c *Timings) {
 	total, took := b.TotalUS, c.Took.Microseconds()
 	primary := osdName(c.Acting[0])
 	sent := max(0, total-took)

@@ -58,6 +58,7 @@ func TestLab(t *testing.T) {
 	testenv.Program(t, "chromium", "chromium") // skip before building anything
 	l := startLab(t, "mon/balancer_interval=1s", "mon/target_max_misplaced_ratio=1")
 	t.Run("five seconds", func(t *testing.T) { fiveSeconds(t, l) })
+	t.Run("objects", func(t *testing.T) { objectsOnLab(t, l) })
 	t.Run("actions", func(t *testing.T) {
 		p := newTab(t, 1366, 768)
 		p.open(l.page)
@@ -115,6 +116,9 @@ func fiveSeconds(t *testing.T, l *lab) {
 	if n := eval[int](p, `document.querySelectorAll('.faults button, #tools button').length`); n != 0 {
 		t.Errorf("%d buttons break a cluster that is not a lab", n)
 	}
+	p.search("demo/nothing")
+	p.contains("#objects .absent", "may not exist")
+	p.wait(`document.querySelector('.attempt')`)
 	for _, route := range []string{other + "/api/do", other + "/api/preview", l.page + "/api/do", l.page + "/api/preview"} {
 		reply, err := http.Post(route, "application/json", strings.NewReader(`{"do":"drain","on":"osd.1"}`))
 		if err != nil {

@@ -38,6 +38,8 @@ func TestOffline(t *testing.T) {
 	server.CloseClientConnections()
 	server.Close()
 
+	p.drop("note", `'hello'`)
+	p.contains("#objects .exists", "5 B")
 	p.click("[data-osd='3'] .name")
 	p.wait(`document.querySelector('.faults button')?.innerText === 'Kill'`)
 	p.click(".faults button")

@@ -9,6 +9,7 @@ interface About {
   token?: string
   verbs?: string[]
   cannot?: Record<string, string>
+  max_upload?: number
   open_ms?: number
   title?: string
   text?: string[]
@@ -74,6 +75,22 @@ interface Data {
   avail_bytes: number
 }
 
+interface Explanation {
+  object: string
+  namespace?: string
+  key?: string
+  pool: string
+  hash: number
+  pg: string
+  pg_num: number
+  seed: number
+  rule: string
+  steps: RuleStep[]
+  raw: OSDSet
+  up: OSDSet
+  acting: OSDSet
+}
+
 interface Frame {
   time_ms: number
   verdict: Verdict
@@ -120,6 +137,14 @@ interface IO {
   write_bytes_per_second: number
   read_ops_per_second: number
   write_ops_per_second: number
+}
+
+interface Listing {
+  objects: StoredObject[]
+  scanned: number
+  more: boolean
+  last?: string
+  trouble?: string
 }
 
 interface LogLine {
@@ -185,6 +210,11 @@ interface OSDCounts {
 interface OSDDF {
   osds: OSDUse[]
   summary: OSDUse
+}
+
+interface OSDSet {
+  osds: number[]
+  primary: number
 }
 
 interface OSDTree {
@@ -274,6 +304,31 @@ interface Resize {
   seconds: number
 }
 
+interface RuleEvent {
+  bucket?: string
+  attempt?: number
+  straws?: Straw[]
+  winner?: string
+  leaf?: boolean
+  position?: number
+  item?: string
+  verdict?: string
+}
+
+interface RuleStep {
+  step: string
+  events?: RuleEvent[]
+}
+
+interface Stage {
+  at: string
+  to?: string
+  kind: string
+  start_us: number
+  took_us: number
+  awaited: boolean
+}
+
 interface StateCount {
   state: string
   count: number
@@ -321,12 +376,51 @@ interface Step {
   min_size?: number
   pg_num?: number
   read_lease_interval?: number
+  object?: string
+  bytes?: number
   flag?: string
   deep?: boolean
   random?: string
   that?: string
   for?: number
   until?: string
+}
+
+interface StoredObject {
+  name: string
+  size: number
+  version: string
+  striped?: boolean
+  corrupt?: boolean
+}
+
+interface Straw {
+  item: string
+  weight: string
+  u: number
+  straw: number
+}
+
+interface Trace {
+  op: string
+  object: string
+  probe?: string
+  pieces?: number
+  piece?: number
+  pg: string
+  epoch: number
+  acting: number[]
+  time_ms: number
+  total_us: number
+  sends: number
+  slowest: Stage
+  text: string
+  silent?: number[]
+  stages: Stage[]
+  messages: Message[]
+  left?: number[]
+  tries_us?: number[]
+  worst?: string
 }
 
 interface TreeNode {

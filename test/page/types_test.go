@@ -10,9 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/browse"
+	"zeph/internal/why"
 	"zeph/pkg/page"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
+	"zeph/pkg/trace"
 	"zeph/pkg/view"
 )
 
@@ -33,6 +36,9 @@ func TestTypes(t *testing.T) {
 	w.name(reflect.TypeFor[view.Preview]())
 	w.name(reflect.TypeFor[page.About]())
 	w.name(reflect.TypeFor[scenario.Step]())
+	w.name(reflect.TypeFor[browse.Listing]())
+	w.name(reflect.TypeFor[why.Explanation]())
+	w.name(reflect.TypeFor[trace.Trace]())
 	slices.Sort(w.written)
 	want := "// Types of the JSON that the page reads and sends. Written by: go test -run Types -update\n\n" +
 		"type Level = " + union(view.Good, view.Busy, view.Warn, view.Bad, view.Unknown) + "\n\n" + strings.Join(w.written, "\n")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/why"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/mapinput"
@@ -94,11 +95,8 @@ type pgMapping struct {
 	Acting osdsAndPrimary `json:"acting"`
 }
 
-// osdsAndPrimary is a set of OSDs with its primary.
-type osdsAndPrimary struct {
-	OSDs    []osdmap.OSDID `json:"osds"`
-	Primary osdmap.OSDID   `json:"primary"`
-}
+// osdsAndPrimary prints a set of OSDs as text.
+type osdsAndPrimary why.OSDSet
 
 func newPGMapping(pg osdmap.PGID, m placement.Mapping) pgMapping {
 	return pgMapping{
@@ -110,10 +108,7 @@ func newPGMapping(pg osdmap.PGID, m placement.Mapping) pgMapping {
 }
 
 func newOSDsAndPrimary(osds []osdmap.OSDID, primary osdmap.OSDID) osdsAndPrimary {
-	if primary == osdmap.NoOSD {
-		primary = -1
-	}
-	return osdsAndPrimary{append([]osdmap.OSDID{}, osds...), primary}
+	return osdsAndPrimary(why.NewOSDSet(osds, primary))
 }
 
 // String returns Ceph's form: ([3,1,4], p3).

@@ -8,6 +8,7 @@ import { listenToKeys } from './keys.js'
 import { drawLog } from './log.js'
 import { drawMap } from './map.js'
 import { drawMessages } from './messages.js'
+import { drawObjects } from './objects.js'
 import { Page } from './page.js'
 import { drawPlayer, run } from './player.js'
 import { recorded, recording } from './recording.js'
@@ -16,6 +17,7 @@ import { simulator } from './simulator.js'
 import { drawStrip, listenToStrip } from './strip.js'
 import { drawTools } from './tools.js'
 import { drawTop, followTheme } from './top.js'
+import { listenToDrops } from './transfers.js'
 import { drawVerdict, drawWaiting } from './verdict.js'
 
 /** @param {Page} page */
@@ -24,6 +26,7 @@ function drawAll(page) {
   if (!page.moment) return drawWaiting(page)
   drawTop(page)
   drawVerdict(page)
+  drawObjects(page)
   drawTools(page)
   drawSelection(page)
   drawOutcome(page)
@@ -43,6 +46,7 @@ async function start() {
   const source = inside ? recording(about, inside.frames) : about.kind === 'simulator' ? simulator(about) : cluster(about)
   const page = new Page(about, source, drawAll)
   document.title = `Zeph ${about.name || about.kind}`
+  listenToDrops(page)
   listenToKeys(page)
   listenToStrip(page)
   addEventListener('resize', () => page.changed())

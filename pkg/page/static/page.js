@@ -3,14 +3,20 @@ import { History } from './history.js'
 
 /**
  * Choice is what the user selected.
- * @typedef {{osd: number} | {pg: string} | {mon: string} | {bucket: string}} Choice
+ * @typedef {{osd: number} | {pg: string} | {mon: string} | {bucket: string} | Browse} Choice
+ *
+ * Browse is a pool whose objects are listed, filtered by `match`, or one object in it. Once the PG of the object is
+ * known, it is added as `pg`.
+ * @typedef {{browse: string, match?: string, object?: string}} Browse
  *
  * Source supplies frames. Only a simulator can advance; only labs and simulators act.
  * @typedef {object} Source
  * @property {(page: Page) => Promise<void>} open starts supplying frames
  * @property {(name: string, args: Record<string, string>) => Promise<any>} [ask] sends the cluster a read-only command
- * @property {(step: Step) => Promise<string | void>} [act] takes a step; the result says why it had no effect, if so
+ * @property {(step: Step, base64?: string) => Promise<string | void>} [act] takes a step, with its content if it is a
+ *   put; the result says why it had no effect, if so
  * @property {(step: Step) => Promise<Preview>} [preview] computes the data movement that a step would cause
+ * @property {import('./engine.js').Engine} [call] calls the simulator
  * @property {(ms: number) => Promise<number>} [advance] advances virtual time up to ms, and returns the time reached
  * @property {(pg: string) => void} [watch] selects the PG whose messages to include, if any
  * @property {() => import('./dom.js').Child[]} [controls] source-specific controls for the header

@@ -35,6 +35,7 @@ export function drawSelection(page) {
 function panel(page) {
   const { chosen } = page
   if (!chosen) return nothing(page)
+  if ('browse' in chosen) return [] // objects.js has its own box
   if ('pg' in chosen) return ofPG(page, chosen.pg)
   if ('osd' in chosen) return ofOSD(page, chosen.osd)
   if ('bucket' in chosen) return ofBucket(page, chosen.bucket)

@@ -9,7 +9,7 @@ import { clock, count, duration, sentence } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
- * @typedef {{at: number, step: Step}} Taken a step and the time at which it was taken, in microseconds
+ * @typedef {{at: number, step: Step, base64?: string}} Taken a step, its time in microseconds, and a put's content
  * @typedef {{name: string, about: string, intro: string, look: string[], text: string}} Lesson
  */
 
@@ -96,15 +96,19 @@ class Simulator {
     return this.#now / 1000
   }
 
-  /** @param {Step} step */
-  async act(step) {
+  /**
+   * @param {Step} step
+   * @param {string} [base64]
+   */
+  async act(step, base64) {
     let setback = ''
     await this.#inTurn(async () => {
       const page = this.#page
       if (!page) return
+      if (step.do === 'put') page.show(page.last) // a new run from the past would lose earlier uploads
       if (this.#ended || page.past) await this.#goBack(page.moment.time * 1000)
-      const taken = { at: this.#now, step }
-      setback = (await this.call('do', step)).setback ?? ''
+      const taken = { at: this.#now, step, base64 }
+      setback = (await this.#take(taken)).setback ?? ''
       this.#taken.push(taken)
       await this.#look()
       page.show(page.last)
@@ -157,6 +161,11 @@ class Simulator {
     const done = this.#queue.then(work)
     this.#queue = done.catch(() => {})
     return done
+  }
+
+  /** @param {Taken} taken */
+  #take({ step, base64 }) {
+    return base64 === undefined ? this.call('do', step) : this.call('put', step, base64)
   }
 
   /** start starts the lesson from scratch, without the user's steps. */
@@ -217,7 +226,7 @@ class Simulator {
     for (const taken of steps) {
       if (taken.at >= us) break
       await pass(taken.at)
-      await this.call('do', taken.step)
+      await this.#take(taken)
       this.#taken.push(taken)
     }
     await pass(us)

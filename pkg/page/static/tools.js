@@ -4,6 +4,7 @@ import { adding, osdsBelow } from './buckets.js'
 import { closeDialog, openDialog } from './dialog.js'
 import { $, draw, h } from './dom.js'
 import { healing, isSameSet } from './faults.js'
+import { objectsButton } from './objects.js'
 import { list } from './words.js'
 
 /**
@@ -22,7 +23,7 @@ export function drawTools(page) {
   const corrupt = pgs.filter(pg => pg.state.includes('inconsistent')).map(pg => `pg ${pg.pg}`)
   const pools = [...new Set(pgs.map(pg => pg.pool))]
   // Other clusters have no toolbar, because acting on all of their PGs at once is not a matter for one click.
-  draw($('tools'), page.about.kind !== 'cluster' && page.source.act ? actionButtons(page, [
+  draw($('tools'), objectsButton(page), page.about.kind !== 'cluster' && page.source.act ? actionButtons(page, [
     frame.load
       ? { label: 'Stop load', step: { do: 'load', to: 'off' }, done: 'the load has stopped', harmless }
       : { label: 'Start load', step: { do: 'load', to: 'on' }, done: 'clients are reading and writing objects', harmless },

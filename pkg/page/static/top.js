@@ -1,6 +1,7 @@
 // The header: the cluster's name, the monitors and the search box.
 import { asked } from './address.js'
 import { draw, h } from './dom.js'
+import { searchBox } from './search.js'
 
 /** @typedef {import('./page.js').Page} Page */
 
@@ -25,7 +26,7 @@ export function drawTop(page) {
     status && h('span', {}, `epoch ${status.epoch}`),
     h('span', { class: 'push' },
       ...(page.source.controls?.() ?? []),
-      h('input', { id: 'find', type: 'search', 'aria-label': 'find an OSD, a PG or an object', placeholder: 'find osd.3, 1.c', onchange: (/** @type {Event} */ e) => find(page, e) }),
+      searchBox(page),
       h('button', { class: 'plain', onclick: () => otherTheme(page) }, isDark() ? 'light' : 'dark')))
 }
 
@@ -41,41 +42,4 @@ function otherTheme(page) {
 export function followTheme() {
   const light = matchMedia('(prefers-color-scheme: light)')
   document.documentElement.dataset.theme = asked().get('theme') ?? (light.matches ? 'light' : 'dark')
-}
-
-/**
- * find selects what the user typed: osd.3 or 3, mon.a, a PG such as 1.c, or an object such as demo/readme.
- * @param {Page} page
- * @param {Event} event
- */
-async function find(page, event) {
-  const field = /** @type {HTMLInputElement} */ (event.target)
-  const wanted = field.value.trim()
-  if (wanted === '') return
-  const choice = await lookUp(page, wanted)
-  field.setCustomValidity(choice ? '' : `there is no ${wanted}`)
-  field.reportValidity()
-  if (choice && JSON.stringify(choice) !== JSON.stringify(page.chosen)) page.choose(choice)
-}
-
-/**
- * @param {Page} page
- * @param {string} wanted
- * @returns {Promise<import('./page.js').Choice | null>}
- */
-async function lookUp(page, wanted) {
-  const { frame, pgs } = page.moment
-  const osd = wanted.match(/^(?:osd\.)?(\d+)$/)
-  if (osd) return frame.tree?.nodes.some(n => n.type === 'osd' && n.id === +osd[1]) ? { osd: +osd[1] } : null
-  if (pgs.some(pg => pg.pg === wanted.toLowerCase())) return { pg: wanted.toLowerCase() }
-  const mon = wanted.match(/^mon\.(.+)$/)
-  if (mon) return frame.mons?.includes(mon[1]) ? { mon: mon[1] } : null
-  const slash = wanted.indexOf('/')
-  if (slash < 0 || !page.source.ask) return null
-  try {
-    const place = await page.source.ask('pg map', { pool: wanted.slice(0, slash), object: wanted.slice(slash + 1) })
-    return { pg: place.pg }
-  } catch {
-    return null
-  }
 }

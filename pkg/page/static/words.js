@@ -57,3 +57,16 @@ export function clock(ms, short = false) {
   if (ms < oldestDate) return `${short ? +(ms / 1000).toFixed(1) : (ms / 1000).toFixed(2)} s`
   return new Date(ms).toLocaleTimeString('en-GB')
 }
+
+/**
+ * printable returns a name with its invisible characters escaped, so that it cannot pass for another name or reorder the
+ * text around it.
+ * @param {string} name
+ */
+export const printable = name => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, c => `\\u{${c.codePointAt(0)?.toString(16)}}`)
+
+/**
+ * mib formats a limit that is a whole number of mebibytes.
+ * @param {number} bytes
+ */
+export const mib = bytes => `${bytes / 2 ** 20} MiB`

@@ -1,0 +1,238 @@
+package serve
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/internal/browse"
+	"zeph/internal/why"
+	"zeph/pkg/client"
+	"zeph/pkg/placement"
+	"zeph/pkg/trace"
+	"zeph/pkg/wire"
+)
+
+const (
+	maxUpload  = 64 << 20         // size of the largest file that the web UI may store, in bytes
+	objectTime = 10 * time.Second // timeout of a request that transfers no content
+	uploadTime = 50 * time.Second // less than the server's write timeout, so that the error reaches the browser
+	traceTries = 3                // the first probe may have to open connections between OSDs
+)
+
+var errUploadSize = fmt.Errorf("the web UI stores files of up to %d MiB: use zeph put for larger ones", maxUpload>>20)
+
+// objectRequest is a request that concerns a pool or one of its objects.
+type objectRequest struct {
+	w    http.ResponseWriter
+	r    *http.Request
+	pool client.Pool
+	args url.Values
+	name string // empty for a listing
+}
+
+// objectOp is an operation on objects.
+type objectOp struct {
+	args    []string      // the query parameters that it accepts
+	timeout time.Duration // 0: only the client's timeout for each request to the cluster
+	// do returns the JSON response, or nil if it has written the response itself.
+	do func(context.Context, *Server, *objectRequest) (any, error)
+}
+
+var ofObject = []string{"pool", "object"}
+
+var objectOps = map[string]objectOp{
+	"list":  {[]string{"pool", "after", "match"}, askTimeout, listObjects},
+	"stat":  {ofObject, objectTime, statObject},
+	"trace": {ofObject, objectTime, traceObject},
+	"put":   {ofObject, uploadTime, putObject},
+	"get":   {ofObject, 0, getObject},
+}
+
+// hasObjects reports whether the web UI may read and write objects. New allows Faults only for a lab.
+func (s *Server) hasObjects() bool { return s.cfg.Act == Faults }
+
+// place explains an object's placement. It reads only the map, so it is available on every cluster.
+func (s *Server) place(w http.ResponseWriter, r *http.Request) {
+	s.serveObjects(w, r, objectOp{ofObject, askTimeout, placeObject})
+}
+
+// objects serves the operations on a lab's objects. Even those that only read use POST, because browsers omit the
+// Origin header from a same-origin GET.
+func (s *Server) objects(w http.ResponseWriter, r *http.Request) {
+	op, known := objectOps[r.PathValue("op")]
+	switch err := s.actions.check(r); {
+	case !s.hasObjects():
+		refuse(w, http.StatusForbidden, errors.New("the web UI can access objects only on a lab, with --act faults"))
+	case err != nil:
+		refuse(w, http.StatusForbidden, err)
+	case !known:
+		refuse(w, http.StatusNotFound, fmt.Errorf("%q: expected list, stat, trace, put or get", r.PathValue("op")))
+	case r.ContentLength > maxUpload:
+		refuse(w, http.StatusRequestEntityTooLarge, errUploadSize)
+	default:
+		s.serveObjects(w, r, op)
+	}
+}
+
+// serveObjects executes an operation and writes its result or error.
+func (s *Server) serveObjects(w http.ResponseWriter, r *http.Request, op objectOp) {
+	ctx := r.Context()
+	if op.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, op.timeout)
+		defer cancel()
+	}
+	args, err := op.parse(r.URL.RawQuery)
+	if err != nil {
+		refuse(w, http.StatusBadRequest, err)
+		return
+	}
+	cluster, err := s.collector.connected(ctx)
+	if err != nil {
+		refuse(w, http.StatusServiceUnavailable, err)
+		return
+	}
+	var result any
+	pool, err := cluster.Pool(ctx, args.Get("pool"))
+	if err == nil {
+		result, err = op.do(ctx, s, &objectRequest{w, r, pool, args, args.Get("object")})
+	}
+	switch tooLarge := new(http.MaxBytesError); {
+	case errors.As(err, &tooLarge):
+		refuse(w, http.StatusRequestEntityTooLarge, errUploadSize)
+	case errors.Is(err, client.ErrNoPool):
+		refuse(w, http.StatusNotFound, err)
+	case err != nil:
+		refuse(w, codeOf(err), err)
+	case result != nil:
+		text, _ := json.Marshal(result) // has only strings and finite numbers
+		answer(w, text)
+	}
+}
+
+// parse checks the query parameters. Names are passed as parameters because URL paths are normalized, which would
+// change a name such as a/../b.
+func (op *objectOp) parse(query string) (url.Values, error) {
+	args, err := url.ParseQuery(query)
+	if err != nil {
+		return nil, err
+	}
+	for key, values := range args {
+		if !slices.Contains(op.args, key) || len(values) > 1 {
+			return nil, fmt.Errorf("parameter %q: expected each of these at most once: %s", key, strings.Join(op.args, ", "))
+		}
+	}
+	for _, key := range ofObject {
+		if slices.Contains(op.args, key) && args.Get(key) == "" {
+			return nil, fmt.Errorf("the parameter %s is missing", key)
+		}
+	}
+	return args, nil
+}
+
+func placeObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
+	m, err := q.pool.Client().Map(ctx, client.MapOptions{Fresh: true})
+	if err != nil {
+		return nil, err
+	}
+	pool, ok := m.Pool(q.pool.ID())
+	if !ok {
+		return nil, wire.NoPool.Errorf("'%s'", q.pool.Name())
+	}
+	return why.Explain(m, &pool, placement.Object{Name: q.name})
+}
+
+func storedObject(info client.Info) browse.StoredObject {
+	return browse.StoredObject{Name: info.Name, Size: info.Size, Version: info.Version.String(), Striped: info.Striped}
+}
+
+func listObjects(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
+	match := q.args.Get("match")
+	return browse.Page(func(yield func(browse.StoredObject, error) bool) {
+		for info, err := range q.pool.List(ctx, client.ListOptions{After: q.args.Get("after"), Limit: browse.Needs(match)}) {
+			o := storedObject(info)
+			if err != nil && info.Name != "" { // the listing continues past a corrupt record
+				o.Corrupt, err = true, nil
+			}
+			if !yield(o, err) {
+				return
+			}
+		}
+	}, match), nil
+}
+
+func statObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
+	info, err := q.pool.Stat(ctx, q.name)
+	if errors.Is(err, client.ErrNotFound) {
+		return map[string]any{"object": nil}, nil
+	}
+	return map[string]any{"object": storedObject(info)}, err
+}
+
+// traceObject traces a probe write of the object's size, up to one chunk, to the object's PG.
+func traceObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
+	info, err := q.pool.Stat(ctx, q.name)
+	if err != nil {
+		return nil, err
+	}
+	probe := client.TraceOptions{Size: min(info.Size, client.PieceSize)}
+	return trace.Run(ctx, q.pool, q.name, trace.Options{TraceOptions: probe, Tries: traceTries})
+}
+
+func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
+	_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(uploadTime)) // supported by net/http's server
+	info, err := q.pool.Put(ctx, q.name, http.MaxBytesReader(q.w, q.r.Body, maxUpload), client.PutOptions{})
+	if err != nil {
+		return nil, err
+	}
+	s.actions.say(fmt.Sprintf("put %q (%d bytes) into pool %s", q.name, info.Size, q.pool.Name()))
+	return map[string]any{"object": storedObject(info)}, nil
+}
+
+func getObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
+	out := &attachment{w: q.w, name: q.name}
+	_, err := q.pool.GetTo(ctx, q.name, out)
+	if err != nil && out.started {
+		panic(http.ErrAbortHandler) // closes the connection, so that the browser does not keep a truncated file
+	}
+	if err == nil {
+		out.start() // an empty object causes no Write
+	}
+	return nil, err
+}
+
+// attachment writes an object as a download that browsers never render. It sets the headers with the first data, so
+// that an earlier error can still be reported as JSON.
+type attachment struct {
+	w       http.ResponseWriter
+	name    string
+	started bool
+}
+
+func (a *attachment) start() {
+	if a.started {
+		return
+	}
+	a.started = true
+	h := a.w.Header()
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(a.name)}))
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Cache-Control", "no-store")
+}
+
+func (a *attachment) Write(data []byte) (int, error) {
+	a.start()
+	// A large download may take longer than the server's write timeout, so limit each write instead.
+	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(time.Minute))
+	return a.w.Write(data)
+}

@@ -1,0 +1,137 @@
+package sim
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+	"zeph/pkg/wire"
+)
+
+// writeLog records the writes to objects for the web UI. Its maps are never iterated.
+type writeLog struct {
+	timed   map[objectID]*TimedWrite // the latest write to each object; filled only while there is a viewer
+	puts    map[objectID]*putResult  // the latest put step for each object
+	content []byte                   // what the next put step writes instead of zeros
+	stored  int                      // total size of all contents so far, in bytes
+}
+
+// objectID identifies an object in the default namespace.
+type objectID struct {
+	pool osdmap.PoolID
+	name string
+}
+
+// putResult is the outcome of a put step's write.
+type putResult struct {
+	done bool
+	err  error
+}
+
+// TimedWrite holds the timings of a completed write.
+type TimedWrite struct {
+	PG      osdmap.PGID
+	Version wire.PGVersion
+	Primary osdmap.OSDID
+	At      time.Duration // when the reply arrived; see Live.Now
+	Total   time.Duration // from the call to the reply
+	Took    time.Duration // from the last attempt to the reply
+	Sends   int           // number of attempts
+	Times   *wire.Times   // the OSDs' latency breakdown
+}
+
+// maxContent limits the total size of the files that a live run stores, because every replica is held in memory.
+const maxContent = 64 << 20
+
+// Put takes a put step that writes the given content instead of zeros. The trace does not depend on the content, so the
+// step alone reproduces it. The write is still in flight when Put returns; see LivePool.Stored.
+func (l *Live) Put(s scenario.Step, content []byte) error {
+	log := &l.run.c.writes
+	switch {
+	case s.Do != "put" || s.Bytes != len(content):
+		return fmt.Errorf("%v: expected a put step for %d bytes", &s, len(content))
+	case log.stored+len(content) > maxContent:
+		return fmt.Errorf("a simulated run can store %d MiB in total: restart it to store more", maxContent>>20)
+	}
+	log.content = content
+	err := l.Do(s)
+	log.content = nil
+	return err
+}
+
+// put writes the object of a put step through the operator's client.
+func (st *striker) put(s *scenario.Step) {
+	c, log := st.c, &st.c.writes
+	data := log.content
+	log.content, log.stored = nil, log.stored+len(data)
+	if len(data) != s.Bytes {
+		data = make([]byte, s.Bytes)
+	}
+	object := objecter.Object{Pool: objecter.Pool{Name: cmp.Or(s.Pool, c.pools[0].Name)}, Name: s.Object}
+	pool, _ := c.state().Map().PoolNamed(object.Pool.Name) // if there is none, the write fails
+	result, began := new(putResult), c.w.now
+	if log.puts == nil {
+		log.puts = make(map[objectID]*putResult)
+	}
+	log.puts[objectID{pool.ID, s.Object}] = result
+	c.operator.submit(func(t core.Token) core.Event {
+		return objecter.Write{Token: t, Object: object, Steps: []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(data))}}, Bulk: data}
+	}, func(d objecter.Done) {
+		if *result = (putResult{true, d.Err}); d.Err != nil {
+			c.narrate("sim", fmt.Sprintf("%v failed: %v", s, d.Err))
+		}
+		log.complete(object.Name, c.w.now-began, &d)
+	})
+}
+
+// Stored reports whether the latest put step for an object has completed, and returns its error if it failed.
+func (p *LivePool) Stored(name string) (bool, error) {
+	result := p.c.writes.puts[objectID{p.Pool.ID, name}]
+	if result == nil {
+		return false, errors.New("the run was restarted before the write completed")
+	}
+	return result.done, result.err
+}
+
+// LastWrite returns the timings of the latest write to an object, or nil if there are none.
+func (p *LivePool) LastWrite(name string) *TimedWrite {
+	return p.c.writes.timed[objectID{p.Pool.ID, name}]
+}
+
+// timeWrite makes the OSDs time each client write, and records the result when the reply arrives. This does not change
+// the run, because taking timings costs no virtual time.
+func (v *viewer) timeWrite(from *Node, m *message, about subject) {
+	c, log := v.c, &v.c.writes
+	switch body := m.body.(type) {
+	case *wire.Write:
+		m.trace = cmp.Or(m.trace, 1)
+	case *wire.WriteReply:
+		if log.timed == nil {
+			log.timed = make(map[objectID]*TimedWrite)
+		}
+		id := objectID{about.pg.Pool, about.object}
+		primary := osdmap.OSDID(slices.Index(c.osds, from)) // negative for a twin
+		switch old := log.timed[id]; {
+		case refused(body), old != nil && old.Version.Compare(body.Version) >= 0:
+		case body.Times == nil, primary < 0: // a resent write has no timings if an earlier attempt executed it
+			delete(log.timed, id)
+		default:
+			took := c.w.now - m.call.began
+			log.timed[id] = &TimedWrite{about.pg, body.Version, primary, c.w.now - c.began, took, took, 1, body.Times}
+		}
+	}
+}
+
+// complete adds what only the client knows to the timings of a write: how long it waited, and how often it resent.
+func (log *writeLog) complete(name string, total time.Duration, d *objecter.Done) {
+	reply, _ := d.Body.(*wire.WriteReply)
+	if w := log.timed[objectID{d.PG.Pool, name}]; w != nil && reply != nil && w.Version == reply.Version {
+		w.Total, w.Sends = total, d.Sends
+	}
+}
