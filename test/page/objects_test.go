@@ -178,15 +178,15 @@ func objectsOnLab(t *testing.T, l *lab) {
 	p.open(l.page)
 	storeAndFollow(p, 64<<20)
 
-	// More files than fit on a page.
-	p.push("#browse")
-	p.wait(`document.querySelector('#objects .drop')`)
-	eval[any](p, `{
+	// More objects than fit on a page. Only two are dropped, because drawing the progress of each is slow.
+	token := eval[string](p, `fetch('about.json').then(r => r.json()).then(about => about.token)`)
+	eval[any](p, `Promise.all([...Array(99).keys()].map(i => fetch('api/objects/put?pool=demo&object=many' + i,
+		{ method: 'POST', headers: { 'Zeph-Token': `+quoted(token)+` }, body: 'x' }))).then(() => {
 		const dataTransfer = new DataTransfer()
-		for (let i = 0; i < 101; i++) dataTransfer.items.add(new File(['x'], 'many' + i))
+		for (const name of ['many a', 'many b']) dataTransfer.items.add(new File(['x'], name))
 		document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }))
-	}`)
-	p.wait(`document.querySelectorAll('.transfers .done').length === 101`)
+	})`)
+	p.wait(`document.querySelectorAll('.transfers .done').length === 2`)
 	p.search("many")
 	p.contains("#objects .pages", "Page 1, in hash order: 100 matches")
 	p.push("#objects .next-page")
@@ -195,7 +195,6 @@ func objectsOnLab(t *testing.T, l *lab) {
 	p.push(".write h3 button") // times the write again
 	p.wait(`document.querySelector('.write svg')`)
 
-	token := eval[string](p, `fetch('about.json').then(r => r.json()).then(about => about.token)`)
 	own := strings.TrimSuffix(l.page, "/")
 	odd := "?pool=demo&object=" + url.QueryEscape(oddName)
 	for _, r := range []struct {
