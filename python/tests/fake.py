@@ -29,6 +29,8 @@ class FakeConnection:
     before_read, before_write and after_write are called with each request, and may raise an error or change objects.
     """
 
+    fsid = bytes(16)
+
     def __init__(self) -> None:
         self.objects: dict[tuple[str, str], Object] = {}
         self.before_read: Callable[[str, Sequence[Step]], None] = lambda name, todo: None

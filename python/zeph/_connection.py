@@ -20,7 +20,7 @@ from zeph._moncache import MonitorCache
 from zeph._monitors import CommandAnswer, Monitors
 from zeph._network import SILENCE, Network
 from zeph._placement import next_span, object_hash
-from zeph._places import PG, Place, Places
+from zeph._places import PG, Place, Places, removed
 from zeph._request import Client, Request
 from zeph._session import Answer, Call, Sender
 from zeph._tickets import Tickets
@@ -106,6 +106,7 @@ class Connection:
             raise errors.Failed(no_key)
         sender = _sender(self.name, file.fsid, entry)
         tickets = Tickets(sender, functools.partial(keyrings.find, self.name) if entry and entry.ticket else None)
+        self.fsid = file.fsid
         self.no_key = no_key                    # the places searched for a key; empty if one was found
         self.osd_timeout = self.mon_timeout = timeout
         self._client = Client(Network(sender), tickets, no_key)
@@ -189,6 +190,11 @@ class Connection:
                     return answer, place
                 self._places.forget(place)
         except errors.Error as e:
+            # Caps name their pools, so an OSD replies to a restricted client that it has no access to a removed pool.
+            if isinstance(e, errors.NoPool) or isinstance(e, errors.NoAccess) and self._places.is_removed(pool):
+                raise removed(pool) from None
+            if request.outcome(e) is e:
+                raise   # as its own cause, it would form a cycle that keeps the callers' buffers and files alive
             raise request.outcome(e) from e
 
     def _has_moved(self, hash: int, place: Place, request: Request) -> bool:

@@ -15,10 +15,11 @@ from zeph._put import PARALLEL
 from zeph._record import PIECE, SUM, Manifest, Record, Records, piece_name
 from zeph._retry import Retries
 from zeph._wire import Op
-from zeph.errors import Changed, Damaged, Mismatch, NotFound
+from zeph.errors import Changed, Damaged, Mismatch, NoPool, NotFound
 
 _FIRST = 128 << 10                   # bytes read along with an object's record; enough for most objects
 _ANSWER = (16 << 20) - (64 << 10)    # maximum bytes read by one request, not counting attributes
+_GONE = "the object was changed or removed after it was opened (open it again)"
 
 T = TypeVar("T")
 
@@ -87,6 +88,8 @@ def _parts(records: Records, name: str, record: Record, first: bytes, length: in
     def read(i: int) -> bytes:
         try:
             return records.read(name, guard, steps.read_range(rest[i], PIECE)).parts[-1]
+        except NoPool:
+            raise
         except (Mismatch, NotFound):
             raise _Replaced from None
 
@@ -114,9 +117,36 @@ def _missing(records: Records, name: str, manifest: Manifest, i: int) -> Excepti
     return _Replaced()
 
 
+class Snapshot:
+    """Reads parts of one version of an object, and raises Changed when that version is gone."""
+
+    def __init__(self, records: Records, name: str, record: Record) -> None:
+        self._records, self._name, self._record = records, name, record
+
+    def chunk(self, i: int) -> bytes:
+        """Reads a chunk and verifies its checksum. For an unstriped object, it reads the corresponding range."""
+        if not self._record.manifest:
+            return self.range(i * PIECE, PIECE)
+        try:
+            return _piece(self._records, self._name, self._record.manifest, i)
+        except _Replaced:
+            raise Changed(_GONE) from None
+
+    def range(self, offset: int, length: int) -> bytes:
+        """Reads a range, which is short only at the end of the object."""
+        try:
+            data = _read(self._records, self._name, self._record, b"", offset, length)
+        except _Replaced:
+            raise Changed(_GONE) from None
+        if len(data) != min(length, self._record.size - offset):
+            raise Damaged(f"part of the data at offset {offset} is missing")
+        return data
+
+
 def _in_order(n: int, fetch: Callable[[int], T]) -> Iterator[T]:
     """Fetches n parts, a few at a time, and returns them in order."""
-    if n == 0:
+    if n <= 1:
+        yield from map(fetch, range(n))
         return
     with ThreadPoolExecutor(min(n, PARALLEL)) as team:
         running: deque[Future[T]] = deque()
@@ -157,6 +187,8 @@ def _read(records: Records, name: str, record: Record, first: bytes, offset: int
         def part(i: int) -> bytes:
             try:
                 return records.read(name, guard, steps.read_range(rest[i], min(PIECE, end - rest[i]))).parts[-1]
+            except NoPool:
+                raise
             except (Mismatch, NotFound):
                 raise _Replaced from None
 

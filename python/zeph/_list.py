@@ -45,11 +45,16 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, team: Th
         except Damaged:  # older OSDs do not mark corrupt records
             return listed.name, None
 
+    def describe_all(page: list[Listed]) -> Iterator[tuple[str, Optional[Record]]]:
+        """Describes the first object alone, because the caller may only want to know whether there is one."""
+        yield from map(describe, page[:1])
+        yield from team.map(describe, page[1:])
+
     connection = records.connection
     position = connection.position_after(records.namespace, after) if after else None
     while True:
         page = connection.list(records.pool, records.namespace, position, page_size)
-        for name, record in team.map(describe, [listed for listed in page.objects if listed.name.startswith(prefix)]):
+        for name, record in describe_all([listed for listed in page.objects if listed.name.startswith(prefix)]):
             if record is None:
                 corrupt.append(name)
             elif record.exists:

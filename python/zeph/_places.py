@@ -13,10 +13,15 @@ from zeph._monitors import SILENCE, Monitors
 from zeph._network import Peer
 from zeph._placement import pg_of, stable_mod
 from zeph._request import Request
-from zeph._wire import Class
+from zeph._wire import Class, Code
 
 PG = tuple[int, int]    # pool id, and PG number within the pool
 FLAGS_FOR = 5.0         # seconds without an OSD reply after which the cluster flags may be stale
+
+
+def removed(pool_id: int) -> errors.Error:
+    """Returns the error for a request to a pool that no longer exists."""
+    return errors.of_code(Code.NO_POOL, f"the pool was removed (its id was {pool_id}; to use a new pool of the same name, open that one)")
 
 
 class Pool:
@@ -74,7 +79,7 @@ class Places:
         if id not in pools:
             pools = self._learn_pools(deadline)
         if id not in pools:
-            raise errors.NoPool(f"pool {id} was removed, or never existed")
+            raise removed(id)
         return pools[id]
 
     def _learn_pools(self, deadline: float) -> dict[int, Pool]:
@@ -135,12 +140,19 @@ class Places:
             self._places, self._flags_at = {}, -1
 
     def has_moved(self, hash: int, place: Place) -> bool:
-        """Reports whether another OSD serves a hash now."""
+        """Reports whether another OSD serves a hash now, or its pool was removed."""
         try:
             now = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
+        except errors.Error as error:
+            return isinstance(error, errors.NoPool)
+        return now is not None and now.primary != place.primary
+
+    def is_removed(self, pool_id: int) -> bool:
+        """Asks the monitors whether a pool was removed. Returns False if they do not say."""
+        try:
+            return pool_id not in self._learn_pools(time.monotonic() + SILENCE)
         except errors.Error:
             return False
-        return now is not None and now.primary != place.primary
 
     def note(self, epoch: int) -> None:
         """Records the epoch in an OSD's reply. If it is new, the cluster flags may have changed."""

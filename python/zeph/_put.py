@@ -4,6 +4,7 @@ from __future__ import annotations
 import logging
 import secrets
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from itertools import chain, islice
@@ -17,7 +18,7 @@ from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict
 from zeph._wire import Bytes, Op, Version
-from zeph.errors import Damaged, Error, Exists, Mismatch, NotFound, TryAgain, Unknown
+from zeph.errors import Damaged, Error, Exists, Mismatch, NoPool, NotFound, TryAgain, Unknown
 
 PARALLEL = 4        # number of chunks sent or read concurrently
 _BLIND = 64 << 10   # largest object that is sent without reading the record first, which saves a round trip
@@ -33,6 +34,7 @@ class Conditions:
     if_exists: bool = False
     if_version: Version | None = None
     xattrs: dict[str, bytes] = field(default_factory=dict)  # attributes to set in the same step
+    more: tuple[Step, ...] = ()                             # further steps that change attributes or the omap
 
     def look(self, records: Records, name: str) -> Record:
         """Reads the object's record. Conditions cannot be checked against a corrupt one, so only an unconditional put
@@ -60,9 +62,9 @@ class Conditions:
             return [record.unchanged()]
         return record.same_layout(retries.may_count)
 
-    def set_xattrs(self) -> list[Step]:
-        """Returns steps that set the attributes."""
-        return [steps.set_xattr(name, value) for name, value in self.xattrs.items()]
+    def extra_steps(self) -> list[Step]:
+        """Returns the steps to execute along with the replacement of the data."""
+        return [*(steps.set_xattr(name, value) for name, value in self.xattrs.items()), *self.more]
 
     def overtaken(self, before: Record | None, now: Record) -> bool:
         """Reports whether another large put has switched the manifest since the object was last read.
@@ -120,18 +122,18 @@ def put(records: Records, name: str, data: Data, conditions: Conditions) -> Stor
     parts = chunks(data)
     begin = list(islice(parts, 2))
     if len(begin) == 1:
-        return _put_plain(records, name, begin[0], conditions)
-    return _StripedPut(records, name, conditions).run(chain(begin, parts))
+        return put_plain(records, name, begin[0], conditions)
+    return StripedPut(records, name, conditions).run(chain(begin, parts))
 
 
-def _put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
+def put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
     """Stores an object without striping.
 
     A small object is sent right away, first as a new object and then as a replacement for a plain one. The object's
     record is read only if both attempts are rejected.
     """
     total = checksum(data)
-    content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.set_xattrs()]
+    content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.extra_steps()]
     mark = steps.set_xattr(KIND, PLAIN)
     over_plain = [steps.is_xattr(KIND, PLAIN), *content]
 
@@ -175,7 +177,7 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
         return done(version)
 
 
-class _StripedPut:
+class StripedPut:
     """A large put in progress.
 
     It adds a note to the object's record, stores the chunks, and then switches the manifest, if the note is still
@@ -189,19 +191,38 @@ class _StripedPut:
         self._began = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ").encode()
         self._noted = Version()  # version of the object after the note was added
         self._sent = 0           # number of chunks that may have been stored
+        self._sum, self._size = xxh64(), 0
+        self._team = ThreadPoolExecutor(PARALLEL)
+        self._running: set[Future[None]] = set()
+
+    def add(self, part: memoryview) -> None:
+        """Starts to store the next chunk, and waits if too many are in flight. After an error, call abandon."""
+        with _before_the_switch():
+            if not self._sent:
+                self._add_note()
+            self._sent += 1
+            self._running.add(self._team.submit(self._store_piece, self._sent - 1, part))
+            self._sum.update(part)
+            self._size += len(part)
+            if len(self._running) == PARALLEL:
+                done, self._running = wait(self._running, return_when=FIRST_COMPLETED)
+                for piece in done:
+                    piece.result()
 
     def run(self, parts: Iterator[memoryview]) -> Stored:
+        """Stores the remaining chunks and completes the put. It cleans up if it fails."""
         try:
-            try:
-                self._add_note()
-                manifest = self._store(parts)
-            except Unknown as error:  # nothing of this is visible before the switch
-                raise TryAgain(str(error)) from error
-            return self._switch(manifest)
+            with _before_the_switch():
+                for part in parts:
+                    self.add(part)
+                for piece in self._running:
+                    piece.result()
+            self._team.shutdown()
+            return self._switch(Manifest(self._generation, self._size, PIECE, self._sum.hexdigest()))
         except Unknown:
             raise
         except BaseException:
-            self._abandon()
+            self.abandon()
             raise
 
     def _add_note(self) -> None:
@@ -221,24 +242,6 @@ class _StripedPut:
             except Error as error:
                 retries.after(error)
 
-    def _store(self, parts: Iterator[memoryview]) -> Manifest:
-        """Stores the chunks, a few at a time."""
-        whole, size = xxh64(), 0
-        with ThreadPoolExecutor(PARALLEL) as team:
-            running: set[Future[None]] = set()
-            for i, part in enumerate(parts):
-                running.add(team.submit(self._store_piece, i, part))
-                self._sent = i + 1
-                whole.update(part)
-                size += len(part)
-                if len(running) == PARALLEL:
-                    done, running = wait(running, return_when=FIRST_COMPLETED)
-                    for piece in done:
-                        piece.result()
-            for piece in running:
-                piece.result()
-        return Manifest(self._generation, size, PIECE, whole.hexdigest())
-
     def _store_piece(self, i: int, data: memoryview) -> None:
         self._records.pieces().write(piece_name(self._generation, i, self._name), steps.with_data(Op.WRITE_FULL, data),
                                      steps.set_xattr(SUM, checksum(data).encode()))
@@ -252,7 +255,7 @@ class _StripedPut:
         while True:
             record, _ = self._records.look(self._name)
             if self._conditions.overtaken(before, record):
-                self._abandon()
+                self.abandon()
                 return done(self._noted)
             before = record
             self._check(record)
@@ -261,7 +264,7 @@ class _StripedPut:
                     self._name, *self._conditions.guard(record, retries), steps.is_xattr(self._note, self._began),
                     steps.with_data(Op.WRITE_FULL, b""), steps.set_xattr(KIND, STRIPED),
                     steps.set_xattr(MANIFEST, manifest.encode()), steps.set_xattr(SUM, b""),
-                    Step(Op.REMOVE_XATTR, name=self._note), *self._conditions.set_xattrs())
+                    Step(Op.REMOVE_XATTR, name=self._note), *self._conditions.extra_steps())
             except Unknown as error:
                 version = self._resolve(error)
             except Error as error:
@@ -305,8 +308,9 @@ class _StripedPut:
             else:
                 raise TryAgain("the last step of the put got no reply, and was canceled") from unknown
 
-    def _abandon(self) -> None:
+    def abandon(self) -> None:
         """Removes a failed put's note and chunks. Whatever an unresponsive OSD holds is left for `zeph gc`."""
+        self._team.shutdown(cancel_futures=True)
         retries = Retries(min(self._records.timeout, 5))
         try:
             while True:
@@ -323,6 +327,15 @@ class _StripedPut:
             _log_leftovers(self._name, error)
             return
         remove_pieces(self._records, self._name, Manifest(self._generation, self._sent, 1, ""))
+
+
+@contextmanager
+def _before_the_switch() -> Iterator[None]:
+    """Turns Unknown into TryAgain, because nothing of a large put is visible before the manifest is switched."""
+    try:
+        yield
+    except Unknown as error:
+        raise TryAgain(str(error)) from error
 
 
 def remove_note(records: Records, name: str, record: Record, note: str, retries: Retries) -> None:
@@ -365,7 +378,8 @@ def remove_pieces(records: Records, name: str, manifest: Manifest) -> None:
 
 def _log_leftovers(name: str, error: Error) -> None:
     """Reports a failed cleanup, which does not change the result of the call."""
-    logging.getLogger("zeph").warning("zeph: unused chunks of %r stay until `zeph gc`: %s", name, error)
+    if not isinstance(error, NoPool):
+        logging.getLogger("zeph").warning("zeph: unused chunks of %r stay until `zeph gc`: %s", name, error)
 
 
 def _remove_corrupt(records: Records, name: str) -> bool:

@@ -5,6 +5,7 @@ from types import TracebackType
 from typing import Any, Mapping, Sequence, Union
 
 from zeph._connection import Connection
+from zeph.errors import Exists
 from zeph.pool import Pool
 
 Argument = Union[str, int, float, Sequence[Union[str, int]]]    # a command argument
@@ -47,6 +48,25 @@ class Cluster:
     def pool(self, name: str) -> Pool:
         """Finds a pool. Raises NoPool if there is none."""
         return Pool(self._connection, self._connection.pool(name), name, "", self._timeout)
+
+    def create_pool(self, name: str, *, size: int | None = None, min_size: int | None = None, pg_num: int | None = None,
+                    rule: str | None = None, application: str | None = None, exist_ok: bool = False) -> Pool:
+        """Creates a pool and returns it. Omitted options get the cluster's defaults.
+
+        size:        number of replicas
+        min_size:    number of replicas that a PG needs to serve requests
+        pg_num:      number of placement groups
+        rule:        name of the CRUSH rule
+        application: what the pool is used for
+        exist_ok:    if the pool exists, return it unchanged instead of raising Exists
+        """
+        options = {"size": size, "min_size": min_size, "pg_num": pg_num, "rule": rule, "application": application}
+        try:
+            self.command("pool create", name=name, **{key: value for key, value in options.items() if value is not None})
+        except Exists:
+            if not exist_ok:
+                raise
+        return self.pool(name)
 
     def pools(self) -> list[str]:
         """Returns the names of all pools."""

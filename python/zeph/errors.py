@@ -13,6 +13,12 @@ Calls retry automatically when an OSD fails or comes back, so TryAgain means tha
 """
 from __future__ import annotations
 
+import errno
+import os
+from typing import Any, TypeVar
+
+_E = TypeVar("_E", bound="_FileError")
+
 
 class Error(Exception):
     """Base class of Zeph's errors. Every error is also a Failed, a TryAgain or an Unknown."""
@@ -33,16 +39,37 @@ class Unknown(Error):
     """A write may have happened, or may still happen. Reads never raise this error."""
 
 
-class NotFound(Failed):
+class _FileError(OSError):
+    """An OSError with a fixed errno. Its args and text are those of a plain Exception, as for Zeph's other errors."""
+
+    _ERRNO: int
+
+    def __new__(cls: type[_E], *args: Any, **keywords: Any) -> _E:
+        self = super().__new__(cls)
+        self.args, self.errno, self.strerror = args, cls._ERRNO, os.strerror(cls._ERRNO)
+        return self
+
+    def __init__(self, *args: object) -> None:
+        self.args = args
+
+    def __str__(self) -> str:
+        return Exception.__str__(self)
+
+
+class NotFound(Failed, _FileError, FileNotFoundError):
     """There is no such object, attribute, omap key, or pool."""
+
+    _ERRNO = errno.ENOENT
 
 
 class NoPool(NotFound):
     """The pool was removed, or never existed."""
 
 
-class Exists(Failed):
-    """The object exists."""
+class Exists(Failed, _FileError, FileExistsError):
+    """The object or pool exists."""
+
+    _ERRNO = errno.EEXIST
 
 
 class Mismatch(Failed):

@@ -1,21 +1,26 @@
 """Pool: the objects of a pool, or of one of its namespaces."""
 from __future__ import annotations
 
+import io
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
-from typing import BinaryIO, Iterator, Mapping
+from functools import partial
+from typing import Any, BinaryIO, Iterator, Literal, Mapping, cast, overload
 
-from zeph import _get, _list, _put
+from zeph import _copy, _get, _list, _put
 from zeph._connection import Connection, Step
-from zeph._put import Conditions, Data
+from zeph._put import Conditions, Data, Stored
+from zeph._reader import ObjectReader, open_stream
 from zeph._record import PIECES, Record, Records, parse_pairs
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
+from zeph._writer import ObjectWriter, TextWriter, Upload
 from zeph.errors import BadName, Error, NoPool, NotFound
 
 _MAX_NAME = 1024 - 42       # bytes; the names of chunks are 42 bytes longer
 _MAX_NAMESPACE = 255 - len(PIECES)
+_MODES = ("r", "rt", "rb", "w", "wt", "wb", "x", "xt", "xb")
 
 
 @dataclass(frozen=True)
@@ -45,6 +50,17 @@ class Pool:
     def __repr__(self) -> str:
         return f"<zeph.Pool {self.name}{self.namespace and '/' + self.namespace}>"
 
+    def __contains__(self, name: str) -> bool:
+        """Reports whether an object exists. Unlike exists, it returns False for a name that is not valid."""
+        try:
+            return self.exists(name)
+        except BadName:
+            return False
+
+    def __iter__(self) -> Iterator[str]:
+        """Yields the names of all objects, in the same way as list."""
+        return (info.name for info in self.list())
+
     def in_namespace(self, namespace: str) -> Pool:
         """Returns a namespace of the pool; the default one is "". Each namespace has its own set of object names."""
         if len(_encoded(namespace)) > _MAX_NAMESPACE or namespace.startswith(".zeph"):
@@ -71,7 +87,7 @@ class Pool:
         with self._doing("put", name):
             xattrs = {check_xattr(key): value for key, value in (xattrs or {}).items()}
             done = _put.put(self._records, name, data, Conditions(if_absent, if_exists, if_version, xattrs))
-        return Info(name, done.size, done.version, None, done.striped, done.sum)
+        return _stored(name, done)
 
     def cas(self, name: str, version: Version | None, data: Data) -> Info:
         """Compare-and-set: replaces an object only if it still has this version, or is absent if version is None.
@@ -109,6 +125,83 @@ class Pool:
             if offset < 0 or length is not None and length < 0:
                 raise ValueError(f"offset {offset}, length {length}: they must not be negative")
             return _get.read(self._records, name, offset, length)
+
+    def copy(self, name: str, to_name: str, *, pool: Pool | None = None, if_absent: bool = False, if_version: Version | None = None) -> Info:
+        """Copies the data, attributes and omap of one version of an object, and describes the copy.
+
+        An existing destination is replaced, but keeps the attributes that the source does not have. The copy appears
+        atomically, except that attributes and omap entries beyond the first 1,000 or the first MiB are written
+        afterwards; if that fails, it raises Unknown. The data passes through this process, a few chunks at a time.
+
+        pool:                  the destination's pool or namespace, which may be in another cluster. Default: this one
+        if_absent, if_version: conditions on the destination, as for put
+        """
+        to = pool or self
+        with to._doing("copy to", to_name):
+            pass    # checks the name
+        with self._doing("copy", name, f" to {to._path(to_name)}"):
+            return _stored(to_name, _copy.copy(self._records, name, to._records, to_name, Conditions(if_absent, if_version=if_version)))
+
+    @overload
+    def open(self, name: str, mode: Literal["rb"]) -> ObjectReader: ...
+
+    @overload
+    def open(self, name: str, mode: Literal["r", "rt"] = "r", *, encoding: str | None = None, errors: str | None = None,
+             newline: str | None = None) -> io.TextIOWrapper: ...
+
+    @overload
+    def open(self, name: str, mode: Literal["wb", "xb"], *, if_version: Version | None = None,
+             xattrs: Mapping[str, bytes] | None = None) -> ObjectWriter: ...
+
+    @overload
+    def open(self, name: str, mode: Literal["w", "wt", "x", "xt"], *, encoding: str | None = None, errors: str | None = None,
+             newline: str | None = None, if_version: Version | None = None, xattrs: Mapping[str, bytes] | None = None) -> TextWriter: ...
+
+    @overload
+    def open(self, name: str, mode: str, **options: Any) -> Any: ...
+
+    def open(self, name: str, mode: str = "r", **options: Any) -> Any:
+        """Opens an object as a file, in mode "r", "rb", "w" or "wb". "x" and "xb" raise Exists if the object exists.
+
+        A file for reading is seekable, and reads only the version that it opened. If the object is changed or removed,
+        reads of data that is not already buffered raise Changed.
+
+        A file for writing replaces the object atomically when it is closed, as put does. The object stays unchanged if
+        the file's with block raises an exception, if its abort method is called, or if it is never closed.
+
+        encoding, errors, newline: as for the built-in open, except that the default encoding is always UTF-8
+        if_version, xattrs:        as for put
+        """
+        if mode not in _MODES:
+            raise ValueError(f"mode {mode!r}: expected r, w or x, with b for binary data (to modify an object, use append or write)")
+        given = {key: value for key, value in options.items() if value is not None}
+        text = {key: given.pop(key) for key in ("encoding", "errors", "newline") if key in given}
+        if text and "b" in mode:
+            raise ValueError(f"mode {mode!r} does not take the argument {next(iter(text))}")
+        if unknown := given.keys() - (() if "r" in mode else ("if_version", "xattrs")):
+            raise TypeError(f"mode {mode!r} does not take the argument {min(unknown)}")
+        file = self._reader(name) if "r" in mode else self._writer(name, "x" in mode, **given)
+        if "b" in mode:
+            return file
+        wrap = io.TextIOWrapper if "r" in mode else TextWriter
+        try:
+            wrapper = wrap(cast(BinaryIO, file), text.get("encoding", "utf-8"), text.get("errors"), text.get("newline"))
+        except BaseException:
+            getattr(file, "abort", file.close)()
+            raise
+        vars(wrapper)["mode"] = mode
+        return wrapper
+
+    def _reader(self, name: str) -> ObjectReader:
+        with self._doing("open", name):
+            stream, record = open_stream(self._records, name)
+        return ObjectReader(stream, _info(name, record), partial(self._doing, "read", name))
+
+    def _writer(self, name: str, if_absent: bool, if_version: Version | None = None, xattrs: Mapping[str, bytes] | None = None) -> ObjectWriter:
+        with self._doing("open", name):
+            xattrs = {check_xattr(key): value for key, value in (xattrs or {}).items()}
+            upload = Upload(self._records, name, Conditions(if_absent, False, if_version, xattrs))
+        return ObjectWriter(upload, partial(_stored, name), partial(self._doing, "write", name))
 
     def stat(self, name: str) -> Info:
         """Describes an object."""
@@ -228,15 +321,18 @@ class Pool:
         self.apply(name, write)
 
     @contextmanager
-    def _doing(self, verb: str, name: str) -> Iterator[None]:
+    def _doing(self, verb: str, name: str, suffix: str = "") -> Iterator[None]:
         """Checks the name of an object, and adds the operation and the name to errors."""
         try:
             if not 1 <= len(_encoded(name)) <= _MAX_NAME:
                 raise BadName(f"the name of an object has 1 to {_MAX_NAME} bytes")
             yield
         except Error as error:
-            error.args = (f"{verb} {self.name}/{self.namespace and self.namespace + '/'}{name}: {error}",)
+            error.args = (f"{verb} {self._path(name)}{suffix}: {error}",)
             raise
+
+    def _path(self, name: str) -> str:
+        return f"{self.name}/{self.namespace and self.namespace + '/'}{name}"
 
 
 def _encoded(name: str) -> bytes:
@@ -247,6 +343,10 @@ def _encoded(name: str) -> bytes:
         return name.encode()
     except UnicodeEncodeError:
         raise BadName("the name is not valid Unicode") from None
+
+
+def _stored(name: str, done: Stored) -> Info:
+    return Info(name, done.size, done.version, None, done.striped, done.sum)
 
 
 def _info(name: str, record: Record) -> Info:

@@ -1,0 +1,134 @@
+"""fsspec's abstract tests, pandas and pyarrow on the cluster in $ZEPH_CLUSTER. test_fsspec.py runs this with pytest."""
+import gc
+import gzip
+import pickle
+import posixpath
+import shutil
+
+import fsspec
+import pandas
+import pyarrow.dataset
+import pyarrow.parquet
+import pytest
+from fsspec.tests import abstract
+
+import zeph
+
+FRAME = pandas.DataFrame({"year": [2025, 2025, 2026], "city": ["Köln", "Oslo", "Lima"]})
+
+
+@pytest.fixture(scope="module")
+def pool():
+    with zeph.connect() as cluster:
+        yield cluster.create_pool("fs", size=1, pg_num=1)   # a listing takes a request for each PG
+        cluster.command("pool rm", name="fs", name2="fs", yes=True)
+
+
+@pytest.fixture
+def fs(pool):
+    fs = fsspec.filesystem("zeph")
+    yield fs
+    for name in list(pool):
+        pool.remove(name)
+
+
+class TestAbstract(abstract.AbstractCopyTests, abstract.AbstractGetTests, abstract.AbstractPutTests, abstract.AbstractOpenTests,
+                   abstract.AbstractPipeTests, abstract.AbstractFixtures):
+    @pytest.fixture
+    def fs(self, fs):
+        return fs
+
+    @pytest.fixture
+    def fs_path(self):
+        return "fs"
+
+    @pytest.fixture
+    def fs_join(self):
+        return posixpath.join
+
+    @pytest.fixture
+    def supports_empty_directories(self):
+        return False
+
+
+@pytest.mark.parametrize("name", ["a.csv", "dir/a.csv.gz", "a.csv.zip"])
+def test_pandas_csv(fs, name):
+    FRAME.to_csv(f"zeph://fs/{name}", index=False)
+    assert pandas.read_csv(f"zeph://fs/{name}").equals(FRAME)
+
+
+def test_storage_options(fs, pool):
+    pool.in_namespace("anna").put("a.csv", b"n\n1\n")
+    assert list(pandas.read_csv("zeph://fs/a.csv", storage_options={"namespace": "anna"}).n) == [1]
+    with pytest.raises(FileNotFoundError, match="fs/a.csv"):
+        pandas.read_csv("zeph://fs/a.csv")
+    with pytest.raises(TypeError, match="namspace"):
+        pandas.read_csv("zeph://fs/a.csv", storage_options={"namspace": "anna"})
+    with pytest.raises(zeph.NoPool, match="zeph pool create typo"):
+        FRAME.to_csv("zeph://typo/a.csv")
+
+
+def test_parquet(fs):
+    FRAME.to_parquet("zeph://fs/a.parquet")
+    assert pandas.read_parquet("zeph://fs/a.parquet").equals(FRAME)
+    table = pyarrow.parquet.read_table("fs/a.parquet", filesystem=fs)
+    pyarrow.dataset.write_dataset(table, "fs/years", filesystem=fs, format="parquet", partitioning=["year"], partitioning_flavor="hive")
+    assert fs.ls("fs/years", detail=False) == ["fs/years/year=2025", "fs/years/year=2026"]
+    assert list(pandas.read_parquet("zeph://fs/years", filters=[("year", "=", 2026)]).city) == ["Lima"]
+
+
+@pytest.mark.parametrize("compression", [None, "gzip"])
+@pytest.mark.parametrize("mode, data", [("w", "new"), ("wb", b"new")])
+def test_only_close_commits(fs, mode, data, compression):
+    with pytest.raises(KeyError), fs.open("fs/a", mode, compression=compression) as file:
+        file.write(data)
+        raise KeyError
+    fs.open("fs/a", mode, compression=compression).write(data)
+    assert not fs.exists("fs/a")
+    with fs.open("fs/a", mode, compression=compression) as file:
+        file.write(data)
+    assert (gzip.decompress if compression else bytes)(fs.cat("fs/a")) == b"new"
+
+
+def test_transaction(fs):
+    with pytest.raises(KeyError), fs.transaction, fsspec.open("zeph://fs/a", "w") as file:
+        file.write("incomplete")
+        raise KeyError
+    with fs.transaction:
+        fs.pipe("fs/b", b"b")
+        gc.collect()
+        assert fs.find("fs") == []
+    assert fs.cat("fs/*") == {"fs/b": b"b"}
+
+
+def test_ranges(fs):
+    fs.pipe("fs/a", b"0123456789")
+    for start in None, 0, 3, -3, 20, -20:
+        for end in None, 0, 5, -1, 20:
+            assert pickle.loads(pickle.dumps(fs)).cat_file("fs/a", start, end) == b"0123456789"[start:end]
+
+
+def test_directories(fs, pool):
+    for name in "d/a", "d/e/b", "d/../hidden", "/hidden", "d//hidden", "hidden/":
+        pool.put(name, b"x")
+    assert "fs" in fs.ls("zeph://", detail=False)
+    assert fs.find("fs", withdirs=True) == ["fs", "fs/d", "fs/d/a", "fs/d/e", "fs/d/e/b"]
+    assert fs.ls("fs/d/a") == [fs.info("/fs/d/a")]
+    pytest.raises(IsADirectoryError, fs.rm, "fs/d")
+    pytest.raises(FileNotFoundError, fs.rm, "fs/none")
+    pytest.raises(OSError, fs.rmdir, "fs/d")
+
+
+def test_a_move_loses_nothing(fs):
+    fs.pipe({"fs/d/a": b"a", "fs/d/c": b"c", "fs/d/e/b": b"b"})
+    fs.mv("zeph://fs/d/a", "fs/d/a")
+    pytest.raises(shutil.SameFileError, fs.mv, "fs/d/a", "fs/d/")
+    pytest.raises(OSError, fs.mv, "fs/d", "fs/d/e", recursive=True)
+    fs.mv("fs/d", "fs/new", recursive=True, maxdepth=1)
+    assert fs.find("fs") == ["fs/d/e/b", "fs/new/a", "fs/new/c"]
+
+
+def test_an_error_is_not_absence():
+    fs = fsspec.filesystem("zeph", cluster="missing.yaml")
+    for ask in fs.exists, fs.isfile, fs.isdir, fs.find:
+        pytest.raises(zeph.Failed, ask, "fs/a")

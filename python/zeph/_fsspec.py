@@ -1,0 +1,373 @@
+"""The fsspec file system for zeph:// URLs. fsspec finds it through an entry point, and nothing else imports it."""
+from __future__ import annotations
+
+import contextlib
+import errno
+import io
+import os
+import shutil
+import threading
+from functools import partial, wraps
+from types import TracebackType
+from typing import Any, Callable, Iterable, Iterator
+
+from fsspec import AbstractFileSystem
+from fsspec.compression import compr
+from fsspec.core import get_compression
+
+from zeph._writer import ObjectWriter, TextWriter
+from zeph.cluster import Cluster, connect
+from zeph.errors import NoPool, NotFound
+from zeph.pool import Info, Pool
+
+Entry = dict[str, Any]  # fsspec's description of a file or directory
+
+# fsspec's options that only tune its caches. This file system caches no listings, and files have their own read-ahead.
+_CACHE_OPTIONS = {"block_size", "cache_options", "cache_type", "listings_expiry_time", "max_paths", "refresh", "size", "use_listings_cache"}
+
+
+def _bulk(method: Callable[..., Any]) -> Callable[..., Any]:
+    """Makes a method look up each pool once, instead of once for every file that it handles."""
+    @wraps(method)
+    def call(self: ZephFileSystem, *args: Any, **options: Any) -> Any:
+        if hasattr(self._call, "pools"):
+            return method(self, *args, **options)
+        self._call.pools = {}
+        try:
+            return method(self, *args, **options)
+        finally:
+            del self._call.pools
+    return call
+
+
+class ZephFileSystem(AbstractFileSystem):  # type: ignore[misc]
+    """Presents pools as top-level directories. Other directories exist as long as there are objects below them."""
+
+    protocol = "zeph"
+
+    cat = _bulk(AbstractFileSystem.cat)
+    copy = _bulk(AbstractFileSystem.copy)
+    du = _bulk(AbstractFileSystem.du)
+    get = _bulk(AbstractFileSystem.get)
+    pipe = _bulk(AbstractFileSystem.pipe)
+    put = _bulk(AbstractFileSystem.put)
+
+    def __init__(self, cluster: str | None = None, *, name: str | None = None, keyring: str | None = None, timeout: float = 30.0,
+                 namespace: str = "", asynchronous: bool = False, **options: Any) -> None:
+        """Takes the arguments of zeph.connect, and the namespace to use in every pool. It connects on first use."""
+        if asynchronous:
+            raise NotImplementedError("the zeph file system is not asynchronous: wrap it in fsspec's AsyncFileSystemWrapper")
+        _check_options(options)
+        super().__init__()
+        self._connect = partial(connect, cluster, name=name, keyring=keyring, timeout=timeout)
+        self._namespace = namespace
+        self._lock = threading.Lock()               # guards _clusters
+        self._clusters: dict[int, Cluster] = {}     # by process id, because a connection does not survive a fork
+        self._call = threading.local()              # has the pools by name, during a _bulk method
+
+    def _cluster(self) -> Cluster:
+        with self._lock:
+            if os.getpid() not in self._clusters:
+                self._clusters[os.getpid()] = self._connect()
+            return self._clusters[os.getpid()]
+
+    @classmethod
+    def _strip_protocol(cls, path: Any) -> Any:
+        stripped = super()._strip_protocol(path)
+        return stripped.lstrip("/") if isinstance(stripped, str) else stripped
+
+    def _split(self, path: str) -> tuple[Pool, str]:
+        """Returns the pool of a path and the name within it, which is empty for the pool itself."""
+        pool, _, name = self._strip_protocol(path).partition("/")
+        pools = getattr(self._call, "pools", {})    # not kept longer, because pools can be renamed or recreated
+        if pool not in pools:
+            pools[pool] = self._cluster().pool(pool).in_namespace(self._namespace)
+        return pools[pool], name
+
+    def _object(self, path: str) -> tuple[Pool, str]:
+        """Splits the path of a file."""
+        if "/" not in self._strip_protocol(path):
+            raise IsADirectoryError(errno.EISDIR, "expected zeph://POOL/OBJECT", path)
+        return self._split(path)
+
+    # Directories. Objects are listed in hash order, so each listing scans the whole namespace.
+
+    def info(self, path: str, **options: Any) -> Entry:
+        _check_options(options)
+        path = self._strip_protocol(path)
+        if not path:
+            return _directory(path)
+        pool, name = self._split(path)
+        if file := _stat(pool, name):
+            return file
+        if name and not any(_below(pool, name)):
+            raise _not_found(path)
+        return _directory(path)
+
+    # The inherited exists and isfile return False after any error, such as a timeout.
+
+    def exists(self, path: str, **options: Any) -> bool:
+        try:
+            return bool(self.info(path, **options))
+        except FileNotFoundError:
+            return False
+
+    def isfile(self, path: str) -> bool:
+        try:
+            return _stat(*self._object(path)) is not None
+        except (NoPool, IsADirectoryError):
+            return False
+
+    def ls(self, path: str, detail: bool = True, **options: Any) -> list[Any]:
+        _check_options(options)
+        path = self._strip_protocol(path)
+        tree = self._tree(path, 1)
+        return [entry if detail else name for name, entry in sorted(tree.items()) if name != path or entry["type"] == "file"]
+
+    def find(self, path: str, maxdepth: int | None = None, withdirs: bool = False, detail: bool = False, **options: Any) -> Any:
+        """Scans a pool once, whereas the inherited method would scan it for each directory."""
+        strict = options.get("on_error") == "raise" and options.pop("on_error")
+        _check_options(options.keys() - {"start", "end"})   # cat passes its range along when it expands a pattern
+        if maxdepth is not None and maxdepth < 1:
+            raise ValueError("maxdepth must be at least 1")
+        try:
+            tree = self._tree(self._strip_protocol(path), maxdepth)
+        except FileNotFoundError:
+            if strict:
+                raise
+            tree = {}
+        found = {name: entry for name, entry in sorted(tree.items()) if withdirs or entry["type"] == "file"}
+        return found if detail else list(found)
+
+    def _tree(self, path: str, depth: int | None) -> dict[str, Entry]:
+        """Returns the entries of a path and of up to depth levels below it. A file hides a directory of the same name.
+        """
+        if not path:
+            tree = {name: _directory(name) for name in self._cluster().pools()}
+            for name in list(tree) if depth != 1 else []:
+                tree.update(self._tree(name, depth and depth - 1))
+            return tree
+        pool, name = self._split(path)
+        if file := _stat(pool, name):
+            return {path: file}
+        tree = {path: _directory(path)}
+        for info in _below(pool, name):
+            parts = info.name[len(name):].lstrip("/").split("/")
+            for level in range(1, min(len(parts), depth or len(parts)) + 1):
+                entry = "/".join([path, *parts[:level]])
+                if level == len(parts):
+                    tree[entry] = _file(pool, info)
+                else:
+                    tree.setdefault(entry, _directory(entry))
+        if name and len(tree) == 1:
+            raise _not_found(path)
+        return tree
+
+    def mkdir(self, path: str, create_parents: bool = True) -> None:
+        """Only checks that the pool exists. Libraries call this implicitly, so a typo must not create a pool."""
+        if self._strip_protocol(path):
+            self._split(path)
+
+    def makedirs(self, path: str, exist_ok: bool = False) -> None:
+        if not exist_ok and self.exists(path):
+            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), path)
+        self.mkdir(path)
+
+    def rmdir(self, path: str) -> None:
+        if "/" not in self._strip_protocol(path):
+            raise PermissionError(errno.EPERM, "the file system does not remove pools (use zeph pool rm)", path)
+        if self.exists(path):
+            code = errno.ENOTDIR if self.isfile(path) else errno.ENOTEMPTY
+            raise OSError(code, os.strerror(code), path)
+
+    # Files.
+
+    def open(self, path: str, mode: str = "rb", block_size: int | None = None, cache_options: Any = None, compression: str | None = None,
+             **options: Any) -> Any:
+        """Opens a file that behaves like those of Pool.open. The inherited wrappers would commit after an exception."""
+        if "r" in mode:
+            return super().open(path, mode, compression=compression, **options)
+        text = {key: options.pop(key) for key in ("encoding", "errors", "newline") if key in options and "b" not in mode}
+        compression = get_compression(self._strip_protocol(path), compression)
+        autocommit = options.pop("autocommit", not self._intrans)
+        file = self._open(path, mode.replace("t", "").replace("b", "") + "b", autocommit=autocommit, **options)
+        if not autocommit:
+            self.transaction.files.append(file)
+        if compression:
+            file = _Compressed(file, compression)
+        return file if "b" in mode else TextWriter(file, **text)
+
+    def _open(self, path: str, mode: str = "rb", autocommit: bool = True, **options: Any) -> Any:
+        _check_options(options)
+        pool, name = self._object(path)
+        file: Any = pool.open(name, mode)
+        file.fs, file.path = self, self._strip_protocol(path)
+        if not autocommit and isinstance(file, ObjectWriter):
+            file._deferred = True
+            vars(file).update(commit=file._commit, discard=file.abort)
+        return file
+
+    def cat_file(self, path: str, start: int | None = None, end: int | None = None, **options: Any) -> bytes:
+        _check_options(options)
+        pool, name = self._object(path)
+        if start is None and end is None:
+            return pool.get(name)
+        start = start or 0
+        if start >= 0 and (end is None or end > start):
+            return pool.read(name, start, end and end - start)
+        with pool.open(name, "rb") as file:     # negative offsets need the size and the data of the same version
+            start, end, _ = slice(start, end).indices(file.size)
+            file.seek(start)
+            return file.read(max(0, end - start))
+
+    def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
+        with self.open(path, _write_mode(mode), **options) as file:
+            file.write(value)
+
+    def cp_file(self, path1: str, path2: str, **options: Any) -> None:
+        _check_options(options)
+        if self._strip_protocol(path1) == self._strip_protocol(path2):  # otherwise mv would remove the only copy
+            raise shutil.SameFileError(f"{path1} and {path2} are the same file")
+        pool, name = self._split(path1)
+        if _stat(pool, name):
+            to_pool, to_name = self._object(path2)
+            pool.copy(name, to_name, pool=to_pool)
+        elif name and not any(_below(pool, name)):  # a directory needs no copy, but must exist
+            raise _not_found(self._strip_protocol(path1))
+
+    @_bulk
+    def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> None:
+        """Copies and then removes. The inherited method would also remove what it did not copy, and the copies."""
+        _check_options(options)
+        if self._strip_protocol(path1) == self._strip_protocol(path2):
+            return
+        sources = self.expand_path(path1, recursive=recursive, maxdepth=maxdepth)
+        for target in self._strip_protocol(path2 if isinstance(path2, list) else [path2]):
+            if any(f"{target}/".startswith(f"{source}/") for source in sources):
+                raise OSError(errno.EINVAL, "the destination is among the paths to move, or inside one of them", target)
+        limit = {"maxdepth": maxdepth} if maxdepth else {}  # copy in Debian 12's fsspec does not take this argument
+        self.copy(path1, path2, recursive=recursive, on_error="raise", **limit)
+        self._remove(sources, recursive)
+
+    @_bulk
+    def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
+        """Removes objects. A pool is emptied, but not removed."""
+        self._remove(self.expand_path(path, recursive=recursive, maxdepth=maxdepth), recursive)
+
+    def _remove(self, paths: list[str], recursive: bool) -> None:
+        for path in paths:
+            if not recursive:
+                self.rm_file(path)
+            elif "/" in path:
+                pool, name = self._split(path)
+                with contextlib.suppress(NotFound):     # a directory, which disappears with its last object
+                    pool.remove(name)
+
+    def rm_file(self, path: str) -> None:
+        pool, name = self._object(path)
+        try:
+            pool.remove(name)
+        except NotFound:
+            if self.isdir(path):
+                raise IsADirectoryError(errno.EISDIR, "it is a directory (pass recursive=True)", path) from None
+            raise
+
+    def modified(self, path: str) -> Any:
+        pool, name = self._object(path)
+        return pool.stat(name).modified
+
+
+class _Spool(io.RawIOBase):
+    """Collects a compressor's output."""
+
+    def __init__(self) -> None:
+        self.parts: list[bytes] = []
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any, /) -> int:
+        self.parts.append(bytes(data))
+        return len(self.parts[-1])
+
+
+class _Compressed(io.BufferedIOBase):
+    """Compresses into an ObjectWriter.
+
+    The compressor never sees that file, because some would not close it, and others would close it when collected.
+    """
+
+    def __init__(self, file: ObjectWriter, compression: str) -> None:
+        self._file, self._spool = file, _Spool()
+        self._compressor = compr[compression](self._spool, mode="w")
+
+    @property
+    def closed(self) -> bool:
+        return self._file.closed
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any, /) -> int:
+        self._compressor.write(data)
+        self._drain()
+        return memoryview(data).nbytes
+
+    def _drain(self) -> None:
+        while self._spool.parts:
+            self._file.write(self._spool.parts.pop(0))
+
+    def close(self) -> None:
+        if not self.closed:
+            with self._file:
+                self._compressor.close()
+                self._drain()
+
+    def abort(self) -> None:
+        self._file.abort()
+        self._compressor.close()
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+        (self.abort if kind else self.close)()
+
+    def __del__(self) -> None:
+        self._compressor.close()    # unlike the inherited finalizer, this does not commit
+
+
+def _check_options(options: Iterable[str]) -> None:
+    if unknown := sorted(set(options) - _CACHE_OPTIONS):
+        raise TypeError(f"the zeph file system does not support the option {unknown[0]!r}")
+
+
+def _write_mode(mode: str) -> str:
+    if mode not in ("create", "overwrite"):
+        raise ValueError(f"mode {mode!r}: expected 'create' or 'overwrite'")
+    return "xb" if mode == "create" else "wb"
+
+
+def _below(pool: Pool, name: str) -> Iterator[Info]:
+    """Lists the objects below a directory, except those whose names are not valid paths, such as a//b or a/../b."""
+    return (info for info in pool.list(name and name + "/") if {"", ".", ".."}.isdisjoint(info.name.split("/")))
+
+
+def _stat(pool: Pool, name: str) -> Entry | None:
+    """Describes an object, or returns None if there is none."""
+    try:
+        return _file(pool, pool.stat(name)) if name else None
+    except NoPool:
+        raise
+    except NotFound:
+        return None
+
+
+def _file(pool: Pool, info: Info) -> Entry:
+    return {"name": f"{pool.name}/{info.name}", "type": "file", "size": info.size, "version": str(info.version),
+            "mtime": info.modified and info.modified.timestamp()}
+
+
+def _directory(path: str) -> Entry:
+    return {"name": path, "type": "directory", "size": 0}
+
+
+def _not_found(path: str) -> NotFound:
+    return NotFound(f"zeph://{path}: there is no such object or directory")

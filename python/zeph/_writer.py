@@ -1,0 +1,163 @@
+"""Writes an object as a file, which replaces the object atomically when it is closed."""
+from __future__ import annotations
+
+import contextlib
+import io
+import logging
+import sys
+import threading
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, Callable, cast
+
+from zeph import _steps as steps
+from zeph._put import Conditions, Stored, StripedPut, put_plain
+from zeph._reader import Context
+from zeph._record import PIECE, Records
+from zeph.errors import Damaged, Failed
+
+if TYPE_CHECKING:
+    from zeph.pool import Info
+
+
+class Upload:
+    """A put whose data arrives in parts of any size."""
+
+    def __init__(self, records: Records, name: str, conditions: Conditions) -> None:
+        """Checks the pool and the conditions, so that the caller does not produce its data in vain."""
+        with contextlib.suppress(Damaged):  # commit decides whether a corrupt record may be replaced
+            conditions.check(records.look(name)[0])
+        self._records, self.name, self._conditions = records, name, conditions
+        self._buffer = bytearray()      # at most one chunk; a full one waits, because it may be the whole object
+        self.striped: StripedPut | None = None
+
+    def write(self, data: memoryview) -> None:
+        while data:
+            if len(self._buffer) == PIECE:
+                self.striped = self.striped or StripedPut(self._records, self.name, self._conditions)
+                self.striped.add(self._take())
+            room = PIECE - len(self._buffer)
+            self._buffer += data[:room]
+            data = data[room:]
+
+    def commit(self) -> Stored:
+        if self.striped:
+            return self.striped.run(iter([self._take()]))
+        return put_plain(self._records, self.name, self._take(), self._conditions)
+
+    def abort(self) -> None:
+        self._take()
+        striped, self.striped = self.striped, None
+        if striped:
+            striped.abandon()
+
+    def _take(self) -> memoryview:
+        chunk, self._buffer = self._buffer, bytearray()
+        return memoryview(chunk)
+
+
+class ObjectWriter(io.BufferedIOBase):
+    """A binary file that replaces an object when it is closed; see Pool.open. Until then, even flush stores nothing."""
+
+    mode = "wb"
+
+    def __init__(self, upload: Upload, describe: Callable[[Stored], Info], context: Context) -> None:
+        self.name = upload.name
+        self.info: Info | None = None   #: describes the object after a successful close
+        self._describe, self._context = describe, context
+        self._lock = threading.RLock()  # guards the fields below
+        self._upload: Upload | None = upload    # None after it was committed or aborted
+        self._position = 0
+        self._failure: str | None = None        # the error of a failed write
+        self._ignore_close = False      # the next close comes from a wrapper's finalizer
+        self._deferred = False          # close does not commit, because an fsspec transaction will
+
+    def __repr__(self) -> str:
+        return f"<zeph.ObjectWriter name={self.name!r}>"
+
+    def writable(self) -> bool:
+        return True
+
+    def tell(self) -> int:
+        return self._position
+
+    def write(self, data: Any, /) -> int:
+        """Writes all of a bytes-like object. If that fails, the file discards its data, and close fails too."""
+        view = steps.view(data)
+        with self._lock:
+            if self.closed:
+                raise ValueError("I/O operation on closed file")
+            try:
+                self._check_intact()
+                cast(Upload, self._upload).write(view)
+            except BaseException as error:
+                self._failure = self._failure or str(error) or type(error).__name__
+                self._discard()
+                with self._context():   # entered only on errors, because it would slow down short writes
+                    raise
+            self._position += len(view)
+        return len(view)
+
+    def close(self) -> None:
+        """Commits the object. It raises the same errors as Pool.put, and the file is closed either way."""
+        with self._lock:
+            if self._ignore_close:
+                self._ignore_close = False
+            elif not self.closed:
+                super().close()
+                if not self._deferred:
+                    self._commit()
+
+    def _commit(self) -> None:
+        with self._lock, self._context():
+            self._check_intact()
+            upload, self._upload = self._upload, None
+            if upload:
+                self.info = self._describe(upload.commit())
+
+    def abort(self) -> None:
+        """Closes the file and leaves the object unchanged. It does nothing after close."""
+        with self._lock:
+            super().close()
+            self._discard()
+
+    def _discard(self) -> None:
+        upload, self._upload = self._upload, None
+        if upload:
+            upload.abort()
+
+    def _check_intact(self) -> None:
+        if self._failure:
+            raise Failed(f"nothing was stored, because an earlier write failed: {self._failure}")
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+        (self.abort if kind else self.close)()
+
+    def _dealloc_warn(self, wrapper: object) -> None:
+        """Keeps a garbage-collected TextIOWrapper or BufferedWriter from committing. They call this before close."""
+        self._ignore_close = True
+
+    def __del__(self) -> None:
+        """Discards the data. The inherited finalizer would call close, and so commit what may be incomplete."""
+        upload, self._upload = self._upload, None
+        if upload is None:
+            return
+        super().close()
+        logging.getLogger("zeph").warning("zeph: %r was not stored, because its file was never closed", self.name)
+        if upload.striped and not sys.is_finalizing():
+            # A finalizer may run on the thread that serves the network, so it must not wait for requests.
+            with contextlib.suppress(RuntimeError):     # no thread can be started, so the chunks stay until `zeph gc`
+                threading.Thread(target=upload.abort, name="zeph-abort", daemon=True).start()
+
+
+class TextWriter(io.TextIOWrapper):
+    """The text file over an ObjectWriter, which commits and aborts in the same way."""
+
+    def abort(self) -> None:
+        """Closes the file and leaves the object unchanged. It does nothing after close."""
+        cast(ObjectWriter, self.buffer).abort()
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+        (self.abort if kind else self.close)()
+
+    def __del__(self) -> None:
+        """Leaves the ObjectWriter to its own finalizer. The inherited one would flush, which may send requests."""
