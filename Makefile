@@ -59,7 +59,7 @@ lint: ## run the static checks, and cross-compile
 #   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first.
-PURE      = ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/browse ./internal/preview ./internal/compat ./internal/headroom ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+PURE      = ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/headroom ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
 HEAVY     = ./pkg/store/disk ./pkg/cli
@@ -256,8 +256,9 @@ soak-store: ## cut the power and flip bits under the OSD store, thousands of tim
 soak-consensus: ## test the replicated log under faults in virtual time (SOAK=6h, SEED=1)
 	@go test ./pkg/consensus -run 'Soak|Damaged|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v
 
-test-ceph: ## apply the balancer's plans to a real Ceph monitor; needs root, ceph-mon and ceph-common
+test-ceph: ## compare balancer plans and ceph output with a real Ceph; needs root, ceph-mon, ceph-osd and ceph-mgr
 	@scripts/no-uplink.sh go test -count=1 -v -run CephMonitor ./internal/balance -ceph-mon
+	@scripts/no-uplink.sh go test -count=1 -v -timeout 30m -run AgainstCeph ./pkg/cli -ceph
 
 soak-crush: ## compare with Ceph's crushtool on many random maps
 	@go run ./scripts/crush-diff

@@ -29,6 +29,7 @@ pkg/core             core  wire,store,caps                                   -
 pkg/mapsync          core  wire,placement                                    -
 pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
+internal/cephreply   core  status,wire                                       -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status,units,internal/headroom     -
 internal/compat      core  core                                              -
@@ -36,7 +37,7 @@ pkg/mon/soft         core  core,status,internal/balance,internal/headroom    -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -
-pkg/mon              core  mapsync,mon/query,internal/compat                 cbor
+pkg/mon              core  mapsync,mon/query,internal/compat,internal/cephreply  cbor
 pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat             -
 internal/browse      core  -                                                 -
@@ -98,7 +99,7 @@ pkg/cli/mapinput     io    cli/app                                           cob
 internal/pgsizes     io    cli/mapinput,internal/balance                     cobra
 internal/balancecmd  io    internal/pgsizes                                  cobra
 pkg/cli/whatif       io    internal/pgsizes                                  cobra
-pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,osd,view           cobra
+pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,internal/cephreply,osd,view  cobra
 pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,pflag,progress
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif,internal/why                           cobra

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/cephreply"
 	"zeph/pkg/cli/cmdline"
 	"zeph/zephtest"
 )
@@ -20,7 +21,7 @@ func TestBalancerChangesARunningCluster(t *testing.T) {
 		{"pool create wide --pg-num 16", cmdline.ExitDone, ""},
 		{"balancer optimize --execute --mark-up-in", cmdline.ExitUsage, "cannot be used with --mark-up-in"},
 		{"balancer optimize --max-moves 0", cmdline.ExitUsage, "expected at least 1"},
-		{"ceph balancer optimize plan wide", cmdline.ExitUsage, "plans are not stored"},
+		{"ceph balancer optimize plan wide", cephreply.EINVAL, "plans are not stored"},
 		{"ceph balancer execute plan", cmdline.ExitDone, "applied "},
 		{"balancer optimize -o json", cmdline.ExitDone, `"moves": []`},
 		{"osd dump", cmdline.ExitDone, "pg_upmap_items "},
@@ -28,10 +29,10 @@ func TestBalancerChangesARunningCluster(t *testing.T) {
 		{"osd upmap 1.0", cmdline.ExitUsage, "FROM and TO are missing"},
 		{"osd upmap 1.0 1", cmdline.ExitUsage, "expected pairs of OSDs"},
 		{"osd upmap 1.0 1 2 --rm", cmdline.ExitUsage, "--rm takes a PG and no OSDs"},
-		{"ceph osd pg-upmap-items 1.0 osd.7 osd.8", cmdline.ExitFailed, "CRUSH does not map the PG to osd.7"},
+		{"ceph osd pg-upmap-items 1.0 osd.7 osd.8", cephreply.EINVAL, "CRUSH does not map the PG to osd.7"},
 		{"ceph osd rm-pg-upmap-items 1.0", cmdline.ExitDone, "pg 1.0 has no upmap"},
 		{"ceph osd rm-pg-upmap-primary 1.0", cmdline.ExitDone, "nothing has changed"},
-		{"ceph balancer mode crush-compat", cmdline.ExitFailed, "expected upmap"},
+		{"ceph balancer mode crush-compat", cephreply.EINVAL, "expected upmap"},
 		{"ceph balancer on", cmdline.ExitDone, "the balancer is on"},
 		{"ceph balancer status", cmdline.ExitDone, `"active": true`},
 		{"balancer off", cmdline.ExitDone, ""},

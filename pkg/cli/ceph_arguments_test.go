@@ -3,13 +3,16 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/client"
+	"zeph/pkg/status"
 	"zeph/zephtest"
 )
 
@@ -32,38 +35,79 @@ func TestCephArgumentsAreNotDropped(t *testing.T) {
 		{"ceph osd create", 0, "3", ""},
 		{"ceph osd crush create-or-move osd.3 7 root=default host=fresh", 0, "with weight 7", ""},
 		{"ceph osd df tree name moved -f json", 0, `"osd\.0"`, `osd\.1`},
-		{"ceph osd df class nvme", 1, "is not an OSD, a bucket or a device class", ""},
+		{"ceph osd df class nvme", 2, "no OSD has the device class", ""},
 		{"ceph osd pool stats other -f json", 0, "other", "demo"},
-		{"ceph osd pool stats other", 0, "not limited to other", ""},
+		{"ceph osd pool stats other", 0, "^pool other id 2\n", "demo"},
+		{"osd pool stats other -o json", 0, "not limited to other", ""},
 		{"rados df -p other", 0, "other", "demo"},
 		{"ceph log last 1 info audit", 0, "^[^\n]*crush add[^\n]*\n$", ""},
 		{"ceph log last 100 error", 0, "", "info"},
-		{"ceph pg ls-by-primary 3 -f json", 0, `"pgs": \[\]`, ""},
-		{"ceph pg dump_stuck unclean 300", 2, `state "300"`, ""},
-		{"ceph mon dump 1", 2, "only the current monmap", ""},
-		{"ceph mon metadata a -f json", 2, "cannot be limited to a", ""},
-		{"ceph osd setcrushmap 7 -i map.txt", 2, "no version to compare", ""},
-		{"ceph osd purge-new 3 --yes-i-really-mean-it", 2, "never booted", ""},
-		{"ceph osd crush unlink moved", 2, "without a parent", ""},
-		{"ceph auth export", 2, "individually", ""},
-		{"ceph osd pool create app 8 4", 2, "pgp_num must equal pg_num", ""},
-		{"ceph osd pool create app 8 8 --autoscale-mode on", 0, "--autoscale-mode has no effect", ""},
-		{"ceph status --setuser ceph", 2, "--setuser", ""},
-		{"ceph osd ls -p demo", 2, "--pool does not apply", ""},
-		{"rados -p demo ls other", 2, "--pool does not apply", ""},
-		{"rados -p demo bench 1 write -b 4K -O 4M", 2, "must be equal", ""},
-		{"rados -p demo create x -t 2 --force-full", 2, "--force-full does not apply", ""},
+		{"ceph pg ls-by-primary 3 -f json", 0, `pg_ready`, "pg_stats"},
+		{"ceph pg dump_stuck unclean 300", 0, "^$", ""},
+		{"ceph pg ls 2 -f json", 0, `"2\.0"`, `"1\.0"`},
+		{"ceph mon dump 1", 22, "only the current monmap", ""},
+		{"ceph mon metadata a -f json", 0, `^\{"addrs"`, ""},
+		{"ceph osd utilization -f json", 22, "zeph osd df -o json", ""},
+		{"ceph osd getmaxosd -f yaml", 0, "max_osd: 4", ""},
+		{"ceph osd setcrushmap 7 -i map.txt", 22, "no version to compare", ""},
+		{"ceph osd purge-new 3 --yes-i-really-mean-it", 22, "never booted", ""},
+		{"ceph osd crush unlink moved", 22, "without a parent", ""},
+		{"ceph auth export", 22, "individually", ""},
+		{"ceph osd pool create app 8 4", 22, "pgp_num must equal pg_num", ""},
+		{"ceph osd pool create app 8 8 --autoscale-mode on", 0, "", "no effect"},
+		{"ceph osd pool get app pg_autoscale_mode", 0, "^pg_autoscale_mode: on\n$", ""},
+		{"ceph osd pool create odd 8 --autoscale-mode maybe", 22, "expected off, warn or on", ""},
+		{"ceph osd pool ls", 0, "app", "odd"},
+		{"ceph status --setuser ceph", 22, "--setuser", ""},
+		{"ceph osd ls -p demo", 22, "--pool does not apply", ""},
+		{"rados -p demo ls other", 1, "--pool does not apply", ""},
+		{"rados -p demo bench 1 write -b 4K -O 4M", 1, "must be equal", ""},
+		{"rados -p demo create x -t 2 --force-full", 1, "--force-full does not apply", ""},
 		{"rados -p demo create x", 0, "", ""},
 		{"rados -p demo cp x y --target-nspace ns", 0, "", ""},
 		{"rados -p demo -N ns ls", 0, "^y\n$", ""},
-		{"rados cppool demo other", 2, "zeph cp -r", "get -r"},
-		{"rados -p demo export file", 2, "zeph cp -r", "get -r"},
-		{"ceph osd info 0", 2, "zeph osd dump", `osd in\b`},
-		{"ceph osd crush get-device-class 0", 2, "zeph crush tree", "set-device-class"},
+		{"rados -p other create kept", 0, "", ""},
+		{"rados purge demo", 1, "2 objects", ""},
+		{"rados purge demo --yes-i-really-really-mean-it", 0, "removed 2 objects", ""},
+		{"rados -p demo -N ns ls", 0, "^$", ""},
+		{"rados -p other ls", 0, "^kept\n$", ""},
+		{"rados cppool demo other", 1, "zeph cp -r", "get -r"},
+		{"rados -p demo export file", 1, "zeph cp -r", "get -r"},
+		{"ceph osd info 0", 0, `^osd\.0 up `, `osd\.1`},
+		{"ceph osd crush set-device-class ssd 0", 0, "", ""},
+		{"ceph osd crush get-device-class 0", 0, "^ssd\n$", ""},
+		{"osd crush ls moved", 0, "^osd.0\n$", ""},
 	} {
 		code, said := runWith(t, c, cl, strings.Fields(step.line))
 		if code != step.code || !regexp.MustCompile(step.want).MatchString(said) || step.not != "" && regexp.MustCompile(step.not).MatchString(said) {
 			t.Errorf("%s: exit code %d: %s", step.line, code, said)
+		}
+	}
+}
+
+// TestScrubMany checks which PGs the scrub commands of OSDs and pools select.
+func TestScrubMany(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 1, 3)
+	c.Pool("demo")
+	c.Pool("other")
+	cl := c.Client()
+	var all status.PGList
+	c.Command(&all, "pg ls", nil)
+	led := len(slices.DeleteFunc(all.PGs, func(p status.PG) bool { return p.Primary != 0 }))
+	for line, want := range map[string]int{"osd scrub 0 h0": led, "osd deep-scrub all": 16, "ceph osd pool repair other": 8} {
+		if code, said := runWith(t, c, cl, strings.Fields(line)); code != 0 || !strings.Contains(said, fmt.Sprintf("instructed %d PG", want)) {
+			t.Errorf("%s: exit code %d: %s; want %d PGs", line, code, said, want)
+		}
+	}
+	c.Kill("osd.1")
+	c.Kill("osd.2")
+	c.Wait("inactive", func(s *status.Status) bool {
+		return len(s.PGs.States) == 1 && strings.HasPrefix(s.PGs.States[0].State, "peered")
+	})
+	for line, want := range map[string]string{"pool scrub demo": "skipped 8 PGs", "osd scrub 1": "1: no OSD is up"} {
+		if code, said := runWith(t, c, cl, strings.Fields(line)); code != 1 || !strings.Contains(said, want) {
+			t.Errorf("%s: exit code %d: %s", line, code, said)
 		}
 	}
 }

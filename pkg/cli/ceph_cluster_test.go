@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"zeph/internal/cephreply"
 	"zeph/internal/script"
 	"zeph/pkg/cli/cmdline"
 	"zeph/zephtest"
@@ -33,7 +35,11 @@ func TestCephOnCluster(t *testing.T) {
 	for _, step := range s.Steps {
 		command := strings.TrimPrefix(step.Command, "zeph ")
 		code, said := runWith(t, c, cl, splitWords(command))
-		if refused := slices.Contains(step.Results, "= 2"); (code == cmdline.ExitUsage) != refused {
+		usage := cmdline.ExitUsage
+		if strings.HasPrefix(command, "ceph ") {
+			usage = cephreply.EINVAL
+		}
+		if refused := slices.Contains(step.Results, fmt.Sprint("= ", usage)); (code == usage) != refused {
 			t.Errorf("zeph %s: exit code %d: %s", command, code, said)
 		}
 		if command == "versions" && !strings.Contains(said, "zephtest        3  osd.0, osd.1, osd.2\n") {
@@ -67,7 +73,7 @@ func TestRados(t *testing.T) {
 		{"rados --pool=demo ls -", "-dash\na b/c\nx\n"},
 		{"rados -p demo ls --namespace ns", "inner\n"},
 		{"rados -p demo ls --all", "a command works on one namespace"},
-		{"rados -p demo stat x", "object    demo/x\n"},
+		{"rados -p demo stat x", "demo/x mtime 20"},
 		{"rados -p demo get x -", "device 0 osd.0"},
 		{"rados -p demo append x " + file, "appended"},
 		{"rados -p demo put x " + file + " --offset 100", "demo/x  "},
@@ -81,8 +87,9 @@ func TestRados(t *testing.T) {
 		{"-p demo listxattr x", "color  \"red\"\n"},
 		{"rados -p demo rmxattr x color", ""},
 		{"rados -p demo setomapval x k v", ""},
-		{"rados -p demo listomapvals x", "k  \"v\"\n"},
-		{"rados -p demo getomapval x k", "v"},
+		{"rados -p demo listomapvals x", "k\nvalue (1 bytes) :\n00000000  76" + strings.Repeat(" ", 48) + "|v|\n00000001\n\n"},
+		{"rados -p demo getomapval x k", "|v|"},
+		{"rados -p demo getomapval x k -", "v"},
 		{"rados -p demo rmomapkey x k", ""},
 		{"rados -p demo rm x y", ""},
 		{"rados -p demo get x -", "not found"},

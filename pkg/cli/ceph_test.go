@@ -25,7 +25,7 @@ var cephKeys = map[string]string{
 	"health detail": `checks.*.detail.*.message string`,
 	"quorum_status": `quorum.* number, quorum_names.* string, quorum_leader_name string, monmap.mons.*.name string, monmap.mons.*.rank number, monmap.mons.*.addr string`,
 	"mon dump":      `epoch number, fsid string, mons.*.name string, mons.*.public_addrs.addrvec.*.addr string, quorum.* number`,
-	"df": `stats.total_bytes number, stats.total_used_bytes number, stats.total_avail_bytes number, stats.total_used_raw_ratio number,
+	"df detail": `stats.total_bytes number, stats.total_used_bytes number, stats.total_avail_bytes number, stats.total_used_raw_ratio number,
 		stats_by_class.*.total_bytes number, pools.*.name string, pools.*.id number, pools.*.stats.stored number, pools.*.stats.stored_raw number,
 		pools.*.stats.objects number, pools.*.stats.bytes_used number, pools.*.stats.percent_used number, pools.*.stats.max_avail number`,
 	"osd df": `nodes.*.id number, nodes.*.name string, nodes.*.crush_weight number, nodes.*.depth number, nodes.*.reweight number, nodes.*.kb number,

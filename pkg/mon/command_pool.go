@@ -18,7 +18,7 @@ import (
 var poolCommands = map[string]command{
 	"pool ls":     {query: poolList},
 	"pool get":    {args: "name", query: poolGet},
-	"pool create": {args: "name size min_size pg_num rule application read_lease_interval yes", change: poolCreate},
+	"pool create": {args: "name size min_size pg_num rule application read_lease_interval pg_autoscale_mode yes", change: poolCreate},
 	"pool rm":     {args: "name name2 yes", change: poolRemove},
 	"pool set":    {args: "name key value yes size min_size pg_num pgp_num rule application read_lease_interval", change: poolSet},
 	"pool quota":  {args: "name bytes objects", change: poolQuota},
@@ -38,7 +38,7 @@ func (a args) pool(m *osdmap.Map) (osdmap.Pool, error) {
 	return p, nil
 }
 
-func poolCreate(_ *view, d *draft, a args) (outcome, error) {
+func poolCreate(v *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err
@@ -83,7 +83,15 @@ func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 	}
 	text := fmt.Sprintf("pool %s was created: size %d, min_size %d, %s, rule %s",
 		name, p.Size, p.MinSize, units.CountText(int(p.PGNum), "PG"), rule.Name)
-	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{query.Pool(d.m, &p)}}}.withPool(d, p)
+	described := query.Pool(d.m, &p)
+	if mode := a.text(autoscaleKey); mode != "" && mode != "off" {
+		set, err := setAutoscaleMode(v, d, &p, mode, a)
+		if err != nil {
+			return outcome{}, err
+		}
+		text, described.Autoscale = text+"; "+set.text, mode
+	}
+	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{described}}}.withPool(d, p)
 }
 
 // withPool adds the pool to the draft, and adds a warning to the outcome if there are fewer failure domains than

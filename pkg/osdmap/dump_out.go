@@ -16,7 +16,7 @@ import (
 // Timestamps that a Map does not record are "0.000000", which in Ceph means never.
 func (m *Map) Dump() []byte {
 	d := dumpMap{
-		Epoch: m.epoch, FSID: m.fsid.String(), Created: formatTime(m.created), Modified: formatTime(m.modified),
+		Epoch: m.epoch, FSID: m.fsid.String(), Created: m.created.Timestamp(), Modified: m.modified.Timestamp(),
 		LastUpChange: noTime, LastInChange: noTime,
 		Flags: m.flags.String(), FlagsNum: m.flags, FlagsSet: splitNames(m.flags.String()),
 		CrushVersion: m.epoch, // a Map does not record the epoch of its CRUSH map

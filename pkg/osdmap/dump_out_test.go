@@ -139,7 +139,7 @@ func TestDumpHasAddresses(t *testing.T) {
 func TestFormatTime(t *testing.T) {
 	t.Parallel()
 	for day := time.Date(1970, 1, 1, 11, 22, 33, 444e6, time.UTC); day.Year() < 2110; day = day.AddDate(0, 0, 1) {
-		if got, want := formatTime(UnixMilli(day.UnixMilli())), day.Format("2006-01-02T15:04:05.000000+0000"); got != want {
+		if got, want := UnixMilli(day.UnixMilli()).Timestamp(), day.Format("2006-01-02T15:04:05.000000+0000"); got != want {
 			t.Fatalf("%d is %s, want %s", day.UnixMilli(), got, want)
 		}
 	}

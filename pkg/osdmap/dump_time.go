@@ -33,8 +33,8 @@ func parseTime(s string) (UnixMilli, bool) {
 	return UnixMilli(((daysSince1970(year, month, day)*24+hour)*60+minute-offset)*60+second)*1000 + UnixMilli(milli), true
 }
 
-// formatTime formats a time as Ceph does, in UTC. 0 means unset.
-func formatTime(t UnixMilli) string {
+// Timestamp formats a time as Ceph does, in UTC. 0 means unset.
+func (t UnixMilli) Timestamp() string {
 	if t <= 0 {
 		return noTime
 	}

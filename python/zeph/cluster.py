@@ -5,6 +5,7 @@ from types import TracebackType
 from typing import Any, Mapping, Sequence, Union
 
 from zeph._connection import Connection
+from zeph._monitors import CommandAnswer
 from zeph.errors import Exists
 from zeph.pool import Pool
 
@@ -78,11 +79,11 @@ class Cluster:
         Returns the decoded JSON reply, as `zeph COMMAND --json` prints it, or the text if there is no JSON. A command
         that changes something is executed at most once.
         """
-        return self._command(None, command, args, self._connection.mon_timeout)
-
-    def _command(self, monitor: str | None, command: str, args: Mapping[str, Argument], timeout: float) -> Any:
-        answer = self._connection.command_to(monitor, command, {name: _text(name, value) for name, value in args.items()}, timeout)
+        answer = self._command(None, command, args, self._connection.mon_timeout)
         return answer.json() or answer.text
+
+    def _command(self, monitor: str | None, command: str, args: Mapping[str, Argument], timeout: float) -> CommandAnswer:
+        return self._connection.command_to(monitor, command, {name: _text(name, value) for name, value in args.items()}, timeout)
 
 
 def _text(name: str, value: Argument) -> str:

@@ -3,235 +3,247 @@ package cephcmd
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/cephreply"
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
-	"zeph/pkg/status"
+	"zeph/pkg/osdmap"
 )
 
-// cephAnswer builds the output of a Ceph command from the cluster's replies. Its JSON uses the keys of Ceph 18,
-// omitting those for which Zeph has no value.
+// cephAnswer says how a command prints what Ceph prints. At most one field is set.
 type cephAnswer struct {
-	json  func(context.Context, cephQuestion) (any, error)
-	plain func(answer any) string // Ceph's text output, for scripts that cannot parse Zeph's format
+	// reply is a prefix in cephreply.Commands, followed by its arguments. In name=VALUE the value is an argument of the
+	// command line, and in name=a|b it is whichever of these words the line contains.
+	reply string
+	// convert turns the JSON output of the zeph command into Ceph's. The text output is Zeph's own.
+	convert func(output []byte, given arguments) (any, error)
+	// run replaces the zeph command.
+	run func(ctx context.Context, a *app.App, given arguments, t *translation) error
 }
 
-// cephQuestion is the input to a cephAnswer.
-type cephQuestion struct {
-	app.Commander
-	given map[string][]string // arguments of the command line
-}
+// arguments holds the values of a command line by the names that its table entry uses.
+type arguments = map[string][]string
 
 // object is a JSON object.
 type object = map[string]any
 
-// fits reports whether the answer supports a format, which is "json", or "" for text. It returns false if a is nil.
-func (a *cephAnswer) fits(format string) bool {
-	return a != nil && (format == "json" || format == "" && a.plain != nil)
+// unformatted marks a command whose output in Ceph is the same in every format: nothing for most changes, and the data
+// for reads. Scripts often pass -f json to every command.
+var unformatted = &cephAnswer{}
+
+func reply(template string) *cephAnswer { return &cephAnswer{reply: template} }
+
+// request returns the command and arguments for package cephreply.
+func (a *cephAnswer) request(given arguments) (prefix string, args cephreply.Args) {
+	args = cephreply.Args{}
+	for part := range strings.FieldsSeq(a.reply) {
+		name, source, isArgument := strings.Cut(part, "=")
+		switch values, ok := given[source]; {
+		case !isArgument:
+			prefix = strings.TrimSpace(prefix + " " + part)
+		case ok && len(values) == 0: // a flag without a value
+			args[name] = "true"
+		case ok:
+			args[name] = strings.Join(values, ",")
+		default:
+			for word := range strings.SplitSeq(source, "|") {
+				if slices.Contains(given[literals], word) {
+					args[name] = word
+				}
+			}
+		}
+	}
+	return prefix, args
 }
 
-// answerCommand returns a command that prints the output of a Ceph command line.
-func answerCommand(a *app.App, answer *cephAnswer, given map[string][]string, t *translation) *cobra.Command {
-	return &cobra.Command{Use: "ceph-answer", Hidden: true, RunE: func(cmd *cobra.Command, _ []string) error {
-		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
-			value, err := answer.json(ctx, cephQuestion{c, given})
-			if err != nil {
+// replaces reports whether the answer is printed in place of running the zeph command, in a format that is "" for text.
+func (a *cephAnswer) replaces(format string) bool {
+	if a == nil {
+		return false
+	}
+	prefix, _ := a.request(nil)
+	return a.run != nil || prefix != "" && (format != "" || !cephreply.Commands[prefix].OwnText)
+}
+
+// command returns a command that prints the answer.
+func (a *cephAnswer) command(ap *app.App, given arguments, t *translation) *cobra.Command {
+	cmd := &cobra.Command{Use: "ceph-answer", Hidden: true}
+	if a.run != nil {
+		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return a.run(cmd.Context(), ap, given, t) }
+		return cmd
+	}
+	prefix, args := a.request(given)
+	args["format"] = cmp.Or(t.format, "plain")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		var last cephreply.Reply
+		err := ap.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (_ render.Result, err error) {
+			if last, err = cephreply.Run(source{ctx, c}, prefix, args); err != nil {
 				return nil, err
 			}
-			if t.format == "" {
-				return cephText(answer.plain(value)), nil
-			}
-			text, err := cephJSON(value, t.pretty)
-			return cephText(text), err
+			return t.formatted(last)
 		})
+		if err == nil && last.Err != nil {
+			return last.Err
+		}
+		return err
+	}
+	return app.AddWatch(cmd)
+}
+
+// source answers the queries of package cephreply over a connection.
+type source struct {
+	ctx context.Context
+	c   app.Commander
+}
+
+func (s source) Map(epoch osdmap.Epoch) (*osdmap.Map, error) {
+	return mapinput.MapAt(s.ctx, s.c, epoch)
+}
+
+func (s source) Query(name string, args cephreply.Args) (any, error) {
+	var raw json.RawMessage
+	var err error
+	if pg := args["to_pg"]; pg != "" {
+		raw, _, err = s.c.PGCommand(s.ctx, pg, name, nil)
+	} else if osd := args["to_osd"]; osd != "" {
+		id, _ := strconv.Atoi(strings.TrimPrefix(osd, "osd.")) // a name from the map
+		raw, err = s.c.OSDCommand(s.ctx, osdmap.OSDID(id), name)
+	} else {
+		raw, _, err = s.c.MonCommand(s.ctx, name, app.Arguments(maps.Clone(args)).Given())
+	}
+	return raw, err
+}
+
+// cephText is text that is printed as it is, with a final newline unless it is empty.
+type cephText string
+
+func (t cephText) WriteText(w *bufio.Writer) {
+	if t != "" {
+		w.WriteString(string(t) + "\n")
+	}
+}
+
+// formatted returns a reply in the format that the command line selects.
+func (t *translation) formatted(r cephreply.Reply) (cephText, error) {
+	switch {
+	case t.format == "" || r.JSON == nil:
+		return cephText(render.Plain(r.Format("plain"))), nil
+	case t.format == "yaml":
+		var b strings.Builder
+		err := render.FormatYAML.Write(&b, render.JSON{Value: r.JSON})
+		return cephText(strings.TrimSuffix(b.String(), "\n")), err
+	case t.pretty:
+		return cephText(r.Format("json-pretty")), nil
+	}
+	return cephText(r.Format("json")), nil
+}
+
+// print writes a reply to stdout.
+func (t *translation) print(a *app.App, r cephreply.Reply) error {
+	text, err := t.formatted(r)
+	if err != nil {
+		return err
+	}
+	return render.FormatTable.Write(a.Stdout, text)
+}
+
+// runConverted runs the zeph command, and prints its output as Ceph's JSON.
+func (tr *translator) runConverted(ctx context.Context, a *cephAnswer, given arguments, t *translation) error {
+	var output bytes.Buffer
+	if err := tr.redirected(&output, func() error { return tr.zeph.Execute(ctx, t.args) }); err != nil {
+		return err
+	}
+	value, err := a.convert(output.Bytes(), given)
+	if err != nil {
+		return err
+	}
+	return t.print(tr.app, cephreply.Reply{JSON: value})
+}
+
+// redirected calls run with stdout replaced by w.
+func (tr *translator) redirected(w io.Writer, run func() error) error {
+	defer func(was io.Writer) { tr.app.Stdout = was }(tr.app.Stdout)
+	tr.app.Stdout = w
+	return run()
+}
+
+// converted returns an answer that parses the zeph command's JSON output as a T.
+func converted[T any](convert func(*T, arguments) any) *cephAnswer {
+	return &cephAnswer{convert: func(output []byte, given arguments) (any, error) {
+		value := new(T)
+		if err := app.UnmarshalAnswer(output, value); err != nil {
+			return nil, err
+		}
+		return convert(value, given), nil
 	}}
 }
 
-// cephText is text that is printed verbatim.
-type cephText string
-
-func (t cephText) WriteText(w *bufio.Writer) { w.WriteString(string(t) + "\n") }
-
-// cephJSON returns JSON on one line, or indented as Ceph does.
-func cephJSON(value any, pretty bool) (string, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if pretty {
-		enc.SetIndent("", "    ")
-	}
-	err := enc.Encode(value)
-	return strings.TrimSuffix(b.String(), "\n"), err
-}
-
-// alwaysJSON is the plain-text formatter for commands that print JSON by default.
-func alwaysJSON(answer any) string {
-	text, err := cephJSON(answer, true)
-	if err != nil {
-		panic("cli: Ceph output: " + err.Error()) // the value holds only numbers, strings, lists and objects
-	}
-	return text
-}
-
-// linesOf formats a list as plain text, one value per line.
-func linesOf[T any](answer any) string {
-	var lines []string
-	for _, v := range answer.([]T) {
-		lines = append(lines, render.Plain(fmt.Sprint(v)))
-	}
-	return strings.Join(lines, "\n")
-}
-
-// answerFrom returns a function that sends the named command, without arguments, and converts the reply by calling
-// form.
-func answerFrom[T any](name string, form func(*T) any) func(context.Context, cephQuestion) (any, error) {
-	return func(ctx context.Context, q cephQuestion) (any, error) {
-		value, err := app.Ask[T](ctx, q, name, nil)
-		if err != nil {
-			return nil, err
-		}
-		return form(value), nil
-	}
-}
-
-// cephRelease is the Ceph release whose output is imitated. Scripts check it.
-const cephRelease = "18.2.0"
-
-var cephVersion = &cephAnswer{
-	json: func(context.Context, cephQuestion) (any, error) {
-		return object{"version": cephVersionOf(app.ThisBuild().Version)}, nil
-	},
-	plain: func(answer any) string { return answer.(object)["version"].(string) },
-}
-
-// cephVersionOf formats a Zeph version the way Ceph's tools print theirs.
-func cephVersionOf(version string) string {
-	return fmt.Sprintf("ceph version %s (zeph-%s) reef (stable)", cephRelease, strings.Trim(version, "()"))
-}
-
-var cephStatus = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
-	s, err := app.Ask[status.Status](ctx, q, "status", nil)
-	if err != nil {
-		return nil, err
-	}
-	mons, err := app.Ask[status.MonList](ctx, q, "mon dump", nil)
-	if err != nil {
-		return nil, err
-	}
-	answer := object{
-		"fsid": s.FSID, "health": healthObject(&s.Health, false), "election_epoch": s.Mons.Term,
-		"monmap": object{"epoch": mons.Version, "min_mon_release_name": "reef", "num_mons": len(mons.Mons)},
-		"osdmap": osdCounts(s),
-		"pgmap":  pgSummary(s),
-		"fsmap":  object{"epoch": 1, "by_rank": []any{}, "up:standby": 0},
-		// In Zeph, the leading monitor does the job of Ceph's mgr.
-		"mgrmap":          object{"available": s.Mons.Leader != "", "num_standbys": 0, "modules": []any{}, "services": object{}},
-		"servicemap":      object{"epoch": 1, "modified": "0.000000", "services": object{}},
-		"progress_events": object{},
-	}
-	answer["quorum"], answer["quorum_names"] = quorumOf(mons)
-	return answer, nil
-}}
-
-// osdCounts counts OSDs as in Ceph's osdmap section.
-func osdCounts(s *status.Status) object {
-	remapped := 0
-	for _, n := range s.PGs.States {
-		if strings.Contains(n.State, "remapped") {
-			remapped += n.Count
-		}
-	}
-	return object{"epoch": s.Epoch, "num_osds": s.OSDs.Total, "num_up_osds": s.OSDs.Up, "num_in_osds": s.OSDs.In, "num_remapped_pgs": remapped}
-}
-
-// pgSummary returns Ceph's pgmap section. Like Ceph, it omits counters that are zero because the cluster is healthy or
-// idle.
-func pgSummary(s *status.Status) object {
-	states, inactive, unknown := []object{}, 0, 0
-	for _, n := range s.PGs.States {
-		states = append(states, object{"state_name": n.State, "count": n.Count})
-		switch words := strings.Split(n.State, "+"); {
-		case slices.Contains(words, "unknown"):
-			unknown += n.Count
-		case !slices.Contains(words, "active"):
-			inactive += n.Count
-		}
-	}
-	sum := object{
-		"pgs_by_state": states, "num_pgs": s.PGs.Total, "num_pools": s.Data.Pools, "num_objects": s.Data.Objects, "data_bytes": s.Data.StoredBytes,
-		"bytes_used": s.Data.UsedBytes, "bytes_avail": s.Data.AvailBytes, "bytes_total": s.Data.SizeBytes,
-	}
-	ratio := func(name string, part, whole uint64) {
-		if part > 0 && whole > 0 {
-			sum[name] = float64(part) / float64(whole)
-		}
-	}
-	ratio("unknown_pgs_ratio", uint64(unknown), uint64(s.PGs.Total))
-	ratio("inactive_pgs_ratio", uint64(inactive), uint64(s.PGs.Total))
-	for name, n := range map[string]uint64{"degraded": s.PGs.Degraded, "misplaced": s.PGs.Misplaced, "unfound": s.PGs.Unfound} {
-		whole := s.PGs.Copies
-		if name == "unfound" {
-			whole = s.Data.Objects
-		}
-		if n > 0 {
-			sum[name+"_objects"], sum[name+"_total"] = n, whole
-			ratio(name+"_ratio", n, whole)
-		}
-	}
-	recovering := uint64(0)
-	for _, m := range s.Moving {
-		recovering += m.Rate
-	}
-	for name, n := range map[string]uint64{
-		"read_bytes_sec": s.IO.ReadBytes, "write_bytes_sec": s.IO.WriteBytes, "read_op_per_sec": s.IO.ReadOps, "write_op_per_sec": s.IO.WriteOps,
-		"recovering_bytes_per_sec": recovering,
-	} {
-		if n > 0 {
-			sum[name] = n
-		}
-	}
-	return sum
-}
-
 var (
-	cephHealth       = &cephAnswer{json: answerFrom("health", func(h *status.Health) any { return healthObject(h, false) })}
-	cephHealthDetail = &cephAnswer{json: answerFrom("health", func(h *status.Health) any { return healthObject(h, true) })}
+	cephVersion = &cephAnswer{run: func(_ context.Context, a *app.App, given arguments, t *translation) error {
+		version := cephreply.Version(app.ThisBuild().Version)
+		if given[literals][0] != "version" { // the flag prints text in every format
+			version.JSON = nil
+		}
+		return t.print(a, version)
+	}}
+	cephKey = &cephAnswer{convert: func(output []byte, _ arguments) (any, error) {
+		return object{"key": string(bytes.TrimSpace(output))}, nil
+	}}
+	cephKeyring = converted(func(e *object, _ arguments) any {
+		return []object{{"entity": (*e)["entity"], "key": (*e)["key"], "caps": (*e)["caps"]}}
+	})
+	cephNewOSD  = converted(func(osd *struct{ ID int }, _ arguments) any { return object{"osdid": osd.ID} })
+	cephSuccess = converted(func(r *struct{ Done string }, _ arguments) any { return object{"success": r.Done} })
 )
 
-// healthObject returns the cluster's health in Ceph's format. Ceph has no HEALTH_UNKNOWN, so that state becomes a
-// warning with its own check.
-func healthObject(h *status.Health, detail bool) object {
-	checks := object{}
-	add := func(code, severity, summary string, count int, lines []string) {
-		check := object{"severity": severity, "summary": object{"message": summary, "count": count}, "muted": false}
-		if detail {
-			messages := []object{}
-			for _, line := range lines {
-				messages = append(messages, object{"message": line})
-			}
-			check["detail"] = messages
-		}
-		checks[code] = check
+// exitAsCeph reports an error, and returns the exit code that Ceph's tool has for it: 1 for rados, an errno for ceph.
+func (tr *translator) exitAsCeph(err error, rados bool) error {
+	switch code := tr.app.Report(err); {
+	case code == cmdline.ExitDone:
+		return nil
+	case rados, code == cmdline.ExitNoAnswer:
+		return cmdline.ExitError(cmdline.ExitFailed)
+	case code == cmdline.ExitUsage:
+		return cmdline.ExitError(cephreply.EINVAL)
+	case code == cmdline.ExitDenied:
+		return cmdline.ExitError(cephreply.EACCES)
 	}
-	for _, c := range h.Checks {
-		add(c.Code, c.Severity, c.Summary, max(c.Count, len(c.Detail), 1), c.Detail)
-		checks[c.Code].(object)["muted"] = c.Muted
+	return cmdline.ExitError(cephreply.Errno(err))
+}
+
+// forgive turns the error of a change that was already made into a warning, if the command is idempotent in Ceph.
+func (tr *translator) forgive(c *cephCommand, err error) error {
+	if done := cephIdempotent[c.ceph]; done != nil && errors.Is(err, done) {
+		tr.app.Warn("%v; nothing was changed", err)
+		return nil
 	}
-	mutes := []object{}
-	for _, m := range h.Mutes {
-		mutes = append(mutes, object{"code": m.Code, "sticky": m.Sticky})
+	return err
+}
+
+// checkFormat rejects a format in which the command cannot print what Ceph prints.
+func checkFormat(l *cephLine, c *cephCommand, t *translation) error {
+	line := strings.Join(l.words, " ")
+	switch {
+	case t.format == "":
+	case c.answer == nil:
+		err := fmt.Errorf("%s: -f %s is not supported, because the output would not have Ceph's keys", line, t.format)
+		return cmdline.WithAdvice(cmdline.Usage(err), "for Zeph's own keys: zeph %s", quotedLine(t.args))
+	case c.answer.convert != nil && (t.watch != nil || l.given["OUT"] != nil && t.out == ""):
+		return cmdline.Usage(fmt.Errorf("%s: -f %s cannot be combined with --watch, or with -o for a keyring", line, t.format))
 	}
-	state := h.Status
-	if state == status.Unknown {
-		state = status.Warn
-		add("OSD_NO_REPORT", status.Warn, "the new leader is waiting for reports from "+render.Plural(len(h.Waiting), "OSD"), len(h.Waiting), nil)
-	}
-	return object{"status": state, "checks": checks, "mutes": mutes}
+	return nil
 }

@@ -3,12 +3,13 @@
 //	words ──▶ cephLine ──▶ table entry ──▶ translation ──▶ Program.Execute
 //
 // The translator runs each line as the equivalent zeph command, which it reaches only through the Program interface.
-// When invoked as ceph, output that scripts parse uses Ceph's keys. docs/use/coming-from-ceph.md lists the
-// translations.
+// When invoked as ceph or rados, output and exit codes are Ceph's; package cephreply builds most of that output.
+// docs/use/coming-from-ceph.md lists the translations, and ../testdata/ceph/cases.txt compares them with Ceph.
 //
 //	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself rejected
 //	line.go                 parses a line and finds its table entry
 //	table.go                Ceph's commands and flags, with their Zeph equivalents
 //	translate.go            builds the zeph command line
-//	answer.go, answer_*.go  output in Ceph's format
+//	answer.go               output and exit codes in Ceph's format
+//	answer_object.go        the output of rados for objects
 package cephcmd

@@ -152,7 +152,8 @@ func injected(args []string) []string {
 
 // argumentForms restricts the syntax of some arguments in cephCommands. The others accept any word.
 var argumentForms = map[string]*regexp.Regexp{
-	"PG_NUM": digits, "PGP_NUM": digits, "SECONDS": digits, "LINES": digits, "EPOCH": digits, "COUNT": digits,
+	"PG_NUM": digits, "PGP_NUM": digits, "SECONDS": digits, "LINES": digits, "EPOCH": digits, "COUNT": digits, "POOL_ID": digits,
+	"STATE": regexp.MustCompile(`^\D`),
 	"PG":    regexp.MustCompile(`^\d+\.[0-9a-f]+$`),
 	"OSD":   regexp.MustCompile(`^(osd\.)?\d+$`),
 	"MON":   regexp.MustCompile(`^(mon\.)?[\w-]+$`),
@@ -172,9 +173,13 @@ func fits(pattern, words []string) (given map[string][]string, same []string, ok
 	isArgument := strings.ToLower(part) != part
 	switch {
 	case len(words) == 0:
-	case repeated: // only the last part of a pattern can repeat
-		if !slices.ContainsFunc(words, func(word string) bool { return !isForm(part, word) }) {
-			return map[string][]string{part: words}, nil, true
+	case repeated && isForm(part, words[0]): // takes as many words as it can
+		n := 1
+		for n < len(words) && isForm(part, words[n]) {
+			n++
+		}
+		if given, same, ok = fits(pattern[1:], words[n:]); ok {
+			given[part] = words[:n]
 		}
 	case isArgument && isForm(part, words[0]):
 		if given, same, ok = fits(pattern[1:], words[1:]); ok {
@@ -209,6 +214,7 @@ func (l *cephLine) find(table []cephCommand) (*cephCommand, map[string][]string,
 		if c.not != "" {
 			return c, nil, cmdline.Usage(fmt.Errorf("%s: %s", strings.Join(same, " "), c.not))
 		}
+		given[asTyped], given[literals] = l.words, same
 		for name, values := range l.given {
 			if given[name] == nil {
 				given[name] = values

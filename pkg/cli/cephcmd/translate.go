@@ -47,7 +47,6 @@ var cephRefused = map[string]string{
 
 // cephHints lists flags that only tune Ceph or its output, with a warning that says why they have no effect.
 var cephHints = map[string]string{
-	"AUTOSCALE": "--autoscale-mode has no effect: to set the mode: zeph pool set POOL pg_autoscale_mode MODE",
 	"BULK":      "--bulk has no effect: to add PGs later: zeph pool set POOL pg_num N",
 	"RUN":       "--run-name has no effect: each benchmark creates its own objects",
 	"SHOW_TIME": "--show-time has no effect",
@@ -64,8 +63,6 @@ func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 		return true
 	case "ALL":
 		return l.given["DEFAULT"] != nil
-	case "AUTOSCALE":
-		return l.given[name][0] == "off"
 	case "FORCE_FULL":
 		return verb == "rm"
 	case "THREADS", "BLOCK", "OBJECT_SIZE":
@@ -92,11 +89,14 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 	switch l.odd {
 	case "":
 	case "-h", "--help":
+		if len(words) == 0 { // there is no native command to describe
+			words = []string{"ceph"}
+		}
 		return &translation{args: append(words, "--help")}, nil
 	default:
 		return nil, refuse("unknown flag: %s", l.odd)
 	}
-	if to := cmp.Or(strings.Join(given["TARGET"], ""), strings.Join(given["OBJECT"], "")); strings.HasSuffix(to, "/") && slices.Contains([]string{"put", "cp"}, words[0]) {
+	if to := cmp.Or(strings.Join(given["TARGET"], ""), strings.Join(given["OBJECT"], "")); strings.HasSuffix(to, "/") && len(words) > 0 && slices.Contains([]string{"put", "cp"}, words[0]) {
 		return nil, refuse("the object name ends in a slash, so the file's name would be appended to it")
 	}
 	if c != nil && cephHarm[c.ceph] != "" && l.given["YES"] == nil && l.given["DRY-RUN"] == nil {
@@ -132,7 +132,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 			if t.out = value; !l.strict && slices.Contains(render.FormatNames, value) {
 				t.out, t.format = "", strings.TrimPrefix(value, "table")
 			}
-		case name == "YES" || name == "FORCE" || name == "WATCH" || name == "DRY-RUN":
+		case name == "YES" || name == "FORCE" || name == "WATCH" || name == "DRY-RUN" || name == "STICKY":
 			if flag := strings.ToLower(name); cmd.Flags().Lookup(flag) != nil {
 				if name == "WATCH" {
 					t.watch = []string{strings.TrimSuffix("--watch="+value, "=")}
@@ -146,7 +146,11 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 		}
 	}
 	flags = append(flags, t.common...)
-	if t.format != "" {
+	switch forCeph := l.strict && c != nil && c.answer != nil; {
+	case t.format == "", forCeph && c.answer == unformatted && l.given["DRY-RUN"] == nil:
+	case forCeph && c.answer.convert != nil:
+		flags = append(flags, "-o", "json")
+	default:
 		flags = append(flags, "-o", t.format)
 	}
 	t.args = joinFlags(words, flags)
@@ -162,11 +166,11 @@ func flagOf(argument string) string {
 
 // dropped returns the argument values that are not passed on to the zeph command.
 func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
-	if c == nil || cephDiffers[c.ceph] != "" { // the cephDiffers warning already explains the difference
+	if c == nil || c.zeph == asTyped || cephDiffers[c.ceph] != "" { // the warning explains the difference
 		return nil
 	}
 	names := argument.FindAllString(c.ceph, -1)
-	if c.answer == cephDF { // rados df -p POOL
+	if c.ceph == "df" { // rados df -p POOL
 		names = append(names, "POOL")
 	}
 	for _, name := range names {
@@ -279,7 +283,7 @@ func here(argument, value string) string {
 
 // ZephWords translates a ceph command whose Zeph equivalent needs no flags. It returns any other words unchanged.
 func ZephWords(words []string) []string {
-	if c, given, err := (&cephLine{words: words}).find(cephCommands); c != nil && err == nil {
+	if c, given, _ := (&cephLine{words: words}).find(cephCommands); c != nil && c.zeph != "" {
 		if ours, flags, _, err := expand(c.zeph, given); err == nil && len(flags) == 0 {
 			return ours
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/cli/app"
-	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 )
@@ -42,9 +40,9 @@ func (tr *translator) Commands() []*cobra.Command {
 
 func (tr *translator) cephCommand() *cobra.Command {
 	return tr.foreignCommand("ceph", "Run a ceph command line, such as: zeph ceph osd tree -f json", cephCommands,
-		`Run a ceph command line. With -f json, the output that scripts parse uses Ceph's keys. Invoking zeph
-through a link named ceph has the same effect. These commands also work without the word ceph, in
-which case the output is in Zeph's format.`)
+		`Run a ceph command line. The exit codes are Ceph's, and -f json either uses Ceph's keys or is rejected.
+Invoking this program through a link named ceph has the same effect. These commands also work without
+the word ceph, in which case the output is in Zeph's format.`)
 }
 
 func (tr *translator) radosCommand() *cobra.Command {
@@ -60,7 +58,8 @@ func (tr *translator) foreignCommand(program, short string, table []cephCommand,
 			if len(args) == 0 || args[0] == "--help" || args[0] == "-h" {
 				return cmd.Help()
 			}
-			return tr.runCeph(cmd.Context(), args, program == "rados")
+			rados := program == "rados"
+			return tr.exitAsCeph(tr.runCeph(cmd.Context(), args, rados), rados)
 		},
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return nextWords(table, args), cobra.ShellCompDirectiveDefault
@@ -81,7 +80,7 @@ func cephHelp(table []cephCommand) string {
 	var b strings.Builder
 	for _, c := range table {
 		here := shortForm.Replace(c.zeph)
-		if here == "" || here == c.ceph {
+		if c.not != "" || here == asTyped || here == c.ceph {
 			continue
 		}
 		line := c.ceph
@@ -89,7 +88,11 @@ func cephHelp(table []cephCommand) string {
 			b.WriteString(line + "\n")
 			line = ""
 		}
-		fmt.Fprintf(&b, "%-56s  zeph %s\n", line, here)
+		if here == "" {
+			fmt.Fprintf(&b, "%-56s  (no native form)\n", line)
+		} else {
+			fmt.Fprintf(&b, "%-56s  zeph %s\n", line, here)
+		}
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
@@ -127,57 +130,56 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	switch {
 	case err != nil:
 		return err
-	case c == nil && l.odd != "":
+	case (c == nil || c.zeph == asTyped && !c.answer.replaces("json")) && l.odd != "": // the flag may be Zeph's
 		env := &cephLine{given: make(map[string][]string)}
 		for name := range l.inherited {
 			env.given[name] = l.given[name]
 		}
 		t := &translation{args: append(env.commonFlags(), args...), keyFile: strings.Join(env.given["KEYFILE"], "")}
-		return tr.runTranslation(ctx, t, nil)
+		return tr.runTranslation(ctx, t, nil, nil)
 	}
 	l.strict = true
 	t, err := tr.translate(l, c, given)
 	if err != nil {
 		return err
 	}
-	if c != nil && strings.HasPrefix(c.ceph, "osd getcrushmap") && t.out != "" {
+	if c == nil || l.odd != "" { // a zeph command, or --help
+		return tr.runTranslation(ctx, t, nil, nil)
+	}
+	if err := checkFormat(l, c, t); err != nil {
+		return err
+	}
+	if strings.HasPrefix(c.ceph, "osd getcrushmap") && t.out != "" {
 		fmt.Fprintln(tr.app.Stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
 	}
-	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") {
-		// A command with its own --out flag writes the file itself, so its output is not replaced by a cephAnswer.
-		return tr.runTranslation(ctx, t, answerCommand(tr.app, c.answer, given, t))
-	}
-	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // scripts would assume that it is filtered
-		err := fmt.Errorf("%s: the output cannot be limited to %s", strings.Join(l.words, " "), dropped)
-		return cmdline.WithAdvice(cmdline.Usage(err), "for the full output: zeph %s", quotedLine(t.args))
-	} else if dropped != "" {
-		t.warnings = append(t.warnings, "the output is not limited to "+dropped)
-	}
-	return tr.runTranslation(ctx, t, nil)
+	return tr.forgive(c, tr.runTranslation(ctx, t, c.answer, given))
 }
 
-// runTranslation runs a translation, redirecting its output to a file if requested. If answer is not nil, it is run in
-// place of the translated command.
-func (tr *translator) runTranslation(ctx context.Context, t *translation, answer *cobra.Command) error {
+// runTranslation runs a translation, redirecting its output to a file if requested. answer may be nil.
+func (tr *translator) runTranslation(ctx context.Context, t *translation, answer *cephAnswer, given arguments) error {
 	for _, warning := range t.warnings {
 		tr.app.Warn("%s", warning)
 	}
 	tr.app.KeyFile = t.keyFile
-	args, more := t.args, []*cobra.Command(nil)
-	if answer != nil {
-		args, more = slices.Concat([]string{answer.Use}, t.common, t.watch), append(more, app.AddWatch(answer))
+	run := func() error {
+		switch {
+		case answer.replaces(t.format):
+			cmd := answer.command(tr.app, given, t)
+			return tr.zeph.Execute(ctx, slices.Concat([]string{cmd.Use}, t.common, t.watch), cmd)
+		case answer != nil && answer.convert != nil && t.format != "":
+			return tr.runConverted(ctx, answer, given, t)
+		}
+		return tr.zeph.Execute(ctx, t.args)
 	}
 	if t.out == "" || t.out == "-" {
-		return tr.zeph.Execute(ctx, args, more...)
+		return run()
 	}
 	f, err := localfile.Create(t.out)
 	if err != nil {
 		return localfile.Unwritable(t.out, err)
 	}
 	defer f.Discard()
-	defer func(was io.Writer) { tr.app.Stdout = was }(tr.app.Stdout)
-	tr.app.Stdout = f
-	if err := tr.zeph.Execute(ctx, args, more...); err != nil {
+	if err := tr.redirected(f, run); err != nil {
 		return err
 	}
 	if err := f.Finish(); err != nil {
@@ -221,23 +223,30 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 		if err != nil {
 			return err
 		}
-		return tr.runHere(ctx, t)
+		return tr.runHere(ctx, t, c, given)
 	}
 	if accepted || l.odd != "" || len(l.given) == 0 {
 		return refused
 	}
 	if t, err := tr.translate(l, nil, l.given); err == nil && t.out == "" && accepts(tr.zeph.Root(), t.args) {
-		return tr.runHere(ctx, t)
+		return tr.runHere(ctx, t, nil, nil)
 	}
 	return refused
 }
 
-// runHere prints the equivalent zeph command and then runs it.
-func (tr *translator) runHere(ctx context.Context, t *translation) error {
+// runHere prints the equivalent zeph command and then runs it. If there is none, or if it cannot take all arguments, the
+// output is Ceph's instead. c may be nil.
+func (tr *translator) runHere(ctx context.Context, t *translation, c *cephCommand, given arguments) error {
+	if c != nil && !slices.Contains(t.args, "--help") && (c.zeph == "" || len(t.dropped) > 0 && t.format == "") {
+		return tr.runTranslation(ctx, t, c.answer, given)
+	}
+	if len(t.dropped) > 0 {
+		t.warnings = append(t.warnings, "the output is not limited to "+quotedLine(t.dropped))
+	}
 	if accepts(tr.zeph.Root(), t.args) {
 		fmt.Fprintf(tr.app.Stderr, "zeph: equivalent command: zeph %s\n", quotedLine(t.args))
 	}
-	return tr.runTranslation(ctx, t, nil)
+	return tr.runTranslation(ctx, t, nil, nil)
 }
 
 func quotedLine(args []string) string {

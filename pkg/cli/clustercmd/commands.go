@@ -10,7 +10,9 @@ import (
 func Commands(a *app.App) []*cobra.Command {
 	return []*cobra.Command{
 		statusCommand(a), healthCommand(a), dfCommand(a), versionsCommand(a), featuresCommand(a), heartbeatCommand(a),
-		osdCommand(a), hostCommand(a), poolCommand(a), pgCommand(a), monCommand(a), flagCommand(a), configCommand(a),
+		withScrubs(a, osdCommand(a), "OSD", "the PGs whose primary is one of these OSDs; also accepts a bucket, or all", pgsOfPrimary),
+		withScrubs(a, poolCommand(a), "POOL", "all PGs of these pools", pgsOfPool),
+		hostCommand(a), pgCommand(a), monCommand(a), flagCommand(a), configCommand(a),
 		logCommand(a), tapCommand(a), mapCommand(a),
 	}
 }

@@ -7,6 +7,7 @@
 //	status.go, health.go, df.go, versions.go  the cluster as a whole
 //	osd.go, osd_*.go, heartbeat.go            OSDs
 //	pool.go, pg.go, pg_text.go                pools and their PGs
+//	scrub.go                                  scrubbing all PGs of an OSD or a pool
 //	mon.go, mon_file.go, mon_backup.go        monitors
 //	flag.go, config.go                        cluster flags and settings
 //	log.go, map.go, map_*.go                  history: the cluster log and earlier osdmaps

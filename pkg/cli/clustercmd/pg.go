@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/cephreply"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -32,11 +33,6 @@ func pgCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// pgStates lists the components of PG states, including Ceph-only ones that scripts query.
-const pgStates = "active activating backfill_toofull backfill_unfound backfill_wait backfilling clean creating deep degraded down " +
-	"failed_repair forced_backfill forced_recovery incomplete inconsistent laggy peered peering premerge recovering recovery_toofull " +
-	"recovery_unfound recovery_wait remapped repair scrubbing snaptrim_error snaptrim_wait stale undersized unknown"
-
 const inactiveStates = "peer,activating,down,incomplete,unknown"
 
 // pgStateGroups holds Ceph's names for groups of states.
@@ -53,7 +49,7 @@ func expandStates(list string) (string, error) {
 		state = strings.TrimSpace(state)
 		if group := pgStateGroups[state]; group != "" {
 			states[i] = group
-		} else if slices.ContainsFunc(strings.Split(state, "+"), func(word string) bool { return !strings.Contains(pgStates, word) }) {
+		} else if slices.ContainsFunc(strings.Split(state, "+"), func(word string) bool { return !strings.Contains(cephreply.PGStates, word) }) {
 			return "", fmt.Errorf("state %q: expected a PG state such as active, degraded, down, inactive or unclean", state)
 		}
 	}

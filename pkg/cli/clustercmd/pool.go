@@ -32,16 +32,23 @@ func poolCommand(a *app.App) *cobra.Command {
 }
 
 func poolCreateCommand(a *app.App) *cobra.Command {
-	var args struct{ size, minSize, pgNum, rule string }
+	var args struct{ size, minSize, pgNum, rule, autoscale string }
+	var yes bool
 	cmd := cmdline.Verb("create POOL", "Create a pool", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, given []string) error {
+		if args.autoscale == "off" { // the default; older monitors reject the argument
+			args.autoscale = ""
+		}
 		return a.RunChange(cmd, "pool create", app.Arguments{
 			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
+			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && args.autoscale != ""),
 		})
 	})
 	cmd.Flags().StringVar(&args.size, "size", "", "`number` of replicas of each object (default 3)")
 	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas that a PG needs to serve clients (default size - size/2)")
 	cmd.Flags().StringVar(&args.pgNum, "pg-num", "", "`number` of placement groups (default 32)")
 	cmd.Flags().StringVar(&args.rule, "rule", "", "name of the CRUSH `RULE` that places the objects (default replicated_rule)")
+	cmd.Flags().StringVar(&args.autoscale, "autoscale-mode", "", "the pool's pg_autoscale_mode: off, warn or on (default off)")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that --autoscale-mode on excludes older clients")
 	return cmd
 }
 

@@ -30,7 +30,7 @@ func EffectOf(cmd *cobra.Command) Effect {
 	switch path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" "); {
 	case cmd.HasSubCommands(), cmd.Flags().Lookup("watch") != nil, slices.Contains(Looking, path):
 		return Looks
-	case cmd.Flags().Lookup("yes") != nil:
+	case cmd.Flags().Lookup("yes") != nil && path != "pool create": // there, --yes only opts into a feature
 		return Destroys
 	}
 	return Changes

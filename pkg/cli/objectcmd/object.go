@@ -94,14 +94,17 @@ func (all objectInfos) WriteText(w *bufio.Writer) {
 }
 
 func rmCommand(a *app.App) *cobra.Command {
-	var recursive, yes bool
+	var recursive, everywhere, yes bool
 	cmd := objectCommand(a, "rm POOL/NAME...", "Remove objects, or with -r all objects with a prefix", cmdline.AtLeastOneArg("POOL/NAME"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			if recursive {
 				if len(args) > 1 {
 					return cmdline.Usagef(cmd, "-r accepts only one prefix")
 				}
-				return o.removeAll(cmd, parseTarget(args[0]), yes)
+				return o.removeAll(cmd, parseTarget(args[0]), everywhere, yes)
+			}
+			if everywhere {
+				return cmdline.Usagef(cmd, "--all-namespaces requires -r")
 			}
 			targets, err := objectTargets(cmd, args)
 			if err != nil {
@@ -114,17 +117,20 @@ func rmCommand(a *app.App) *cobra.Command {
 	cmd.Long = `Remove objects. With -r, remove all objects whose names start with NAME. Note that demo/photos also
 matches photos.tar, whereas demo/photos/ matches only the directory.`
 	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "remove all objects whose names start with NAME")
+	cmd.Flags().BoolVar(&everywhere, "all-namespaces", false, "with -r, remove the objects from every namespace of the pool")
+	cmd.MarkFlagsMutuallyExclusive("all-namespaces", "namespace")
 	return cmdline.AddYes(cmd, &yes)
 }
 
-func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
+func (o *objects) removeAll(cmd *cobra.Command, t target, everywhere, yes bool) error {
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var names []string
-		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
+		var found [][2]string // namespace and name
+		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name, AllNamespaces: everywhere}) {
 			if err != nil && !isCorrupt(info, err) {
 				return err
 			}
-			names = append(names, info.Name)
+			names, found = append(names, info.Name), append(found, [2]string{info.Namespace, info.Name})
 		}
 		if len(names) == 0 && !yes {
 			return noMatchError("rm", t)
@@ -139,8 +145,14 @@ func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
 		}
 		fails := &failures{a: o.a}
 		removed := atomic.Int64{}
-		err := forEachParallel(ctx, 8, names, func(ctx context.Context, name string) error {
-			err := p.Remove(ctx, name)
+		err := forEachParallel(ctx, 8, found, func(ctx context.Context, object [2]string) (err error) {
+			in := p
+			if everywhere {
+				if in, err = p.Namespace(object[0]); err != nil {
+					return fails.add(err)
+				}
+			}
+			err = in.Remove(ctx, object[1])
 			if err == nil {
 				removed.Add(1)
 			}

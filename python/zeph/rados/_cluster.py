@@ -12,6 +12,7 @@ from typing import Callable, Iterator, Mapping, NoReturn, Sequence
 import zeph
 from zeph import errors
 from zeph._connection import Connection
+from zeph.rados import _commands
 from zeph.rados._background import Background
 from zeph.rados._config import Config
 from zeph.rados._errors import (Error, IsConnected, ObjectNotFound, PermissionDeniedError, RadosStateError, invalid, refusal, translate,
@@ -177,9 +178,9 @@ class Rados:
         return 0
 
     def mon_command(self, cmd: str, inbuf: bytes = b"", timeout: float = 0, target: str | None = None) -> tuple[int, bytes, str]:
-        """Sends the monitors a JSON command, named by its "prefix". Returns a status, JSON output and a message.
+        """Sends the monitors a JSON command, named by its "prefix". Returns a status, the output and a message.
 
-        The status is 0 or a negative errno. Commands, arguments and replies are Zeph's.
+        The status is 0 or a negative errno. The command is Ceph's, with Ceph's arguments and reply, or one of Zeph's own.
 
         timeout: in seconds; 0 uses rados_mon_op_timeout
         target:  the name of the monitor to ask; None for any
@@ -187,22 +188,28 @@ class Rados:
         cluster = self._connected()
         try:
             args = json.loads("".join(cmd))
-            name = args.pop("prefix")
+            name = str(args.pop("prefix"))
         except (ValueError, KeyError, AttributeError, TypeError):
             return -errno.EINVAL, b"", f'{cmd!r}: expected JSON such as {{"prefix": "status"}}'
-        if args.pop("format", None) not in (None, "json", "json-pretty"):
-            return -errno.EINVAL, b"", f"{name}: the only format is json"
         if inbuf:
             return -errno.EINVAL, b"", f"{name}: no command reads inbuf; pass the data as an argument"
         monitor = None if target in (None, "") else "mon." + str(target).removeprefix("mon.")
         try:
-            answer = cluster._command(monitor, name, args, timeout or cluster._connection.mon_timeout)
+            limit = timeout or cluster._connection.mon_timeout
+            return _commands.run(lambda command, given: cluster._command(monitor, command, given, limit), name, args)
+        except _commands.Invalid as error:
+            return -errno.EINVAL, b"", f"{name}: {error}"
         except TypeError as error:
             return -errno.EINVAL, b"", str(error)
         except errors.Error as error:
             translated_error = translate(error)
             return -(translated_error.errno or errno.EINVAL), b"", str(error)
-        return (0, b"", answer) if isinstance(answer, str) else (0, json.dumps(answer).encode(), "")
+
+    def mgr_command(self, cmd: str, inbuf: bytes = b"", timeout: float = 0, target: str | None = None) -> tuple[int, bytes, str]:
+        """Same as mon_command, because the leading monitor does the job of Ceph's mgr."""
+        if target:
+            return -errno.ENOENT, b"", f"there is no mgr {target}; omit the target"
+        return self.mon_command(cmd, inbuf, timeout)
 
     # Pools
 
@@ -267,7 +274,6 @@ class Rados:
 
 
 _MISSING = {
-    "mgr_command": "managers; send the command with mon_command",
     **dict.fromkeys(("osd_command", "pg_command"), "such commands in Python; use the command line"),
     **dict.fromkeys(("monitor_log", "monitor_log2"), "callbacks for the log; use zeph log --follow"),
     **dict.fromkeys(("blacklist_add", "blocklist_add"), "list of blocked clients; remove the client's key"),

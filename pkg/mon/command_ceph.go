@@ -1,0 +1,84 @@
+package mon
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"zeph/internal/cephreply"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// cephPrefix starts the names of the queries that reply as Ceph does, such as "ceph osd tree". They serve clients that
+// cannot run package cephreply themselves.
+const cephPrefix = "ceph "
+
+// The queries run other commands, so listing them in the initializer of commands would be a cycle.
+func init() {
+	for prefix, c := range cephreply.Commands {
+		if !c.Direct {
+			commands[cephPrefix+prefix] = command{args: strings.ReplaceAll(c.Args, "!", "") + " format", query: cephQuery}
+		}
+	}
+}
+
+// cephResult is what Ceph's mon_command returns.
+type cephResult struct {
+	Errno  int    `json:"errno"` // 0 for success
+	Output string `json:"output"`
+	Text   string `json:"text"` // the error
+}
+
+func cephQuery(v *view, a args) (any, error) {
+	prefix, given := strings.TrimPrefix(a.cmd.Name, cephPrefix), cephreply.Args{}
+	for _, arg := range a.cmd.Args {
+		given[arg.Name] = arg.Value
+	}
+	format := cmp.Or(given["format"], "plain")
+	if format == "plain" && cephreply.Commands[prefix].OwnText || !slices.Contains([]string{"plain", "json", "json-pretty"}, format) {
+		return cephResult{Errno: cephreply.EINVAL, Text: prefix + ": format " + format + " is not supported; use json"}, nil
+	}
+	given["format"] = format
+	reply, err := cephreply.Run(cephSource{v, a.from}, prefix, given)
+	switch {
+	case errors.Is(err, wire.NoAccess):
+		return nil, err
+	case err != nil:
+		return cephResult{Errno: cephreply.Errno(err), Text: err.Error()}, nil
+	case reply.Err != nil:
+		return cephResult{reply.Err.Errno, reply.Format(format), reply.Err.Text}, nil
+	}
+	return cephResult{Output: reply.Format(format)}, nil
+}
+
+// cephSource answers the queries of package cephreply from the leader's view, with the caps of the client that asked.
+type cephSource struct {
+	v    *view
+	from *asker
+}
+
+func (s cephSource) Query(name string, given cephreply.Args) (any, error) {
+	cmd := &wire.Command{Name: name}
+	for _, key := range slices.Sorted(maps.Keys(given)) {
+		cmd.Args = append(cmd.Args, wire.Setting{Name: key, Value: given[key]})
+	}
+	if err := s.v.st.admit(s.from, wire.TypeCommand, cmd); err != nil {
+		return nil, err
+	}
+	value, err := commands[name].query(s.v, args{cmd, s.from})
+	if err != nil {
+		return nil, commandError(cmd, err)
+	}
+	return value, nil
+}
+
+func (s cephSource) Map(epoch osdmap.Epoch) (*osdmap.Map, error) {
+	st := s.v.st
+	if m, ok := st.MapAt(cmp.Or(epoch, st.Epoch())); ok {
+		return m, nil
+	}
+	return nil, notFound("epoch %d: only the maps from %d to %d are kept", epoch, st.base.Epoch(), st.Epoch())
+}
