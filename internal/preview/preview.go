@@ -63,8 +63,10 @@ func Of(s *scenario.Step, osds []string, c Cluster) (*view.Preview, error) {
 	moves := placement.CompareTables(before, after, sizes)
 	p := &view.Preview{Text: "no data moves", Changes: changesOf(moves.Flows), Up: remapped(before, after)}
 	if moves.Remapped > 0 {
-		p.Text = fmt.Sprintf("%d of %s would be remapped, moving %s",
-			moves.Remapped, units.CountText(moves.PGs, "PG"), units.SizeText(moves.Bytes))
+		p.Text = fmt.Sprintf("%d of %s would be remapped", moves.Remapped, units.CountText(moves.PGs, "PG"))
+	}
+	if moves.Bytes > 0 {
+		p.Text += ", moving " + units.SizeText(moves.Bytes)
 	}
 	if n := moves.Short.After; n > moves.Short.Before {
 		p.Warning = "CRUSH would find too few OSDs for all replicas of " + units.CountText(n, "PG")

@@ -17,8 +17,8 @@ import (
 // ErrNoCuts means that the lab was created without the packet filter that a network fault needs.
 var ErrNoCuts = errors.New("this network fault needs a lab with a packet filter: create one with zeph lab up --cuts")
 
-// CanCut returns nil if this machine can partition daemons that listen on host, and otherwise an error that explains
-// why not.
+// CanCut returns nil if this machine can filter the packets of daemons that listen on host, and otherwise an error that
+// explains why not.
 func CanCut(host string) error {
 	if os.Getuid() != 0 {
 		return errors.New("partitions require root")

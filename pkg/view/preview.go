@@ -4,7 +4,7 @@ import "zeph/pkg/osdmap"
 
 // Preview describes the data movement that a step would cause.
 type Preview struct {
-	Text     string `json:"text"`               // such as "14 of 32 PGs are remapped, and 21 MiB moves"
+	Text     string `json:"text"`               // such as "14 of 32 PGs would be remapped, moving 21 MiB"
 	Warning  string `json:"warning,omitempty"`  // what the step would break
 	Obstacle string `json:"obstacle,omitempty"` // why the step is rejected, and what to do first
 

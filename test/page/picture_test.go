@@ -3,13 +3,10 @@ package page
 import (
 	"flag"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
-	"github.com/chromedp/chromedp/kb"
 )
 
 var picture = flag.String("picture", "", "write the README's picture to this file")
@@ -21,22 +18,14 @@ func TestPicture(t *testing.T) {
 	}
 	p := newTab(t, 1440, 900)
 	l := startLab(t, "mon/mon_osd_down_out_interval=15s")
-	load := exec.Command(filepath.Join(l.bin, "zeph"), "--cluster", filepath.Join(l.dir, "zeph.yaml"), "bench", "mixed", "demo", "--size", "256K", "--objects", "300", "--threads", "2", "--seconds", "60")
-	if err := load.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		_ = load.Process.Kill()
-		_ = load.Wait()
-	}()
 	p.open(l.page + "#theme=dark")
+	p.act("#tools", "Start load", "^Clients are reading")
 	p.wait(`/^[1-9]/.test(document.querySelector('.answers div:nth-child(2) p').innerText)`) // operations per second
 	// Let the timeline show some history.
 	time.Sleep(10 * time.Second)
 	p.click("[data-osd='3'] .name")
 	p.wait(`document.querySelector('.faults button')?.innerText === 'Kill'`)
 	p.click(".faults button")
-	p.press(kb.Escape)
 	p.wait(`/^Recovery starts in [78] s$/.test(document.querySelector('.answers div:last-child strong').innerText)`)
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
 	if err == nil {

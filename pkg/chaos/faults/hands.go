@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"zeph/internal/preview"
 	"zeph/pkg/chaos/targets"
@@ -87,7 +88,7 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 			return nil, err
 		}
 	}
-	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) { return h.layout(ctx, c, leader) })
+	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) { return h.layout(ctx, step, c, leader) })
 	if err != nil {
 		return nil, err
 	}
@@ -146,11 +147,16 @@ func (h *Hands) checkLabStep(ctx context.Context, step *scenario.Step, c *client
 	return err
 }
 
-// layout returns the cluster's current layout, with the given leader. A lab has a layout even while its monitors are
-// unreachable.
-func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (*scenario.Layout, error) {
-	m, err := c.Map(ctx, client.MapOptions{})
-	if err != nil && h.target == nil {
+// mapTime is how long layout waits for a first map.
+const mapTime = 2 * time.Second
+
+// layout returns the current layout for a step, with the given leader. Only commands need the monitors, so that faults
+// can be undone without a quorum.
+func (h *Hands) layout(ctx context.Context, step *scenario.Step, c *client.Client, leader string) (*scenario.Layout, error) {
+	asking, cancel := context.WithTimeout(ctx, mapTime)
+	defer cancel()
+	m, err := c.Map(asking, client.MapOptions{})
+	if err != nil && scenario.VerbNamed(step.Do).ByCommand {
 		return nil, err
 	}
 	var daemons []targets.Daemon

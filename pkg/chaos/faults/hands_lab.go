@@ -34,7 +34,7 @@ func (h *Hands) Preview(ctx context.Context, step *scenario.Step, c *client.Clie
 		return nil, err
 	}
 	now.PGs = pgs.PGs
-	l, err := h.layout(ctx, c, "")
+	l, err := h.layout(ctx, step, c, "")
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,8 @@ import { count, list, osdName, sentence } from './words.js'
 /** the verbs that have a preview; see internal/preview */
 const moving = ['add', 'balancer', 'create', 'drain', 'in', 'out', 'pool', 'reweight', 'weight']
 
+const noQuorum = 'the monitors have no quorum, so the map cannot change'
+
 /** @type {Set<string>} the steps in flight, as JSON */
 const pending = new Set()
 
@@ -81,6 +83,7 @@ async function refresh(page, aim) {
  * @returns {Promise<{preview?: Preview, error?: string}>}
  */
 async function previewOf(page, step) {
+  if (!page.moment.frame.status) return { error: noQuorum }
   if (page.past) return { error: 'a preview is only available for the newest moment' }
   try {
     const preview = await page.source.preview?.(step)
@@ -101,7 +104,8 @@ const messageOf = error => error instanceof Error ? error.message : String(error
  * @param {boolean} touched
  */
 async function press(page, action, touched) {
-  const why = page.about.cannot?.[action.step.do]
+  const stuck = moving.includes(action.step.do) && !page.moment.frame.status
+  const why = page.about.cannot?.[action.step.do] ?? (stuck && noQuorum)
   if (why) return page.report('error', `${action.label}: ${why}`)
   if (action.open) return action.open()
   if (!moving.includes(action.step.do) || (!touched && page.about.kind !== 'cluster')) return take(page, action)

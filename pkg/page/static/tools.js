@@ -37,7 +37,8 @@ export function drawTools(page) {
       ? { label: 'Repair', step: { do: 'repair', on: corrupt.join(', ') }, done: `repairing ${list(corrupt)} from the intact replicas`, harmless }
       : pgs.length > 0 && { label: 'Deep scrub', step: { do: 'scrub', on: 'all pgs', deep: true }, done: 'all PGs are being scrubbed; one with a corrupt replica turns inconsistent', harmless },
   ]) : [])
-  draw($('ongoing'), ...(frame.partitions ?? []).map(side => partition(page, nodes, side)),
+  const sides = new Map(frame.partitions?.map(side => [side.join(), side])) // partitions with the same side heal together
+  draw($('ongoing'), ...[...sides.values()].map(side => partition(page, nodes, side)),
     balancing && h('span', { key: 'balancer' }, `Balancer: ${frame.balancer?.reason || frame.balancer?.state}`))
 }
 
