@@ -81,7 +81,6 @@ func (p *tab) moves(within, label, outcome string, pgs int) {
 		[...card.querySelectorAll('.change b')].reduce((n, b) => n + Number(b.innerText.replace('−', '-')), 0))`) {
 		want[i] = want[i]*splits + change
 	}
-	p.picture("preview " + label)
 	p.act(within, label, outcome)
 	p.wait(fmt.Sprintf(`'[' + %s.join(' ') + ']' === '%v'`, readReplicas, want))
 	p.settles(len(want), pgs)

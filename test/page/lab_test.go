@@ -62,6 +62,7 @@ func TestLab(t *testing.T) {
 	t.Run("actions", func(t *testing.T) {
 		p := newTab(t, 1366, 768)
 		p.open(l.page)
+		l.zeph("--cluster", filepath.Join(l.dir, "zeph.yaml"), "flag", "set", "noout") // partitions may last long on a busy machine
 		useEveryAction(p, "h2", "demo")
 		eval[any](p, button("header", "copy as scenario")+".click()")
 		p.says("dialog[open]", "do: balancer")

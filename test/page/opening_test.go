@@ -63,7 +63,7 @@ func TestOpeningShowsThePastAsThePast(t *testing.T) {
 	// The painted fraction of one column of the timeline, which is 1 where the state is known.
 	const painted = `(() => {
 		const canvas = document.querySelector('#strip canvas'), ratio = devicePixelRatio
-		const { data } = canvas.getContext('2d').getImageData(canvas.width * %v, 22 * ratio, 1, 26 * ratio)
+		const { data } = canvas.getContext('2d').getImageData(canvas.width * %v, 22 * ratio, 1, 16 * ratio)
 		return data.filter((alpha, i) => i %% 4 === 3 && alpha > 0).length * 4 / data.length
 	})()`
 	if known, unknown := eval[float64](p, fmt.Sprintf(painted, 0.02)), eval[float64](p, fmt.Sprintf(painted, 0.5)); known != 1 || unknown > 0.6 {

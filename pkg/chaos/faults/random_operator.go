@@ -183,7 +183,8 @@ func (st *striker) isNeeded(name string) bool {
 	}
 	return slices.ContainsFunc(st.watch.PGs(), func(pg osdmap.PGID) bool {
 		at := slices.IndexFunc(targets.Acting(m, pg), func(id osdmap.OSDID) bool { return id.String() == name })
-		return at >= 0 && at < st.scenario.AllPools()[pg.Pool-1].MinSize
+		pools := st.scenario.AllPools() // a pool that a step has created comes later, and has no clients
+		return at >= 0 && int(pg.Pool) <= len(pools) && at < pools[pg.Pool-1].MinSize
 	})
 }
 

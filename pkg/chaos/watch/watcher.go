@@ -50,7 +50,8 @@ func New(t targets.Target, c *client.Client, s *scenario.Scenario, now func() ti
 	return &Watcher{target: t, client: c, now: now, file: file, scenario: s, updated: make(chan struct{})}
 }
 
-// pgsOf returns the PGs of a scenario's pools in m, or their initial PGs if m is nil.
+// pgsOf returns the PGs of a scenario's pools in m, including the pools that its steps have created, or the initial PGs
+// if m is nil.
 func pgsOf(s *scenario.Scenario, m *osdmap.Map) []osdmap.PGID {
 	var all []osdmap.PGID
 	for i, p := range s.AllPools() {
@@ -61,6 +62,14 @@ func pgsOf(s *scenario.Scenario, m *osdmap.Map) []osdmap.PGID {
 		}
 		for seed := range n {
 			all = append(all, osdmap.PGID{Pool: id, Seed: seed})
+		}
+	}
+	for i := range s.Steps {
+		if m != nil && s.Steps[i].Do == "create" {
+			pool, _ := m.PoolNamed(s.Steps[i].Pool) // has no PGs until the step is taken
+			for seed := range pool.PGNum {
+				all = append(all, osdmap.PGID{Pool: pool.ID, Seed: seed})
+			}
 		}
 	}
 	return all
