@@ -211,8 +211,7 @@ func classOSDs(q *request) Reply {
 
 func deviceClasses(q *request) Reply {
 	h := q.hierarchy()
-	devices := each(q.list("ids", ""), func(word string) device {
-		id := q.osdID(word)
+	devices := each(q.osdIDs("ids"), func(id osdmap.OSDID) device {
 		if i := slices.IndexFunc(h.Devices, func(d device) bool { return d.ID == int32(id) }); i >= 0 {
 			return h.Devices[i]
 		}

@@ -246,9 +246,9 @@ func safeToDestroy(q *request) Reply {
 	lists := map[string][]osdmap.OSDID{"safe_to_destroy": {}, "active": {}, "missing_stats": {}, "stored_pgs": {}}
 	pgs := ask[status.PGList](q, "pg dump", nil).PGs
 	var unsafe *Error
-	for _, word := range q.list("ids", "") {
-		id, key := q.osdID(word), "safe_to_destroy"
-		switch safe := ask[status.SafeToDestroy](q, "osd safe-to-destroy", Args{"ids": word}); {
+	for _, id := range q.osdIDs("ids") {
+		key := "safe_to_destroy"
+		switch safe := ask[status.SafeToDestroy](q, "osd safe-to-destroy", Args{"ids": id.String()}); {
 		case safe.Safe:
 		case len(safe.Bad) == 0:
 			key, unsafe = "missing_stats", &Error{EAGAIN, "cannot tell yet: " + safe.Unknown}

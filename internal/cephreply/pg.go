@@ -170,9 +170,11 @@ func (t *pgTable) selected(q *request, onOSD func(*status.PG, osdmap.OSDID) bool
 		}
 		pgs = only(pgs, func(p status.PG) bool { return p.Pool == name })
 	}
-	if name := q.args["osd"]; name != "" {
-		id := q.osd(name).ID
-		pgs = only(pgs, func(p status.PG) bool { return onOSD(&p, id) })
+	if q.args["osd"] != "" {
+		ids := each(q.osdIDs("osd"), func(id osdmap.OSDID) osdmap.OSDID { return q.osd(id.String()).ID }) // each must exist
+		pgs = only(pgs, func(p status.PG) bool {
+			return slices.ContainsFunc(ids, func(id osdmap.OSDID) bool { return onOSD(&p, id) })
+		})
 	}
 	const choices = PGStates + " inactive unclean all"
 	if states := slices.Concat(q.list("states", choices), q.list("state", choices)); len(states) > 0 && !slices.Contains(states, "all") {

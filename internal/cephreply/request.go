@@ -209,6 +209,25 @@ func (q *request) osdID(word string) osdmap.OSDID {
 	return osdmap.OSDID(n)
 }
 
+// osdIDs returns the OSDs in a list argument. Unlike in Ceph, a CRUSH bucket may stand for its OSDs.
+func (q *request) osdIDs(name string) []osdmap.OSDID {
+	var ids []osdmap.OSDID
+	for _, word := range q.list(name, "") {
+		isBucket := func(_ int32, bucket string) bool { return bucket == word }
+		var nodes []node
+		if strings.Trim(strings.TrimPrefix(word, "osd."), "0123456789") != "" {
+			nodes = q.hierarchy().walk(isBucket)
+		}
+		if len(nodes) == 0 {
+			ids = append(ids, q.osdID(word))
+		}
+		for _, id := range osdsIn(nodes) {
+			ids = append(ids, osdmap.OSDID(id))
+		}
+	}
+	return ids
+}
+
 func (q *request) noOSD(errno int, id osdmap.OSDID) Reply {
 	return q.fail(errno, "%v does not exist; to list the OSDs: zeph osd ls", id)
 }

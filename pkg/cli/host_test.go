@@ -68,6 +68,11 @@ func TestBucketsStandForOSDs(t *testing.T) {
 		lines = append(lines, "zeph whatif "+edit)
 	}
 	c := (&healthScript{About: "buckets"}).start(t)
+	for _, words := range []string{"pg ls-by-osd", "pg ls-by-primary", "osd safe-to-destroy", "osd crush get-device-class", "osd add-noout", "osd in"} {
+		if code, said := c.run(t, "zeph ceph "+words+" h1 -f json"); code != cmdline.ExitDone {
+			t.Errorf("ceph %s h1: exit code %d: %s", words, code, said)
+		}
+	}
 	for _, line := range lines {
 		// A command may be rejected because of the cluster's state, but only an unknown bucket is not understood.
 		for bucket, known := range map[string]bool{"h1": true, "host=h1": true, "h99": false} {

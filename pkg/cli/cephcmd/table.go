@@ -90,9 +90,10 @@ var cephCommands = []cephCommand{
 	{"osd purge-new OSD", "", nil, "no command removes an OSD only if it has never booted; to remove it anyway: zeph osd purge OSD --yes"},
 	{"osd stop OSD...", "", nil, "stop an OSD on its host: systemctl stop zeph-osd@ID; in a lab: zeph lab osd stop ID"},
 	{"osd rm|remove OSD...", "", nil, "a single command removes an OSD from all maps: zeph osd purge OSD --yes"},
-	{"osd ok-to-stop OSD...", asTyped, reply("osd ok-to-stop ids=OSD"), ""},
-	{"osd safe-to-destroy OSD...", asTyped, reply("osd safe-to-destroy ids=OSD"), ""},
-	{"osd out|in|down|destroy|purge OSD", asTyped, unformatted, ""}, // see cephIdempotent
+	{"osd ok-to-stop WHO...", asTyped, reply("osd ok-to-stop ids=WHO"), ""},
+	{"osd safe-to-destroy WHO...", asTyped, reply("osd safe-to-destroy ids=WHO"), ""},
+	{"osd destroy WHO", "osd replace WHO", unformatted, ""}, // as in Ceph, the replicas need not have been rebuilt
+	{"osd out|in|down|purge OSD", asTyped, unformatted, ""}, // see cephIdempotent
 	{"osd out|in|down|destroy|purge|lost|reweight|primary-affinity|scrub|deep-scrub|repair TEXT...", asTyped, unformatted, ""},
 	{"osd map POOL OBJECT [NAMESPACE]", "pg map POOL/OBJECT --namespace NAMESPACE", reply("osd map pool=POOL object=OBJECT nspace=NAMESPACE"), ""},
 
@@ -152,7 +153,7 @@ var cephCommands = []cephCommand{
 	{"osd crush add-bucket NAME TYPE [PLACE...]", "", nil, "a bucket is created when the first item moves into it: zeph crush move ITEM TYPE=NAME"},
 	{"osd crush class ls|list", "crush tree", reply("osd crush class ls"), ""},
 	{"osd crush class ls-osd|list-osd CLASS", "crush tree", reply("osd crush class ls-osd class=CLASS"), ""},
-	{"osd crush get-device-class OSD...", "", reply("osd crush get-device-class ids=OSD"), ""},
+	{"osd crush get-device-class WHO...", "", reply("osd crush get-device-class ids=WHO"), ""},
 	{"osd crush set-device-class CLASS OSDS...", "crush set-device-class CLASS OSDS", unformatted, ""},
 	{"osd crush rm-device-class OSDS...", "crush rm-device-class OSDS", unformatted, ""},
 	{"osd crush weight-set ls|dump", "", nil, "to see the weight sets: zeph crush dump"},
@@ -178,10 +179,10 @@ var cephCommands = []cephCommand{
 	{"pg ls POOL_ID [STATE...]", "", reply("pg ls pool=POOL_ID states=STATE"), ""},
 	{"pg ls STATE...", "pg ls --state STATE", reply("pg ls states=STATE"), ""},
 	{"pg ls-by-pool POOL [STATE...]", "pg ls --pool POOL --state STATE", reply("pg ls-by-pool poolstr=POOL states=STATE"), ""},
-	{"pg ls-by-osd OSD [STATE...]", "pg ls --osd OSD --state STATE", reply("pg ls-by-osd osd=OSD states=STATE"), ""},
-	{"pg ls-by-primary OSD [STATE...]", "pg ls --primary OSD --state STATE", reply("pg ls-by-primary osd=OSD states=STATE"), ""},
-	{"pg ls-by-osd OSD POOL_ID [STATE...]", "", reply("pg ls-by-osd osd=OSD pool=POOL_ID states=STATE"), ""},
-	{"pg ls-by-primary OSD POOL_ID [STATE...]", "", reply("pg ls-by-primary osd=OSD pool=POOL_ID states=STATE"), ""},
+	{"pg ls-by-osd WHO [STATE...]", "pg ls --osd WHO --state STATE", reply("pg ls-by-osd osd=WHO states=STATE"), ""},
+	{"pg ls-by-primary WHO [STATE...]", "pg ls --primary WHO --state STATE", reply("pg ls-by-primary osd=WHO states=STATE"), ""},
+	{"pg ls-by-osd WHO POOL_ID [STATE...]", "", reply("pg ls-by-osd osd=WHO pool=POOL_ID states=STATE"), ""},
+	{"pg ls-by-primary WHO POOL_ID [STATE...]", "", reply("pg ls-by-primary osd=WHO pool=POOL_ID states=STATE"), ""},
 	{"pg map PG", "pg query PG", reply("pg map pgid=PG"), ""},
 	{"pg query PG", "pg query PG", reply("pg query pgid=PG"), ""},
 	{"pg PG query", "pg query PG", reply("pg query pgid=PG"), ""},
@@ -240,7 +241,7 @@ var cephCommands = []cephCommand{
 	{"rbd [TEXT...]", "", nil, "there are no block devices; to store a file: zeph put POOL/NAME FILE"},
 	{"mgr [TEXT...]", "", nil, "there is no mgr, and the leading monitor gathers statistics; to see them: zeph status"},
 	{"dashboard|prometheus|restful|influx|telegraf|zabbix [TEXT...]", "", nil, "there are no mgr modules; for the web UI and Prometheus metrics: zeph serve"},
-	{"orch|cephadm|rook [TEXT...]", "", nil, "there is no orchestrator; to move all data off an OSD: zeph osd drain OSD; to run a cluster on this machine: zeph lab up"},
+	{"orch|cephadm|rook [TEXT...]", "", nil, "there is no orchestrator; to drain, remove or maintain a host: zeph host --help; to run a cluster on this machine: zeph lab up"},
 	{"crash|telemetry|insights|device|service|report|compact|scrub|sync|quorum|heap|injectargs [TEXT...]", "", nil, "there is no such command; to see what is wrong: zeph health detail"},
 	{"osd tier [TEXT...]", "", nil, "there are no cache tiers; to keep a pool on one device class: zeph crush rule create-replicated RULE --class CLASS"},
 	{"osd erasure-code-profile [TEXT...]", "", nil, "pools are replicated, so there are no profiles; to see them: zeph pool ls"},
@@ -309,8 +310,9 @@ var cephHarm = map[string]string{
 
 // cephIdempotent lists the changes that succeed in Ceph if there is nothing to do, with Zeph's error for that.
 var cephIdempotent = map[string]error{
-	"mon remove|rm MON":                                           wire.NotFound,
-	"osd out|in|down|destroy|purge OSD":                           wire.NotFound, // only for a single OSD, because the error skips all others
+	"mon remove|rm MON":         wire.NotFound,
+	"osd destroy WHO":           wire.NotFound,
+	"osd out|in|down|purge OSD": wire.NotFound, // only for a single OSD, because the error skips all others
 	"osd pool create POOL [PG_NUM] [PGP_NUM] [replicated] [RULE]": wire.Exists,
 	"osd pool rm|delete|remove POOL [AGAIN]":                      wire.NoPool,
 	"osd crush rm|remove|unlink ITEM":                             wire.NotFound,
