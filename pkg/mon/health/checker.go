@@ -47,7 +47,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		checkOutdated(v), checkMonsDown(v), checkMonNetsplit(v), checkMonClocks(v),
 		checkDown(v), checkSilent(v), checkFlags(v), checkOSDFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
 		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
-		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v, blocking), checkPoolFull(v),
+		checkFull(v), checkWriteFull(v), checkBackfillFull(v, blocking), checkNearFull(v), checkPoolFull(v),
 		checkRecoveryFull(v, pgs), checkPGBackfillFull(v, pgs), checkPoolNearFull(v),
 		checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamaged(v, pgs), checkDamagedCopies(v, pgs),

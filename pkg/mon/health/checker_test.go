@@ -151,6 +151,13 @@ var checkCases = []struct {
 		c.PGs[0].State, c.PGs[0].TooFull = "active+remapped+backfill_toofull", []osdmap.OSDID{3}
 	}, []string{"WARN OSD_BACKFILLFULL 1: osd.3 is too full for backfill", "WARN PG_BACKFILL_FULL 1: backfill of 1 PG has stopped because osd.3 is too full"},
 		[]string{"waiting for space on osd.3"}},
+	{"backfill waits for a nearly full OSD", func(c *cluster) {
+		used(88)(c)
+		c.PGs[0].State, c.PGs[0].TooFull = "active+remapped+backfill_toofull", []osdmap.OSDID{1}
+	}, []string{
+		"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill", "WARN OSD_NEARFULL 1: osd.1 is nearly full",
+		"WARN PG_BACKFILL_FULL 1: backfill of 1 PG has stopped because osd.1 is too full",
+	}, nil},
 	{"backfill waits for space under an old primary", func(c *cluster) {
 		used(91)(c)
 		c.PGs[0].State, c.PGs[0].Up = "active+remapped+backfill_toofull", []osdmap.OSDID{0, 1, 2}

@@ -13,16 +13,12 @@ import (
 )
 
 // fullCheck fills in c with the OSDs at the given fullness level. The how argument describes that level for the
-// message. The OSDs in blocking hold back a PG, so they count as at least too full for backfill.
-func fullCheck(v *soft.View, blocking []osdmap.OSDID, level soft.Fullness, how string, c status.Check) *status.Check {
+// message. The OSDs in also are included even if their usage is below that level.
+func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
-		is := v.Fullness(v.OSDs[id])
-		if slices.Contains(blocking, id) {
-			is = max(is, soft.BackfillFull)
-		}
-		if is == level {
+		if is := v.Fullness(v.OSDs[id]); is == level || is < level && slices.Contains(also, id) {
 			ids = append(ids, id)
 			d.add("%s", usedText(v, id))
 		}
@@ -51,13 +47,15 @@ func checkFull(v *soft.View) *status.Check {
 		Why: "writes that need space are rejected across the whole cluster until space is freed"})
 }
 
+// checkBackfillFull also lists the OSDs in blocking, which hold back a PG although they may be below the ratio.
 func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
 	return fullCheck(v, blocking, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
 		Why: "recovery and backfill to these OSDs are paused; once an OSD is full, all writes that need space are rejected"})
 }
 
-func checkNearFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
-	return fullCheck(v, blocking, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
+// checkNearFull depends only on the ratios, so an alert on it keeps firing while the OSD also holds back a PG.
+func checkNearFull(v *soft.View) *status.Check {
+	return fullCheck(v, nil, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
 		Why: "once any OSD is full, all writes that need space are rejected"})
 }
 
