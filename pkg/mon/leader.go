@@ -204,6 +204,7 @@ func (l *leader) applied() {
 	}
 	updateMappings(&l.mappings, l.c.st)
 	l.soft.Update(l.c.st.m, l.c.now)
+	l.soft.NoteSwitchovers(&l.mappings, l.c.now.Mono)
 }
 
 // tick runs the leader's periodic tasks.

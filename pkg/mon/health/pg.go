@@ -43,6 +43,9 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		if status.HasState(state, "active") && !status.HasState(state, "stale") || waiting && state == "unknown" {
 			continue
 		}
+		if v.IsSwitchingOver(pg) {
+			continue
+		}
 		if code := ruleCheckOf(v, pg); code != "" {
 			tooFew, ruleCheck = tooFew+1, code
 		}

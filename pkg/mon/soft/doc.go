@@ -17,6 +17,7 @@
 //	osd.go, heartbeat.go, failure.go  OSDs: their beacons, their pings, and reports about them
 //	silent.go, autoout.go             which OSDs send no beacons; when those that are down are marked out
 //	pg.go, cleanepochs.go             PGs: their states, and which maps they still need
+//	switchover.go                     PGs that are peering only because of a planned change
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster
 //	traffic.go, meter.go, cause.go    rates of clients and recovery, and why data moves
 //	mon.go, outdated.go               the other monitors; evidence that the state was rolled back

@@ -19,6 +19,8 @@ type PG struct {
 	// splitAt is nonzero while the counts are estimates from a PG split. Reports from before this epoch describe the
 	// whole parent PG.
 	splitAt osdmap.Epoch
+
+	switchover switchover
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
@@ -34,7 +36,9 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 	}
 	if old != nil {
 		next.keepCounts(&old.PGStat)
+		next.switchover = old.switchover
 	}
+	next.switchover = next.switchover.after(next, now)
 	s.cleanEpochs.replace(old, next)
 	s.PGs[pg] = next
 	s.traffic.noteCause(h, n.Cause)

@@ -113,6 +113,7 @@ func (c *Cluster) Edit(edit func(*osdmap.Change)) {
 		c.mappings.Advance(c.Map)
 	}
 	c.State.Update(c.Map, c.Now)
+	c.State.NoteSwitchovers(&c.mappings, c.Now.Mono)
 }
 
 // EditPool changes the pool "data" in the next epoch, and removes the upmaps if its size changes.
