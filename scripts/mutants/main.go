@@ -28,11 +28,15 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	jobs := flags.Int("jobs", 2, "number of mutants to try at the same time")
 	loud := flags.Bool("v", false, "print the output of the scripts")
 	sim := flags.Bool("sim", false, "only simulate, without scripts")
+	scripts := flags.Bool("scripts", false, "only run the scripts, without the simulator")
 	known := flags.Bool("known", false, "simulate only the seeds that are known to show the mutants, instead of all from 1 on")
 	write := flags.Bool("write", false, "write the results of the simulator into the files of the mutants and docs/internals/planted-bugs.md")
 	overlay := flags.String("overlay", "", "try nothing, but write an overlay file for the mutant of this `name`, and print its path")
 	if err := flags.Parse(args); err != nil {
 		return err
+	}
+	if *scripts && (*sim || *known || *write) {
+		return errors.New("-scripts skips the simulator, so it cannot be combined with -sim, -known or -write")
 	}
 	match, err := regexp.Compile(*only)
 	if err != nil {
@@ -48,7 +52,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	all = slices.DeleteFunc(all, func(m mutant) bool {
 		return !match.MatchString(m.name) && !match.MatchString(strings.Join(m.hazards, " ")) && !match.MatchString(m.script)
 	})
-	t := trial{root: ".", jobs: *jobs, known: *known, noScript: *sim, verbose: *loud, out: out}
+	t := trial{root: ".", jobs: *jobs, known: *known, noScript: *sim, noSim: *scripts, verbose: *loud, out: out}
 	err = t.run(ctx, all)
 	if *write {
 		err = errors.Join(err, writeFound(".", all))

@@ -154,10 +154,7 @@ func mutantsOf(hazard string, all []mutant) []string {
 func TestSome(t *testing.T) {
 	testenv.Long(t, "compiles a package for each mutant")
 	chosen := sample(mutants(t), func(m *mutant) bool { return m.script != "" })
-	for i := range chosen {
-		chosen[i].sim = simRecord{}
-	}
-	try := trial{root: root, jobs: 2, out: t.Output()}
+	try := trial{root: root, jobs: 2, noSim: true, out: t.Output()}
 	if err := try.run(t.Context(), chosen); err != nil {
 		t.Error(err)
 	}

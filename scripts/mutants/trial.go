@@ -15,6 +15,7 @@ type trial struct {
 	jobs     int
 	known    bool // first try the seeds that are known to expose a mutant
 	noScript bool
+	noSim    bool
 	verbose  bool
 	out      io.Writer
 }
@@ -33,11 +34,19 @@ func (t *trial) run(ctx context.Context, chosen []mutant) error {
 			return err
 		}
 	}
-	plain, tidy, err := t.buildUnmodified(ctx)
-	if err != nil {
-		return err
+	var plain *simulator
+	if t.noSim {
+		for i := range chosen {
+			chosen[i].sim = simRecord{}
+		}
+	} else {
+		h, tidy, err := t.buildUnmodified(ctx)
+		defer tidy()
+		if err != nil {
+			return err
+		}
+		plain = h
 	}
-	defer tidy()
 	begin := time.Now()
 	outcomes := t.start(ctx, chosen)
 	const columns = "%-30s %-7s %-50s %-9s %-7s %s\n"
@@ -109,7 +118,7 @@ func (t *trial) try(ctx context.Context, m *mutant) (o outcome) {
 func (t *trial) buildUnmodified(ctx context.Context) (h *simulator, tidy func(), err error) {
 	dir, err := os.MkdirTemp("", "mutant")
 	if err != nil {
-		return nil, nil, err
+		return nil, func() {}, err
 	}
 	h, err = buildSimulator(ctx, t.root, dir, nil)
 	return h, func() { os.RemoveAll(dir) }, err
