@@ -5,6 +5,7 @@ import (
 
 	"zeph/pkg/caps"
 	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -51,7 +52,7 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	case id.mon.AllowsCommand(what) && !isConfig(what, need):
 		return nil
 	case id.proof == proofUnknown:
-		return unknownKey(a)
+		return s.unknownKey(a)
 	}
 	return wire.NoAccess.Errorf("%v may not use %q, which needs %q: its mon caps are %q", a.entity, what, "allow "+need.String(), id.mon.String())
 }
@@ -69,7 +70,7 @@ func (s *State) admitOSD(a *asker, id *identity, typ wire.Type) *wire.Error {
 	case id.proof == proofNone, id.mon.IsAdmin(), id.mon.HasProfile(caps.ProfileOSD) && a.entity.Kind() == wire.OSD:
 		return nil
 	case id.proof == proofUnknown:
-		return unknownKey(a)
+		return s.unknownKey(a)
 	}
 	return wire.NoAccess.Errorf("%v may not send %v: only an OSD with the mon caps %q may", a.entity, typ, "profile "+caps.ProfileOSD)
 }
@@ -82,10 +83,15 @@ func loginEnded(code wire.Code, a *asker, id *identity) *wire.Error {
 	return code.Errorf("the login of %s as %v has expired; log in again: zeph login %v", id.login, a.entity, a.entity)
 }
 
-func unknownKey(a *asker) *wire.Error {
+func (s *State) unknownKey(a *asker) *wire.Error {
 	next := "zeph auth get " + a.name() + " prints the correct one"
 	if a.entity.Kind() == wire.OSD {
 		next = "to let it register a new one, run zeph auth rm " + a.name() + " --yes, remove the keyring file from its data directory, and restart it"
+		if id, ok := a.entity.Number(wire.OSD); ok && s.m != nil {
+			if o, _ := s.m.OSD(osdmap.OSDID(id)); o.Destroyed {
+				next = "its old disk has been given up, so start it with an empty data directory"
+			}
+		}
 	}
 	return wire.NoAccess.Errorf("%v has a key that the monitors do not know; %s", a.entity, next)
 }

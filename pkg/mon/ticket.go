@@ -30,7 +30,7 @@ func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 		l.refused(&a, loginEnded(wire.NoAccess, &a, &id))
 		return
 	case !id.isProven():
-		l.refused(&a, unknownKey(&a))
+		l.refused(&a, st.unknownKey(&a))
 		return
 	}
 	claims := &wire.Claims{
