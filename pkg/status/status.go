@@ -90,6 +90,9 @@ type PGCounts struct {
 	Unfound   uint64       `json:"unfound_objects"`
 	Damaged   uint64       `json:"inconsistent_objects"`
 	LastCopy  int          `json:"last_copy_pgs,omitempty"` // replicated PGs that are down to one OSD
+
+	// PrimaryFull counts the PGs that cannot be listed, because the primary is missing objects that it has no space for.
+	PrimaryFull int `json:"primary_full_pgs,omitempty"`
 }
 
 // StateCount counts the PGs in one state.

@@ -10,6 +10,21 @@ import (
 
 // This file covers OSDs that are down: the headline about them, and how to bring them back.
 
+// failureHeadline returns the headline for down OSDs of which at least one is not in maintenance. The failure comes
+// first, because the operator already knows about the maintenance.
+func failureHeadline(s *status.Status, down []status.Going) Verdict {
+	failed := unplanned(down)
+	hosts := slices.DeleteFunc(slices.Clone(s.OSDs.HostsDown), func(host string) bool {
+		return slices.ContainsFunc(down, func(g status.Going) bool { return g.Host == host && g.Maintenance != "" })
+	})
+	v := Verdict{Level: Warn, Headline: subject("", "", namesOf(failed)) + " down", Detail: sinceText(failed, true)}
+	if len(hosts) > 0 {
+		v.Headline, v.Detail = subject("Host", "Hosts", hosts)+" down", sinceText(failed, false)
+	}
+	v.Headline += duringMaintenance(down)
+	return v
+}
+
 // stillDown returns the OSDs that are down and have been marked out. No health check reports them, as in Ceph, because
 // they no longer hold data. It returns nil if the operator has muted OSD_DOWN.
 func stillDown(s *status.Status) []status.Going {
@@ -27,13 +42,15 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 		return
 	}
 	still := subject("", "", namesOf(out)) + " still down"
-	switch in := missing(s); {
-	case len(in) > 0:
+	detail := fmt.Sprintf("%v is marked out, and has been down %s", out[0].OSD, sinceText(out, false))
+	switch failed := unplanned(missing(s)); {
+	case len(failed) > 0:
 		v.Headline += " and " + still
-		v.Detail = fmt.Sprintf("%v has been down %s", in[0].OSD, sinceText(in, false))
+		v.Detail = fmt.Sprintf("%v has been down %s", failed[0].OSD, sinceText(failed, false))
+	case strings.HasPrefix(v.Headline, downForMaintenance):
+		v.Headline, v.Detail = still+duringMaintenance(missing(s)), detail
 	case v.Level == Good:
-		v.Level, v.Headline = Warn, still
-		v.Detail = fmt.Sprintf("%v is marked out, and has been down %s", out[0].OSD, sinceText(out, false))
+		v.Level, v.Headline, v.Detail = Warn, still, detail
 		advice := fmt.Sprintf("%s; if permanently lost: zeph osd purge %s", revive(out, daemons), idsOf(out))
 		v.Next = orWaiting(out, Answer{Level: Warn, Text: "Needs your action", Detail: advice})
 	default:

@@ -2,19 +2,32 @@ package view
 
 import (
 	"slices"
+	"strings"
 
 	"zeph/pkg/status"
 )
 
-// maintained returns the hosts and other items in maintenance that the down OSDs belong to. It returns nil if any of
-// the OSDs is down for another reason, which is then the more important fact.
+// downForMaintenance starts the headline if all down OSDs are in maintenance.
+const downForMaintenance = "Down for maintenance: "
+
+// duringMaintenance returns a headline suffix that names what is down for maintenance, or "" if nothing is.
+func duringMaintenance(down []status.Going) string {
+	if names := maintained(down); names != nil {
+		return " during maintenance of " + strings.Join(names, ", ")
+	}
+	return ""
+}
+
+// unplanned returns the down OSDs that are not in maintenance.
+func unplanned(down []status.Going) []status.Going {
+	return slices.DeleteFunc(slices.Clone(down), func(g status.Going) bool { return g.Maintenance != "" })
+}
+
+// maintained returns the hosts and other items in maintenance that the down OSDs belong to.
 func maintained(down []status.Going) []string {
 	var names []string
 	for _, g := range down {
-		if g.Maintenance == "" {
-			return nil
-		}
-		if !slices.Contains(names, g.Maintenance) {
+		if g.Maintenance != "" && !slices.Contains(names, g.Maintenance) {
 			names = append(names, g.Maintenance)
 		}
 	}
@@ -24,5 +37,5 @@ func maintained(down []status.Going) []string {
 // afterMaintenance returns the answer to "what happens next?" when all down OSDs are in maintenance.
 func afterMaintenance(down []status.Going) Answer {
 	return Answer{Level: Warn, Text: "Waiting for the maintenance to end",
-		Detail: "start " + listOf(namesOf(down), "OSDs") + ", then run: zeph host maintenance exit " + down[0].Maintenance}
+		Detail: "start " + listOf(namesOf(down), "OSDs") + ", then run: zeph host maintenance exit " + strings.Join(maintained(down), " ")}
 }

@@ -30,7 +30,7 @@ func activeCheck(s *status.Status, codes ...string) *status.Check {
 func stallHeadline(s *status.Status) (Verdict, bool) {
 	mv := stalled(s)
 	c := activeCheck(s, "OSD_FULL", "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL")
-	if checks := checksOf(s); mv != nil && c == nil && len(checks) > 0 && checks[0].Severity == status.Err {
+	if checks := checksOf(s); mv != nil && c == nil && hasError(checks) {
 		c = &checks[0]
 	}
 	switch {

@@ -85,16 +85,17 @@ func headline(s *status.Status) Verdict {
 	if isMuted(s, "OSD_DOWN") {
 		down = nil
 	}
-	if v, ok := stallHeadline(s); ok && (len(down) == 0 || activeCheck(s, "OSD_WRITEFULL") != nil) {
+	failed := unplanned(down)
+	if v, ok := stallHeadline(s); ok && (len(failed) == 0 || activeCheck(s, "OSD_WRITEFULL") != nil) {
 		return v
 	}
 	switch {
-	case maintained(down) != nil:
-		return Verdict{Level: Warn, Headline: "Down for maintenance: " + strings.Join(maintained(down), ", ")}
-	case len(s.OSDs.HostsDown) > 0 && len(down) > 0:
-		return Verdict{Level: Warn, Headline: subject("Host", "Hosts", s.OSDs.HostsDown) + " down", Detail: sinceText(down, false)}
+	case len(failed) > 0:
+		return failureHeadline(s, down)
+	case len(down) > 0 && hasError(checks):
+		return Verdict{Level: Bad, Headline: sentence(checks[0].Summary), Detail: checks[0].Why}
 	case len(down) > 0:
-		return Verdict{Level: Warn, Headline: subject("", "", namesOf(down)) + " down", Detail: sinceText(down, true)}
+		return Verdict{Level: Warn, Headline: downForMaintenance + strings.Join(maintained(down), ", ")}
 	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || agree(s) && checks[0].Code == "PG_AVAILABILITY"):
 		r := &s.Resizing[0]
 		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
@@ -102,7 +103,7 @@ func headline(s *status.Status) Verdict {
 		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: s.Moving[0].Cause}
 	case copies(s):
 		return Verdict{Level: Busy, Headline: "Data is being recovered", Detail: s.Moving[0].Cause}
-	case agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err):
+	case agree(s) && !hasError(checks):
 		return Verdict{Level: Busy, Headline: "PGs are peering", Detail: "this takes a few seconds after a map change"}
 	case len(checks) > 0:
 		c := &checks[0]
@@ -114,6 +115,9 @@ func headline(s *status.Status) Verdict {
 	}
 	return Verdict{Level: Good, Headline: "All is well"}
 }
+
+// hasError reports whether the first of the checks, which is the most severe, is an error.
+func hasError(checks []status.Check) bool { return len(checks) > 0 && checks[0].Severity == status.Err }
 
 // mutedHeadline returns the headline for when every problem has been muted by an operator. It still warns if data is at
 // risk.
@@ -256,6 +260,10 @@ func clientsOf(s *status.Status) Answer {
 		return Answer{Level: Bad, Text: "Some writes are rejected", Detail: check(s, "OSD_WRITEFULL").Summary}
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
+	case p.Unfound > 0:
+		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: "access to unfound objects waits, as do listings of their pools"}
+	case p.PrimaryFull > 0:
+		return Answer{Level: Bad, Text: "Listings are blocked in " + pgsText(p.PrimaryFull, p), Detail: "the primary has no space for the objects that it is missing"}
 	}
 	if c := check(s, "SLOW_OPS"); c != nil {
 		return Answer{Level: Warn, Text: "Some operations are slow", Detail: c.Summary}
@@ -274,6 +282,7 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		return a
 	}
 	down := missing(s)
+	failed := unplanned(down)
 	soonest := -1
 	for i, g := range down {
 		if g.OutSeconds >= 0 && (soonest < 0 || g.OutSeconds < down[soonest].OutSeconds) {
@@ -288,19 +297,25 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 		return a
 	}
 	switch {
-	case maintained(down) != nil && waitingPGs(&s.PGs) == 0:
-		return afterMaintenance(down)
+	case len(down) > 0 && len(failed) == 0 && waitingPGs(&s.PGs) == peeringPGs(&s.PGs):
+		if !hasError(checksOf(s)) { // otherwise the error's advice is more urgent
+			return afterMaintenance(down)
+		}
 	case len(down) > 0 && s.OSDs.NoPlace && !isMuted(s, "OSD_DOWN"):
 		return startOSDs(down, daemons, "CRUSH finds no other OSDs for their copies")
 	case soonest >= 0:
 		g := &down[soonest]
 		return Answer{Level: Busy, Text: "Recovery starts in " + units.SecondsText(g.OutSeconds), Detail: g.OSD.String() + " will then be marked out", Seconds: g.OutSeconds}
 	case len(down) > 0 && !isMuted(s, "OSD_DOWN"):
-		why := fmt.Sprintf("recovery waits because %s (override: zeph osd out %s)", down[0].Held, idsOf(down))
+		held := failed
+		if len(held) == 0 {
+			held = down
+		}
+		why := fmt.Sprintf("recovery waits because %s (override: zeph osd out %s)", held[0].Held, idsOf(held))
 		return startOSDs(down, daemons, why)
 	}
 	checks := checksOf(s)
-	if agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err) {
+	if agree(s) && !hasError(checks) {
 		return Answer{Level: Busy, Text: "Nothing to do", Detail: "the PGs will serve again once they finish peering"}
 	}
 	for i := range checks {
@@ -392,7 +407,7 @@ const longestPeering = 10_000
 func agree(s *status.Status) bool {
 	waiting := waitingPGs(&s.PGs)
 	return waiting > 0 && s.Known && s.Changed > 0 && s.TimeMS-s.Changed < longestPeering && len(missing(s)) == 0 &&
-		pgsWith(&s.PGs, "peering", "activating", "wait") == waiting
+		peeringPGs(&s.PGs) == waiting
 }
 
 func check(s *status.Status, code string) *status.Check {
@@ -419,6 +434,9 @@ func pgsWith(p *status.PGCounts, words ...string) int {
 func waitingPGs(p *status.PGCounts) int {
 	return p.Total - pgsWith(p, "active") + pgsWith(p, "wait", "laggy")
 }
+
+// peeringPGs counts the PGs that do not serve clients only because they are still reacting to a map change.
+func peeringPGs(p *status.PGCounts) int { return pgsWith(p, "peering", "activating", "wait") }
 
 func pgsText(n int, p *status.PGCounts) string {
 	return fmt.Sprintf("%d of %s", n, units.CountText(p.Total, "PG"))

@@ -169,7 +169,13 @@ func TestJudge(t *testing.T) {
 			"data is out of reach", cluster(down(3, 4), states(status.StateCount{State: "down", Count: 1}, status.StateCount{State: "active+clean", Count: 31})),
 			[4]string{"osd.3 and osd.4 are down", "Unavailable in 1 of 32 PGs", "Blocked in 1 of 32 PGs", "Recovery starts in 23 s"},
 		},
-		{"unfound", cluster(func(s *status.Status) { s.PGs.Unfound = 2 }), [4]string{"2 objects cannot be found", "2 objects cannot be found", "Served", "Nothing to do"}},
+		{"unfound", cluster(func(s *status.Status) { s.PGs.Unfound = 2 }), [4]string{"2 objects cannot be found", "2 objects cannot be found", "Some operations are blocked", "Nothing to do"}},
+		{
+			"a full primary is missing objects", cluster(degraded, func(s *status.Status) { s.PGs.PrimaryFull = 2 }, checks(status.Check{
+				Code: "PG_RECOVERY_FULL", Severity: status.Err, Summary: "recovery has stopped", Next: []string{"zeph osd df", "make space"},
+			})),
+			[4]string{"Recovery has stopped", "Safe, with fewer copies", "Listings are blocked in 2 of 32 PGs", "Needs your action"},
+		},
 		{
 			"full", cluster(checks(status.Check{Code: "OSD_FULL", Severity: status.Err, Summary: "1 osd full: osd.1", Next: []string{"add OSDs"}})),
 			[4]string{"1 osd full: osd.1", "Safe", "Can read but not write", "Needs your action"},

@@ -277,6 +277,7 @@ interface PGCounts {
   unfound_objects: number
   inconsistent_objects: number
   last_copy_pgs?: number
+  primary_full_pgs?: number
 }
 
 interface PGList {

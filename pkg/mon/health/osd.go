@@ -36,7 +36,8 @@ func checkDown(v *soft.View) *status.Check {
 		}
 	}
 	c.Detail = d.list()
-	first := &in[0]
+	// The advice is for an OSD that has failed, if there is one, rather than for one that is in maintenance.
+	first := &in[max(0, slices.IndexFunc(in, func(g status.Going) bool { return g.Maintenance == "" }))]
 	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
 	c.Next = []string{"zeph osd tree", downAdvice(v, first)}
 	switch {

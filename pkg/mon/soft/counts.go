@@ -112,7 +112,11 @@ func (v *View) PGCounts() status.PGCounts {
 		r.Unfound += u.Unfound
 		r.Damaged += u.Damaged
 		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
-			counts[v.PGState(osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)})]++
+			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+			counts[v.PGState(pg)]++
+			if p := v.PGs[pg]; p != nil && p.Primary == mapping.ActingPrimary && slices.Contains(p.TooFull, p.Primary) {
+				r.PrimaryFull++
+			}
 			if IsLastCopy(&pool, &mapping) {
 				r.LastCopy++
 			}

@@ -69,25 +69,31 @@ func MakeSpaceOn(id osdmap.OSDID) string {
 	return fmt.Sprintf("make space on %v: add OSDs, delete data, or lower its weight with zeph osd reweight", id)
 }
 
-// isStranded reports whether a PG's missing replicas have no OSD to be copied to or from, so that no estimate of the
-// time left can include them.
+// isStranded reports whether a PG's missing or misplaced replicas have no OSD to be copied to or from, so that no
+// estimate of the time left can include them.
 func isStranded(state string) bool {
-	return hasAny(state, "down", "incomplete", "stale") || status.HasState(state, "undersized") &&
+	return hasAny(state, "down", "incomplete", "stale") || hasAny(state, "undersized", "remapped") &&
 		!hasAny(state, "recovering", "recovery_wait", "backfilling", "backfill_wait", "peering", "activating")
 }
 
 // noteStalls withdraws the estimate of a data movement that cannot finish, and records the reason. pgs lists the PGs
-// that the movement affects.
+// that the movement affects. If none of them can move, the rate is 0, whatever the average of the last seconds is.
 func (v *View) noteStalls(mv *status.Moving, pgs []osdmap.PGID) {
 	slices.SortFunc(pgs, osdmap.PGID.Compare)
+	moves := false
 	for _, pg := range pgs {
-		if s := v.Stall(pg); s.Why != "" {
-			mv.ETASeconds, mv.Stalled, mv.Next = -1, s.Why, s.Next
-			return
+		s := v.Stall(pg)
+		if mv.Stalled == "" {
+			mv.Stalled, mv.Next = s.Why, s.Next
 		}
-		if isStranded(v.PGState(pg)) {
+		if s.Why != "" || isStranded(v.PGState(pg)) {
 			mv.ETASeconds = -1
+		} else {
+			moves = true
 		}
+	}
+	if !moves {
+		mv.Rate = 0
 	}
 }
 

@@ -82,6 +82,9 @@ func TestPGCounts(t *testing.T) {
 			c.PGs[0].Degraded, c.PGs[1].Degraded, c.PGs[0].Misplaced, c.PGs[1].Unfound, c.PGs[1].Damaged = 1, 2, 4, 5, 6
 		},
 			status.PGCounts{Total: 2, States: clean, Copies: 60, Degraded: 3, Misplaced: 4, Unfound: 5, Damaged: 6}},
+		{"a full primary and a full replica", func(c *cluster) {
+			c.PGs[0].TooFull, c.PGs[1].TooFull = []osdmap.OSDID{0}, []osdmap.OSDID{2}
+		}, status.PGCounts{Total: 2, States: clean, Copies: 60, PrimaryFull: 1}},
 		{"last copy", func(c *cluster) { c.Down(0, 1) }, status.PGCounts{Total: 2, States: clean, Copies: 60, LastCopy: 1}},
 		{"a PG that peers keeps its numbers", func(c *cluster) {
 			c.PGs[0].Degraded = 3
@@ -136,6 +139,8 @@ func TestMoving(t *testing.T) {
 		{"estimate", moved(4), []status.Moving{{Cause: cause, PGs: 1, DoneBytes: 4 * mib, LeftBytes: 6 * mib, Rate: mib, ETASeconds: 6}}},
 		{"one of two PGs is done", func(c *cluster) { c.PGs[0].Cause, c.PGs[0].ToRecover = "epoch 2", 1; moved(10)(c) },
 			[]status.Moving{{Cause: cause, PGs: 1, DoneBytes: 10 * mib, LeftBytes: 1, Rate: mib, ETASeconds: 1}}},
+		{"the rest cannot move", func(c *cluster) { moved(4)(c); c.PGs[1].State = "active+remapped" },
+			[]status.Moving{{Cause: cause, PGs: 1, DoneBytes: 4 * mib, LeftBytes: 6 * mib, ETASeconds: -1}}},
 		{"done", moved(10), []status.Moving{}},
 		{"the largest first", func(c *cluster) { c.PGs[0].ToRecover, c.PGs[0].Cause, c.PGs[1].ToRecover = 1, "epoch 99", 2 },
 			[]status.Moving{{Cause: "unknown", PGs: 1, LeftBytes: 2, ETASeconds: -1}, {Cause: "epoch 99", PGs: 1, LeftBytes: 1, ETASeconds: -1}}},
@@ -170,6 +175,7 @@ func TestMovingStalls(t *testing.T) {
 		{"nobackfill lets recovery run", beside("active+recovery_wait", flag(osdmap.FlagNoBackfill)), result{ETA: true}},
 		{"norebalance", beside("active+backfill_wait", flag(osdmap.FlagNoRebalance)), result{Stalled: "the flag norebalance is set"}},
 		{"nowhere to copy to", beside("active+undersized+degraded", healthy), result{}},
+		{"nowhere to move to", beside("active+remapped", healthy), result{}},
 		{"stuck peer", beside("active+backfilling", silence), result{Stalled: "nothing has been copied for 31 s"}},
 		{"just resumed", beside("active+backfill_wait", func(c *cluster) { silence(c); c.SetFlags(osdmap.FlagNoOut) }), result{}},
 	})
