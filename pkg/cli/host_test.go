@@ -117,6 +117,10 @@ func TestHostDrain(t *testing.T) {
 			}
 		}
 		time.Sleep(3 * time.Second) // let the clients write
+		expect("host maintenance enter h1 h2", cmdline.ExitFailed, "stop fewer hosts at once")
+		expect("host maintenance enter h1", cmdline.ExitDone)
+		expect("host maintenance enter h2", cmdline.ExitFailed, "zeph host maintenance exit h1")
+		expect("host maintenance exit h1", cmdline.ExitDone)
 		expect("host drain h1 h2", cmdline.ExitFailed, "without h1, h2", "finds only 2 of the 3 OSDs")
 		expect("host drain h1 --dry-run", cmdline.ExitDone, "remapped")
 		expect("flag set norecover", cmdline.ExitDone)

@@ -75,10 +75,12 @@ func checkHostsCanStop(ctx context.Context, cmd *cobra.Command, c app.Commander,
 		return err
 	}
 	without, others := strings.Join(hosts, ", "), []osdmap.OSDID{}
+	advice := "wait until zeph status shows that all PGs are active+clean, or stop fewer hosts at once"
 	for _, g := range flags.Groups {
 		more := slices.DeleteFunc(g.OSDs, func(id osdmap.OSDID) bool { return !m.IsUp(id) || slices.Contains(ids, id) })
 		if len(more) > 0 {
 			without, others = without+" and "+render.Plain(g.Name)+" (already in maintenance)", append(others, more...)
+			advice = "end the other maintenance first: zeph host maintenance exit " + render.Plain(g.Name)
 		}
 	}
 	if !slices.ContainsFunc(ids, m.IsUp) {
@@ -92,7 +94,7 @@ func checkHostsCanStop(ctx context.Context, cmd *cobra.Command, c app.Commander,
 	if why == "" {
 		why = fmt.Sprintf("%s would stop serving without %s; pg %s: %s", render.Plural(len(r.Bad), "PG"), without, r.Bad[0].PG, r.Bad[0].Why)
 	}
-	return cmdline.WithAdvice(fmt.Errorf("%s: %s", verbOf(cmd), why), "wait until zeph status shows that all PGs are active+clean, or accept the outage with --force")
+	return cmdline.WithAdvice(fmt.Errorf("%s: %s", verbOf(cmd), why), "%s; to accept the outage, add --force", advice)
 }
 
 // checkHostsAreBack returns an error if an OSD of the hosts is down and in, because it would be marked out as soon as

@@ -231,8 +231,8 @@ func (d *drain) refreshMap(ctx context.Context) error {
 	return err
 }
 
-// drainProgress describes what is left to do. While no data moves, it adds the health checks, which may explain the
-// stall.
+// drainProgress describes what is left to do. While any data is blocked or none moves, it adds the health checks, which
+// may explain the stall.
 func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	if r.Unknown != "" {
 		return r.Unknown
@@ -243,14 +243,19 @@ func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 		text = r.Bad[0].Why
 	}
 	var left, rate uint64
+	stalled := false
 	for _, m := range s.Moving {
-		left, rate = left+m.LeftBytes, rate+m.Rate
+		left, rate, stalled = left+m.LeftBytes, rate+m.Rate, stalled || m.Stalled != ""
 	}
 	if left > 0 {
 		text += ", " + render.Size(left) + " left"
 	}
-	if left > 0 && rate > 0 {
-		return fmt.Sprintf("%s at %s/s, done in %s", text, render.Size(rate), units.SecondsText(int64((left+rate-1)/rate)))
+	if left > 0 && rate > 0 && !stalled {
+		text += " at " + render.Size(rate) + "/s"
+		if slices.ContainsFunc(s.Moving, func(m status.Moving) bool { return m.ETASeconds < 0 }) {
+			return text
+		}
+		return text + ", done in " + units.SecondsText(int64((left+rate-1)/rate))
 	}
 	for _, c := range s.Health.Checks {
 		text += "; " + c.Summary

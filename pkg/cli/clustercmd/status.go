@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"bufio"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -38,10 +39,16 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 	if !s.Known {
 		newLeaderNote(w, s.Waiting)
 	}
+	said := verdict.Next.Detail
+	for _, c := range s.Health.Checks {
+		if c.Code == "OSDMAP_FLAGS" || c.Code == "OSD_FLAGS" {
+			said += "\n" + c.Summary
+		}
+	}
 	fmt.Fprintf(w, "mon  %s   osd  %s   pools %d   objects %s%s   %s\n",
-		monsText(&s.Mons), osdsCount(&s.OSDs, verdict.Next.Detail), s.Data.Pools, render.Count(s.Data.Objects), status.WithChunks, render.Size(s.Data.StoredBytes))
-	if len(s.Flags) > 0 {
-		fmt.Fprintf(w, "flags  %s\n", strings.Join(s.Flags, ","))
+		monsText(&s.Mons), osdsCount(&s.OSDs, said), s.Data.Pools, render.Count(s.Data.Objects), status.WithChunks, render.Size(s.Data.StoredBytes))
+	if flags := flagsWithoutCheck(s); len(flags) > 0 {
+		fmt.Fprintf(w, "flags  %s\n", strings.Join(flags, ","))
 	}
 	fmt.Fprintf(w, "pgs  %d:  %s\n", s.PGs.Total, statesText(s.PGs.States))
 	fmt.Fprintf(w, "io   client %s/s rd, %s/s wr, %s op/s\n", render.Size(s.IO.ReadBytes), render.Size(s.IO.WriteBytes), render.Count(s.IO.ReadOps+s.IO.WriteOps))
@@ -55,6 +62,15 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 	for _, m := range s.Moving {
 		fmt.Fprintf(w, "move %s\n", movingText(&m))
 	}
+}
+
+// flagsWithoutCheck returns the cluster flags that the OSDMAP_FLAGS check does not already name.
+func flagsWithoutCheck(s *status.Status) []string {
+	return slices.DeleteFunc(slices.Clone(s.Flags), func(flag string) bool {
+		return slices.ContainsFunc(s.Health.Checks, func(c status.Check) bool {
+			return c.Code == "OSDMAP_FLAGS" && strings.Contains(c.Summary, flag)
+		})
+	})
 }
 
 // showVerdict interprets the status: a headline, whether the data is safe, whether clients are served, and what happens
@@ -145,7 +161,7 @@ func osdsCount(o *status.OSDCounts, said string) string {
 			going = append(going, fmt.Sprintf("%v is running but waiting: %s", d.OSD, render.OneLine(d.Waits)))
 		case d.OutSeconds >= 0:
 			going = append(going, fmt.Sprintf("%v goes out in %s", d.OSD, units.SecondsText(d.OutSeconds)))
-		case d.Held != "" && strings.Contains(said, d.Held):
+		case d.Held != "" && strings.Contains(said, d.Held), strings.Contains(d.Held, "noout") && strings.Contains(said, "noout"):
 			going = append(going, fmt.Sprintf("%v stays in", d.OSD))
 		case d.Held != "":
 			said += "\n" + d.Held
