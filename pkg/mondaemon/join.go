@@ -196,8 +196,12 @@ func (s *settings) joined() (*world.ClusterMon, *world.Cluster) {
 	return nil, nil
 }
 
-// askTimeout limits each attempt to get the list of monitors. A joining monitor logs a warning after each one.
-const askTimeout = 20 * time.Second
+// Timeouts of the attempts to get the list of monitors. A joining monitor logs a warning after each attempt. The first
+// is short, because a client reports a rejected handshake only when it times out.
+const (
+	firstAskTimeout = 3 * time.Second
+	askTimeout      = 20 * time.Second
+)
 
 // awaitMonitors returns the cluster's current monitors. It blocks until they have a quorum.
 func (s *settings) awaitMonitors(ctx context.Context, file *world.Cluster, log *slog.Logger) (*world.Cluster, error) {
@@ -207,8 +211,8 @@ func (s *settings) awaitMonitors(ctx context.Context, file *world.Cluster, log *
 	}
 	cluster := *file
 	cluster.Keys = world.Keyrings{Path: keyring}
-	for {
-		current, err := s.askMonitors(ctx, &cluster)
+	for timeout := firstAskTimeout; ; timeout = askTimeout {
+		current, err := s.askMonitors(ctx, &cluster, timeout)
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -216,20 +220,22 @@ func (s *settings) awaitMonitors(ctx context.Context, file *world.Cluster, log *
 			return nil, fmt.Errorf("the cluster has keys, so mon.%s needs the monitors' keyring: copy %s from another monitor's host", s.name, world.KeyringOf(s.Cluster, auth.MonName))
 		case errors.Is(err, wire.NoAccess):
 			return nil, fmt.Errorf("the cluster rejected the key in %s: %w", keyring, err)
+		case err != nil && strings.Contains(err.Error(), auth.ErrTicket.Error()): // the peer's reason arrives as text
+			return nil, fmt.Errorf("the keyring %s belongs to another cluster: replace it with the keyring from a current monitor's host", keyring)
 		case !errors.Is(err, client.ErrTimeout) && !errors.Is(err, wire.NoQuorum) && !errors.Is(err, client.ErrUnknown):
 			return current, err
 		}
-		log.Warn("waiting to join: check that the monitors have a quorum, that the keyring is theirs, and that the cluster file is current (zeph mon refresh)",
+		log.Warn("waiting to join: check that the monitors have a quorum, and that the cluster file is current (zeph mon refresh)",
 			"cluster", s.Cluster, "keyring", keyring, "err", err)
 	}
 }
 
-func (s *settings) askMonitors(ctx context.Context, cluster *world.Cluster) (*world.Cluster, error) {
+func (s *settings) askMonitors(ctx context.Context, cluster *world.Cluster, timeout time.Duration) (*world.Cluster, error) {
 	transport, err := s.Transport()
 	if err != nil {
 		return nil, err
 	}
-	c, err := client.Connect(ctx, client.Config{Cluster: cluster, Transport: transport, Name: "mon-new", Timeout: askTimeout})
+	c, err := client.Connect(ctx, client.Config{Cluster: cluster, Transport: transport, Name: "mon-new", Timeout: timeout})
 	if err != nil {
 		return nil, err
 	}
