@@ -63,7 +63,11 @@ var afterBlock = map[string][]string{
 	"Add a monitor": {`
 		await says 'mon  3 of 3' zeph status
 		scp /etc/zeph/zeph.yaml /etc/zeph/zeph.client.bootstrap-osd.keyring h8:/etc/zeph/
-		says "needs the monitors' keyring" ssh h8 systemctl start zeph-mon@d`},
+		says "needs the monitors' keyring" ssh h8 systemctl start zeph-mon@d
+		zeph-mon new-cluster --cluster other.yaml --auth cephx a=127.0.0.1
+		mv other.mon.keyring "$HOSTS/h8/etc/zeph/zeph.mon.keyring"
+		says 'belongs to another cluster' ssh h8 systemctl start zeph-mon@d
+		rm "$HOSTS/h8/etc/zeph/zeph.mon.keyring"`},
 	"Replace or remove a monitor": {`
 		says "$LOOPBACK.7:7100" zeph mon ls
 		says 'mon.a is the last monitor left' zeph mon rm a`, `
@@ -101,6 +105,8 @@ func TestRoutineOperations(t *testing.T) {
 		run(`for host in $(ls "$HOSTS"); do ssh "$host" systemctl stop '*'; done; zeph lab down --rm`)
 	})
 	run(`zeph lab up --dir lab --auth cephx --mons 1 --osds 3 --pg-num 8 --no-page
+		says 'already running' zeph lab up --dir lab --auth cephx --osds 3 --no-page
+		says 'applies only to a new lab' zeph lab up --dir lab --osds 4 --no-page
 		for i in 1 2 3 4 5 6 7 8; do echo "data $i" | zeph put "demo/$i" -; done`)
 
 	for _, section := range sectionStart.Split(documents(t)["docs/operate/routine.md"], -1)[1:] {

@@ -42,6 +42,8 @@ type Options struct {
 	Unlisted   bool // do not register the lab as running, so commands find it only through its directory
 	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down
 
+	Note string // text to keep with a new lab, such as the flags that created it; see Lab.Note
+
 	MonArgs, OSDArgs []string  // additional flags for the daemons
 	Bin              Binaries  // default: FindBinaries
 	Progress         io.Writer // receives human-readable progress; default: discarded

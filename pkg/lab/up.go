@@ -262,7 +262,7 @@ func (u *startup) startAll(ctx context.Context) error {
 		return err
 	}
 	// If this Up is interrupted, the next one needs these files to continue.
-	if err := errors.Join(u.l.save(u.s), u.l.writeClusterFile(u.s), u.writeKeys()); err != nil {
+	if err := errors.Join(u.l.save(u.s), u.l.writeClusterFile(u.s), u.writeKeys(), u.writeNote()); err != nil {
 		return err
 	}
 	return forEach(append(u.startableMons(), u.startableOSDs()...), func(d *Daemon) error { return u.startOne(ctx, d, socks[d]) })
@@ -347,7 +347,8 @@ func (u *startup) removeData() error {
 	for _, d := range u.s.beside() {
 		err = errors.Join(err, os.RemoveAll(d.Folder))
 	}
-	return errors.Join(err, u.l.removeKeys(), removeFile(u.l.ClusterFile()), removeFile(filepath.Join(u.l.dir, "lab.json")))
+	return errors.Join(err, u.l.removeKeys(), removeFile(u.l.ClusterFile()), removeFile(u.l.noteFile()),
+		removeFile(filepath.Join(u.l.dir, "lab.json")))
 }
 
 // removeFile removes a file. It returns nil if the file does not exist.

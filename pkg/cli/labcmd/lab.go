@@ -10,12 +10,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -175,6 +173,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		if err := opts.Check(); err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
+		opts.Note = flagsOfNewLab(cmd)
 		opts.Progress = a.Stderr
 		if a.Output == render.FormatTable {
 			opts.Progress = a.Stdout
@@ -187,6 +186,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 	})
 	cmd.Long = `Start a cluster of processes on this machine and leave it running. If the directory already holds a
 cluster, that cluster is restarted with its data. If it is already running, its addresses are printed.
+Flags that shape a new cluster, such as --osds, may then only repeat the values it was created with.
 
 Without --dir, the lab uses the directory of $ZEPH_CLUSTER if that holds a lab or is empty, and
 otherwise ~/.local/state/zeph/lab.`
@@ -221,21 +221,6 @@ const (
 	flagForeground = "foreground"
 	flagRemove     = "rm"
 )
-
-// refuseFlagsOfNewLab rejects flags that apply only to a new lab if dir already holds one. The existing lab would
-// simply be restarted, and the flags would have no effect.
-func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
-	if _, err := lab.Open(dir); err != nil {
-		return nil
-	}
-	var err error
-	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed && err == nil && !slices.Contains([]string{flagNoPage, flagPageListen, flagS3, flagS3Listen, flagForeground, flagRemove}, f.Name) {
-			err = cmdline.WithAdvice(cmdline.Usagef(cmd, "--%s applies only to a new lab, and %s already has one", f.Name, dir), "remove that one first: zeph lab down --rm --dir %s", dir)
-		}
-	})
-	return err
-}
 
 // labSetting parses WHO/NAME=VALUE.
 func labSetting(s string) (lab.Setting, error) {

@@ -1,0 +1,48 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/lab"
+)
+
+// visitFlagsOfNewLab calls visit for each flag of zeph lab up that applies only to a new lab. line is the flag with its
+// value, as flagsOfNewLab records it.
+func visitFlagsOfNewLab(cmd *cobra.Command, visit func(f *pflag.Flag, line string)) {
+	always := []string{"help", flagNoPage, flagPageListen, flagS3, flagS3Listen, flagForeground, flagRemove}
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if !slices.Contains(always, f.Name) {
+			visit(f, "--"+f.Name+"="+f.Value.String()+"\n")
+		}
+	})
+}
+
+// flagsOfNewLab returns the flags that shape a new lab, including their defaults, one per line.
+func flagsOfNewLab(cmd *cobra.Command) (text string) {
+	visitFlagsOfNewLab(cmd, func(_ *pflag.Flag, line string) { text += line })
+	return text
+}
+
+// refuseFlagsOfNewLab rejects flags that apply only to a new lab if dir already holds one, because they would have no
+// effect. A flag may repeat the value that the lab was created with.
+func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
+	l, err := lab.Open(dir)
+	if err != nil {
+		return nil
+	}
+	created := slices.Collect(strings.Lines(l.Note()))
+	visitFlagsOfNewLab(cmd, func(f *pflag.Flag, line string) {
+		if f.Changed && err == nil && !slices.Contains(created, line) {
+			err = cmdline.WithAdvice(cmdline.Usagef(cmd, "--%s applies only to a new lab, and %s already has one", f.Name, dir),
+				"omit the flag to use that lab, or remove it and its data first: zeph lab down --rm --dir %s", dir)
+		}
+	})
+	return err
+}
