@@ -22,9 +22,36 @@ var ErrFolderGone = errors.New("it is no longer the file that this daemon has op
 // checkFolderEvery is how often a daemon checks its directory.
 const checkFolderEvery = 3 * time.Second
 
+// holding guards Common.openFiles, and keeps CheckFolder from running while Replace swaps a file.
+var holding sync.Mutex
+
 // Hold records which files in the data directory the daemon has open, so that CheckFolder can verify that they are
 // still at their paths.
 func (c *Common) Hold(files ...string) error {
+	holding.Lock()
+	defer holding.Unlock()
+	return c.hold(files)
+}
+
+// Replace runs a function that replaces files passed to Hold, and records the new files. If the directory is already
+// gone, it returns ErrFolderGone without running the function.
+func (c *Common) Replace(replace func() error) error {
+	holding.Lock()
+	defer holding.Unlock()
+	if err := c.checkFolder(); err != nil {
+		return err
+	}
+	var files []string
+	for _, info := range c.openFiles {
+		files = append(files, info.Name())
+	}
+	if err := replace(); err != nil {
+		return err
+	}
+	return c.hold(files)
+}
+
+func (c *Common) hold(files []string) error {
 	c.openFiles = nil
 	for _, name := range files {
 		info, err := os.Stat(filepath.Join(c.Data, name))
@@ -80,6 +107,12 @@ func sleepUntilNext(ctx context.Context, every time.Duration) bool {
 // CheckFolder returns ErrFolderGone if the directory at Data is no longer the one that the daemon is using. In that
 // case the daemon must not write anything to that path.
 func (c *Common) CheckFolder() error {
+	holding.Lock()
+	defer holding.Unlock()
+	return c.checkFolder()
+}
+
+func (c *Common) checkFolder() error {
 	for _, was := range c.openFiles {
 		path := filepath.Join(c.Data, was.Name())
 		now, err := os.Stat(path)

@@ -77,7 +77,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	id := osdmap.OSDID(s.id)
 	mons, known := s.Monitors(cluster, log)
 	size, _ := s.size() // already validated by complete
-	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true}
+	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true, ReplaceIndex: s.Replace}
 	st, err := openStore(s.Data, cfg, log, func() (*osdmap.Map, error) { return s.currentMap(ctx, cluster) })
 	if err != nil {
 		return err

@@ -35,6 +35,10 @@ type Config struct {
 	// history.
 	Strict bool
 
+	// ReplaceIndex, if set, wraps the rename with which a running store replaces kv.db with a compacted copy. It lets a
+	// caller that watches the file tell this apart from an outside change. An error kills the store.
+	ReplaceIndex func(rename func() error) error
+
 	acceptLoss bool // see AcceptLoss
 
 	freeSpace func(path string) (uint64, error)                // for tests: free bytes; default durable.FreeSpace
@@ -92,6 +96,9 @@ func (c Config) Validate() error {
 const MinSize = 1 << 20
 
 func (c Config) withDefaults() Config {
+	if c.ReplaceIndex == nil {
+		c.ReplaceIndex = func(rename func() error) error { return rename() }
+	}
 	if c.QueueBytes == 0 {
 		c.QueueBytes = 128 << 20
 	}

@@ -48,7 +48,7 @@ func (s *Store) rebuildIndex() error {
 		_ = os.Remove(name + durable.Suffix) // if this fails, the next attempt or the next Open removes it
 		return nil
 	}
-	if err := durable.Rename(name+durable.Suffix, name); err != nil {
+	if err := s.cfg.ReplaceIndex(func() error { return durable.Rename(name+durable.Suffix, name) }); err != nil {
 		return err
 	}
 	s.cfg.committed(name)

@@ -246,6 +246,11 @@ func TestRebuildIndex(t *testing.T) {
 	t.Parallel()
 	dir, cfg := t.TempDir(), byHand
 	cfg.eagerBytes = releaseSize
+	var replaced atomic.Bool
+	cfg.ReplaceIndex = func(rename func() error) error {
+		replaced.Store(true)
+		return rename()
+	}
 	s := openWithObjects(t, dir, cfg, 3)
 	fillIndex(t, s, benchKey(0))
 	settle(t, s)
@@ -255,6 +260,9 @@ func TestRebuildIndex(t *testing.T) {
 	settle(t, s)
 	if _, space := onDisk(t, dir, dbName); space > 2*leastReserved || s.indexSpare.Load() < leastReserved {
 		t.Errorf("the index takes %d bytes, of which %d are its reserve", space, s.indexSpare.Load())
+	}
+	if !replaced.Load() {
+		t.Error("the index was replaced without a call to ReplaceIndex")
 	}
 	value, err := old.get(bucketOmap, rowKey(objectKey(benchKey(0)), "0 0"))
 	if s.release(old); value == nil || err != nil {

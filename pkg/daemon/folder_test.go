@@ -1,0 +1,29 @@
+package daemon
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// TestReplace checks that a daemon may replace a file that it holds, and still notices when another process does.
+func TestReplace(t *testing.T) {
+	c := &Common{Data: t.TempDir()}
+	file := filepath.Join(c.Data, "kv.db")
+	replace := func() error {
+		return errors.Join(os.WriteFile(file+".new", nil, 0o644), os.Rename(file+".new", file))
+	}
+	if err := errors.Join(replace(), c.Hold("kv.db"), c.Replace(replace), c.CheckFolder()); err != nil {
+		t.Fatal(err)
+	}
+	if err := replace(); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.CheckFolder(); !errors.Is(err, ErrFolderGone) {
+		t.Errorf("CheckFolder after an outside change: %v", err)
+	}
+	if err := c.Replace(replace); !errors.Is(err, ErrFolderGone) {
+		t.Errorf("Replace after an outside change: %v", err)
+	}
+}
