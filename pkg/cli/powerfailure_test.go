@@ -185,4 +185,4 @@ func lost(t *testing.T, traces, below string) []string {
 }
 
 // needless matches files that the next start does not need: locks, logs, and incomplete replacements.
-var needless = regexp.MustCompile(`/(lock|lab\.lock|log|stdout|pid)$|\.(new|tmp)$|/making-`)
+var needless = regexp.MustCompile(`/(lock|lab\.lock|log|stdout|pid)$|\.(new|tmp|pid)$|/making-`)

@@ -87,7 +87,7 @@ func testPage(x *terminal) (ended func()) {
 		{"", `{"do":"kill","on":"osd.2"}`, 403, view.Runs},
 		{about.Token, `{"do":"kill","on":"osd.9"}`, 409, view.Runs},
 		{about.Token, `{"do":"kill"}`, 409, view.Runs},
-		{about.Token, `{"do":"rot","on":"osd.2"}`, 400, view.Runs},
+		{about.Token, `{"do":"explode","on":"osd.2"}`, 400, view.Runs},
 		{about.Token, `{"do":"pause","on":"osd.2"}`, 200, view.Paused},
 		{about.Token, `{"do":"resume","on":"osd.2"}`, 200, view.Runs},
 		{about.Token, `{"do":"kill","on":"osd.2"}`, 200, view.Dead},
