@@ -52,9 +52,12 @@ export function drawMap(page) {
   $('racks').className = units ? 'units' : detail
   const tallest = racks.reduce((n, rack) => rack.hosts.reduce((n, host) => Math.max(n, host.osds.length), n), 1)
   const gridTemplateRows = detail === 'cards' ? `auto repeat(${tallest}, 1fr)` : '' // gives all cards the same height
-  draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: `rack${chosenClass(page, rack.name)}`, style: { flexGrow: String(rack.hosts.length) } },
+  const rows = detail === 'cards' && tallest === 1 ? Math.ceil(osds.length / 4) : 1 // one row of many hosts would be narrow
+  const columns = (/** @type {Rack} */ rack) => Math.ceil(rack.hosts.length / rows)
+  const hostsStyle = (/** @type {Rack} */ rack) => ({ gridTemplateColumns: detail === 'cards' ? `repeat(${columns(rack)}, minmax(0, 1fr))` : '' })
+  draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: `rack${chosenClass(page, rack.name)}`, style: { flexGrow: String(columns(rack)) } },
     rack.name && title(page, rack.name, `rack ${rack.name}`),
-    h('div', { class: 'hosts' }, ...rack.hosts.map(host => h('div', { key: host.name, class: `host${chosenClass(page, host.name)}`, style: { gridTemplateRows } },
+    h('div', { class: 'hosts', style: hostsStyle(rack) }, ...rack.hosts.map(host => h('div', { key: host.name, class: `host${chosenClass(page, host.name)}`, style: { gridTemplateRows } },
       title(page, host.name, units ? host.name : `host ${host.name}`), ...content(host)))))))
 }
 
