@@ -263,7 +263,8 @@ func clientsOf(s *status.Status) Answer {
 	case p.Unfound > 0:
 		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: "access to unfound objects waits, as do listings of their pools"}
 	case p.PrimaryFull > 0:
-		return Answer{Level: Bad, Text: "Listings are blocked in " + pgsText(p.PrimaryFull, p), Detail: "the primary has no space for the objects that it is missing"}
+		return Answer{Level: Bad, Text: "Listings are blocked in " + pgsText(p.PrimaryFull, p),
+			Detail: "the primary has no space for its missing objects; to use another one: zeph osd primary-affinity OSD 0"}
 	}
 	if c := check(s, "SLOW_OPS"); c != nil {
 		return Answer{Level: Warn, Text: "Some operations are slow", Detail: c.Summary}
