@@ -108,6 +108,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 		q.missing.set(p.keyOf(m.Object), m)
 	}
 	q.missing.interrupted = a.Info.Interrupted
+	q.extended = a.Extended
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
 	p.space.SetPeer(id, q.gid, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, At: a.At})

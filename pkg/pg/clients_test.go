@@ -126,6 +126,23 @@ func (op *clientOp) fill(name string, args []string) bool {
 		writes(wire.Step{Op: wire.StepSetXattr, Name: "v", Length: n})
 	case "omap":
 		writes(wire.Step{Op: wire.StepSetOmap, Name: args[1], Length: n})
+	case "keys":
+		count, _ := strconv.Atoi(text)
+		op.bulk = nil
+		writes(setKeys(count)...)
+	case "unset":
+		writes(wire.Step{Op: wire.StepRemoveOmapRange, Name: args[1], Length: n})
+	case "swap":
+		op.bulk = []byte(args[2] + text)
+		writes(wire.Step{Op: wire.StepHadOmap, Name: args[1], Length: uint64(len(args[2]))},
+			wire.Step{Op: wire.StepSetOmap, Name: args[1], Length: n})
+	case "replace":
+		op.bulk = []byte(args[1] + text)
+		writes(wire.Step{Op: wire.StepHadData, Length: uint64(len(args[1]))}, wire.Step{Op: wire.StepWriteFull, Length: n})
+	case "touch":
+		ms, _ := strconv.ParseUint(text, 10, 64)
+		op.bulk = nil
+		writes(wire.Step{Op: wire.StepSetModified, Offset: ms})
 	case "read":
 		op.bulk = nil
 		reads(wire.Step{Op: wire.StepRead})

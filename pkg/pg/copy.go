@@ -118,7 +118,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	if how == fullWrite {
 		addSteps(&t, k, sub.Steps, bulk)
 		if !e.Delete && len(sub.Steps) > 0 {
-			t.SetVersion(k, store.Version(sub.Version), sub.Modified)
+			t.SetVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified))
 		}
 		switch { // the primary issues these writes when an operator gives up on unfound objects
 		case len(sub.Steps) == 0:

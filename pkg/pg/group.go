@@ -35,6 +35,7 @@ type peer struct {
 	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent
 	activated      bool             // the peer has stored its activation
+	extended       bool             // the peer can apply extended writes; see isExtended
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored

@@ -62,6 +62,7 @@ type operation struct {
 	since    time.Duration  // arrival time
 	deadline time.Duration  // 0 if there is none
 	asRead   bool           // a failed or no-op write; its reply reveals the object's state, like a read (8.2)
+	compares bool           // the write has comparisons with stored content that load has yet to resolve
 	started  bool
 	done     bool // every request in requests has been answered
 	traced   *traced
@@ -79,7 +80,7 @@ func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 		same.requests = append(same.requests, r.Request)
 		return
 	}
-	o := &operation{key: k, write: w, bulk: r.Bulk, asker: asker}
+	o := &operation{key: k, write: w, bulk: r.Bulk, asker: asker, compares: comparesContent(w.Steps)}
 	qu.byAsker[asker] = o
 	qu.enqueue(r, o, w.Timeout)
 }
@@ -182,17 +183,27 @@ func (qu *queue) load(o *object) {
 	o.queue[0].traced.waited(qu.now)
 	qu.measure(o.queue[0].traced)
 	type loaded struct {
-		p   projected
-		err error
+		p        projected
+		err      error
+		resolved *wire.Write
 	}
+	head, compared := o.queue[0], (*wire.Write)(nil)
+	if head.compares {
+		compared = head.write
+	}
+	bulk := head.bulk
 	k, span, pool := o.key, qu.own.span(), qu.pool
-	removes := qu.iv.Size == 1 && o.queue[0].write != nil && startsWithRemoval(o.queue[0].write.Steps)
+	removes := qu.iv.Size == 1 && head.write != nil && !head.compares && startsWithRemoval(head.write.Steps)
 	qu.read(func(r store.Reader) any {
 		p, err := project(r, k)
 		if removes && isCorruptRecord(err) {
 			p.misplaced = findMisplaced(r, span, &pool, k)
 		}
-		return loaded{p, err}
+		got := loaded{p: p, err: err}
+		if err == nil && compared != nil {
+			got.resolved, got.err = p.resolve(r, k, compared, bulk)
+		}
+		return got
 	}, func(res any) {
 		got := res.(loaded)
 		if len(o.queue) > 0 {
@@ -205,6 +216,9 @@ func (qu *queue) load(o *object) {
 		switch {
 		case got.err == nil:
 			o.proj, o.known = got.p, true
+			if got.resolved != nil {
+				head.write, head.compares = got.resolved, false
+			}
 		case qu.handleReadError(k, got.err):
 		case removes && isCorruptRecord(got.err):
 			o.proj, o.known = projected{exists: true, corrupt: true, misplaced: got.p.misplaced}, true

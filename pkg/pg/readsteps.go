@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"cmp"
 	"errors"
 
 	"zeph/pkg/store"
@@ -13,6 +14,10 @@ type readAnswer struct {
 	bulk  []byte
 	err   error // the store could not read the object
 }
+
+// resultSize is an upper bound on an encoded wire.Result, in bytes. A reply has room for maxSteps of them in addition
+// to the largest bulk.
+const resultSize = 8
 
 // readSteps executes a read's steps, including comparisons, against a stored object. It runs on a reader goroutine
 // outside the core, so it may only use the reader and immutable values.
@@ -38,7 +43,7 @@ func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *rea
 		if a.err != nil {
 			return a
 		}
-		if len(got) > store.MaxWrite {
+		if len(got)+resultSize*max(0, len(steps)-maxSteps) > store.MaxWrite {
 			got, code = a.bulk, wire.TooLarge
 		}
 		a.reply.Results = append(a.reply.Results, wire.Result{Code: code, Length: uint64(len(got) - len(a.bulk))})
@@ -106,6 +111,32 @@ func (p *projected) get(dst []byte, r store.Reader, k store.Key, s wire.Step) ([
 			all.Pairs = append(all.Pairs, wire.Pair{Name: row.Key, Value: row.Value})
 		}
 		return wire.AppendBody(dst, &all), 0, err
+	case wire.StepScanOmap:
+		all, err := scanOmap(r, k, s)
+		return wire.AppendBody(dst, &all), 0, err
 	}
 	return dst, 0, nil
+}
+
+// scanOmap joins pages of an omap until it has the number of entries or bytes that the step asks for.
+func scanOmap(r store.Reader, k store.Key, s wire.Step) (wire.Pairs, error) {
+	const pairOverhead = 16 // upper bound on the encoding of a pair, in addition to its name and value
+	entries, size := min(cmp.Or(s.Length, maxRows), maxRows), min(cmp.Or(s.Offset, store.MaxPageBytes), store.MaxWrite)
+	all, after, used := wire.Pairs{More: true}, s.Name, uint64(0)
+	for all.More && uint64(len(all.Pairs)) < entries && used < size {
+		rows, more, err := r.Omap(k, store.AfterRow(after), "", int(entries)-len(all.Pairs))
+		if err != nil {
+			return wire.Pairs{}, err
+		}
+		all.More = more
+		for _, row := range rows {
+			if used >= size {
+				all.More = true
+				break
+			}
+			all.Pairs = append(all.Pairs, wire.Pair{Name: row.Key, Value: row.Value})
+			after, used = row.Key, used+uint64(len(row.Key)+len(row.Value)+pairOverhead)
+		}
+	}
+	return all, nil
 }

@@ -73,6 +73,10 @@ import (
 //	fill c1 OBJ BYTES    writes an object of that size
 //	probe c1 OBJ TEXT    writes an object and removes it, in one request
 //	tag c1 OBJ TEXT      sets only the xattr "v"
+//	keys c1 OBJ N        sets N omap keys, from 00000 up; "unset c1 OBJ FROM TO" removes a range of keys
+//	swap c1 OBJ KEY OLD NEW  sets an omap key if it has the value OLD
+//	replace c1 OBJ OLD NEW   writes an object if its data starts with OLD
+//	touch c1 OBJ MS      sets the modification time
 //	read c1 OBJ [to=0] [epoch=E]
 //	stat c1 OBJ; list c1; xattr c1 OBJ; omap c1 OBJ KEY VALUE; omapget c1 OBJ
 //

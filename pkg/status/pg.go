@@ -41,6 +41,12 @@ type PG struct {
 	Seconds   int64            `json:"state_seconds"` // time in this state, as observed by the leader
 
 	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
+
+	// Client operations that the primary's current incarnation has served.
+	ReadOps    uint64 `json:"read_ops,omitempty"`
+	ReadBytes  uint64 `json:"read_bytes,omitempty"`
+	WriteOps   uint64 `json:"write_ops,omitempty"`
+	WriteBytes uint64 `json:"write_bytes,omitempty"`
 }
 
 // PGMap shows the PG and OSDs that an object maps to.

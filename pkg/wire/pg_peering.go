@@ -55,6 +55,9 @@ type PGActivated struct {
 	Coming  uint64      `cbor:"12,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
 	// Sender's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
 	At uint64 `cbor:"13,keyasint,omitzero"`
+	// The replica can apply the steps "remove omap range" and "set modified", and writes with more than 16,000 steps.
+	// Releases 0.1 and 0.2 never send it.
+	Extended bool `cbor:"14,keyasint,omitzero"`
 }
 
 // PGLeases grants or acknowledges the leases of many PGs between two OSDs. It also reports how full the sender's store

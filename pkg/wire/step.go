@@ -39,6 +39,12 @@ const (
 	StepGetOmap     StepOp = 21 // reads the value of an omap key
 	StepListOmap    StepOp = 22 // reads up to length omap entries after the name, as Pairs; length 0: as many as fit
 	StepCountXattrs StepOp = 23 // fails unless the number of attributes with the prefix name equals length
+
+	StepRemoveOmapRange StepOp = 24 // removes the omap keys from the name up to, but not including, the key in the bulk
+	StepSetModified     StepOp = 25 // sets this write's modification time to the offset, in milliseconds since 1970
+	StepScanOmap        StepOp = 26 // like list omap, but a page may have up to 65,000 entries and about offset bytes
+	StepHadOmap         StepOp = 27 // fails unless the key had this value before the request; a missing key is empty
+	StepHadData         StepOp = 28 // fails unless the zero-padded data had these bytes at the offset before the request
 )
 
 // Uses is a set of flags that specifies which requests may contain a step and which fields the step uses.
@@ -84,6 +90,12 @@ var stepOps = []struct {
 	StepGetOmap:     {"get omap", InRead | UsesName | GetsBulk},
 	StepListOmap:    {"list omap", InRead | UsesName | UsesLength | GetsBulk},
 	StepCountXattrs: {"count xattrs", InWrite | UsesName | UsesLength},
+
+	StepRemoveOmapRange: {"remove omap range", InWrite | UsesName | UsesLength | SendsBulk},
+	StepSetModified:     {"set modified", InWrite | UsesOffset},
+	StepScanOmap:        {"scan omap", InRead | UsesOffset | UsesLength | UsesName | GetsBulk},
+	StepHadOmap:         {"had omap", InWrite | UsesName | UsesLength | SendsBulk},
+	StepHadData:         {"had data", InWrite | UsesOffset | UsesLength | SendsBulk},
 }
 
 // Known reports whether this package defines the operation.
@@ -108,7 +120,7 @@ func (op StepOp) Uses() Uses {
 // Compares reports whether the step's success depends on the object's state, and thus reveals something about it.
 func (op StepOp) Compares() bool {
 	switch op {
-	case StepExists, StepAbsent, StepIsVersion, StepIsXattr, StepCountXattrs:
+	case StepExists, StepAbsent, StepIsVersion, StepIsXattr, StepCountXattrs, StepHadOmap, StepHadData:
 		return true
 	}
 	return false

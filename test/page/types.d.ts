@@ -266,6 +266,10 @@ interface PG {
   last_deep_scrub_ms: number
   state_seconds: number
   upmapped?: number[]
+  read_ops?: number
+  read_bytes?: number
+  write_ops?: number
+  write_bytes?: number
 }
 
 interface PGCounts {
