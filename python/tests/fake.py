@@ -79,12 +79,14 @@ def _compare(o: Object | None, s: Step, i: int) -> bool:
     if s.op == Op.ABSENT:
         _check(o is None, EXISTS, i)
         return True
-    if s.op in (Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR, Op.COUNT_XATTRS):
+    if s.op in (Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR, Op.COUNT_XATTRS, Op.HAD_OMAP, Op.HAD_DATA):
         _check(o is not None, NOT_FOUND, i)
         assert o is not None
         _check(s.op != Op.IS_VERSION or o.version == s.version, MISMATCH, i)
         _check(s.op != Op.IS_XATTR or o.xattrs.get(s.name) == s.data, MISMATCH, i)
         _check(s.op != Op.COUNT_XATTRS or sum(name.startswith(s.name) for name in o.xattrs) == s.length, MISMATCH, i)
+        _check(s.op != Op.HAD_OMAP or o.omap.get(s.name, b"") == s.data, MISMATCH, i)
+        _check(s.op != Op.HAD_DATA or o.data[s.offset:][:len(s.data)].ljust(len(s.data), b"\0") == s.data, MISMATCH, i)
         return True
     return False
 
@@ -99,7 +101,7 @@ def _read(o: Object, s: Step, i: int) -> bytes:
         _check(s.name in rows, NOT_FOUND, i)
         return rows[s.name]
     rows = o.xattrs if s.op == Op.LIST_XATTRS else {k: v for k, v in o.omap.items() if k > s.name}
-    page = sorted(rows.items())[:1000]
+    page = sorted(rows.items())[:s.length or (None if s.op == Op.SCAN_OMAP else 1000)]
     return dumps({1: [{1: k, 2: v} for k, v in page], 2: len(page) < len(rows)})
 
 

@@ -80,6 +80,15 @@ class Rados(unittest.TestCase):
             self.assertEqual([("2", b"bbb"), ("3", b"ccc")], list(rows))
             self.assertEqual([("4", b"\x04\x04")], list(some))
 
+    def test_omap_keys_as_bytes(self) -> None:
+        with rados.WriteOpCtx() as write_op, rados.ReadOpCtx() as read_op:
+            self.assertRaisesRegex(rados.OSError, "unsupported: .*UTF-8", self.ioctx.set_omap, write_op, (b"\xff",), (b"",))
+            self.ioctx.set_omap(write_op, (b"a", b"a\0", b"a\0b"), (b"1", b"2", b"3"))
+            self.ioctx.operate_write_op(write_op, "o")
+            rows, _ = self.ioctx.get_omap_vals(read_op, b"a", b"a\0", -1, omap_key_type=bytes)     # as in Ceph 18
+            self.ioctx.operate_read_op(read_op, "o")
+            self.assertEqual([(b"a\0", b"2"), (b"a\0b", b"3")], list(rows))
+
     def test_background(self) -> None:
         done = threading.Event()
         seen = []
@@ -159,7 +168,7 @@ class Rados(unittest.TestCase):
         self.ioctx.write_full("a", b"")
         with self.assertRaises(rados.NoData):
             self.ioctx.get_xattr("a", "lang")
-        with rados.WriteOpCtx() as write_op, self.assertRaisesRegex(rados.OSError, "cannot be combined"):
+        with rados.WriteOpCtx() as write_op, self.assertRaisesRegex(rados.OSError, "the object's version is"):
             write_op.assert_version(1)
             write_op.remove()
             self.ioctx.operate_write_op(write_op, "a")

@@ -5,6 +5,7 @@ Unless a comment says otherwise, Ceph 16 gives the same results.
 from __future__ import annotations
 
 import errno
+import itertools
 import subprocess
 import sys
 import threading
@@ -241,7 +242,7 @@ class Flags(Case):
         with rados.WriteOpCtx() as op:
             op.write_full(b"new")
             for operate in (self.io.operate_write_op, self.io.operate_aio_write_op):
-                for how in ({"flags": EXCL}, {"flags": 128}, {"mtime": 1}):
+                for how in ({"flags": EXCL}, {"flags": 128}, {"mtime": -1}):
                     self.assertRaises(rados.Error, operate, op, "a", **how)
             self.assertRaises(rados.OSError, op.set_flags, 1 << 20)
         self.assertRaises(rados.OSError, self.io.operate_read_op, rados.ReadOp(), "a", 512)
@@ -266,3 +267,52 @@ class Flags(Case):
         self.osds.before_read = self.osds.before_write = mock.Mock(side_effect=zeph.NoPool("pool 1 was removed"))
         self.assertRaisesRegex(rados.ObjectNotFound, "was removed", self.io.trunc, "a", 0)
         self.assertRaisesRegex(rados.ObjectNotFound, "was removed", self.io.lock_exclusive, "a", "l", "c")
+
+
+class Races(Case):
+    """Another client writes between two requests of an operation."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.rival = zeph.Pool(self.osds.another(), 1, "demo", "", 30)  # type: ignore[arg-type]
+
+    def write_before(self, hook: str, request: int, write: zeph.Write) -> None:
+        numbers = itertools.count(1)
+        setattr(self.osds, hook, lambda name, _: next(numbers) == request and self.rival.apply("a", write))
+
+    def test_a_comparison_holds_when_the_write_is_applied(self) -> None:
+        for condition, number in ((("omap_cmp", "k", "1"), errno.ECANCELED), (("cmpext", b"old"), rados.MAX_ERRNO + 1)):
+            for data in (b"new", bytes(17 << 20)):
+                with self.subTest(condition=condition, size=len(data)), rados.WriteOpCtx() as op:
+                    self.rival.apply("a", zeph.Write().write(b"old").set_omap("k", b"1"))
+                    self.write_before("before_write", 1, zeph.Write().write(b"oth").set_omap("k", b"2"))
+                    getattr(op, condition[0])(*condition[1:])
+                    op.write_full(data)
+                    with self.assertRaises(rados.Error) as raised:
+                        self.io.operate_write_op(op, "a")
+                    self.assertEqual((number, {"a": b"oth"}), (raised.exception.errno, self.content()))
+
+    def test_a_large_write_becomes_visible_with_its_other_steps(self) -> None:
+        self.rival.put("a", b"old")
+        seen = set()
+        self.osds.after_write = lambda *_: seen.add((self.rival.stat("a").size, *dict(self.rival.omap("a"))))
+        with rados.WriteOpCtx() as op:
+            self.io.set_omap(op, ("k",), (b"v",))
+            op.write_full(bytes(17 << 20))
+            self.io.operate_write_op(op, "a")
+        self.assertEqual({(3,), (17 << 20, "k")}, seen)
+
+    def test_a_long_read_sees_one_version(self) -> None:
+        keys = [f"{i:04}" for i in range(1500)]
+        self.rival.set_omap("a", dict.fromkeys(keys, b"old"))
+        self.write_before("before_read", 2, zeph.Write().set_omap(keys[0], b"new").set_omap(keys[-1], b"new"))
+        with rados.ReadOpCtx() as op:
+            rows, _ = self.io.get_omap_vals(op, "", "", -1)
+            self.io.operate_read_op(op, "a")
+        self.assertEqual([b"new", *[b"old"] * 1498, b"new"], [value for _, value in rows])
+
+    def test_an_older_osd_gives_a_clear_error(self) -> None:
+        self.osds.before_write = mock.Mock(side_effect=zeph.errors.of_code(18, "step 2 is step 24"))
+        with rados.WriteOpCtx() as op, self.assertRaisesRegex(rados.OSError, "unsupported: .* needs the current release"):
+            self.io.remove_omap_range2(op, "a", "b")
+            self.io.operate_write_op(op, "a")

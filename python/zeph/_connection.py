@@ -30,7 +30,7 @@ from zeph._wire import Body, Op, Type, Version
 MARGIN = 0.25
 LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
 MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
-TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR}
+TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR, Op.REMOVE_OMAP_RANGE, Op.HAD_OMAP, Op.HAD_DATA}
 
 
 @dataclasses.dataclass

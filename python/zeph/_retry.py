@@ -4,11 +4,11 @@ from __future__ import annotations
 import random
 import time
 
+from zeph._wire import Code
 from zeph.errors import Changed, Error, Exists, Failed, Mismatch, NoPool, NotFound, TryAgain
 
 _LONGEST_PAUSE = 0.25
 _MIN_TRIES = 20        # minimum attempts per call, even if its time is up
-_UNKNOWN_STEP = 18     # error code for a step that the OSD does not support
 
 
 def is_conflict(error: Error) -> bool:
@@ -35,7 +35,7 @@ class Retries:
 
     def after(self, error: Error) -> None:
         """Backs off if a write failed with a conflict. Raises the error otherwise, or when the time is up."""
-        if self.may_count and isinstance(error, Failed) and error.code == _UNKNOWN_STEP:
+        if self.may_count and isinstance(error, Failed) and error.code == Code.UNKNOWN_STEP:
             self._may_count = False
         elif not is_conflict(error):
             raise error

@@ -7,7 +7,7 @@ import json
 import re
 from contextlib import contextmanager
 from types import TracebackType
-from typing import Callable, Iterator, Mapping, NoReturn, Sequence
+from typing import Any, Callable, Iterator, Mapping, NoReturn, Sequence
 
 import zeph
 from zeph import errors
@@ -15,13 +15,23 @@ from zeph._connection import Connection
 from zeph.rados import _commands
 from zeph.rados._background import Background
 from zeph.rados._config import Config
-from zeph.rados._errors import (Error, IsConnected, ObjectNotFound, PermissionDeniedError, RadosStateError, invalid, refusal, translate,
-                                translated, unsupported)
+from zeph.rados._errors import (Error, IsConnected, ObjectNotFound, PermissionDeniedError, RadosStateError, invalid, refusal, refuses,
+                                translate, translated, unsupported)
 from zeph.rados._ioctx import Ioctx
 from zeph.rados._locks import Locks
+from zeph.rados._unsupported import NO_LOG
 
 _DEFAULT_TIMEOUT = 30.0     # seconds
 _NO_AUID = 2 ** 64 - 1
+
+_MISSING = {
+    **dict.fromkeys(("osd_command", "pg_command"), "such commands in Python; use the command line"),
+    **dict.fromkeys(("monitor_log", "monitor_log2"), NO_LOG),
+    **dict.fromkeys(("blacklist_add", "blocklist_add"), "list of blocked clients; remove the client's key"),
+    **dict.fromkeys(("service_daemon_register", "service_daemon_update"), "service map"),
+    "get_addrs": "fixed addresses for clients; get_instance_id identifies the connection",
+    "ping_monitor": "such ping; use mon_command with a target",
+}
 
 
 class Version:
@@ -34,6 +44,7 @@ class Version:
         return f"{self.major}.{self.minor}.{self.extra}"
 
 
+@refuses(_MISSING)
 class Rados:
     """A connection to a cluster: configuring, then connected, and finally shutdown.
 
@@ -43,10 +54,20 @@ class Rados:
     conf:           options. docs/use/python.md lists them; any other is rejected
     """
 
+    NO_CONF_FILE, DEFAULT_CONF_FILES = -1, -2   # for conffile; the same as None and ""
+
+    state = "configuring"
+    rados_id: str | None = None
+    conffile: str | int | None = None
+    conf_defaults: Mapping[str, str] | None = None
+    parsed_args: Sequence[str] = ()             # what conf_parse_argv last returned
+    monitor_callback = monitor_callback2 = None
+
     def __init__(self, rados_id: str | None = None, name: str | None = None, clustername: str | None = None,
-                 conf_defaults: Mapping[str, str] | None = None, conffile: str | None = None, conf: Mapping[str, str] | None = None,
-                 flags: int = 0, context: object = None) -> None:
-        for key, value in (("rados_id", rados_id), ("name", name), ("clustername", clustername), ("conffile", conffile)):
+                 conf_defaults: Mapping[str, str] | None = None, conffile: str | int | None = None,
+                 conf: Mapping[str, str] | None = None, flags: int = 0, context: object = None) -> None:
+        path: Any = None if conffile == self.NO_CONF_FILE else "" if conffile == self.DEFAULT_CONF_FILES else conffile
+        for key, value in (("rados_id", rados_id), ("name", name), ("clustername", clustername), ("conffile", path)):
             if value is not None and not isinstance(value, str):
                 raise TypeError(f"{key} must be a string, not {type(value).__name__}")
         if rados_id and name:
@@ -54,10 +75,11 @@ class Rados:
         if flags or context:
             raise unsupported("Rados: Zeph has no flags for a connection, and no contexts of librados")
         self._config = Config(f"client.{rados_id.removeprefix('client.')}" if rados_id else name, clustername)
-        self._config.read_environment(conffile)
+        self._config.read_environment(path)
         for option, value in {**(conf_defaults or {}), **(conf or {})}.items():
             self._config.set(option, value)
         self.state, self.rados_id, self.conffile = "configuring", rados_id or (name or "").removeprefix("client.") or None, conffile
+        self.conf_defaults = conf_defaults
         self._cluster: zeph.Cluster | None = None
         self._timeout, self._locks, self._background = _DEFAULT_TIMEOUT, Locks(), Background()
 
@@ -146,7 +168,9 @@ class Rados:
     def conf_parse_argv(self, args: Sequence[str]) -> list[str]:
         """Applies arguments such as --id app or --keyring=FILE, and returns the others."""
         with self._configuring() as config:
-            return config.parse_argv(args)
+            rest = config.parse_argv(args)
+        self.parsed_args = rest
+        return rest
 
     def conf_get(self, option: str) -> str | None:
         """Returns an option that was set, or None."""
@@ -164,6 +188,10 @@ class Rados:
         """Returns the id of the cluster."""
         with translated():
             return str(self._connected().command("status")["fsid"])
+
+    def get_instance_id(self) -> int:
+        """Returns the number that identifies this connection to the cluster."""
+        return self._connected()._connection._client.network.sender.gid
 
     def get_cluster_stats(self) -> dict[str, int]:
         """Returns the cluster's space usage in KiB, and the number of objects."""
@@ -234,6 +262,22 @@ class Rados:
             pools = self._connected().command("pool ls")["pools"]
         return next((pool["name"] for pool in pools if pool["id"] == pool_id), None)
 
+    def _pool_name(self, pool_id: int) -> str:
+        name = self.pool_reverse_lookup(pool_id)
+        if name is None:
+            raise ObjectNotFound(f"there is no pool with id {pool_id}", errno.ENOENT)
+        return name
+
+    def get_pool_base_tier(self, pool_id: int) -> int:
+        """Returns the pool's own id, because no pool is a cache tier."""
+        self._pool_name(pool_id)
+        return pool_id
+
+    def get_inconsistent_pgs(self, pool_id: int) -> list[str]:
+        """Returns the PGs of a pool in which a scrub has found errors."""
+        with translated():
+            return [pg["pg"] for pg in self._connected().command("pg ls", pool=self._pool_name(pool_id), state="inconsistent")["pgs"]]
+
     def pool_exists(self, pool_name: str) -> bool:
         """Reports whether a pool exists."""
         return self.pool_lookup(pool_name) is not None
@@ -264,17 +308,7 @@ class Rados:
 
     def open_ioctx2(self, pool_id: int) -> Ioctx:
         """Returns an I/O context for the pool with an id."""
-        name = self.pool_reverse_lookup(pool_id)
-        if name is None:
-            raise ObjectNotFound(f"there is no pool with id {pool_id}", errno.ENOENT)
-        return self.open_ioctx(name)
+        return self.open_ioctx(self._pool_name(pool_id))
 
     def __getattr__(self, name: str) -> Callable[..., NoReturn]:
         return refusal("Rados", name, _MISSING)
-
-
-_MISSING = {
-    **dict.fromkeys(("osd_command", "pg_command"), "such commands in Python; use the command line"),
-    **dict.fromkeys(("monitor_log", "monitor_log2"), "callbacks for the log; use zeph log --follow"),
-    **dict.fromkeys(("blacklist_add", "blocklist_add"), "list of blocked clients; remove the client's key"),
-}

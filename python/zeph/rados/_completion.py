@@ -6,17 +6,21 @@ import logging
 import threading
 from typing import Any, Callable
 
-from zeph.rados._errors import Error, translated
+from zeph.rados._errors import MAX_ERRNO, Error, translated
 
 Callback = Callable[..., Any]
 Result = tuple[int, tuple[Any, ...]]    # the return value of an operation, and further arguments for its callbacks
 
-# Errors that programs provoke on purpose, to test for an object or a version.
-_EXPECTED = (errno.ENOENT, errno.EEXIST, errno.ERANGE)
+# Errors that programs provoke on purpose, to test for an object, a version or a value.
+_EXPECTED = (errno.ENOENT, errno.EEXIST, errno.ERANGE, errno.EOVERFLOW, errno.ECANCELED)
 
 
 class Completion:
     """An operation that runs in the background."""
+
+    ioctx: Any = None   #: the Ioctx that started it
+    oncomplete: Callback | None = None
+    onsafe: Callback | None = None
 
     def __init__(self, oncomplete: Callback | None, onsafe: Callback | None) -> None:
         for callback in (oncomplete, onsafe):
@@ -33,7 +37,7 @@ class Completion:
                 self._value, self._results = work()
         except Error as error:
             self._value, self._results = -(error.errno or errno.EINVAL), failed
-            if error.errno not in _EXPECTED:
+            if error.errno not in _EXPECTED and self._value > -MAX_ERRNO:
                 # The number alone does not give the cause, and the program may never look at it.
                 logging.getLogger("zeph").warning("zeph: an asynchronous operation failed: %s", error)
         except BaseException as error:

@@ -3,9 +3,14 @@ from __future__ import annotations
 
 import errno as _errno
 from contextlib import contextmanager
-from typing import Any, Callable, Iterator, Mapping, NoReturn
+from typing import Any, Callable, Iterator, Mapping, NoReturn, TypeVar
 
 from zeph import errors
+from zeph._wire import Code
+
+MAX_ERRNO = 4095    # higher numbers report the offset of a mismatch
+
+C = TypeVar("C", bound=type)
 
 
 class Error(Exception):
@@ -51,6 +56,17 @@ class IsConnected(Error):
     """The cluster is already connected."""
 
 
+class ExtendMismatch(Error):
+    """The object's data differs from what cmpext expected, first at this offset into the compared range."""
+
+    def __init__(self, message: str, errno: int | None, offset: int) -> None:
+        super().__init__(message, errno)
+        self.offset = offset
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.args[0], self.errno, self.offset)
+
+
 class OSError(Error):
     """A request failed."""
 
@@ -91,6 +107,14 @@ class NoSpace(OSError):
     """The pool or the cluster is full."""
 
 
+class NotConnected(OSError):
+    """A watch has lost its connection. Zeph never raises this."""
+
+
+class ConnectionShutdown(OSError):
+    """The client was blocklisted. Zeph never raises this."""
+
+
 class TimedOut(OSError):
     """The timeout expired. A write may have happened."""
 
@@ -114,6 +138,10 @@ _TRANSLATED: list[tuple[type[errors.Error], type[Error], int]] = [
 
 def translate(error: errors.Error) -> Error:
     """Translates a Zeph error to this module's exception."""
+    if error.code == Code.UNKNOWN_STEP:
+        return unsupported(f"{error} (this call needs the current release on all OSDs that store the object)")
+    if isinstance(error, errors.TooLarge) and "steps, the limit is 1024" in str(error):  # from releases 0.1 and 0.2
+        return OSError(f"{error} (upgrade the OSDs to change more omap keys in one operation)", _errno.EFBIG)
     for kind, translated, number in _TRANSLATED:
         if isinstance(error, kind):
             return translated(str(error), number)
@@ -131,7 +159,7 @@ def translated() -> Iterator[None]:
 
 def unsupported(what: str) -> OSError:
     """Returns the error for something that Ceph does and Zeph cannot."""
-    return OSError(what, _errno.EOPNOTSUPP)
+    return OSError(f"unsupported: {what}", _errno.EOPNOTSUPP)
 
 
 def invalid(what: str) -> InvalidArgumentError:
@@ -139,12 +167,27 @@ def invalid(what: str) -> InvalidArgumentError:
     return InvalidArgumentError(what, _errno.EINVAL)
 
 
+def stub(name: str, missing: str) -> Callable[..., NoReturn]:
+    """Returns a function that raises an error, in place of one that needs something that Zeph does not have."""
+    def refuse(*_: Any, **__: Any) -> NoReturn:
+        raise unsupported(f"{name}: Zeph has no {missing}")
+
+    refuse.__name__, refuse.__doc__ = name, f"Unsupported: Zeph has no {missing}."
+    return refuse
+
+
+def refuses(missing: Mapping[str, str]) -> Callable[[C], C]:
+    """Returns a decorator that adds a stub to a class for each method in missing, which gives the reasons."""
+    def decorate(cls: C) -> C:
+        for name, what in missing.items():
+            setattr(cls, name, stub(name, what))
+        return cls
+
+    return decorate
+
+
 def refusal(kind: str, name: str, missing: Mapping[str, str]) -> Callable[..., NoReturn]:
-    """Returns a stub that raises an error, for a Ceph function that Zeph cannot offer. missing gives the reason."""
+    """Implements __getattr__, which lets type checkers accept the methods that refuses adds."""
     if name not in missing:
         raise AttributeError(f"'{kind}' object has no attribute '{name}'")
-
-    def refuse(*_: Any, **__: Any) -> NoReturn:
-        raise unsupported(f"{name}: Zeph has no {missing[name]}")
-
-    return refuse
+    return stub(name, missing[name])

@@ -2,26 +2,52 @@
 from __future__ import annotations
 
 import errno
+import operator
+import threading
 import time
 from types import TracebackType
-from typing import Callable, Iterator, NoReturn, Sequence
+from typing import Any, Callable, NoReturn, Sequence
 
-from zeph import Cluster, Pool, Version, Write
-from zeph.rados import _objects
-from zeph.rados._arguments import check_bytes, check_sizes, check_text
+from zeph import Cluster, Pool, Version
+from zeph._connection import Step
+from zeph._steps import view
+from zeph._wire import Op
+from zeph.rados._arguments import Text, check_bytes, check_repetition, check_sizes, check_text, omap_key
 from zeph.rados._background import Background, key_of
 from zeph.rados._completion import Callback, Completion, Result
-from zeph.rados._errors import (IoctxStateError, NoData, ObjectNotFound, ObjectStateError, OSError, PermissionError, refusal, translated,
-                                unsupported)
+from zeph.rados._errors import (MAX_ERRNO, Error, IoctxStateError, NoData, ObjectNotFound, OSError, PermissionError, invalid, refusal,
+                                refuses, translated, unsupported)
 from zeph.rados._flags import check_operation_flags
 from zeph.rados._locks import Locks
-from zeph.rados._operations import Missing, ReadOp, Rows, WriteOp, number_of, omap_page, omap_values
+from zeph.rados._object import ObjectIterator, XattrIterator
+from zeph.rados._objects import execute
+from zeph.rados._operations import KeyType, OmapIterator, ReadOp, WriteOp, number_of
+from zeph.rados._reads import Scan, compare_extent, size_and_time
+from zeph.rados._unsupported import SnapIterator
 
 LIBRADOS_ALL_NSPACES = "\001"
+LIBRADOS_SNAP_HEAD = 2 ** 64 - 2
+
+_MISSING = {
+    **dict.fromkeys(("create_snap", "remove_snap", "lookup_snap", "snap_rollback", "create_self_managed_snap", "remove_self_managed_snap",
+                     "set_self_managed_snap_write", "rollback_self_managed_snap"), "snapshots"),
+    **dict.fromkeys(("execute", "aio_execute"), "object classes"),
+    **dict.fromkeys(("watch", "notify", "aio_notify"), "notifications"),
+    **dict.fromkeys(("application_metadata_get", "application_metadata_set", "application_metadata_remove", "application_metadata_list"),
+                    "metadata for applications"),
+    "set_osdmap_full_try": "way to write to a full pool; removals always work",
+}
 
 
+@refuses(_MISSING)
 class Ioctx:
     """The objects of a pool."""
+
+    name = state = nspace = locator_key = ""
+    # Ceph's module tracks callbacks in these attributes. They stay empty here.
+    lock = threading.Lock()
+    safe_completions: Sequence[Completion] = ()
+    complete_completions: Sequence[Completion] = ()
 
     def __init__(self, cluster: Cluster, pool: Pool, locks: Locks, background: Background | None = None) -> None:
         self.name, self.state, self.nspace = pool.name, "open", pool.namespace
@@ -38,6 +64,10 @@ class Ioctx:
         """Closes the I/O context, after all asynchronous operations have completed."""
         self._background.flush(self)
         self.state = "closed"
+
+    def dup(self) -> Ioctx:
+        """Returns another I/O context for the same pool and namespace."""
+        return Ioctx(self._cluster, self._open(), self._locks, self._background)
 
     def require_ioctx_open(self) -> None:
         """Raises IoctxStateError after close()."""
@@ -86,6 +116,32 @@ class Ioctx:
         with translated():
             return self if nspace == self.nspace else Ioctx(self._cluster, self._pool.in_namespace(nspace), self._locks, self._background)
 
+    # Features that Zeph does not have can be asked about, and turned off.
+
+    def alignment(self) -> None:
+        """Returns None, because only erasure-coded pools require writes to be aligned."""
+
+    def get_locator_key(self) -> str:
+        """Returns the locator key, which is always empty."""
+        return self.locator_key
+
+    def set_locator_key(self, loc_key: str) -> None:
+        """Accepts only the empty locator key."""
+        if loc_key:
+            raise unsupported("set_locator_key: Zeph has no locator keys")
+
+    def list_snaps(self) -> SnapIterator:
+        """Returns the pool's snapshots, of which there are none."""
+        return SnapIterator(self)
+
+    def set_read(self, snap_id: int) -> None:
+        """Accepts only LIBRADOS_SNAP_HEAD, which selects the current data."""
+        if snap_id != LIBRADOS_SNAP_HEAD:
+            raise unsupported("set_read: Zeph has no snapshots")
+
+    def unset_osdmap_full_try(self) -> None:
+        """Does nothing, because set_osdmap_full_try is unsupported."""
+
     # Bytes
 
     def _execute(self, key: str, work: Callable[[Pool], Version | None]) -> int:
@@ -98,18 +154,32 @@ class Ioctx:
     def write(self, key: str, data: bytes, offset: int = 0) -> int:
         """Writes data at an offset. Creates the object if there is none."""
         check_bytes(data=data)
-        check_sizes(offset=offset)
-        return self._execute(key, lambda pool: _objects.write(pool, key, data, offset))
+        return self._execute(key, _single(key, WriteOp.write, data, offset))
 
     def append(self, key: str, data: bytes) -> int:
         """Writes data at the end. Creates the object if there is none."""
         check_bytes(data=data)
-        return self._execute(key, lambda pool: _objects.append(pool, key, data))
+        return self._execute(key, _single(key, WriteOp.append, data))
 
     def trunc(self, key: str, size: int) -> int:
         """Sets the size of an object. Does nothing if there is none."""
-        check_sizes(size=size)
-        return self._execute(key, lambda pool: _objects.truncate(pool, key, size))
+        return self._execute(key, _single(key, WriteOp.truncate, size))
+
+    def writesame(self, key: str, data: bytes, write_len: int, offset: int = 0) -> None:
+        """Fills write_len bytes at an offset by repeating data. Creates the object if there is none."""
+        check_repetition(data, write_len)
+        self._execute(key, _single(key, WriteOp.writesame, data, write_len, offset))
+
+    def cmpext(self, key: str, cmp_buf: bytes, offset: int = 0) -> int:
+        """Compares the bytes at an offset. Returns 0, or -MAX_ERRNO minus the index of the first byte that differs."""
+        check_bytes(cmp_buf=cmp_buf)
+        try:
+            compare_extent(self.read(key, len(cmp_buf), offset), cmp_buf)
+        except Error as error:
+            if not error.errno or error.errno < MAX_ERRNO:
+                raise
+            return -error.errno
+        return 0
 
     def write_full(self, key: str, data: bytes) -> int:
         """Replaces an object, or creates it."""
@@ -130,30 +200,39 @@ class Ioctx:
         with translated():
             info = pool.stat(key)
         self._version = info.version
-        return _objects.size_and_time(info)
+        return size_and_time(info)
 
     def remove_object(self, key: str) -> bool:
         """Removes an object."""
         self._execute(key, lambda pool: pool.remove(key))
         return True
 
-    def list_objects(self) -> Iterator[Object]:
+    def list_objects(self) -> ObjectIterator:
         """Returns the objects of the namespace."""
-        return self._objects(self._open())
-
-    def _objects(self, pool: Pool) -> Iterator[Object]:
-        with translated():
-            for info in pool.list():
-                yield Object(self, info.name, nspace=pool.namespace)
+        return ObjectIterator(self)
 
     def get_stats(self) -> dict[str, int]:
-        """Returns the pool's usage statistics."""
+        """Returns the pool's usage statistics. The read and write counters restart when a primary does."""
         pool = self._open()
         with translated():
             use = next((use for use in self._cluster.command("df")["pools"] if use["id"] == pool.id), None)
-        if use is None:
-            raise ObjectNotFound(f"pool {self.name} was removed", errno.ENOENT)
-        return {"num_bytes": use["stored_bytes"], "num_kb": -(-use["stored_bytes"] // 1024), "num_objects": use["objects"]}
+            if use is None:
+                raise ObjectNotFound(f"pool {self.name} was removed", errno.ENOENT)
+            [settings] = self._cluster.command("pool get", name=use["name"])["pools"]
+            pgs = self._cluster.command("pg ls", pool=use["name"])["pgs"]
+
+        def total(key: str) -> int:
+            return sum(pg.get(key, 0) for pg in pgs)
+
+        def kib(size: int) -> int:
+            return -(-size // 1024)
+
+        return {"num_bytes": use["stored_bytes"], "num_kb": kib(use["stored_bytes"]), "num_objects": use["objects"], "num_object_clones": 0,
+                "num_object_copies": use["objects"] * settings["size"],
+                "num_objects_missing_on_primary": total("unfound_objects"),  # primaries report only those that no OSD has
+                "num_objects_unfound": total("unfound_objects"), "num_objects_degraded": total("degraded_copies"),
+                "num_rd": total("read_ops"), "num_rd_kb": kib(total("read_bytes")),
+                "num_wr": total("write_ops"), "num_wr_kb": kib(total("write_bytes"))}
 
     # Attributes
 
@@ -172,19 +251,19 @@ class Ioctx:
             raise NoData(f"object {key} has no attribute '{xattr_name}'", errno.ENODATA)
         return value
 
-    def get_xattrs(self, oid: str) -> Iterator[tuple[str, bytes]]:
+    def get_xattrs(self, oid: str) -> XattrIterator:
         """Returns the names and values of all attributes."""
-        return iter(self._xattrs(oid).items())
+        return XattrIterator(self, oid)
 
     def set_xattr(self, key: str, xattr_name: str, xattr_value: bytes) -> bool:
         """Sets an attribute."""
         check_bytes(xattr_value=xattr_value)
-        self._execute(key, lambda pool: pool.apply(key, Write().set_xattr(xattr_name, xattr_value)))
+        self._execute(key, _single(key, WriteOp.set_xattr, xattr_name, xattr_value))
         return True
 
     def rm_xattr(self, key: str, xattr_name: str) -> bool:
-        """Removes an attribute."""
-        self._execute(key, lambda pool: pool.apply(key, Write().remove_xattr(xattr_name)))
+        """Removes an attribute, if the object has it."""
+        self._execute(key, _single(key, WriteOp.rm_xattr, xattr_name))
         return True
 
     # Several operations at a time, and the omap
@@ -205,55 +284,54 @@ class Ioctx:
         """Releases a list of reads."""
         read_op.release()
 
-    def set_omap(self, write_op: WriteOp, keys: Sequence[str], values: Sequence[bytes | str]) -> None:
+    def set_omap(self, write_op: WriteOp, keys: Sequence[Text], values: Sequence[Text]) -> None:
         """Adds a step that sets omap keys."""
         if len(keys) != len(values):
             raise OSError(f"the numbers of keys ({len(keys)}) and values ({len(values)}) differ", errno.EINVAL)
-        write = Write()
-        for key, value in zip(keys, values):
-            write.set_omap(key, value.encode() if isinstance(value, str) else value)
-        write_op._add(write if write else write.create(), Missing.CREATE)
+        steps = [Step(Op.SET_OMAP, name=omap_key(key), data=value.encode() if isinstance(value, str) else bytes(view(value)))
+                 for key, value in zip(keys, values)]
+        if not all(step.name for step in steps):
+            raise unsupported("set_omap: Zeph's omap keys must not be empty")
+        write_op._add(Op.SET_OMAP, steps)
 
-    def remove_omap_keys(self, write_op: WriteOp, keys: Sequence[str]) -> None:
+    def remove_omap_keys(self, write_op: WriteOp, keys: Sequence[Text]) -> None:
         """Adds a step that removes omap keys."""
-        write = Write()
-        for key in keys:
-            write.remove_omap(key)
-        write_op._add(write if write else write.exists(), Missing.FAIL)
+        write_op._add(Op.REMOVE_OMAP, [Step(Op.REMOVE_OMAP, name=omap_key(key)) for key in keys])
+
+    def remove_omap_range2(self, write_op: WriteOp, key_begin: Text, key_end: Text) -> None:
+        """Adds a step that removes the omap keys from key_begin up to, but not including, key_end."""
+        write_op._add(Op.REMOVE_OMAP_RANGE, [Step(Op.REMOVE_OMAP_RANGE, name=omap_key(key_begin), data=omap_key(key_end).encode())])
 
     def clear_omap(self, write_op: WriteOp) -> None:
         """Adds a step that removes all omap keys."""
-        write_op._add(Write().clear_omap(), Missing.FAIL)
+        write_op._add(Op.CLEAR_OMAP, [Step(Op.CLEAR_OMAP)])
 
     def _submit(self, write_op: WriteOp, oid: str, mtime: int, flags: int) -> Callable[[Pool], Version | None]:
         check_text(oid=oid)
         check_operation_flags(flags)
-        if mtime:
-            raise unsupported(f"{oid}: mtime cannot be set: it is always the time of the write")
-        return write_op._submit(self._open(), oid)
+        if not 0 <= mtime < 1 << 32:
+            raise invalid(f"{oid}: mtime {mtime}: expected seconds since 1970 that fit into 32 bits, or 0 for the current time")
+        return write_op._submit(self._open(), oid, int(mtime))
 
     def operate_write_op(self, write_op: WriteOp, oid: str, mtime: int = 0, flags: int = 0) -> None:
-        """Executes the writes atomically."""
+        """Executes the writes atomically. mtime is the modification time in seconds since 1970; 0 means now."""
         self._execute(oid, self._submit(write_op, oid, mtime, flags))
 
-    def get_omap_vals(self, read_op: ReadOp, start_after: str, filter_prefix: str, max_return: int) -> tuple[Rows, int]:
+    def get_omap_vals(self, read_op: ReadOp, start_after: Text | None, filter_prefix: Text | None, max_return: int,
+                      omap_key_type: KeyType = bytes.decode) -> tuple[OmapIterator, int]:
         """Adds a read of at most max_return keys and values after a key; a negative limit means all."""
-        after, prefix = start_after or "", filter_prefix or ""
-        check_text(start_after=after, filter_prefix=prefix)
-        return read_op.add(lambda pool, name: omap_page(pool, name, after, prefix, max_return))
+        return read_op.add(OmapIterator(self, [_scan(start_after, filter_prefix, max_return)], omap_key_type))
 
-    def get_omap_keys(self, read_op: ReadOp, start_after: str, max_return: int) -> tuple[Rows, int]:
+    def get_omap_keys(self, read_op: ReadOp, start_after: Text | None, max_return: int,
+                      omap_key_type: KeyType = bytes.decode) -> tuple[OmapIterator, int]:
         """Adds a read of keys. Their values are None."""
-        after = start_after or ""
-        check_text(start_after=after)
-        return read_op.add(lambda pool, name: ((key, None) for key, _ in omap_page(pool, name, after, "", max_return)))
+        return read_op.add(OmapIterator(self, [_scan(start_after, None, max_return)], omap_key_type, values=False))
 
-    def get_omap_vals_by_keys(self, read_op: ReadOp, keys: Sequence[str]) -> tuple[Rows, int]:
+    def get_omap_vals_by_keys(self, read_op: ReadOp, keys: Sequence[Text],
+                              omap_key_type: KeyType = bytes.decode) -> tuple[OmapIterator, int]:
         """Adds a read of the given keys' values, in key order. Missing keys are omitted."""
-        wanted = sorted(set(keys))
-        for key in wanted:
-            check_text(key=key)
-        return read_op.add(lambda pool, name: omap_values(pool, name, wanted))
+        scans = [Scan(key, last=key, limit=1) for key in sorted(set(map(omap_key, keys)))]
+        return read_op.add(OmapIterator(self, scans, omap_key_type))
 
     def operate_read_op(self, read_op: ReadOp, oid: str, flag: int = 0) -> None:
         """Executes the reads."""
@@ -296,7 +374,7 @@ class Ioctx:
 
     def _start(self, name: str, work: Callable[[Pool], Result], completion: Completion, failed: tuple[None, ...] = ()) -> Completion:
         check_text(object_name=name)
-        pool = self._open()
+        pool, completion.ioctx = self._open(), self
         self._background.start(self, key_of(pool, name), completion, lambda: work(pool), failed)
         return completion
 
@@ -312,8 +390,7 @@ class Ioctx:
                   onsafe: Callback | None = None) -> Completion:
         """Writes at an offset, in the background."""
         check_bytes(to_write=to_write)
-        check_sizes(offset=offset)
-        return self._start_plain(object_name, lambda pool: _objects.write(pool, object_name, to_write, offset), Completion(oncomplete, onsafe))
+        return self._start_plain(object_name, _single(object_name, WriteOp.write, to_write, offset), Completion(oncomplete, onsafe))
 
     def aio_write_full(self, object_name: str, to_write: bytes, oncomplete: Callback | None = None,
                        onsafe: Callback | None = None) -> Completion:
@@ -325,7 +402,28 @@ class Ioctx:
                    onsafe: Callback | None = None) -> Completion:
         """Writes at the end, in the background."""
         check_bytes(to_append=to_append)
-        return self._start_plain(object_name, lambda pool: _objects.append(pool, object_name, to_append), Completion(oncomplete, onsafe))
+        return self._start_plain(object_name, _single(object_name, WriteOp.append, to_append), Completion(oncomplete, onsafe))
+
+    def aio_writesame(self, object_name: str, to_write: bytes, write_len: int, offset: int = 0, oncomplete: Callback | None = None) -> Completion:
+        """Fills a range by repeating to_write, in the background."""
+        check_repetition(to_write, write_len)
+        return self._start_plain(object_name, _single(object_name, WriteOp.writesame, to_write, write_len, offset), Completion(oncomplete, None))
+
+    def aio_cmpext(self, object_name: str, cmp_buf: bytes, offset: int = 0, oncomplete: Callback | None = None) -> Completion:
+        """Compares the bytes at an offset, in the background. The completion's return value is that of cmpext."""
+        check_bytes(cmp_buf=cmp_buf)
+        check_sizes(offset=offset)
+        return self._start_plain(object_name, lambda pool: compare_extent(pool._read(object_name, offset, len(cmp_buf))[0], cmp_buf),
+                                 Completion(oncomplete, None))
+
+    def aio_setxattr(self, object_name: str, xattr_name: str, xattr_value: bytes, oncomplete: Callback | None = None) -> Completion:
+        """Sets an attribute, in the background."""
+        check_bytes(xattr_value=xattr_value)
+        return self._start_plain(object_name, _single(object_name, WriteOp.set_xattr, xattr_name, xattr_value), Completion(oncomplete, None))
+
+    def aio_rmxattr(self, object_name: str, xattr_name: str, oncomplete: Callback | None = None) -> Completion:
+        """Removes an attribute, in the background."""
+        return self._start_plain(object_name, _single(object_name, WriteOp.rm_xattr, xattr_name), Completion(oncomplete, None))
 
     def aio_remove(self, object_name: str, oncomplete: Callback | None = None, onsafe: Callback | None = None) -> Completion:
         """Removes an object, in the background."""
@@ -357,8 +455,7 @@ class Ioctx:
 
         Calls oncomplete(completion, size, time), with None after an error.
         """
-        return self._start(object_name, lambda pool: (0, _objects.size_and_time(pool.stat(object_name))), Completion(oncomplete, None),
-                           (None, None))
+        return self._start(object_name, lambda pool: (0, size_and_time(pool.stat(object_name))), Completion(oncomplete, None), (None, None))
 
     def aio_flush(self) -> None:
         """Waits for the operations that this Ioctx has started, and for their callbacks."""
@@ -368,71 +465,14 @@ class Ioctx:
         return refusal("Ioctx", name, _MISSING)
 
 
-_MISSING = {
-    **dict.fromkeys(("create_snap", "remove_snap", "lookup_snap", "list_snaps", "snap_rollback", "set_read", "create_self_managed_snap",
-                     "remove_self_managed_snap", "set_self_managed_snap_write", "rollback_self_managed_snap"), "snapshots"),
-    **dict.fromkeys(("execute", "aio_execute"), "object classes"),
-    **dict.fromkeys(("watch", "notify", "aio_notify"), "notifications"),
-    **dict.fromkeys(("set_locator_key", "get_locator_key"), "locator keys"),
-}
+def _single(name: str, call: Callable[..., None], *args: Any) -> Callable[[Pool], Version | None]:
+    """Returns a function that executes one call of WriteOp. The call's arguments are checked right away."""
+    op = WriteOp()
+    call(op, *args)
+    return lambda pool: execute(pool, name, op._calls)
 
 
-class Object:
-    """An object, used like a file."""
-
-    def __init__(self, ioctx: Ioctx, key: str, locator_key: str | None = None, nspace: str | None = None) -> None:
-        if locator_key:
-            raise unsupported(f"object {key}: Zeph has no locator keys")
-        self.ioctx, self.key, self.locator_key, self.nspace = ioctx, key, locator_key, nspace or ""
-        self.offset, self.state = 0, "exists"
-
-    def __str__(self) -> str:
-        return f"rados.Object(ioctx={self.ioctx},key={self.key},nspace={self.nspace or '--default--'},locator={self.locator_key})"
-
-    def _here(self) -> Ioctx:
-        """Returns the Ioctx of the object's namespace."""
-        if self.state != "exists":
-            raise ObjectStateError(f"object {self.key} is {self.state}")
-        self.ioctx.require_ioctx_open()
-        return self.ioctx.of_namespace(self.nspace)
-
-    def seek(self, position: int) -> None:
-        """Sets the position of the next read or write."""
-        self.offset = position
-
-    def read(self, length: int = 1024 * 1024) -> bytes:
-        """Reads from the current position."""
-        data = self._here().read(self.key, length, self.offset)
-        self.offset += len(data)
-        return data
-
-    def write(self, string_to_write: bytes) -> int:
-        """Writes at the current position."""
-        result = self._here().write(self.key, string_to_write, self.offset)
-        self.offset += len(string_to_write)
-        return result
-
-    def remove(self) -> None:
-        """Removes the object."""
-        self._here().remove_object(self.key)
-        self.state = "removed"
-
-    def stat(self) -> tuple[int, time.struct_time]:
-        """Returns the size of the object, and the local time of its last write."""
-        return self._here().stat(self.key)
-
-    def get_xattr(self, xattr_name: str) -> bytes:
-        """Returns the value of an attribute."""
-        return self._here().get_xattr(self.key, xattr_name)
-
-    def get_xattrs(self) -> Iterator[tuple[str, bytes]]:
-        """Returns the names and values of all attributes."""
-        return self._here().get_xattrs(self.key)
-
-    def set_xattr(self, xattr_name: str, xattr_value: bytes) -> bool:
-        """Sets an attribute."""
-        return self._here().set_xattr(self.key, xattr_name, xattr_value)
-
-    def rm_xattr(self, xattr_name: str) -> bool:
-        """Removes an attribute."""
-        return self._here().rm_xattr(self.key, xattr_name)
+def _scan(start_after: Text | None, filter_prefix: Text | None, max_return: int) -> Scan:
+    """Returns a read of the first entries after a key whose keys start with a prefix."""
+    after, prefix = omap_key(start_after or ""), omap_key(filter_prefix or "")
+    return Scan(max(after and after + "\0", prefix), prefix=prefix, limit=max_return if 0 <= operator.index(max_return) < 1 << 63 else None)
