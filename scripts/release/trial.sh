@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Install the Debian package from dist/release on a fresh Debian system, and start a cluster as docs/operate/install.md
-# describes.
+# Install the Debian package from dist/release on a fresh Debian system, and follow docs/operate/install.md and
+# routine.md.
 #
 #   make release PLATFORMS=linux/amd64 && sudo make release-trial
+#   sudo scripts/release/trial.sh OLD.deb    # create the cluster with an earlier release's package, then upgrade
 #
 # The system is a directory created by debootstrap. It boots with systemd-nspawn, in a network namespace that has only
 # loopback. The first run needs Debian's archive; later ones use what it left in dist/trial.
 set -euo pipefail
+earlier=${1:+$(realpath -e "$1")}
 cd "$(dirname "$0")/../.."
 
 for need in debootstrap:debootstrap systemd-nspawn:systemd-container; do
@@ -30,16 +32,20 @@ host=$PWD/dist/trial/host
 rm -rf "$host"
 trap 'rm -rf "$host"' EXIT
 cp -a "$base" "$host"
-cp "$package" "$host/root/"
+cp "$package" "$host/root/new.deb"
+cp "${earlier:-$package}" "$host/root/first.deb"
 
-# The commands of docs/operate/install.md, where the host's only address is 127.0.0.1.
+# The host has an address in each of four networks, so that its monitors can stand in for those of several hosts.
 cat >"$host/root/trial" <<'END'
 #!/bin/bash
 cd /root
 set -ex
-apt-get install -y ./zeph_*.deb
+await() { until "$@"; do sleep 1; done; }
+says() { "${@:2}" 2>&1 | grep -e "$1"; }
+healthy() { await says "osd  $1 up, $1 in" zeph status && await zeph health --check; }
+apt-get install -y ./first.deb
 
-zeph-mon new-cluster --auth cephx --cluster /etc/zeph/zeph.yaml a=127.0.0.1
+zeph-mon new-cluster --auth cephx --cluster /etc/zeph/zeph.yaml a=10.0.0.1
 systemctl enable --now zeph-mon@a zeph-osd@0 zeph-osd@1 zeph-osd@2
 zeph status
 
@@ -47,13 +53,20 @@ zeph health --check
 zeph crush rule create-replicated by-osd --type osd
 zeph pool create demo --rule by-osd
 zeph put demo/a /etc/os-release
-systemctl restart zeph-osd@1 zeph-mon@a
+apt-get install -y ./new.deb
+for unit in zeph-mon@a zeph-osd@{0,1,2}; do
+	systemctl restart "$unit"
+	healthy 3
+done
 zeph get demo/a - | cmp - /etc/os-release
-until zeph health --check; do sleep 1; done
+
+systemctl enable --now zeph-s3
+zeph-s3 key add client.admin >/dev/null
+s3() { (exec 3<>/dev/tcp/127.0.0.1/9000 && printf 'GET / HTTP/1.0\r\n\r\n' >&3 && cat <&3); }
+await says AccessDenied s3
 
 # The disk operations of docs/operate/routine.md. Like a new file system, each disk belongs to root.
 disk() { mkdir -p "$1" && mount -t tmpfs -o mode=755,size=1G disk "$1" && mkdir -m 700 "$1/lost+found"; }
-healthy() { until zeph health --check && zeph status | grep "osd  $1 up, $1 in"; do sleep 1; done; }
 disk /var/lib/zeph/osd.3
 systemctl enable --now zeph-osd@3
 disk /srv/disk1
@@ -67,8 +80,29 @@ disk /srv/disk1
 systemctl start zeph-osd@4
 healthy 6
 disk /var/lib/zeph/osd.0 # over a running OSD, which exits and then waits to be replaced
-until journalctl -u zeph-osd@0 | grep 'zeph osd replace 0'; do sleep 1; done
+await says 'zeph osd replace 0' journalctl -u zeph-osd@0
 zeph osd replace 0 --yes
+healthy 6
+zeph get demo/a - | cmp - /etc/os-release
+
+# Add two monitors, replace one with an empty disk at another address, and remove the first.
+monitor() { echo "ZEPH_PUBLIC_NETWORK=$2" >/etc/default/zeph && systemctl enable --now "zeph-mon@$1"; }
+monitor b 10.0.1.0/24
+monitor c 10.0.2.0/24
+await says 'mon  3 of 3' zeph status
+systemctl disable --now zeph-mon@c
+disk /var/lib/zeph/mon.c
+monitor c 10.0.3.0/24
+await says 10.0.3.1:7100 zeph mon ls
+await says 'mon  3 of 3' zeph status
+zeph mon rm a --yes
+systemctl disable --now zeph-mon@a
+
+# The cluster file now lists no current monitor, so the daemons depend on the addresses that they have saved.
+await grep -r 10.0.3.1 /var/lib/zeph-s3
+systemctl restart zeph-s3 zeph-osd@1 zeph-mon@b
+await says AccessDenied s3
+zeph mon refresh
 healthy 6
 zeph get demo/a - | cmp - /etc/os-release
 
@@ -83,7 +117,8 @@ After=multi-user.target
 [Service]
 Type=oneshot
 ExecStart=/root/trial
-ExecStopPost=systemctl poweroff --no-block
+TimeoutStartSec=8min
+ExecStopPost=sh -c 'journalctl >/root/journal; systemctl poweroff --no-block'
 StandardOutput=file:/root/log
 StandardError=inherit
 END
@@ -91,11 +126,14 @@ mkdir -p "$host/etc/systemd/system/default.target.wants"
 ln -s ../trial.service "$host/etc/systemd/system/default.target.wants/trial.service"
 
 status=0
-timeout 300 unshare --net sh -c 'ip link set lo up && exec systemd-nspawn --quiet --register=no --keep-unit --boot -D "$0"' "$host" \
+timeout 600 unshare --net sh -ec 'ip link set lo up
+	for net in 0 1 2 3; do ip address add 10.0.$net.1/24 dev lo; done
+	exec systemd-nspawn --quiet --register=no --keep-unit --boot -D "$0"' "$host" \
 	</dev/null >dist/trial/console 2>&1 || status=$?
+cat "$host/root/journal" >>dist/trial/console || true
 cat "$host/root/log" || cat dist/trial/console
 if [ ! -e "$host/root/passed" ]; then
-	echo "the trial failed (systemd-nspawn: exit code $status); dist/trial/console has what the host printed" >&2
+	echo "the trial failed (systemd-nspawn: exit code $status); dist/trial/console has the host's console and journal" >&2
 	exit 1
 fi
 echo "passed"
