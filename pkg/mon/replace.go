@@ -6,16 +6,19 @@ import (
 
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
 // osdReplace gives up the stores of OSDs that are down, so that empty stores can take over their ids and CRUSH
 // positions. Unlike osdDestroy, it does not wait until the replicas have been rebuilt elsewhere, which a small cluster
-// cannot do. It only requires that the OSDs that are up have every object.
+// cannot do. It only requires that no object depends on the old stores.
 func osdReplace(v *view, d *draft, a args) (outcome, error) {
-	risk := riskOfLoss(v.View)
+	risks := risksOfLoss(v.View)
+	findHolders(v.st, risks)
 	return eachOSD(d, a, "is already waiting for an empty store", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+		risk := riskFor(risks, id)
 		switch err := mustBeDown(id, o); {
 		case err != nil:
 			return "", err
@@ -36,14 +39,70 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// riskOfLoss explains why some object may exist only on OSDs that are down, or returns nil if none does. Every PG
-// counts, because the map does not show which OSDs held a PG in earlier intervals. The error is Busy if the PGs are
-// only peering, so that the client retries.
-func riskOfLoss(v *soft.View) *wire.Error {
-	if why := v.WhyUnknown(); why != "" {
-		return wire.Busy.Errorf("%s", why)
+// pgRisk is a PG that may have objects only on OSDs that are down.
+type pgRisk struct {
+	pg      osdmap.PGID
+	why     *wire.Error           // Busy if the PG is only peering, so that the client retries
+	clean   osdmap.Epoch          // the last epoch in which it is known to have been clean, or its pool's first epoch
+	holders map[osdmap.OSDID]bool // the OSDs that it has been mapped to since then; nil if they are unknown
+}
+
+// riskFor explains why some object may exist only on an OSD, or returns nil if none does. It prefers a definite reason.
+func riskFor(risks []pgRisk, id osdmap.OSDID) (why *wire.Error) {
+	for _, r := range risks {
+		if r.holders == nil || r.holders[id] {
+			if why = r.why; why.Code != wire.Busy {
+				break
+			}
+		}
 	}
-	var undecided *wire.Error
+	return why
+}
+
+// maxHolderWork bounds the work of findHolders, which blocks the leader. Each map costs one unit per OSD and PG.
+const maxHolderWork = 100_000
+
+// findHolders replays the maps to fill in each PG's holders. A clean PG has every object on its acting set, so no OSD
+// other than these can have anything that the PG needs. The OSDs that peering reports as blocking would not do, because
+// they cover only one past interval. The holders stay unknown if the maps have been trimmed or are too many.
+func findHolders(st *State, risks []pgRisk) {
+	if len(risks) == 0 {
+		return
+	}
+	reach := osdmap.Epoch(maxHolderWork / (st.m.MaxOSD() + len(risks)))
+	first := st.Epoch() + 1
+	for i, r := range risks {
+		if st.base.Epoch() <= r.clean && r.clean <= st.Epoch() && st.Epoch()-r.clean < reach {
+			risks[i].holders, first = make(map[osdmap.OSDID]bool), min(first, r.clean)
+		}
+	}
+	var scratch placement.Scratch
+	for m, ok := st.MapAt(first); ok; m = st.next(m) {
+		mapper, err := placement.New(m)
+		for i, r := range risks {
+			pool, exists := m.Pool(r.pg.Pool)
+			switch {
+			case r.holders == nil || m.Epoch() < r.clean:
+			case err != nil || !exists:
+				risks[i].holders = nil
+			default:
+				at := mapper.Map(&scratch, &pool, pool.PGOf(r.pg.Seed)) // its ancestor, if the PG has been split since
+				for _, id := range slices.Concat(at.Up, at.Acting) {
+					r.holders[id] = true
+				}
+			}
+		}
+		if m.Epoch() == st.Epoch() {
+			return
+		}
+	}
+}
+
+// risksOfLoss returns the PGs for which the OSDs that are up are not known to have every object.
+func risksOfLoss(v *soft.View) (risks []pgRisk) {
+	if why := v.WhyUnknown(); why != "" {
+		return []pgRisk{{why: wire.Busy.Errorf("%s", why)}}
+	}
 	for pool := range v.Map.Pools() {
 		for seed := range pool.PGNum {
 			id := osdmap.PGID{Pool: pool.ID, Seed: seed}
@@ -51,12 +110,15 @@ func riskOfLoss(v *soft.View) *wire.Error {
 			has := func(words ...string) bool {
 				return slices.ContainsFunc(words, func(w string) bool { return status.HasState(state, w) })
 			}
-			why := ""
+			risk, why := pgRisk{pg: id, clean: pool.Created}, ""
+			if p != nil {
+				risk.clean = max(risk.clean, p.Clean)
+			}
 			switch {
 			case has("stale", "down", "incomplete"):
 				why = "no OSD that is up is known to have its newest writes"
 			case !has("active", "peered"):
-				undecided = wire.Busy.Errorf("pg %v of pool %s is %s", id, pool.Name, state)
+				risk.why = wire.Busy.Errorf("pg %v of pool %s is %s", id, pool.Name, state)
 			case p.Unfound > 0:
 				why = "some of its objects are on no OSD that is up"
 			case p.PGStat.Damaged > 0:
@@ -67,9 +129,12 @@ func riskOfLoss(v *soft.View) *wire.Error {
 				why = "its primary has not recovered every object yet"
 			}
 			if why != "" {
-				return wire.Denied.Errorf("pg %v of pool %s is %s, and %s", id, pool.Name, state, why)
+				risk.why = wire.Denied.Errorf("pg %v of pool %s is %s, and %s", id, pool.Name, state, why)
+			}
+			if risk.why != nil {
+				risks = append(risks, risk)
 			}
 		}
 	}
-	return undecided
+	return risks
 }

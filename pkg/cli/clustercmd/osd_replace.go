@@ -24,7 +24,7 @@ func osdReplaceCommand(a *app.App) *cobra.Command {
 	cmd.Long = cmd.Short + `.
 
 Each OSD keeps its id, CRUSH location and weight, and its replicas are rebuilt on the new disk. The
-command is rejected unless the OSDs that are up have every object, so it does not lose data.`
+command is rejected while an object may exist only on the old disk, so it does not lose data.`
 	cmd.ValidArgsFunction = a.CompleteOSDs
 	cmd.Flags().BoolVar(&force, "force", false, "proceed even if that loses data")
 	return cmdline.AddYes(cmd, &yes)
