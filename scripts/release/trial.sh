@@ -49,7 +49,7 @@ zeph-mon new-cluster --auth cephx --cluster /etc/zeph/zeph.yaml a=10.0.0.1
 systemctl enable --now zeph-mon@a zeph-osd@0 zeph-osd@1 zeph-osd@2
 zeph status
 
-zeph health --check
+healthy 3
 zeph crush rule create-replicated by-osd --type osd
 zeph pool create demo --rule by-osd
 zeph put demo/a /etc/os-release
@@ -60,13 +60,16 @@ for unit in zeph-mon@a zeph-osd@{0,1,2}; do
 done
 zeph get demo/a - | cmp - /etc/os-release
 
+zeph pool create s3 --rule by-osd
 systemctl enable --now zeph-s3
 zeph-s3 key add client.admin >/dev/null
 s3() { (exec 3<>/dev/tcp/127.0.0.1/9000 && printf 'GET / HTTP/1.0\r\n\r\n' >&3 && cat <&3); }
 await says AccessDenied s3
 
-# The disk operations of docs/operate/routine.md. Like a new file system, each disk belongs to root.
-disk() { mkdir -p "$1" && mount -t tmpfs -o mode=755,size=1G disk "$1" && mkdir -m 700 "$1/lost+found"; }
+# The disk operations of docs/operate/routine.md. Like a new file system, each disk belongs to root. It is as large
+# as the free space that the first OSDs have, so that their CRUSH weights still fit after a replacement.
+size=$(($(stat -f -c '%a * %S' /)))
+disk() { mkdir -p "$1" && mount -t tmpfs -o "mode=755,size=$size" disk "$1" && mkdir -m 700 "$1/lost+found"; }
 disk /var/lib/zeph/osd.3
 systemctl enable --now zeph-osd@3
 disk /srv/disk1
