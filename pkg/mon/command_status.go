@@ -9,6 +9,7 @@ var statusCommands = map[string]command{
 	"health unmute":    {args: "code", change: healthUnmute},
 	"df":               {query: answerWith(query.DF)},
 	"heartbeat matrix": {query: answerWith(query.Heartbeats)},
+	"pool io":          {query: func(v *view, _ args) (any, error) { return v.PoolsIO(), nil }},
 	"osd ls":           {query: answerWith(query.OSDList)},
 	"osd tree":         {query: answerWith(query.OSDTree)},
 	"osd df":           {query: answerWith(query.OSDDF)},

@@ -9,7 +9,7 @@
 //	config ls, get Config        ok-to-stop      OkToStop      crush rule ls       Rules
 //	mon ls, dump   MonList       safe-to-destroy SafeToDestroy log                 LogLines
 //	heartbeat matrix Heartbeats  features      Features      crush dump          as Ceph prints it
-//	balancer status Balancer     osd upmap       Upmapped
+//	balancer status Balancer     osd upmap       Upmapped      pool io             PoolsIO
 //
 // JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds; timestamps count from 1970),
 // _per_second. Shares and weights are decimals. Lists are never null and have a stable order. A number that is not

@@ -30,6 +30,26 @@ type PoolUse struct {
 	OmapBytes uint64 `json:"omap_bytes,omitempty"` // the part of StoredBytes that is omap keys and values
 }
 
+// PoolsIO is the client I/O of each pool.
+type PoolsIO struct {
+	Pools []PoolIO `json:"pools"`
+}
+
+// PoolIO is the client I/O of one pool.
+type PoolIO struct {
+	ID    osdmap.PoolID `json:"id"`
+	Rate  IO            `json:"rate"`
+	Total IOTotal       `json:"total"`
+}
+
+// IOTotal counts the client I/O that the leader has observed since it was elected.
+type IOTotal struct {
+	ReadBytes  uint64 `json:"read_bytes"`
+	WriteBytes uint64 `json:"write_bytes"`
+	ReadOps    uint64 `json:"read_ops"`
+	WriteOps   uint64 `json:"write_ops"`
+}
+
 // Pools lists pools.
 type Pools struct {
 	Pools []Pool `json:"pools"`

@@ -24,7 +24,7 @@ type PG struct {
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
-func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PGStat) {
+func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Beacon, n *wire.PGStat) {
 	pg := osdmap.PGID(n.PG)
 	old := s.PGs[pg]
 	if old != nil && n.Interval < max(old.Interval, old.splitAt) {
@@ -35,7 +35,8 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 		next.Since = old.Since
 	}
 	if old != nil {
-		next.keepCounts(&old.PGStat)
+		pool, _ := m.Pool(pg.Pool)
+		next.keepCounts(&old.PGStat, int(pool.Size))
 		next.switchover = old.switchover
 	}
 	next.switchover = next.switchover.after(next, now)
@@ -50,7 +51,7 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 // keepCounts carries over the last known object counts until the new primary has its own. The new primary may even be
 // an empty OSD, in which case its counts are wrong until it recovers the objects or a pg_temp lets other OSDs serve the
 // PG.
-func (p *PG) keepCounts(old *wire.PGStat) {
+func (p *PG) keepCounts(old *wire.PGStat, size int) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
 		p.Objects, p.Bytes = old.Objects, old.Bytes
@@ -60,6 +61,10 @@ func (p *PG) keepCounts(old *wire.PGStat) {
 	}
 	if !serves {
 		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause
+	}
+	// The primary derives Degraded from its own object count, so it is too low whenever that count was replaced.
+	if (p.Uncounted || !serves) && status.HasState(p.State, "undersized") {
+		p.Degraded = max(p.Degraded, p.Objects*uint64(max(0, size-len(p.Acting))))
 	}
 }
 
@@ -71,6 +76,7 @@ func (s *State) forgetPGs(m *osdmap.Map) {
 			delete(s.PGs, pg)
 		}
 	}
+	s.traffic.forgetPools(m)
 	s.cleanEpochs.raise(m.Epoch())
 }
 

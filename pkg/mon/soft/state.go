@@ -65,7 +65,7 @@ func (s *State) Beacon(m *osdmap.Map, h History, now time.Duration, b *wire.Beac
 	o.Complete = o.Complete || b.Complete && b.Term == s.Term
 	for i := range b.PGs {
 		if m.HasPG(osdmap.PGID(b.PGs[i].PG)) {
-			s.storePG(h, now, b, &b.PGs[i])
+			s.storePG(m, h, now, b, &b.PGs[i])
 		}
 	}
 	s.cleanEpochs.raise(m.Epoch())

@@ -2,6 +2,7 @@ package soft
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 // traffic derives client and recovery rates from the counters in PG reports.
 type traffic struct {
 	io           ioMeters
+	ioByPool     map[osdmap.PoolID]*ioMeters
 	recovered    average                 // bytes copied by recovery and backfill, for all causes
 	movedByCause map[string]*movedData   // data moved so far, by cause
 	causes       map[osdmap.Epoch]string // cause descriptions, by epoch
@@ -20,12 +22,43 @@ type traffic struct {
 }
 
 func newTraffic() *traffic {
-	return &traffic{movedByCause: make(map[string]*movedData), causes: make(map[osdmap.Epoch]string)}
+	return &traffic{
+		ioByPool: make(map[osdmap.PoolID]*ioMeters), movedByCause: make(map[string]*movedData),
+		causes: make(map[osdmap.Epoch]string),
+	}
 }
 
 // ioMeters measures client I/O.
 type ioMeters struct {
 	readOps, readBytes, writeOps, writeBytes meter
+	total                                    status.IOTotal
+}
+
+// growth returns how much a counter has grown, or 0 if it has restarted.
+func growth(before, after uint64) uint64 { return max(before, after) - before }
+
+// add adds the client I/O between two reports of a PG.
+func (io *ioMeters) add(now time.Duration, old, n *wire.PGStat) {
+	count := func(m *meter, total *uint64, amount uint64) {
+		m.add(now, amount)
+		*total += amount
+	}
+	count(&io.readOps, &io.total.ReadOps, growth(old.ReadOps, n.ReadOps))
+	count(&io.readBytes, &io.total.ReadBytes, growth(old.ReadBytes, n.ReadBytes))
+	count(&io.writeOps, &io.total.WriteOps, growth(old.WriteOps, n.WriteOps))
+	count(&io.writeBytes, &io.total.WriteBytes, growth(old.WriteBytes, n.WriteBytes))
+}
+
+func (io *ioMeters) rates(now time.Duration) status.IO {
+	return status.IO{
+		ReadBytes: io.readBytes.rate(now, meterSpan), WriteBytes: io.writeBytes.rate(now, meterSpan),
+		ReadOps: io.readOps.rate(now, meterSpan), WriteOps: io.writeOps.rate(now, meterSpan),
+	}
+}
+
+// forgetPools drops the meters of pools that were removed.
+func (t *traffic) forgetPools(m *osdmap.Map) {
+	maps.DeleteFunc(t.ioByPool, func(id osdmap.PoolID, _ *ioMeters) bool { return !m.HasPG(osdmap.PGID{Pool: id}) })
 }
 
 // movedData is the data that has moved because of one cause.
@@ -37,12 +70,13 @@ type movedData struct {
 // measure adds the client and recovery activity between two reports of a PG to the rates. Both reports must come from
 // the same incarnation, because counters restart at 0.
 func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
-	more := func(a, b uint64) uint64 { return max(a, b) - a }
-	t.io.readOps.add(now, more(old.ReadOps, n.ReadOps))
-	t.io.readBytes.add(now, more(old.ReadBytes, n.ReadBytes))
-	t.io.writeOps.add(now, more(old.WriteOps, n.WriteOps))
-	t.io.writeBytes.add(now, more(old.WriteBytes, n.WriteBytes))
-	pushed := more(old.Recovered, n.Recovered)
+	pool := osdmap.PGID(n.PG).Pool
+	if t.ioByPool[pool] == nil {
+		t.ioByPool[pool] = &ioMeters{}
+	}
+	t.io.add(now, old, n)
+	t.ioByPool[pool].add(now, old, n)
+	pushed := growth(old.Recovered, n.Recovered)
 	t.recovered.add(now, pushed)
 	if pushed > 0 || n.Degraded+n.Misplaced < old.Degraded+old.Misplaced {
 		t.progressAt = now
@@ -64,12 +98,16 @@ func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
 }
 
 // ClientIO returns the client I/O rates.
-func (v *View) ClientIO() status.IO {
-	now := v.Now.Mono
-	return status.IO{
-		ReadBytes: v.traffic.io.readBytes.rate(now, meterSpan), WriteBytes: v.traffic.io.writeBytes.rate(now, meterSpan),
-		ReadOps: v.traffic.io.readOps.rate(now, meterSpan), WriteOps: v.traffic.io.writeOps.rate(now, meterSpan),
+func (v *View) ClientIO() status.IO { return v.traffic.io.rates(v.Now.Mono) }
+
+// PoolsIO returns the client I/O of each pool.
+func (v *View) PoolsIO() *status.PoolsIO {
+	r := &status.PoolsIO{Pools: []status.PoolIO{}}
+	for pool := range v.Map.Pools() {
+		io := cmp.Or(v.traffic.ioByPool[pool.ID], &ioMeters{})
+		r.Pools = append(r.Pools, status.PoolIO{ID: pool.ID, Rate: io.rates(v.Now.Mono), Total: io.total})
 	}
+	return r
 }
 
 // Moving returns why data is moving, how much of it has moved, and how long the rest will take.
