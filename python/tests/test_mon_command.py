@@ -72,6 +72,35 @@ class MonCommand(unittest.TestCase):
         self.assertEqual(0, self.send("osd pool delete", pool="made", pool2="made", yes_i_really_really_mean_it=True)[0])
         self.assertNotIn("made", self.ask("osd pool ls"))
 
+    def test_changes_to_osds(self) -> None:
+        def change(prefix: str, **args: Any) -> None:
+            status, _, text = self.send(prefix, **args)
+            self.assertEqual(0, status, f"{prefix}: {text}")
+
+        def node() -> Any:
+            return next(one for one in self.ask("osd tree")["nodes"] if one["id"] == osd)
+
+        osd = self.ask("osd create")["osdid"]
+        change("osd crush create-or-move", id=osd, weight=0, args=["root=spare", "host=first"])
+        change("osd crush create-or-move", id=osd, weight=5, args=["root=spare", "host=second"])
+        self.assertEqual(("second", 0), (self.ask("osd find", id=osd)["host"], node()["crush_weight"]))
+        change("osd crush set", id=osd, weight=2, args=["root=spare", "host=second"])
+        self.assertEqual(2, node()["crush_weight"])
+        change("osd add-noout", ids=[str(osd)])
+        self.assertIn("noout", self.ask("osd info", id=osd)["state"])
+        change("osd rm-noout", ids=[str(osd)])
+        for _ in range(2):
+            change("osd purge", id=osd, yes_i_really_mean_it=True)
+        for name in ("first", "second", "spare"):
+            change("osd crush remove", name=name)
+        self.assertEqual(-errno.ENOENT, self.send("osd in", ids=[str(osd), "0"])[0])
+        change("health mute", code="OSD_DOWN", ttl="1h", sticky=True)
+        change("health unmute", code="OSD_DOWN")
+        change("osd rm-pg-upmap-items", pgid="1.0")
+        self.assertEqual(-errno.EINVAL, self.send("osd pg-upmap-items", pgid="1.0")[0])
+        self.assertEqual(-errno.EINVAL, self.send("osd pause", flag="noup")[0])
+        self.assertNotIn("0.2", self.send("osd scrub", who="0")[2])
+
     def test_keys(self) -> None:
         made = self.ask("auth get-or-create", entity="client.made", caps=["mon", "allow r"])
         self.assertEqual([{"entity": "client.made", "key": self.ask("auth get-key", entity="client.made")["key"], "caps": {"mon": "allow r"}}], made)

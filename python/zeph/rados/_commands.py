@@ -31,6 +31,19 @@ _SHARED = {
 _CHANGES = {
     "osd set": ("flag set", "key:flag"),
     "osd unset": ("flag unset", "key:flag"),
+    "osd pause": ("flag set", ""),
+    "osd unpause": ("flag unset", ""),
+    "osd add-noout": ("osd set-group", "ids:who"),
+    "osd rm-noout": ("osd unset-group", "ids:who"),
+    "osd create": ("osd new", "uuid:store"),
+    "osd new": ("osd new", "uuid:store"),
+    "osd pg-upmap-items": ("osd upmap", ""),
+    "osd rm-pg-upmap-items": ("osd upmap", ""),
+    "osd pg-upmap-primary": ("osd upmap", ""),
+    "osd rm-pg-upmap-primary": ("osd upmap", ""),
+    "health mute": ("health mute", "ttl:duration"),
+    "mon remove": ("mon rm", ""),
+    **{prefix: (prefix, "") for prefix in ("mon rm", "osd out", "osd in", "osd down", "osd destroy", "osd purge")},
     "osd pool create": ("pool create", "pool:name autoscale_mode:pg_autoscale_mode erasure_code_profile:rule"),
     "osd pool delete": ("pool rm", "pool:name pool2:name2"),
     "osd pool rm": ("pool rm", "pool:name pool2:name2"),
@@ -40,16 +53,26 @@ _CHANGES = {
     "osd pool application enable": ("pool set", "pool:name app:application"),
     "osd crush reweight": ("crush weight", ""),
     "osd crush move": ("crush move", "args:location"),
+    "osd crush add": ("crush add", "id:name args:location"),
+    "osd crush set": ("crush add", "id:name args:location"),
+    "osd crush create-or-move": ("crush add", "id:name args:location"),
     "osd crush rm": ("crush rm", ""),
+    "osd crush remove": ("crush rm", ""),
     "osd crush set-device-class": ("crush set-device-class", ""),
     "osd crush rm-device-class": ("crush rm-device-class", ""),
     "osd crush rule create-replicated": ("crush rule create-replicated", ""),
+    "osd crush rule create-simple": ("crush rule create-replicated", ""),
     "osd crush rule rm": ("crush rule rm", ""),
 }
 
 # Errors that mean that there is nothing to do, which is a success in Ceph.
-_DONE = {"pool create": errors.Exists, "pool rm": errors.NoPool, "crush rm": errors.NotFound,
-         "crush rule create-replicated": errors.Exists, "crush rule rm": errors.NotFound}
+_DONE = {"pool create": errors.Exists, "pool rm": errors.NoPool, "crush rule create-replicated": errors.Exists,
+         **dict.fromkeys(("crush rm", "crush rule rm", "mon rm", "osd out", "osd in", "osd down", "osd destroy", "osd purge"),
+                         errors.NotFound)}
+
+# Ceph's other names for a command.
+_ALIASES = {"auth list": "auth ls", "auth export": "auth get", "auth print_key": "auth get-key",
+            "osd crush rule list": "osd crush rule ls"}
 
 _CONFIRMATIONS = ("yes_i_really_mean_it", "yes_i_really_really_mean_it")
 
@@ -66,8 +89,9 @@ def run(send: Send, prefix: str, args: Args) -> Result:
     for name in _CONFIRMATIONS:
         if args.pop(name, False) in (True, "true", "--" + name.replace("_", "-")) and prefix != "osd set":
             args["yes"] = True
+    prefix = _ALIASES.get(prefix, prefix)
     if prefix in _CHANGES:
-        return _change(send, prefix, args)
+        return _change(send, prefix, args, form)
     if prefix.startswith("auth ") and "entity" in args:
         return _auth(send, prefix, args, form)
     return _query(send, prefix, args, form)
@@ -108,13 +132,24 @@ def _own(send: Send, prefix: str, args: Args, form: str | None, why: errors.Erro
         if isinstance(why, errors.NoAccess):
             raise why from error
         if "no such command" in str(error):
-            raise Invalid(f"{error}; monitors of release 0.2 have none of Ceph's commands") from error
+            raise Invalid(f"{error}; {_why_unknown(send)}") from error
         raise
     if not answer.json():
         return 0, b"", answer.text
     if prefix in _SHARED and form and not misspelled:
         return 0, answer.raw, f"this reply has only Zeph's keys; Ceph's need upgraded monitors and the mon caps 'allow r' ({why})"
     return 0, answer.raw, ""
+
+
+def _why_unknown(send: Send) -> str:
+    """Returns advice for a command that the monitors do not have."""
+    try:
+        send("ceph fsid", {})
+    except errors.Denied:
+        return "monitors of release 0.2 have none of Ceph's commands"
+    except errors.NoAccess:                             # they have the command, but this client may not use it
+        pass
+    return "run it with zeph ceph, which supports more commands and names the alternative to the others"
 
 
 def _merge(first: Any, second: Any) -> Any:
@@ -132,7 +167,7 @@ def _id(element: Any) -> Any:
     return next((element[key] for key in keys if key in element), None) if isinstance(element, dict) else None
 
 
-def _change(send: Send, prefix: str, args: Args) -> Result:
+def _change(send: Send, prefix: str, args: Args, form: str | None) -> Result:
     command, renames = _CHANGES[prefix]
     if command == "pool create":
         if args.pop("pool_type", "replicated") != "replicated":
@@ -145,16 +180,57 @@ def _change(send: Send, prefix: str, args: Args) -> Result:
         args[str(args.pop("field"))] = args.pop("val", "")
     elif command == "pool set" and (args.get("var"), str(args.get("val"))) == ("size", "1") and not args.get("yes"):
         return -errno.EPERM, b"", f"{prefix}: each object would have only one copy; to confirm, set yes_i_really_mean_it"
+    elif prefix in ("osd pause", "osd unpause"):
+        _add(args, "flag", "pause")
+    elif prefix.endswith("-noout"):
+        _add(args, "flags", "noout")
+    elif command == "osd upmap":
+        entry = [args.pop("pgid", ""), *([] if prefix.startswith("osd rm-") else _words(args.pop("id", [])))]
+        if not entry[0] or len(entry) == 1 and not prefix.startswith("osd rm-"):    # a PG alone would remove its upmap
+            raise Invalid("pgid or id is missing")
+        _add(args, "primaries" if prefix.endswith("primary") else "items", " ".join(map(str, entry)))
+    elif command == "crush add":
+        args["id"] = "osd." + str(args.get("id", "")).removeprefix("osd.")
+        if prefix.endswith("create-or-move") and _is_placed(send, args["id"]):
+            command = "crush move"
+            args.pop("weight", None)                    # as in Ceph, it is only the initial weight
+    elif prefix.endswith("create-simple") and args.pop("mode", "firstn") != "firstn":
+        raise Invalid("all pools are replicated, so mode must be firstn")
     names = dict(pair.split(":") for pair in renames.split())
     renamed = {names.get(name, name): value for name, value in args.items()}
     if len(renamed) < len(args):
         raise Invalid("two arguments have the same meaning")
     try:
-        return 0, b"", send(command, renamed).text
+        answer = send(command, renamed)
     except errors.Failed as error:
-        if isinstance(error, _DONE.get(command, ())):
+        # With several OSDs, the error means that the others were skipped.
+        if isinstance(error, _DONE.get(command, ())) and len(_words(args.get("id", [])) + _words(args.get("ids", []))) < 2:
             return 0, b"", str(error)
         raise
+    if command == "osd new":
+        own = answer.json()
+        is_text = form == "plain" or not form and prefix == "osd create"
+        return 0, (f"{own['id']}\n" if is_text else json.dumps({**own, "osdid": own["id"]})).encode(), ""
+    if command == prefix and answer.json():             # Zeph's own command keeps its reply
+        return 0, answer.raw, ""
+    return 0, b"", answer.text
+
+
+def _add(args: Args, name: str, value: str) -> None:
+    """Adds an argument that Ceph's command implies."""
+    if name in args:
+        raise Invalid(f'unknown argument "{name}"')
+    args[name] = value
+
+
+def _words(value: Any) -> list[str]:
+    """Returns the elements of an argument that is a list or a single value."""
+    return " ".join(map(str, value if isinstance(value, list) else [value])).replace(",", " ").split()
+
+
+def _is_placed(send: Send, osd: str) -> bool:
+    """Reports whether an OSD is in a CRUSH bucket."""
+    return any(f"osd.{one['id']}" == osd and one["location"] for one in send("osd ls", {}).json()["osds"])
 
 
 def _auth(send: Send, prefix: str, args: Args, form: str | None) -> Result:
@@ -168,7 +244,12 @@ def _auth(send: Send, prefix: str, args: Args, form: str | None) -> Result:
     if command == "auth get-or-create":
         key = X25519PrivateKey.generate()
         args["key"] = base64.b64encode(key.private_bytes(Encoding.Raw, PrivateFormat.Raw, NoEncryption()) + public_bytes(key)).decode()
-    answer = send(command, args)
+    try:
+        answer = send(command, args)
+    except errors.NotFound as error:
+        if command != "auth rm":
+            raise
+        return 0, b"", str(error)
     if command not in ("auth get", "auth get-or-create"):
         return 0, b"", answer.text
     entity = {"key": "", "cluster": "", **answer.json()}
