@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -199,13 +200,28 @@ func df(q *request) Reply {
 	total := space{d.SizeBytes, d.UsedBytes, d.AvailBytes}
 	stats := total.object()
 	stats["num_osds"] = len(osds.OSDs)
+	var traffic map[osdmap.PoolID]*status.PoolIO
+	replicas := make(map[osdmap.PoolID]uint64)
+	if detail {
+		traffic = q.poolIO()
+		for _, p := range q.pools("") {
+			replicas[p.ID] = uint64(p.Size)
+		}
+	}
 	pools := each(d.Pools, func(p status.PoolUse) object {
 		use := object{
 			"stored": p.StoredBytes, "objects": p.Objects, "kb_used": (p.UsedBytes + 1023) >> 10, "bytes_used": p.UsedBytes,
 			"percent_used": p.Used, "max_avail": p.MaxAvail,
 		}
+		if t := traffic[p.ID]; t != nil {
+			n := t.Total
+			maps.Copy(use, object{"rd": n.ReadOps, "rd_bytes": n.ReadBytes, "wr": n.WriteOps, "wr_bytes": n.WriteBytes})
+		}
 		if detail {
+			data, n := p.StoredBytes-p.OmapBytes, replicas[p.ID]
 			maps.Copy(use, object{
+				"stored_data": data, "stored_omap": p.OmapBytes, "data_bytes_used": n * data,
+				"omap_bytes_used": n * p.OmapBytes, "avail_raw": n * p.MaxAvail,
 				"quota_objects": p.QuotaCount, "quota_bytes": p.QuotaBytes, "stored_raw": p.UsedBytes,
 				"dirty": 0, "compress_bytes_used": 0, "compress_under_bytes": 0, // there are no cache tiers and no compression
 			})

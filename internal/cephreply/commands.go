@@ -21,6 +21,7 @@ var Commands = map[string]Command{
 	"node ls":  {build: nodes, Args: "type"},
 
 	"quorum_status":      {build: quorumStatus},
+	"mon_status":         {build: leaderStatus},
 	"mon stat":           {build: monStat},
 	"mon dump":           {build: monDump, OwnText: true},
 	"mon metadata":       {build: monMetadata, Args: "id"},

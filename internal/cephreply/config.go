@@ -1,6 +1,7 @@
 package cephreply
 
 import (
+	"strconv"
 	"strings"
 
 	"zeph/pkg/status"
@@ -8,8 +9,28 @@ import (
 
 func isChanged(s status.Setting) bool { return s.Who != "default" }
 
+// unitValues gives the units of settings in seconds or bytes.
+var unitValues = map[string]uint64{"s": 1, "m": 60, "h": 3600, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30}
+
+// withoutUnits converts durations to seconds and sizes to bytes, which is how Ceph prints them.
+func withoutUnits(s status.Setting) status.Setting {
+	convert := func(value string) string {
+		unit := strings.TrimLeft(value, "0123456789")
+		switch n, err := strconv.ParseUint(strings.TrimSuffix(value, unit), 10, 32); {
+		case err != nil:
+		case unit == "ms":
+			return (status.Decimal(n) * status.Unit / 1000).String()
+		case unitValues[unit] != 0:
+			return strconv.FormatUint(n*unitValues[unit], 10)
+		}
+		return value
+	}
+	s.Value, s.Default = convert(s.Value), convert(s.Default)
+	return s
+}
+
 func configDump(q *request) Reply {
-	return Reply{JSON: each(only(ask[status.Config](q, "config ls", nil).Settings, isChanged), func(s status.Setting) object {
+	return Reply{JSON: each(only(each(ask[status.Config](q, "config ls", nil).Settings, withoutUnits), isChanged), func(s status.Setting) object {
 		return object{"section": s.Who, "name": s.Name, "value": s.Value, "level": "advanced", "can_update_at_runtime": true, "mask": ""}
 	})}
 }
@@ -20,7 +41,7 @@ func (q *request) settings(who string) []status.Setting {
 	if key := q.args["key"]; key != "" {
 		args["name"] = strings.ReplaceAll(key, "-", "_")
 	}
-	return ask[status.Config](q, "config get", args).Settings
+	return each(ask[status.Config](q, "config get", args).Settings, withoutUnits)
 }
 
 func configNames(q *request) Reply {
@@ -83,9 +104,11 @@ func configShow(q *request) Reply {
 }
 
 func daemonConfig(q *request) Reply {
-	values := object{}
-	for _, s := range q.settings(q.args["who"]) {
-		values[s.Name] = s.Value
-	}
-	return Reply{JSON: values}
+	return q.tell(func(d daemon) object {
+		values := object{}
+		for _, s := range q.settings(d.name) {
+			values[s.Name] = s.Value
+		}
+		return values
+	})
 }

@@ -46,8 +46,10 @@ type daemon struct {
 }
 
 func newDaemon(name, software string, running bool, metadata object) daemon {
+	// Ceph keeps the last version of a daemon that is down, and agents expect the keys for every daemon.
+	maps.Copy(metadata, object{"ceph_version": "", "ceph_version_short": release, "ceph_release": releaseName})
 	if running {
-		maps.Copy(metadata, object{"ceph_version": versionOf(software).Text(), "ceph_version_short": release, "ceph_release": releaseName})
+		metadata["ceph_version"] = versionOf(software).Text()
 	}
 	return daemon{name, running, metadata}
 }
@@ -63,7 +65,11 @@ func monsMetadata(q *request) []daemon {
 
 func osdsMetadata(q *request) []daemon {
 	return each(ask[status.OSDList](q, "osd ls", nil).OSDs, func(o status.OSD) daemon {
-		metadata := object{"id": o.ID}
+		// An OSD does not inspect its disk. Ceph, too, reports empty strings for devices that it cannot identify.
+		metadata := object{
+			"id": o.ID, "osd_objectstore": "zeph",
+			"devices": "", "device_ids": "", "device_paths": "", "default_device_class": "",
+		}
 		for key, name := range map[string]string{
 			"front_addr": "public.data", "back_addr": "cluster.data", "hb_front_addr": "public.heartbeat", "hb_back_addr": "cluster.heartbeat",
 		} {
@@ -181,17 +187,21 @@ func (q *request) told() daemon {
 	return d
 }
 
-// daemonVersion returns the version of one daemon. For a name such as osd.*, it prints a line per daemon, as Ceph does.
-func daemonVersion(q *request) Reply {
-	version := func(d daemon) Reply {
-		return Reply{JSON: object{"version": d.metadata["ceph_version_short"], "release": releaseName, "release_type": "stable"}}
-	}
+// tell returns the reply of one daemon. For a name such as osd.*, it prints each daemon's name and reply, as Ceph does.
+func (q *request) tell(answer func(daemon) object) Reply {
 	list := map[string]func(*request) []daemon{"mon.*": monsMetadata, "osd.*": osdsMetadata}[q.args["who"]]
 	if list == nil {
-		return version(q.told())
+		return Reply{JSON: answer(q.told())}
 	}
 	running := only(list(q), func(d daemon) bool { return d.running })
-	return Reply{Text: lines(running, func(d daemon) string { return d.name + ": " + version(d).Format("plain") })}
+	texts := each(running, func(d daemon) string { return d.name + ": " + Reply{JSON: answer(d)}.Format("plain") })
+	return Reply{Text: listed(texts).Text}
+}
+
+func daemonVersion(q *request) Reply {
+	return q.tell(func(daemon) object {
+		return object{"version": release, "release": releaseName, "release_type": "stable"}
+	})
 }
 
 func daemonStatus(q *request) Reply {

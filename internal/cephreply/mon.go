@@ -69,6 +69,14 @@ func quorumStatus(q *request) Reply {
 	return Reply{JSON: object{"election_epoch": l.Term, "quorum": ranks, "quorum_names": names, "quorum_leader_name": l.Leader, "monmap": monmap(l)}}
 }
 
+// leaderStatus answers mon_status, which Ceph offered before release 15 and monitoring agents still try first.
+func leaderStatus(q *request) Reply {
+	reply := quorumStatus(q)
+	l := ask[status.MonList](q, "mon dump", nil)
+	maps.Copy(reply.JSON.(object), object{"name": l.Leader, "rank": rankOf(l, l.Leader), "state": "leader"})
+	return reply
+}
+
 // monStatus describes one monitor as the leader sees it.
 func monStatus(q *request) Reply {
 	l := ask[status.MonList](q, "mon dump", nil)

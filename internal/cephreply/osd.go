@@ -86,7 +86,27 @@ func (q *request) dump() (all object, pools, osds []object) {
 	for _, p := range pools {
 		p["pg_autoscale_mode"] = cmp.Or(modes[fmt.Sprint(p["pool"])], "off")
 	}
-	return all, pools, objects("osds")
+	osds = objects("osds")
+	if q.number("epoch", 0) == 0 { // past flags are not kept
+		all["crush_node_flags"] = q.groupFlags(osds)
+	}
+	return all, pools, osds
+}
+
+// groupFlags adds the flags of single OSDs to their states in a dump, and returns the flags of buckets by name.
+func (q *request) groupFlags(osds []object) object {
+	buckets := object{}
+	for _, g := range askIfAble[status.Flags](q, "flag ls").Groups {
+		at := slices.IndexFunc(osds, func(o object) bool { return fmt.Sprint("osd.", o["osd"]) == g.Name })
+		if at < 0 {
+			buckets[g.Name] = g.Flags
+			continue
+		}
+		state := append(osds[at]["state"].([]any), each(g.Flags, func(flag string) any { return flag })...)
+		slices.SortFunc(state, func(x, y any) int { return cmp.Compare(x.(string), y.(string)) })
+		osds[at]["state"] = state
+	}
+	return buckets
 }
 
 func osdDump(q *request) Reply {

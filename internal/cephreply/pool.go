@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -64,18 +65,26 @@ func poolLine(p object) string {
 	return line
 }
 
-// poolStats reports each pool's recovery. Client traffic is measured only for the whole cluster, so it can be
-// attributed to a pool only if there is no other.
+// poolIO returns the client I/O by pool. The map is empty if the monitors do not measure it.
+func (q *request) poolIO() map[osdmap.PoolID]*status.PoolIO {
+	byPool := make(map[osdmap.PoolID]*status.PoolIO)
+	for _, io := range askIfAble[status.PoolsIO](q, "pool io").Pools {
+		byPool[io.ID] = &io
+	}
+	return byPool
+}
+
+// poolStats reports each pool's recovery and client traffic.
 func poolStats(q *request) Reply {
-	s, pgs := ask[status.Status](q, "status", nil), q.pgs()
+	traffic, pgs := q.poolIO(), q.pgs()
 	var texts []string
 	stats := each(q.pools(q.args["pool_name"]), func(p status.Pool) object {
 		recovery, io := object{}, object{}
 		phrases := addRecovery(recovery, &pgs.sum(p.Name).Sum)
-		if s.IO != (status.IO{}) && s.Data.Pools > 1 {
-			phrases = append(phrases, "client io is not measured per pool; for the total: zeph status")
-		} else if rates := addClientIO(io, s.IO); rates != nil {
-			phrases = append(phrases, "client io "+rates[0])
+		if t := traffic[p.ID]; t != nil && t.Rate != (status.IO{}) {
+			phrases = append(phrases, "client io "+addClientIO(io, t.Rate)[0])
+		} else if t == nil && pgs.status.IO != (status.IO{}) {
+			phrases = append(phrases, "client io is not available per pool; for the total: zeph status")
 		}
 		texts = append(texts, fmt.Sprintf("pool %s id %d\n  %s\n", p.Name, p.ID, cmp.Or(strings.Join(phrases, "\n  "), "nothing is going on")))
 		return object{"pool_name": p.Name, "pool_id": p.ID, "recovery": recovery, "recovery_rate": object{}, "client_io_rate": io}
@@ -154,7 +163,7 @@ func radosPools(q *request) Reply { return Reply{Text: poolList(q).Text} }
 
 // radosDF reports the space of the pools, including all replicas. The totals in JSON are in KiB.
 func radosDF(q *request) Reply {
-	d, pgs := ask[status.DF](q, "df", nil), q.pgs()
+	d, pgs, traffic := ask[status.DF](q, "df", nil), q.pgs(), q.poolIO()
 	if q.args["pool"] != "" {
 		id := q.pool().ID
 		d.Pools = only(d.Pools, func(p status.PoolUse) bool { return p.ID == id })
@@ -162,14 +171,21 @@ func radosDF(q *request) Reply {
 	var rows [][]any
 	pools := each(d.Pools, func(p status.PoolUse) object {
 		s := pgs.sum(p.Name).Sum
-		rows = append(rows, []any{
-			p.Name, size(p.UsedBytes), p.Objects, 0, s.Copies, unmeasured, s.Unfound, s.Degraded, unmeasured, unmeasured, unmeasured, unmeasured, size(0), size(0),
-		})
-		return object{
+		pool := object{
 			"name": p.Name, "id": p.ID, "size_bytes": p.UsedBytes, "size_kb": (p.UsedBytes + 1023) >> 10, "num_objects": p.Objects,
 			"num_object_clones": 0, "num_object_copies": s.Copies, "num_objects_unfound": s.Unfound, "num_objects_degraded": s.Degraded,
 			"compress_bytes_used": 0, "compress_under_bytes": 0,
 		}
+		io := []any{unmeasured, unmeasured, unmeasured, unmeasured}
+		if t := traffic[p.ID]; t != nil {
+			n := t.Total
+			io = []any{n.ReadOps, size(n.ReadBytes), n.WriteOps, size(n.WriteBytes)}
+			pool["read_ops"], pool["read_bytes"] = n.ReadOps, n.ReadBytes
+			pool["write_ops"], pool["write_bytes"] = n.WriteOps, n.WriteBytes
+		}
+		counts := []any{p.Name, size(p.UsedBytes), p.Objects, 0, s.Copies, unmeasured, s.Unfound, s.Degraded}
+		rows = append(rows, slices.Concat(counts, io, []any{size(0), size(0)}))
+		return pool
 	})
 	return Reply{
 		JSON: object{

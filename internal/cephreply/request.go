@@ -146,6 +146,17 @@ func ask[T any](q *request, name string, args Args) *T {
 	return value
 }
 
+// askIfAble is like ask, but returns the zero value if the monitors are too old for the command or the client's caps
+// do not include it.
+func askIfAble[T any](q *request, name string) *T {
+	hadFailed := q.err != nil
+	value := ask[T](q, name, nil)
+	if !hadFailed && (errors.Is(q.err, wire.Denied) || errors.Is(q.err, wire.NoAccess)) {
+		q.err = nil
+	}
+	return value
+}
+
 // osdmap returns the map that the argument "epoch" selects, or nil after an error.
 func (q *request) osdmap() (m *osdmap.Map) {
 	if epoch := q.number("epoch", 0); q.err == nil {

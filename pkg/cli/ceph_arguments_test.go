@@ -77,6 +77,21 @@ func TestCephArgumentsAreNotDropped(t *testing.T) {
 		{"ceph osd crush set-device-class ssd 0", 0, "", ""},
 		{"ceph osd crush get-device-class 0", 0, "^ssd\n$", ""},
 		{"osd crush ls moved", 0, "^osd.0\n$", ""},
+		{"ceph osd stat extra -f json", 22, "expected: osd stat\n", "unknown command"},
+		{"ceph osd find moved", 22, "expected: osd find OSD\n", "unknown command"},
+		{"rados -p demo purge", 1, "expected: purge POOL\n", "unknown command"},
+		{"ceph tell osd.* injectargs --osd-max-backfills=2 --osd-beacon-interval=2", 22, "a single --NAME=VALUE", ""},
+		{"ceph config set osd.1 osd_max_backfills 7", 0, "", ""},
+		{"ceph tell osd.* config get osd_max_backfills", 0, `osd\.1: \{\s+"osd_max_backfills": "7"`, ""},
+		{"ceph tell osd.9 config get osd_max_backfills", 2, "does not exist", ""},
+		{"ceph config set osd osd_scrub_min_interval 2h", 0, "", ""},
+		{"ceph config get osd osd_scrub_min_interval", 0, "^7200\n$", ""},
+		{"ceph config get osd osd_recovery_max_bytes", 0, "^67108864\n$", ""},
+		{"ceph mon_status -f json", 0, `"name":"a",.*"rank":0,"state":"leader"`, ""},
+		{"ceph osd set-group noout moved osd.1", 0, "", ""},
+		{"ceph osd dump -f json", 0, `"crush_node_flags":\{"moved":\["noout"\]\}`, ""},
+		{"ceph osd info 1", 0, " exists,noout,up ", ""},
+		{"ceph osd dump 1 -f json", 0, "", "noout"},
 	} {
 		code, said := runWith(t, c, cl, strings.Fields(step.line))
 		if code != step.code || !regexp.MustCompile(step.want).MatchString(said) || step.not != "" && regexp.MustCompile(step.not).MatchString(said) {

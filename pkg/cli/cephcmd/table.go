@@ -43,7 +43,8 @@ var cephCommands = []cephCommand{
 	{"node ls [all|osd]", "osd tree", reply("node ls type=all|osd"), ""},
 
 	// Monitors.
-	{"quorum_status|mon_status", "mon ls", reply("quorum_status"), ""},
+	{"quorum_status", "mon ls", reply("quorum_status"), ""},
+	{"mon_status", "mon ls", reply("mon_status"), ""},
 	{"mon stat", "mon ls", reply("mon stat"), ""},
 	{"mon dump [0]", "mon dump", reply("mon dump"), ""},
 	{"mon dump EPOCH", "", nil, "only the current monmap is kept: zeph mon dump"},
@@ -217,6 +218,7 @@ var cephCommands = []cephCommand{
 	{"tell|daemon OSD bench [COUNT...]", "", nil, "only pools can be benchmarked, not individual OSDs: zeph bench write POOL"},
 	{"tell|daemon MON mon_status", "mon ls", reply("tell mon_status who=MON"), ""},
 	{"tell|daemon MON quorum_status|status|sessions|ops", "mon ls", nil, ""},
+	{"tell|daemon DAEMON injectargs [TEXT...]", "", nil, "give a single --NAME=VALUE, at the end of the line; or use: zeph config set DAEMON NAME VALUE"},
 	{"tell|daemon DAEMON TEXT...", "", nil, "daemons do not accept this command; zeph osd stats OSD shows an OSD's activity, and zeph config get OSD its settings"},
 	{"config-key get|ls|list|dump|exists [TEXT...]", "", nil, "the monitors have no key-value store; to see their settings: zeph config ls"},
 	{"config-key TEXT...", "", nil, "the monitors have no key-value store; use an object instead: zeph put POOL/NAME FILE"},

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 )
@@ -127,6 +128,9 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 		table = radosCommands
 	}
 	c, given, err := l.find(table)
+	if c == nil {
+		err = tr.misused(table, l.words)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -153,6 +157,33 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 		fmt.Fprintln(tr.app.Stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
 	}
 	return tr.forgive(c, tr.runTranslation(ctx, t, c.answer, given))
+}
+
+// misused returns an error if words that match no entry of a table start with a command that only the table has. Zeph
+// would call that command unknown, although the mistake is in its arguments.
+func (tr *translator) misused(table []cephCommand, words []string) error {
+	_, rest, _ := tr.zeph.Root().Find(words)
+	known := len(words) - len(rest) // the number of words that name a zeph command
+	longest, forms := known+1, []string(nil)
+	for _, c := range table {
+		pattern := strings.Fields(c.ceph)
+		n := slices.IndexFunc(pattern, func(part string) bool { return part[0] == '[' || strings.ToLower(part) != part })
+		if n < 0 {
+			n = len(pattern)
+		}
+		if _, _, ok := fits(pattern[:n], words[:min(n, len(words))]); !ok || c.not != "" || n < longest {
+			continue
+		}
+		if n > longest {
+			longest, forms = n, nil
+		}
+		forms = append(forms, c.ceph)
+	}
+	if forms == nil {
+		return nil
+	}
+	err := cmdline.Usage(fmt.Errorf("%s: invalid or missing arguments", quotedLine(words)))
+	return cmdline.WithAdvice(err, "expected: %s", strings.Join(forms, "; or "))
 }
 
 // runTranslation runs a translation, redirecting its output to a file if requested. answer may be nil.
