@@ -122,8 +122,8 @@ func (t *tree) agrees(n node, p position) bool {
 	return true
 }
 
-// badRows returns the number of invalid rows in a leaf, or in the first leaf below a branch. For a node above the
-// buckets it adds up the counts of all buckets.
+// badRows returns the number of invalid key-value pairs in n if it is a leaf, or in its leftmost leaf if it is a
+// branch. For a node of the top-level tree, whose entries are buckets, it sums the counts of the buckets in that leaf.
 func (t *tree) badRows(n node, p position) (count int) {
 	for depth := 0; !n.leaf && depth < maxDepth; depth++ {
 		p, _ = n.below(p, 0)

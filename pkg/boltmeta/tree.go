@@ -8,8 +8,9 @@ import (
 	"sort"
 )
 
-// Rows reports whether a key-value pair (row) is intact, meaning that its key matches its value. get returns the value
-// of another row, or nil. Repair calls it only for rows near corruption.
+// Rows reports whether a key-value pair (row) is intact, meaning that its key and value are consistent with each other.
+// get looks up the value of another pair, and returns nil if there is none. Repair calls a Rows function only for pairs
+// near the corruption.
 type Rows func(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool
 
 // tree is the B+tree of nodes in a bbolt file.
@@ -17,17 +18,17 @@ type tree struct {
 	data  []byte // private copy of the file's content; changes do not reach the file
 	size  int    // page size in bytes
 	pages uint64 // number of pages in the last commit
-	root  uint64 // page id of the top node
+	root  uint64 // page id of the root node
 	rows  Rows
 
-	used    []uint64 // bitmap of the pages that visited nodes use
+	used    []uint64 // bitmap of the pages occupied by the nodes visited so far
 	flipped []int    // positions of the repaired bits in data, as 8 × offset + bit
 }
 
 // position holds the constraints that a node's ancestors place on it.
 type position struct {
 	id     uint64
-	bucket []byte // name of the node's bucket; nil above the buckets
+	bucket []byte // name of the bucket that contains the node; nil in the top-level tree of buckets
 	first  []byte // expected first key; nil if unconstrained
 	end    []byte // exclusive upper bound on the keys; nil if there is none
 }
@@ -131,8 +132,8 @@ func (n node) fitBuckets() error {
 	return nil
 }
 
-// below returns the position of the node below an element. It returns false for an ordinary row, and for a small
-// bucket, which is stored in the value of its element.
+// below returns the position of the child node that element i points to. It returns false if there is no such node: the
+// element is an ordinary key-value pair, or an inline bucket, which is stored in the element's value.
 func (n node) below(p position, i int) (position, bool) {
 	switch {
 	case n.leaf && p.bucket != nil:
@@ -147,8 +148,8 @@ func (n node) below(p position, i int) (position, bool) {
 	return c, true
 }
 
-// walk visits all nodes from a position down. It repairs an invalid node if only one bit is wrong, in the node or in
-// its parent.
+// walk visits every node in the subtree at p. It repairs an invalid node if the cause is a single flipped bit, either
+// in the node or in its parent.
 func (t *tree) walk(p position, above *parent) error {
 	n, err := t.check(p)
 	if err != nil {
@@ -185,8 +186,8 @@ type parent struct {
 	i        int
 }
 
-// get returns the value of a row, or nil. It parses each node on the way, because the node may not
-// have been visited yet.
+// get returns the value of key in bucket, or nil. It parses each node on the path from the root, because walk may not
+// have validated that node yet.
 func (t *tree) get(bucket, key []byte) []byte {
 	p := position{id: t.root}
 	for range maxDepth {
@@ -216,7 +217,7 @@ func (t *tree) get(bucket, key []byte) []byte {
 
 const maxDepth = 64
 
-// smallBucketRow returns the value of a row in a small bucket. The whole bucket is the value of
+// smallBucketRow returns the value of key in an inline bucket, that is, a bucket stored entirely in the value of
 // element i.
 func (n node) smallBucketRow(i int, key []byte) []byte {
 	inner, _, err := parseNode(n.value(i)[unit:])
@@ -229,7 +230,7 @@ func (n node) smallBucketRow(i int, key []byte) []byte {
 	return nil
 }
 
-// search returns the last element whose key is not greater than key, or -1.
+// search returns the index of the last element whose key is less than or equal to key, or -1 if there is none.
 func (n node) search(key []byte) (i int, exact bool) {
 	i = sort.Search(n.count, func(i int) bool { return bytes.Compare(n.key(i), key) > 0 }) - 1
 	return i, i >= 0 && bytes.Equal(n.key(i), key)

@@ -51,9 +51,10 @@ func Put(b []byte) {
 
 // pool holds buffers that have no owner.
 type pool struct {
-	mu   sync.Mutex
-	free [][]byte // most recent last, since it may still be in the CPU caches
-	size int      // sum of the lengths in free, in bytes
+	mu sync.Mutex
+	// the most recently released buffer is last, and is reused first because it may still be in the CPU caches
+	free [][]byte
+	size int // sum of the lengths in free, in bytes
 }
 
 // take removes and returns a buffer of n bytes or slightly more. It returns nil if the pool has none of that size.

@@ -4,8 +4,8 @@
 //	grant = "allow" ("*" | PERMS | "command" WORD) {match} | ["allow"] "profile" WORD
 //	match = ("pool" | "namespace" | "object_prefix") ["="] WORD
 //
-// PERMS is any combination of the letters r, w and x. A WORD may be quoted. The matches may also come before PERMS, as
-// in old Ceph files.
+// PERMS is any combination of the letters r, w and x. A WORD may be quoted. The match clauses may also come before
+// PERMS, which is the order that older Ceph versions used.
 //
 //	mon 'allow r'
 //	osd 'allow rw pool=app namespace=prod, allow r pool=shared'
@@ -146,7 +146,8 @@ func (c *Caps) AllowsPool(p Perm, pool string) bool {
 	return c.AllowsOSD(p, &Scope{Pool: pool, Namespaces: true, Everything: true})
 }
 
-// PrefersPool reports whether the caps have a grant for pool whose access they do not also grant for other.
+// PrefersPool reports whether the caps grant some access specifically to pool that they do not also grant to the pool
+// named other.
 func (c *Caps) PrefersPool(pool, other string) bool {
 	return slices.ContainsFunc(c.grants, func(g grant) bool {
 		return g.pool != nil && *g.pool == pool && !slices.ContainsFunc(c.grants, func(h grant) bool {
@@ -168,7 +169,8 @@ func (c *Caps) WithPool(pool, other string) *Caps {
 	return &Caps{all}
 }
 
-// includes reports whether a grant's condition covers other, meaning that it is unset or equal to other.
+// includes reports whether a grant's restriction, such as its namespace, covers the restriction other. It does if it is
+// nil (unrestricted) or equal to other.
 func includes(condition, other *string) bool {
 	return condition == nil || other != nil && *condition == *other
 }

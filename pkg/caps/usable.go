@@ -16,8 +16,8 @@ func (c *Caps) WithCommands(rename func(command string) string) *Caps {
 	return &Caps{all}
 }
 
-// CheckOSD returns an error if one of the grants of OSD caps can never permit a request. checkPool returns an error for
-// a name that no pool can have.
+// CheckOSD returns an error if the OSD caps contain a grant that can never permit any request. The checkPool callback
+// must return an error for an invalid pool name.
 func (c *Caps) CheckOSD(checkPool func(name string) error) error {
 	for _, g := range c.grants {
 		if g.perm == Exec {

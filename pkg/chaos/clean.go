@@ -15,9 +15,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// The registry is a directory under the user's state directory, with one file for each unfinished run. The file names
-// the run's target and directory, and the process that executes the run holds a lock on it. An unlocked file was left
-// behind by a process that was killed.
+// registryDir returns the path of the registry, a directory under the user's state directory with one file per
+// unfinished run. Each file records the run's target and directory, and is locked by the process that executes the run.
+// An unlocked file therefore belongs to a process that was killed.
 
 func registryDir() (string, error) {
 	dir, err := lab.DefaultDir()
@@ -61,7 +61,8 @@ func register(p Plan) (*registration, error) {
 	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	f, err := os.CreateTemp(dir, ".new-*") // hidden from other processes' Clean until it is locked
+	// the dot prefix hides the file from Clean in other processes until we have locked it
+	f, err := os.CreateTemp(dir, ".new-*")
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,9 @@
 // Package chaos runs scenarios on clusters of real processes, and checks the replies that clients received.
 //
-// A run creates a cluster, lets clients use it and records their operations. Meanwhile it executes the scenario's steps
-// and injects random faults. Then it undoes everything, waits until the cluster has healed, reads every object once
-// more, and checks the record. The record stays in the run's directory, and can be checked again.
+// A run creates a cluster, runs clients against it and records their operations. Meanwhile it executes the scenario's
+// steps and injects random faults. Then it undoes all faults, waits until the cluster has healed, reads every object
+// once more, and checks the recorded history. The record stays in the run's directory, so it can be checked again
+// later.
 //
 // This package sequences the phases of a run. The work is done by these packages, each of which imports only packages
 // listed below it:

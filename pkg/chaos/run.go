@@ -24,7 +24,7 @@ import (
 
 // Plan describes a run.
 type Plan struct {
-	Target      string // lab, compose, netns
+	Target      string // kind of target: "lab", "compose" or "netns"
 	Name        string // the scenario file's name, for errors
 	Text        []byte // the scenario file's content
 	Seed        uint64
@@ -43,13 +43,13 @@ type Plan struct {
 // also matches ErrClusterLeft.
 var ErrInterrupted = errors.New("interrupted")
 
-// ErrClusterLeft means that the cluster could not be removed completely. Clean finishes the job.
+// ErrClusterLeft means that the cluster could not be removed completely. Call Clean to remove the rest.
 var ErrClusterLeft = errors.New("part of the cluster could not be removed")
 
 // openTarget opens the target of a run. Tests replace it.
 var openTarget = targets.Open
 
-// extraTime is the time that a run is allowed beyond the durations in its scenario.
+// extraTime is how much longer a run may take than the durations in its scenario add up to.
 const extraTime = 5 * time.Minute
 
 // Run runs a scenario and checks the result. It always removes the cluster at the end; if this process is killed, Clean
@@ -131,7 +131,7 @@ type run struct {
 	breaker  *faults.Breaker
 	journal  *faults.Journal
 	operator *client.Client
-	created  bool   // the cluster exists, so later errors fail the run instead of being returned by Run
+	created  bool   // set once the cluster exists; later errors produce a failing verdict instead of an error from Run
 	phase    string // current phase, reported if the run stops early
 }
 
@@ -344,7 +344,8 @@ func (r *run) takeDown() error {
 	ctx, cancel := context.WithTimeout(context.Background(), downTimeout)
 	defer cancel()
 	if e := os.MkdirAll(r.path(record.LogsFolder), 0o755); e == nil {
-		_ = r.target.Logs(ctx, r.path(record.LogsFolder)) // there are no logs if Up failed early
+		// ignore the error: there are no logs if Target.Up failed early
+		_ = r.target.Logs(ctx, r.path(record.LogsFolder))
 	}
 	if err := r.target.Down(ctx); err != nil {
 		return fmt.Errorf("%s: remove the cluster: %w", r.plan.Folder, err)

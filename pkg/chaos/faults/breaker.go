@@ -43,19 +43,20 @@ type Observer interface {
 type Breaker struct {
 	*cluster
 	seed uint64
-	lost string // the OSD that was killed permanently, if any
+	lost string // name of the OSD that LoseOSD killed permanently; empty if none
 }
 
 // cluster holds the state that steps and random faults share for observing and changing a run's cluster.
 type cluster struct {
-	scenario   *scenario.Scenario
-	target     targets.Target
-	clients    *workload.Workload
-	watch      Observer
-	journal    *Journal
-	injector   *injector
-	operator   *operator
-	background sync.WaitGroup // goroutines that inject faults, or that undo steps with `for` or `until`
+	scenario *scenario.Scenario
+	target   targets.Target
+	clients  *workload.Workload
+	watch    Observer
+	journal  *Journal
+	injector *injector
+	operator *operator
+	// tracks goroutines that inject faults, or that undo a step once its `for` or `until` clause is met
+	background sync.WaitGroup
 }
 
 // New returns a Breaker for the given configuration.
@@ -67,8 +68,8 @@ func New(c Config) *Breaker {
 }
 
 // Strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
-// steps have been executed. Faults that are in progress continue until the caller calls stop. That function stops their
-// goroutines but does not undo the faults.
+// steps have been executed. Faults still in progress at that point continue until the caller calls stop, which stops
+// their goroutines but does not undo the faults.
 func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}
@@ -100,8 +101,8 @@ func (b *Breaker) UndoAll(ctx context.Context) {
 	}
 }
 
-// IsHealthy reports whether every PG is active+clean, no pool is being resized, there is a leader, and all OSDs are up
-// except one that is permanently lost.
+// IsHealthy reports whether every PG is active+clean, no pool is being resized, the monitors have a leader, and all
+// OSDs are up except the one that LoseOSD killed, if any.
 func (b *Breaker) IsHealthy(s *record.Sample) bool { return b.isHealthy(s, b.lost) }
 
 // isHealthy is like IsHealthy. If lost is not empty, that OSD must be down.

@@ -33,10 +33,10 @@ func NewHands(l *lab.Lab) *Hands {
 	return &Hands{lab: l, target: targets.Attach(l)}
 }
 
-// The verbs that Hands supports.
+// The step verbs that Hands supports: operatorVerbs work on any cluster, and faultVerbs need a lab.
 var operatorVerbs, faultVerbs = verbsByHand()
 
-// labVerbs lists the verbs that only a lab supports interactively, even those that are operator commands.
+// labVerbs lists additional verbs that Hands supports only on a lab, although some of them are operator commands.
 var labVerbs = []string{"add", "balancer", "create", "drain", "pool", "rot", "weight"}
 
 // verbsByHand returns the verbs available interactively, split into the commands that work on any cluster and the
@@ -77,8 +77,8 @@ func (h *Hands) can(verb string) error {
 	return h.target.Can(verb)
 }
 
-// Take executes a step immediately. leader is the name of the leading monitor, such as a, or empty. The returned
-// function undoes the step; it is nil if the step cannot be undone.
+// Take executes a step immediately. leader is the name of the leader monitor, such as "a", or empty if unknown. The
+// returned function undoes the step; it is nil if the step cannot be undone.
 func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client, leader string) (undo func(context.Context) error, err error) {
 	if err := step.Validate(); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}, err
 }
 
-// checkLabStep returns an error unless a step that needs a lab can be taken now.
+// checkLabStep returns an error if step, which requires a lab, cannot be executed now.
 func (h *Hands) checkLabStep(ctx context.Context, step *scenario.Step, c *client.Client) error {
 	if !slices.Contains(faultVerbs, step.Do) {
 		return fmt.Errorf("%s: expected one of: %s", step.Do, strings.Join(slices.Concat(operatorVerbs, faultVerbs), ", "))
@@ -147,11 +147,11 @@ func (h *Hands) checkLabStep(ctx context.Context, step *scenario.Step, c *client
 	return err
 }
 
-// mapTime is how long layout waits for a first map.
+// mapTime is how long Hands.layout waits for the client to receive its first osdmap.
 const mapTime = 2 * time.Second
 
-// layout returns the current layout for a step, with the given leader. Only commands need the monitors, so that faults
-// can be undone without a quorum.
+// layout returns the current cluster layout for resolving a step's selectors. Failing to get an osdmap is an error only
+// for steps that send operator commands, so that faults can still be undone while the monitors have no quorum.
 func (h *Hands) layout(ctx context.Context, step *scenario.Step, c *client.Client, leader string) (*scenario.Layout, error) {
 	asking, cancel := context.WithTimeout(ctx, mapTime)
 	defer cancel()
@@ -175,7 +175,8 @@ func (h *Hands) layout(ctx context.Context, step *scenario.Step, c *client.Clien
 		}
 	}
 	locations := preview.Locations(m.Crush())
-	for i := range daemons { // the map takes precedence, because an OSD may have been moved since the lab created it
+	// prefer the osdmap's location, because an OSD may have been moved since the lab created it
+	for i := range daemons {
 		daemons[i].Location = cmp.Or(locations[daemons[i].Name], daemons[i].Location)
 	}
 	var pgs []osdmap.PGID

@@ -39,13 +39,14 @@ func (h *Hands) Preview(ctx context.Context, step *scenario.Step, c *client.Clie
 		return nil, err
 	}
 	osds := l.Select(step.Selectors()...)
-	if len(osds) == 0 && len(step.Selectors()) > 0 && step.Do != "add" { // add may name a host that does not exist yet
+	// an "add" step may name a host that does not exist yet
+	if len(osds) == 0 && len(step.Selectors()) > 0 && step.Do != "add" {
 		return nil, fmt.Errorf("no OSD matches %q", step.Selectors())
 	}
 	return preview.Of(step, osds, now)
 }
 
-// growable returns the newest map, and the ids and locations that added OSDs get.
+// growable returns the newest osdmap, together with the ids and CRUSH locations that new OSDs would be assigned.
 func (h *Hands) growable(ctx context.Context, c *client.Client) (preview.Cluster, error) {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil {
@@ -73,7 +74,7 @@ func locate(m *osdmap.Map, host string) string {
 	if at, ok := all[host]; ok {
 		return at
 	}
-	hosts := make(map[string]int) // by the location of their rack
+	hosts := make(map[string]int) // number of hosts per rack, keyed by the rack's CRUSH location
 	for _, at := range all {
 		if self, above, _ := strings.Cut(at, " "); strings.HasPrefix(self, "host=") {
 			hosts[above]++
@@ -104,11 +105,12 @@ func (h *Hands) addOSDs(ctx context.Context, step *scenario.Step, c *client.Clie
 	})
 }
 
-// rotNamespace holds the objects that rot corrupts.
+// rotNamespace is the namespace of the objects that Hands.rot creates and corrupts.
 const rotNamespace = "bit-rot"
 
-// rot corrupts one block on an OSD's disk. It stores a new object for the purpose, because unique random data can be
-// found on the disk of a running OSD, and because none of the user's data is then at risk.
+// rot corrupts one block on an OSD's disk to simulate bit rot. It writes a new object and corrupts that, because the
+// object's unique random content can be located on the disk while the OSD is running, and because no user data is put
+// at risk.
 func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil {
@@ -133,10 +135,10 @@ func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
 	return h.target.FlipBit(osd, data[:store.BlockSize])
 }
 
-// objectOn returns the pool and name of a new object that an OSD would store, or empty strings if it finds none.
+// objectOn returns a pool and a random object name that map to the given OSD, or empty strings if it finds none.
 func objectOn(m *osdmap.Map, osd string) (pool, name string) {
 	for p := range m.Pools() {
-		for range 20 * p.PGNum { // misses a given PG with a probability below 1e-4
+		for range 20 * p.PGNum { // with this many random names, the chance of missing a given PG is below 1e-4
 			name := rand.Text()
 			if slices.Contains(actingNames(m, placement.Object{Namespace: rotNamespace, Name: name}.PG(&p)), osd) {
 				return p.Name, name

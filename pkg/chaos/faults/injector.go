@@ -22,7 +22,7 @@ type injector struct {
 	journal *Journal
 
 	mu     sync.Mutex
-	active map[string][]record.Mark // by daemon, the faults that have been injected and not yet undone
+	active map[string][]record.Mark // faults that have been injected and not yet undone, keyed by daemon name
 	// excluded is a reference count per daemon. Random faults skip a daemon whose count is nonzero. The count is raised
 	// by exclude, and while one of the daemon's faults is being undone.
 	excluded map[string]int
@@ -151,8 +151,8 @@ func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...stri
 	return in.undoFaults(ctx, done)
 }
 
-// undoAll undoes all faults, including those that were injected into the target from elsewhere. Afterwards, every
-// daemon counts as healthy.
+// undoAll undoes all faults, including those that were not injected through this injector. Afterwards, every daemon
+// counts as healthy.
 func (in *injector) undoAll(ctx context.Context) error {
 	err := in.target.Mend(ctx)
 	in.mu.Lock()
@@ -161,8 +161,8 @@ func (in *injector) undoAll(ctx context.Context) error {
 	return err
 }
 
-// maxBroken is how many OSDs random faults may break at a time. With three replicas and min_size 2, some PGs then have
-// to wait, but no PG may return a wrong result.
+// maxBroken is the maximum number of OSDs that random faults may affect at once. With three replicas and min_size 2,
+// losing two OSDs blocks I/O on some PGs, but must never make a PG return a wrong result.
 const maxBroken = 2
 
 // pickHealthy returns up to n running, fault-free daemons, preferring those in wanted. It picks OSDs if osds is set.

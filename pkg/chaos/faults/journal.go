@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/chaos/record"
 )
 
-// Journal writes a run's faults file and collects failed steps, conditions and undos.
+// Journal writes a run's faults file, and collects the failures of steps, conditions and undo operations.
 type Journal struct {
 	file     *record.Lines
 	now      func() time.Duration

@@ -15,7 +15,8 @@ import (
 )
 
 // layout returns the current cluster layout, against which a step's selectors are resolved. It omits clients, which the
-// target does not manage. r is used to resolve `any osd`. On error, the layout is still returned, but without daemons.
+// target does not manage. r picks the OSD for the `any osd` selector. On error, the layout is still returned, but
+// without daemons.
 func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
 	daemons, err := c.target.Daemons(context.Background())
 	l := newLayout(daemons, c.watch.NewestMap(), c.watch.PGs(), c.watch.LastSample().Leader, r)
@@ -23,8 +24,8 @@ func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
 	return l, err
 }
 
-// newLayout returns the layout of a cluster. m may be nil. leader is the name of the leading monitor, such as a, or
-// empty.
+// newLayout returns the layout of a cluster. m may be nil. leader is the name of the leader monitor, such as "a", or
+// empty if unknown.
 func newLayout(daemons []targets.Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
 	l := &scenario.Layout{Rand: r, Acting: func(pg string) []string {
 		id, err := osdmap.ParsePGID(pg)
@@ -74,7 +75,7 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenari
 			err = fmt.Errorf("the daemons could not be listed (%w)", err)
 		} else if i := slices.IndexFunc(all, func(t scenario.Selector) bool {
 			return !slices.Contains(nonDaemonSelectors, t.Kind) && len(l.Select(t)) == 0
-		}); i >= 0 && s.Do != "add" { // add may name a host that does not exist yet
+		}); i >= 0 && s.Do != "add" { // an "add" step may name a host that does not exist yet
 			err = fmt.Errorf("no daemon matched %q", all[i])
 		}
 		if err == nil {

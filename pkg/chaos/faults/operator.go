@@ -16,7 +16,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// operator changes a cluster with commands, as a person would. It keeps a list of what to restore at the end of a run.
+// operator changes a cluster through admin commands, as a human operator would. It tracks the changes that must be
+// reverted at the end of a run.
 type operator struct {
 	client *client.Client
 
@@ -30,7 +31,8 @@ type restore struct {
 	undo undoFunc
 }
 
-// takeStep executes a step whose verb is a command. It returns a function that undoes the step, or nil.
+// takeStep executes a step that consists of admin commands. It returns a function that undoes the step, or nil if the
+// step cannot be undone.
 func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
 	do, back := s.Commands(l, l.Select(s.Selectors()...))
 	if back == nil {
@@ -84,8 +86,9 @@ func (o *operator) removePool(ctx context.Context, name string) error {
 // needs it.
 const purgeTimeout = 15 * time.Second
 
-// purge removes an OSD from the cluster; its process must have exited, and its data must be elsewhere. Cancelling ctx
-// does not interrupt a command in flight, because the caller must know whether the OSD may start again.
+// purge removes an OSD from the cluster. The OSD's process must have exited, and its data must have moved to other
+// OSDs. Cancelling ctx does not interrupt a command in flight, because the caller needs the outcome to decide whether
+// the OSD may be restarted.
 func (o *operator) purge(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()

@@ -155,8 +155,8 @@ func (st *striker) strikeFlap(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// strikeDouble kills two OSDs, the second one up to a second after the first. The second may be the one that has just
-// taken over.
+// strikeDouble kills two OSDs, the second one up to a second after the first. The second victim may be the OSD that has
+// just taken over PGs from the first.
 func (st *striker) strikeDouble(ctx context.Context, r *rand.Rand) {
 	names := st.injector.pickHealthy(r, 2, true)
 	for i, name := range names {
@@ -184,9 +184,9 @@ func (st *striker) strikeDelay(ctx context.Context, r *rand.Rand) {
 	st.strikeBetween(ctx, r, targets.Fault{Verb: "delay", Way: "out", By: randomDuration(r, 5, 1500)}, 500, 5000)
 }
 
-// strikeIsolate partitions a primary from everything except the clients, by dropping or rejecting packets, and has it
-// marked down. The primary must not return stale values to clients that have an old map. Half of the time, the replicas
-// of its PG restart during its lease, and must still honor that lease afterwards.
+// strikeIsolate partitions a primary from everything except the clients, by dropping or rejecting packets, and marks it
+// down. The primary must not return stale values to clients that have an old map. Half of the time, the PG's other
+// replicas are restarted while the primary's lease is still valid, and they must still honor the lease afterwards.
 func (st *striker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 	pg := st.watch.PGs()[r.IntN(len(st.watch.PGs()))]
 	f := targets.Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}

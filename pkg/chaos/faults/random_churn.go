@@ -60,7 +60,7 @@ func (st *striker) crushRestorer(id int) undoFunc {
 }
 
 // strikeJoinAndLeave adds an OSD, drains it after it has received some data, and purges it when no PG needs it any
-// more. If the fault phase ends first, the OSD stays.
+// more. If the fault phase ends first, the OSD remains in the cluster.
 func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	duration := randomDuration(r, 500, 4000)
 	name, err := st.target.Add(ctx, "")
@@ -72,7 +72,7 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	}
 	id := client.Args{"id": strings.TrimPrefix(name, "osd.")}
 	st.operator.restoreLater(func(ctx context.Context) error {
-		if !slices.Contains(st.injector.daemonNames(), name) { // it has been purged
+		if !slices.Contains(st.injector.daemonNames(), name) { // the OSD has been purged
 			return nil
 		}
 		return st.operator.command(ctx, "crush weight", client.Args{"name": name, "weight": "1"})
@@ -91,12 +91,12 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	}
 	include, ok := st.injector.excludeIfHealthy(name)
 	if !ok {
-		return // the OSD has another active fault, whose undo will restart it
+		return // the OSD has another active fault, and undoing that fault will restart the OSD
 	}
 	defer include()
 	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: name}})
 	if err := st.operator.purge(ctx, name); err != nil {
-		if ctx.Err() == nil { // otherwise the final cleanup (Target.Mend) starts the OSD
+		if ctx.Err() == nil { // if ctx is done, the final cleanup (Target.Mend) restarts the OSD instead
 			st.journal.Log("%v", err)
 			_ = undo(ctx)
 		}

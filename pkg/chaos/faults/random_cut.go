@@ -25,7 +25,7 @@ func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 	switch side := r.IntN(6); {
 	case side == 0:
 		f.From = st.injector.otherDaemons(name, "osd.")
-	case side == 1: // the OSD keeps serving, but gets new maps only from its peers
+	case side == 1: // cut off from the monitors, the OSD keeps serving but gets new maps only from its peers
 		f.From = st.injector.otherDaemons(name, "mon.")
 	case side == 2 && len(names) > 1:
 		f.From = names[1:]

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The random faults in this file are operator commands, including ill-advised ones.
+// The random faults in this file are operator commands, including ones that a careful operator would avoid.
 
 // strikeOut takes an OSD out, lowers its weight or primary affinity, or has it marked down while it is running.
 func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
@@ -52,8 +52,8 @@ func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// strikePool changes a pool's size, min_size, lease duration or rule under load. The pool never gets fewer replicas
-// than the scenario's min_size.
+// strikePool changes a pool's size, min_size, lease duration or CRUSH rule under load. It never sets the size below the
+// scenario's min_size.
 func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
 	pools := st.scenario.AllPools()
 	p := pools[r.IntN(len(pools))]
@@ -112,7 +112,7 @@ func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	if err == nil {
 		second, err = st.createPool(ctx, watch.IgnoredPool)
 	}
-	if err != nil { // for example, no leader or down OSDs because of another fault
+	if err != nil { // another fault may have left the monitors without a leader, or taken OSDs down
 		st.journal.Log("%v", err)
 		return
 	}
@@ -165,7 +165,7 @@ func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	if lab.Sleep(ctx, duration) != nil {
 		return
 	}
-	if st.isIn(names[0]) { // no other fault has taken it out
+	if st.isIn(names[0]) { // no other fault has marked the OSD out
 		ask()
 	}
 	if err := undo(ctx); err != nil && ctx.Err() == nil {
@@ -183,7 +183,7 @@ func (st *striker) isNeeded(name string) bool {
 	}
 	return slices.ContainsFunc(st.watch.PGs(), func(pg osdmap.PGID) bool {
 		at := slices.IndexFunc(targets.Acting(m, pg), func(id osdmap.OSDID) bool { return id.String() == name })
-		pools := st.scenario.AllPools() // a pool that a step has created comes later, and has no clients
+		pools := st.scenario.AllPools() // pools created by steps have higher ids than these, and no client uses them
 		return at >= 0 && int(pg.Pool) <= len(pools) && at < pools[pg.Pool-1].MinSize
 	})
 }
@@ -192,9 +192,9 @@ func (st *striker) isIn(name string) bool {
 	return slices.ContainsFunc(st.watch.LastSample().In, func(id int) bool { return fmt.Sprint("osd.", id) == name })
 }
 
-// strikeReplace gives an OSD an empty disk, and reports the old data as lost, as an operator would. It destroys one
-// replica at a time, and only while all others are complete. It also needs a min_size of at least 2, because otherwise
-// the destroyed replica may be the only one with an acknowledged write.
+// strikeReplace replaces an OSD's disk with an empty one and declares the old data lost, as an operator would. It
+// destroys one replica at a time, and only while all other replicas are complete. It also requires a min_size of at
+// least 2, because otherwise the destroyed replica may be the only one that holds an acknowledged write.
 func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	m := st.watch.NewestMap()
 	if m == nil || !st.replacing.TryLock() {
@@ -217,7 +217,7 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	id := client.Args{"id": names[0][len("osd."):], "yes": "true"}
 	for st.operator.command(ctx, "osd lost", id) != nil { // rejected until the map says that the OSD is down
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
-			return // the end of the run restarts the OSD with its old disk
+			return // the cleanup at the end of the run restarts the OSD with its old disk
 		}
 	}
 	// Ignore cancellation, because an OSD with a half-replaced disk would not start.

@@ -33,7 +33,8 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 		}
 		all = append(all, f)
 	}
-	if s.Selectors().Has(scenario.Clients) { // apply these to the daemon on the other side, with the direction reversed
+	// inject the clients' faults into the daemon on the other side, with the direction reversed
+	if s.Selectors().Has(scenario.Clients) {
 		way := map[string]string{"in": "out", "out": "in"}[s.Way]
 		for _, name := range sortedSet(l.OtherSide(s, nil)) {
 			all = append(all, targets.Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})

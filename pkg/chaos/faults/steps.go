@@ -19,7 +19,8 @@ type stepper struct {
 	*cluster
 	rand *rand.Rand // used only by the takeSteps goroutine
 
-	partitions map[string][]undoFunc // undoes the link faults of steps, keyed by sideOf
+	// undo functions for the network faults that steps injected, keyed by the result of sideOf
+	partitions map[string][]undoFunc
 }
 
 // takeSteps executes a scenario's steps in order, each when it is due.
@@ -164,8 +165,8 @@ func (st *stepper) heal(ctx context.Context, s *scenario.Step, l *scenario.Layou
 	return nil, targets.InParallel(undos, func(undo undoFunc) error { return undo(ctx) })
 }
 
-// sideOf identifies the side of a partition that consists of the given daemons, and the clients if the step selects
-// them.
+// sideOf returns a map key for one side of a partition. The side consists of the given daemons, plus the clients if the
+// step selects them.
 func sideOf(s *scenario.Step, daemons []string) string {
 	return fmt.Sprint(sortedSet(slices.Clone(daemons)), s.Selectors().Has(scenario.Clients))
 }

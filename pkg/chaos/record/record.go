@@ -15,13 +15,15 @@ type Op struct {
 	Client   string `json:"client"`
 	Object   string `json:"object"`
 	Kind     string `json:"kind"`
-	Value    string `json:"value,omitempty"`    // what was written, appended or read
-	Expected string `json:"expected,omitempty"` // swap: the value to replace
-	// Outcome is done, missing, differs, unknown, or nothing (it failed and changed nothing).
+	Value    string `json:"value,omitempty"`    // the value that was written, appended or read
+	Expected string `json:"expected,omitempty"` // for a compare-and-swap, the value that the object is expected to hold
+	// Outcome is one of "done", "missing" (no such object), "differs" (the comparison of a swap failed), "unknown", or
+	// "nothing" (the operation failed and had no effect).
 	Outcome string        `json:"outcome"`
 	Error   string        `json:"error,omitempty"`
 	Begin   time.Duration `json:"begin_ns"`
-	End     time.Duration `json:"end_ns"` // if the outcome is unknown: when the client gave up
+	// when the operation completed or, if its outcome is unknown, when the client gave up
+	End time.Duration `json:"end_ns"`
 }
 
 // IsAnswered reports whether the client got a definite result, such as "there is no such object". A rejection or a
@@ -50,13 +52,14 @@ func (o *Op) ToOperation() (history.Operation, bool) {
 // Mark is a line of faults.jsonl: a fault, its undo, or a message.
 type Mark struct {
 	At time.Duration `json:"at_ns"`
-	// What is one of do (the fault starts), undo (its undo starts), undone (the undo has finished) or say (a message).
+	// What is one of "do" (the fault is injected), "undo" (undoing it starts), "undone" (undoing it has finished) or
+	// "say" (a log message).
 	What  string         `json:"what"`
 	N     int            `json:"n,omitempty"`     // fault number, shared by its do, undo and undone marks
-	Fault *targets.Fault `json:"fault,omitempty"` // do, undo: the fault
-	Text  string         `json:"text,omitempty"`  // say: the message
-	Step  int            `json:"step,omitempty"`  // say: 1-based number of the step being announced
-	Ended bool           `json:"ended,omitempty"` // say: marks the end of fault injection
+	Fault *targets.Fault `json:"fault,omitempty"` // the fault; set in "do" and "undo" marks
+	Text  string         `json:"text,omitempty"`  // the message of a "say" mark
+	Step  int            `json:"step,omitempty"`  // in a "say" mark, the 1-based number of the step being announced
+	Ended bool           `json:"ended,omitempty"` // set in the "say" mark that ends the fault phase
 }
 
 // Facts holds everything that a run recorded apart from its history, faults and samples. Times are relative to when the
@@ -74,19 +77,20 @@ type Facts struct {
 	Clean     time.Duration  `json:"clean_ns"`  // when every PG was active+clean; 0 if never
 	// When the workload finished, including the final read of all objects.
 	WorkloadEnd time.Duration `json:"quiet_ns"`
-	// Why and where the run stopped early; empty if it finished.
+	// Unfinished says why, and in which phase, the run stopped early. It is empty if the run finished.
 	Unfinished string   `json:"cut_short,omitempty"`
 	Failures   []string `json:"broken"` // failed steps, unmet conditions and failed undos
-	// Beside maps a client to the daemon whose network it shares. While that daemon is partitioned, the client's
-	// latencies say nothing about the cluster.
+	// Beside maps a client to the daemon whose network namespace it shares. While that daemon is partitioned, so is the
+	// client, and its latencies do not reflect the cluster's performance.
 	Beside map[string]string `json:"beside,omitempty"`
 	// Longest time between two polls of all PG states during the fault phase.
 	SampleGap time.Duration `json:"apart_ns"`
 	// Parts of the scenario that this target or machine does not support.
 	LeftOut  []string `json:"left_out"`
 	Scrubbed int      `json:"scrubbed"`    // number of PGs whose replicas were compared at the end
-	Moved    uint64   `json:"moved_bytes"` // copied between OSDs by recovery and backfill
-	// How much of Moved was necessary, given the writes and the OSDs' downtime.
+	Moved    uint64   `json:"moved_bytes"` // bytes copied between OSDs by recovery and backfill
+	// LeastMoved is the minimum number of bytes that had to be copied, given the writes and the OSDs' downtime. It is
+	// the baseline for Moved.
 	LeastMoved   uint64   `json:"least_bytes"`
 	Inconsistent []string `json:"unequal"` // inconsistencies found by the final scrubs
 }

@@ -18,13 +18,13 @@ type Sample struct {
 	Epoch uint32        `json:"epoch"`
 	Up    []int         `json:"up"`
 	In    []int         `json:"in"`
-	// PGs maps each PG to the state that its primary reports, or to unknown if the primary is not running or no state
+	// PGs maps each PG to the state that its primary reports, or to "unknown" if the primary is not running or no state
 	// was reported.
 	PGs    map[string]string `json:"pgs,omitempty"`
 	Health []string          `json:"health,omitempty"`
-	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor replies
+	Leader string            `json:"leader,omitempty"` // name of the leader monitor; empty if no monitor replies
 
-	// Set if no problem is known but some OSDs have not reported to the leader yet.
+	// HealthUnknown is set if no health problem is known, but some OSDs have not reported to the leader monitor yet.
 	HealthUnknown bool `json:"health_unknown,omitempty"`
 
 	Resizing []string `json:"resizing,omitempty"` // the progress of each pool that is being resized

@@ -10,14 +10,15 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Attached is a Target for an already running lab. It can only inject faults, because Up and Add need a scenario.
+// Attached is a Target for an already running lab. It supports only fault injection, because the Up and Add methods
+// need a scenario and it has none.
 type Attached struct{ *labTarget }
 
 // Attach returns a Target for an already running lab.
 func Attach(l *lab.Lab) *Attached { return &Attached{&labTarget{folder: l.Dir()}} }
 
-// Can returns nil if this lab supports a verb, and otherwise an error that explains why not. Only a lab with a
-// packet filter can refuse connections.
+// Can returns nil if this lab supports a verb, and otherwise an error that explains why not. The "refuse" verb, which
+// rejects connections, requires a lab with a packet filter.
 func (t Attached) Can(verb string) error {
 	if verb == "cut" || verb == "heal" {
 		return nil

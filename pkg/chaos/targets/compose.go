@@ -34,11 +34,12 @@ import (
 type composeTarget struct {
 	opts Options
 
-	inspected atomic.Pointer[[]container] // the containers as last inspected; clients dial their addresses
+	// result of the latest container inspection, which provides the addresses that clients dial
+	inspected atomic.Pointer[[]container]
 
-	delays delayQueues // queues of delayed links
+	delays delayQueues // packet queues that implement the active delay faults
 
-	networkMu sync.Mutex // held while the packet filter or the services change
+	networkMu sync.Mutex // held while changing the packet filter rules or the Compose services
 
 	mu    sync.Mutex   // guards state, as calls may run in parallel
 	state composeState // mirrors compose.json; its slices and maps are immutable
@@ -52,7 +53,7 @@ type composeState struct {
 	Cluster string            `json:"cluster_network"`   // subnet for traffic between OSDs
 	Hosts   int               `json:"hosts"`             // number of hosts in the scenario
 	Racks   int               `json:"racks,omitempty"`   // number of racks in the scenario
-	Extra   map[string]string `json:"extra,omitempty"`   // OSDs that joined later, by service
+	Extra   map[string]string `json:"extra,omitempty"`   // names of OSDs added after startup, keyed by Compose service
 	Cuts    []lab.Cut         `json:"cuts,omitempty"`    // active partitions and delays
 	Held    []heldDisk        `json:"held,omitempty"`    // disks that hang or are slow
 	Resized []string          `json:"resized,omitempty"` // OSDs whose disk capacity differs from the default
@@ -90,7 +91,8 @@ func (t *composeTarget) progress(format string, args ...any) {
 	}
 }
 
-// update modifies the state and writes it to compose.json. It is called before the change is actually applied.
+// update modifies the state and writes it to compose.json. Call it before applying the change to the cluster, so that
+// the change can be undone after a crash.
 func (t *composeTarget) update(change func(*composeState)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -272,7 +274,8 @@ func imageName() string {
 	return "zeph:" + version
 }
 
-// startContainers starts all containers. If the project's subnets overlap with existing ones, it chooses others.
+// startContainers starts all containers. If the project's subnets overlap with existing networks, it retries with
+// different subnets.
 func (t *composeTarget) startContainers(ctx context.Context, s *scenario.Scenario) error {
 	for tries := 0; ; tries++ {
 		_, err := t.compose(ctx, "up", "-d")
@@ -307,13 +310,13 @@ func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 // pollInterval is the interval for polling containers that are starting.
 const pollInterval = 100 * time.Millisecond
 
-// Add starts a service modeled on osd-extra. The monitors assign the new OSD's ID.
+// Add adds an OSD by starting a copy of the osd-extra Compose service. The monitors assign the new OSD's ID.
 func (t *composeTarget) Add(ctx context.Context, host string) (string, error) {
 	t.networkMu.Lock()
 	defer t.networkMu.Unlock()
 	now := t.current()
 	service := fmt.Sprint("extra-", len(now.Extra))
-	if err := t.setDaemon(service, ""); err != nil { // its id is not known yet
+	if err := t.setDaemon(service, ""); err != nil { // the OSD's id is not known yet
 		return "", err
 	}
 	var file composeFile
@@ -337,8 +340,8 @@ func (t *composeTarget) Add(ctx context.Context, host string) (string, error) {
 	return name, t.applyCuts(ctx)
 }
 
-// startService creates a service's container, or replaces it if the service has changed. Cancelling ctx does not
-// interrupt this, because a half-created container would be neither the old one nor the new one.
+// startService creates a service's container, or replaces it if the service definition has changed. Cancelling ctx does
+// not interrupt this, because that could leave the service with a half-created container.
 func (t *composeTarget) startService(ctx context.Context, service string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -370,8 +373,8 @@ func (t *composeTarget) readFile(name string, value any) error {
 	return json.Unmarshal(text, value)
 }
 
-// location returns the CRUSH location of an OSD on a host. If host is empty it returns "", and the container counts as
-// its own host.
+// location returns the CRUSH location of an OSD on a host. If host is empty it returns "", which makes the OSD's
+// container a separate CRUSH host.
 func (c *composeState) location(host string) string {
 	if host == "" {
 		return ""

@@ -33,8 +33,8 @@ func (t *composeTarget) dialFrom(ctx context.Context, beside, network, addr stri
 	return lab.DialFrom(from)(ctx, network, addr)
 }
 
-// route returns the network namespace to dial from, and the address to dial. The cluster file names monitors by their
-// services, so route replaces such a name with the container's address.
+// route returns the network namespace to dial from, and the address to dial. The cluster file lists monitors by Compose
+// service name, so route resolves such a name to the container's address.
 func (t *composeTarget) route(beside, addr string) (from, to string, err error) {
 	var c container
 	if beside == "" {

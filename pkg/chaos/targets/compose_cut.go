@@ -38,7 +38,7 @@ func (t *composeTarget) addCut(ctx context.Context, cut lab.Cut) error {
 	return t.applyCuts(ctx)
 }
 
-// addDelay delays the packets that the equivalent partition would drop.
+// addDelay injects a delay fault. It delays the same packets that a partition between the same daemons would drop.
 func (t *composeTarget) addDelay(ctx context.Context, f Fault) error {
 	q, err := lab.OpenQueue("", f.By)
 	if err != nil {

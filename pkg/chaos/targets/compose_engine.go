@@ -28,7 +28,7 @@ type container struct {
 	}
 
 	service string // Compose service name
-	daemon  string // mon.a, osd.3; empty if the container runs no daemon
+	daemon  string // daemon name, such as "mon.a" or "osd.3"; empty if the container runs no daemon
 }
 
 func (c *container) state() State {

@@ -102,8 +102,8 @@ func (t *composeTarget) endProcess(ctx context.Context, c container, command ...
 	return t.control(ctx, c, command...)
 }
 
-// resize replaces an OSD's container with one that has a different disk capacity in bytes; 0 restores the capacity that
-// the other OSDs have.
+// resize replaces an OSD's container with one whose disk has the given capacity in bytes. A capacity of 0 restores the
+// default.
 func (t *composeTarget) resize(ctx context.Context, c container, capacity uint64) error {
 	if err := t.recreate(ctx, c, capacity); err != nil {
 		return err

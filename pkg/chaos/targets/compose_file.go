@@ -20,8 +20,9 @@ type composeFile struct {
 
 type service map[string]any
 
-// buildComposeFile derives a file from the shipped docker-compose.yml, with as many monitors and OSDs as a scenario
-// asks for. Each service is modeled on a shipped one. Variables are left for docker-compose to substitute.
+// buildComposeFile derives a Compose file from the repository's docker-compose.yml, with as many monitors and OSDs as
+// the scenario asks for. Each service is based on one in that file. Variables are left for docker-compose to
+// substitute.
 func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*composeFile, error) {
 	file := &composeFile{}
 	if err := yaml.Unmarshal(shipped, file); err != nil {
@@ -55,7 +56,7 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 		file.add(fmt.Sprint("osd-", i), like["h1-osd-0"], service{"depends_on": started},
 			map[string]any{"ZEPH_ID": i, "ZEPH_CRUSH_LOCATION": LocationOf(s, i)})
 	}
-	// Scale to 0 even if ZEPH_EXTRA is set, because the scenario adds the OSDs.
+	// Start no osd-extra containers even if ZEPH_EXTRA is set, because only the scenario may add OSDs.
 	file.Services["osd-extra"] = like["osd-extra"].withChanges(service{"depends_on": started, "scale": 0})
 	file.Volumes["osd-extra"] = nil
 	return file, nil
@@ -81,7 +82,7 @@ func (f *composeFile) addExtra(name, place string) {
 	f.add(name, f.Services["osd-extra"], service{"scale": 1}, env)
 }
 
-// resize sets the disk capacity of an OSD in bytes; 0 restores the capacity that the other OSDs have.
+// resize sets the disk capacity of an OSD in bytes. A capacity of 0 restores the default.
 func (f *composeFile) resize(name string, capacity uint64) {
 	const key = "ZEPH_CAPACITY"
 	others, _ := f.Services["osd-extra"]["environment"].(map[string]any)

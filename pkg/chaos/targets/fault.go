@@ -17,16 +17,18 @@ type Fault struct {
 	// eio, leave, point, repeat, replace, shrink, twin or wall.
 	Verb   string `json:"verb"`
 	Daemon string `json:"of"` // the daemon's name
-	// From applies to cut, refuse, delay and choke. It lists the daemons on the other side; empty means all daemons and
-	// clients.
+	// From lists the daemons on the other side of a "cut", "refuse", "delay" or "choke" fault. Empty means all daemons
+	// and clients.
 	From []string `json:"from,omitempty"`
-	// Way applies to cut, delay and choke. It is out (what the daemon sends), in (what it receives), or empty for both
-	// directions.
+	// Way is the traffic direction that a "cut", "delay" or "choke" fault affects: "out" (what the daemon sends), "in"
+	// (what it receives), or empty for both.
 	Way string `json:"way,omitempty"`
-	// By is the latency added to each commit (slow) or each message (delay), or the clock offset (wall).
-	By   time.Duration    `json:"by,omitempty"`
-	Rate int              `json:"rate,omitempty"` // choke: shared bandwidth in bytes per second
-	To   scenario.Percent `json:"to,omitempty"`   // fill: target disk utilization
+	// By is the latency that a "slow" fault adds to each commit or a "delay" fault to each message, or the clock offset
+	// of a "wall" fault.
+	By time.Duration `json:"by,omitempty"`
+	// for "choke", the total bandwidth of the throttled links in bytes per second
+	Rate int              `json:"rate,omitempty"`
+	To   scenario.Percent `json:"to,omitempty"` // for "fill", the target disk utilization
 	// Power makes a kill simulate a power loss, so connections hang instead of being refused.
 	Power bool `json:"power,omitempty"`
 	// Text depends on the verb: a string that identifies the block to corrupt (rot), the PG state in which to crash
@@ -61,7 +63,7 @@ func (f Fault) String() string {
 	return text
 }
 
-// NetworkVerbs are the faults that also affect clients in the daemon's network.
+// NetworkVerbs lists the fault verbs that also affect clients sharing the daemon's network namespace.
 var NetworkVerbs = []string{"cut", "refuse", "delay", "shrink", "block"}
 
 // Notice is an informational message about a fault that was injected successfully. It is returned as an error value.

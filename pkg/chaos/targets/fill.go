@@ -14,11 +14,11 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// A `fill` fault writes no data. It restarts the OSD with a capacity so small that the stored data fills the requested
-// fraction.
+// A `fill` fault writes no data. Instead, it restarts the OSD with a reduced capacity, chosen so that the data already
+// stored brings the disk to the requested utilization.
 
-// writeBallast writes some objects if the scenario fills disks. Without them, an OSD would hold too little data to
-// derive a usable capacity from.
+// writeBallast writes some filler objects if the scenario has a `fill` step. That step derives an OSD's reduced
+// capacity from the amount of data stored, so a nearly empty OSD would get an unusably small capacity.
 func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
 	if !slices.ContainsFunc(s.Steps, func(step scenario.Step) bool { return step.Do == "fill" }) {
 		return nil

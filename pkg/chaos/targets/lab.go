@@ -23,9 +23,9 @@ type labTarget struct {
 	folder    string             // the lab's directory; if empty, it is inside opts.Folder
 	netns     bool               // each daemon runs in a network namespace: see netns.go
 	scenario  *scenario.Scenario // set by Up
-	added     atomic.Int32       // number of OSDs that joined later
+	added     atomic.Int32       // number of OSDs added after startup
 	delays    delayQueues
-	repeaters sync.Map // daemon name to the *lab.Repeater that duplicates its messages
+	repeaters sync.Map // maps a daemon's name to the *lab.Repeater that duplicates its messages
 	purged    sync.Map // names of OSDs that were purged
 }
 
@@ -165,7 +165,8 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 		if failure != nil {
 			return failure
 		}
-		if d.State == lab.Dead { // err may say that the OSD never became ready, which is expected
+		// the OSD has crashed as intended, so ignore any error saying that it never became ready
+		if d.State == lab.Dead {
 			return Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon, f.Text))
 		}
 		if err := lab.Sleep(ctx, 10*time.Millisecond); err != nil {

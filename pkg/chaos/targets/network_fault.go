@@ -35,7 +35,8 @@ func (d *delayQueues) add(f Fault, q *lab.Queue) {
 	d.all = append(d.all, delayQueue{f.String(), q})
 }
 
-// undo undoes a fault. It closes the fault's queue after heal has removed the rules that direct packets to it.
+// undo undoes a delay fault. It calls heal to remove the rules that direct packets to the fault's queue, and then
+// closes the queue.
 func (d *delayQueues) undo(f Fault, heal func(lab.Cut) error) error {
 	d.mu.Lock()
 	i := slices.IndexFunc(d.all, func(one delayQueue) bool { return one.fault == f.String() })

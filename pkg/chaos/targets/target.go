@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// Target is a cluster of real processes that a run breaks: a lab, containers, or processes in network namespaces.
+// Target is a cluster of real processes that a run injects faults into: a lab, containers, or processes in network
+// namespaces.
 //
 // A target is tied to a directory, where it stores what it needs to find its processes again. After a crash, another
 // process can open a target for the same directory and undo everything.
@@ -68,8 +69,8 @@ type Containers interface {
 	Image(ctx context.Context) (*Image, error)
 }
 
-// Image is the container image that the daemons run. It may have been built at any time, from different sources than
-// this binary.
+// Image is the container image that the daemons run. It is built separately from this binary, so it may come from a
+// different source revision.
 type Image struct {
 	Name string `json:"name"`
 	ID   string `json:"id"`
@@ -85,10 +86,10 @@ type Meter interface {
 
 // Daemon is a monitor or OSD of a target.
 type Daemon struct {
-	Name     string `json:"name"` // mon.a, osd.3
+	Name     string `json:"name"` // such as "mon.a" or "osd.3"
 	State    State  `json:"state"`
 	Location string `json:"location,omitempty"`
-	Log      string `json:"log,omitempty"` // a path, or the command that prints the log
+	Log      string `json:"log,omitempty"` // path of the log file, or a command that prints the log
 }
 
 // IsOSD reports whether the daemon is an OSD.
@@ -114,10 +115,11 @@ const (
 // ClientOptions configures a client created by Target.Connect.
 type ClientOptions struct {
 	Name string // such as w0
-	// Beside names a daemon whose network the client shares, so that partitions of the daemon affect it too. Targets
-	// without namespaces ignore it.
-	Beside     string
-	KeepOldMap bool // get new maps only from OSDs, so a stale map is used as long as possible
+	// Beside names a daemon whose network namespace the client shares, so that partitioning the daemon also partitions
+	// the client. Targets without network namespaces ignore it.
+	Beside string
+	// KeepOldMap makes the client get new osdmaps only from OSDs, so that it uses a stale map for as long as possible.
+	KeepOldMap bool
 }
 
 // OpTimeout is how long a client keeps retrying an operation. An operation that times out has an unknown outcome.

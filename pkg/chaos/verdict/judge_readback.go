@@ -11,8 +11,9 @@ import (
 	"zeph/pkg/units"
 )
 
-// checkReadBack compares the last read of each object with the acknowledged changes. It finds the same bugs as
-// porcupine by a different method, and reports them in a user's terms: data was lost, or old data returned.
+// checkReadBack compares the last read of each object with the object's acknowledged writes. It finds the same bugs as
+// the porcupine linearizability checker by a different method, and reports them in plain terms: data was lost, or stale
+// data reappeared.
 func (v *Verdict) checkReadBack(r *run) {
 	byObject := map[string][]*record.Op{}
 	for _, object := range workload.ObjectNames(r.Scenario) {
@@ -85,7 +86,7 @@ func changesBefore(ops []*record.Op, read *record.Op) []*record.Op {
 // checkRegister checks that the last read returned a value that had not been superseded by a later acknowledged change.
 func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op) {
 	writers := changesBefore(ops, last)
-	var newest *record.Op // the latest-starting change acknowledged before the read began
+	var newest *record.Op // of the writes acknowledged before the read began, the one that started last
 	for _, op := range writers {
 		if op.Outcome == "done" && op.End < last.Begin && (newest == nil || op.Begin > newest.Begin) {
 			newest = op

@@ -15,11 +15,12 @@ import (
 )
 
 const (
-	waitThreshold = time.Second // slower operations count as stalled
-	// delayThreshold is the latency above which an operation counts as delayed by a fault that started during it or
-	// shortly before.
+	waitThreshold = time.Second // operations that take longer than this count as stalled
+	// delayThreshold is the latency above which an operation counts as delayed by a fault, provided that the fault
+	// started during the operation or shortly before it.
 	delayThreshold = 250 * time.Millisecond
-	effectTime     = 15 * time.Second // later operations are not attributed to the fault
+	// effectTime is the time window within which events are still attributed to a fault.
+	effectTime = 15 * time.Second
 )
 
 // Wait is the time until an event, or `never` if the event did not happen.
@@ -27,7 +28,7 @@ type Wait time.Duration
 
 const never Wait = -1
 
-// MarshalJSON encodes never as null, so that consumers cannot mistake -1 for a duration.
+// MarshalJSON encodes the sentinel value `never` as null, so that consumers cannot mistake -1 for a duration.
 func (w Wait) MarshalJSON() ([]byte, error) {
 	if w < 0 {
 		return []byte("null"), nil
@@ -99,7 +100,7 @@ func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 }
 
 // measureAvailability measures the fraction of the fault phase in which no operation took longer than a second, and the
-// longest period in which some did.
+// longest continuous period with such slow operations.
 func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
 	type span struct{ from, to time.Duration }
 	var spans []span
@@ -165,7 +166,7 @@ func (v *Verdict) measureActive(r *run) {
 type faultGroup struct {
 	text     string
 	verb     string
-	isolates bool // clients in a victim's network are affected, too
+	isolates bool // the fault also affects clients that share a victim's network namespace
 	start    time.Duration
 	end      time.Duration // when the undo started; if none was recorded, when all faults were undone
 	undone   time.Duration // when the undo was finished
@@ -220,8 +221,9 @@ func (r *run) faultGroups() []faultGroup {
 	return all
 }
 
-// detectTime returns the time until a map marked all victims down or another monitor became leader. If a victim suffers
-// another fault first, the event is attributed to that later fault.
+// detectTime returns the time from the start of a fault group until an osdmap marked all its victims down, or until
+// another monitor became leader. If a later fault hits one of the victims before that happens, the detection is
+// attributed to the later fault.
 func (r *run) detectTime(s faultGroup, next []faultGroup) Wait {
 	until := s.end + effectTime
 	for _, n := range next {
@@ -280,7 +282,7 @@ func (r *run) healTime(s faultGroup) Wait {
 	return never
 }
 
-// blameTime is how long after its undo a fault can still explain an OSD being marked down.
+// blameTime is how long after a fault has been undone it still counts as the cause of an OSD being marked down.
 const blameTime = 5 * time.Second
 
 // findFalseDowns finds OSDs that were marked down although no fault explains it.
@@ -288,7 +290,7 @@ func (v *Verdict) findFalseDowns(r *run) {
 	strikes := r.faultGroups()
 	excused := func(osd int, at time.Duration) bool {
 		name := fmt.Sprint("osd.", osd)
-		for _, m := range r.Marks { // an operator's `osd down` explains it
+		for _, m := range r.Marks { // an `osd down` command is also a legitimate reason for the OSD to be marked down
 			if m.What == "say" && strings.HasPrefix(m.Text, "down ") && m.At <= at && at < m.At+blameTime {
 				return true
 			}
@@ -359,7 +361,8 @@ func (v *Verdict) checkClaims(r *run) {
 	}
 }
 
-// hadWarning reports whether a health warning was raised while a condition held.
+// hadWarning reports whether any sample shows the health warning that claim c expects while the claim's condition
+// holds.
 func (r *run) hadWarning(c *scenario.Claim) bool {
 	return slices.ContainsFunc(r.Samples, func(s record.Sample) bool { return slices.Contains(s.Health, c.Code) && c.While.Holds(&s) })
 }

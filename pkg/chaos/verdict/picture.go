@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/history"
 )
 
-// pictureTimeout limits the search for a linearization of an object's operations. If none is found in time, the picture
-// shows the operations without it.
+// pictureTimeout limits the search for a linearization of an object's operations. If the search times out, the history
+// visualization shows the operations without a linearization.
 const pictureTimeout = 10 * time.Second
 
 // drawPicture writes an HTML page with the operations of each object and the faults.

@@ -83,17 +83,18 @@ func secondsOrDash(d Wait) string {
 
 // Row summarizes the runs of one scenario.
 type Row struct {
-	Scenario   string `json:"scenario"`
-	Runs       int    `json:"runs"`
-	Passed     int    `json:"passed"`
-	Failed     int    `json:"failed"`
-	Late       int    `json:"late"` // failed only because an expectation, mostly a time limit, was not met
+	Scenario string `json:"scenario"`
+	Runs     int    `json:"runs"`
+	Passed   int    `json:"passed"`
+	Failed   int    `json:"failed"`
+	// Late counts the runs that failed only because a scenario expectation, usually a time limit, was not met.
+	Late       int    `json:"late"`
 	Void       int    `json:"void"`
 	Operations int    `json:"operations"`
-	Detect     Wait   `json:"detect_ns"` // median over the faults that were detected
+	Detect     Wait   `json:"detect_ns"` // median detection time of the faults that were detected
 	Serve      Wait   `json:"serve_ns"`
-	Heal       Wait   `json:"heal_ns"`     // median over the runs
-	Moved      uint64 `json:"moved_bytes"` // sum over all runs, as in Facts
+	Heal       Wait   `json:"heal_ns"`     // median healing time across the runs
+	Moved      uint64 `json:"moved_bytes"` // sum of Facts.Moved across all runs
 	LeastMoved uint64 `json:"least_bytes"`
 }
 
@@ -143,7 +144,7 @@ func Table(reports []*Report) []Row {
 	return rows
 }
 
-// median returns the median of the durations that are not `never`, or never if there are none.
+// median returns the median of the durations, ignoring those equal to `never`. It returns `never` if none remain.
 func median(all []Wait) Wait {
 	all = slices.DeleteFunc(all, func(d Wait) bool { return d < 0 })
 	if len(all) == 0 {

@@ -20,11 +20,12 @@ type Result string
 const (
 	Pass Result = "pass"
 	Fail Result = "fail"
-	Void Result = "does not count" // too few operations, no faults, or the checkers could not decide in time
+	// Void means that the run is inconclusive: it had too few operations or no faults, or the checkers timed out.
+	Void Result = "does not count"
 )
 
-// judgeExpected is the name of the checker for the scenario's expectations. Most are limits on durations, which a busy
-// machine may miss.
+// judgeExpected is the name of the checker for the scenario's expectations. Most expectations are time limits, which a
+// run on a busy machine may exceed.
 const judgeExpected = "expected"
 
 // Late reports whether the run failed only because expectations of its scenario were not met.
@@ -41,7 +42,7 @@ type Verdict struct {
 	Problems []Problem `json:"problems"` // reasons why the run failed
 	Void     []string  `json:"void"`     // reasons why the run is inconclusive
 
-	Operations int     `json:"operations"` // completed while faults were being injected
+	Operations int     `json:"operations"` // number of operations completed during the fault phase
 	Rate       float64 `json:"operations_per_second"`
 	Acked      int     `json:"acknowledged_writes"`
 	Unknown    int     `json:"unknown"`
@@ -62,7 +63,9 @@ type Verdict struct {
 
 // Problem is a violation, along with the checker that found it.
 type Problem struct {
-	Judge string `json:"judge"` // linearizable, lost, returned, read back, copies, expected, steps, failure reports
+	// Judge names the checker: "linearizable", "lost", "returned", "read back", "copies", "expected", "steps" or
+	// "failure reports".
+	Judge string `json:"judge"`
 	Text  string `json:"text"`
 }
 
@@ -71,11 +74,11 @@ type Problem struct {
 type FaultEffect struct {
 	What string        `json:"what"`
 	At   time.Duration `json:"at_ns"`
-	// Detect is the time from the fault until the map marks the OSD down or, for the leading monitor, until another one
-	// is elected.
+	// Detect is the time from the fault until the osdmap marks the OSD down or, if the fault hit the leader monitor,
+	// until a new leader is elected.
 	Detect Wait `json:"detect_ns"`
-	// Serve is the time from the fault until the last operation that it delayed got its reply. It is 0 if none was
-	// delayed, and never if all delayed operations timed out.
+	// Serve is the time from the fault until the last operation that it delayed got a reply. It is 0 if no operation
+	// was delayed, and `never` if all delayed operations timed out.
 	Serve Wait `json:"serve_ns"`
 	Heal  Wait `json:"heal_ns"` // from the undo until every PG is active+clean
 }
@@ -101,7 +104,7 @@ func Judge(recorded *record.Record) *Verdict {
 	v.checkLinearizable(r)
 	if r.Facts.Unfinished == "" {
 		v.checkReadBack(r)
-	} else { // some final reads are missing; checkLinearizable covers all earlier reads
+	} else { // skip checkReadBack, which needs the final reads; checkLinearizable covers the earlier reads
 		v.addProblem("steps", "the run did not finish: %s", r.Facts.Unfinished)
 	}
 	for _, text := range r.Facts.Inconsistent {
@@ -152,15 +155,15 @@ func (v *Verdict) countOperations(r *run) {
 	if v.Rate < workload.MinRate {
 		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations per second completed: a run with fewer than %d does not count", v.Rate, workload.MinRate))
 	}
-	// The ask and scrub fault kinds leave no entry in the faults file, so they are ignored here.
+	// Ignore random faults of the kinds "ask" and "scrub", because they leave no entry in the faults file.
 	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
 		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon was eligible")
 	}
 }
 
-// hadFault reports whether any fault was injected. A message that belongs to no step counts as a fault, because some
-// random faults only log a message. Steps that could not be executed are reported separately.
+// hadFault reports whether any fault was injected. A logged message that does not belong to a step counts as a fault,
+// because some random faults record nothing but a message. Steps that could not be executed are reported separately.
 func (r *run) hadFault() bool {
 	for _, m := range r.Marks {
 		if m.Ended {

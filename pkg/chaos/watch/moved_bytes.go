@@ -19,20 +19,22 @@ import (
 // whenever a PG becomes clean: an OSD that had no replica when the PG was last clean needed all objects, and an OSD
 // that was down in between needed only the objects written while it was down.
 type movedBytes struct {
-	copied    uint64
-	pgs       map[string]*pgCopies
-	downSince map[osdmap.OSDID]time.Duration // when each OSD went down; maps show this earlier than PG states do
+	copied uint64
+	pgs    map[string]*pgCopies
+	// when each OSD went down, taken from the osdmap, which shows it sooner than PG states do
+	downSince map[osdmap.OSDID]time.Duration
 	upSince   map[osdmap.OSDID]time.Duration // when each OSD came back up and resumed receiving writes
 	absences  []absence
 
-	initialPGs map[osdmap.PoolID]int // pg_num at the first poll
+	initialPGs map[osdmap.PoolID]int // each pool's pg_num at the first poll
 }
 
 // pgCopies is the per-PG state of movedBytes.
 type pgCopies struct {
-	counters  map[osdmap.OSDID]uint64        // each primary's recovered-bytes counter at the last poll
-	holders   []osdmap.OSDID                 // OSDs that had a replica when the PG was last clean
-	awaySince map[osdmap.OSDID]time.Duration // when each holder left the acting set, if it has left
+	counters map[osdmap.OSDID]uint64 // each primary's recovered-bytes counter at the last poll
+	holders  []osdmap.OSDID          // OSDs that had a replica when the PG was last clean
+	// when each OSD in holders left the acting set; no entry if it has not left
+	awaySince map[osdmap.OSDID]time.Duration
 }
 
 // absence is a period in which an OSD missed the writes to a PG. For an OSD that had no replica, the period starts
@@ -73,7 +75,7 @@ func (m *movedBytes) diskEmptied(name string) {
 	}
 }
 
-// updatePGs records the monitors' status of all PGs.
+// updatePGs updates the per-PG state from the PG status list that the monitors reported.
 func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
 	if m.pgs == nil {
 		m.pgs, m.initialPGs = map[string]*pgCopies{}, map[osdmap.PoolID]int{}

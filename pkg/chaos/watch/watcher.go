@@ -66,7 +66,8 @@ func pgsOf(s *scenario.Scenario, m *osdmap.Map) []osdmap.PGID {
 	}
 	for i := range s.Steps {
 		if m != nil && s.Steps[i].Do == "create" {
-			pool, _ := m.PoolNamed(s.Steps[i].Pool) // has no PGs until the step is taken
+			// until the step has run, the pool does not exist and contributes no PGs
+			pool, _ := m.PoolNamed(s.Steps[i].Pool)
 			for seed := range pool.PGNum {
 				all = append(all, osdmap.PGID{Pool: pool.ID, Seed: seed})
 			}
@@ -165,7 +166,8 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 		return
 	}
 	s := w.last
-	for id, state := range pgs { // a new leader has not received the states yet
+	// a new leader has no PG reports yet, so keep the previous state where it says "unknown"
+	for id, state := range pgs {
 		if state == "unknown" && leader != "" && s.PGs[id] != "" {
 			pgs[id] = s.PGs[id]
 		}
@@ -222,8 +224,8 @@ func (w *Watcher) notRunning(ctx context.Context) map[string]bool {
 	return all
 }
 
-// markStopped sets the state of PGs whose primary is not running to unknown, since the monitors may not have noticed
-// yet.
+// markStopped sets a PG's state to "unknown" if its primary is not running, because the monitors may not have noticed
+// yet and still report the old state.
 func markStopped(pgs map[string]string, m *osdmap.Map, all []osdmap.PGID, gone map[string]bool) {
 	for _, id := range all {
 		if acting := targets.Acting(m, id); len(acting) == 0 || gone[acting[0].String()] {

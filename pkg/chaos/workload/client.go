@@ -54,7 +54,7 @@ func (u *Client) connect(ctx context.Context) error {
 	return nil
 }
 
-// startLanes starts a new incarnation's lanes, each of which runs one operation at a time.
+// startLanes starts the lanes of a new client incarnation. A lane is a goroutine that runs one operation at a time.
 func (u *Client) startLanes(ctx context.Context) {
 	u.incarnation++
 	ended := u.closed
@@ -66,8 +66,8 @@ func (u *Client) startLanes(ctx context.Context) {
 	}
 }
 
-// runLane executes operations one at a time, with pauses. It shortens the pauses while the completion rate is too low
-// for the run to count.
+// runLane executes operations one at a time, pausing between them. It shortens the pauses while so few operations have
+// completed that the run would be inconclusive.
 func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name string, ended chan struct{}) {
 	think := u.w.scenario.Workload.Think
 	for n := 1; ctx.Err() == nil && !u.w.stopping.Load(); n++ {
@@ -160,7 +160,8 @@ func (u *Client) Restart(ctx context.Context) error {
 // the value.
 const valueAttr = "v"
 
-// execute performs an operation and records its outcome. Each value must be unique.
+// execute performs an operation and records its outcome. value must be unique within the run, so that a read identifies
+// the write that it observed.
 func (u *Client) execute(ctx context.Context, lane string, kind history.Kind, object, value string) {
 	pool, ok := u.pool(object)
 	if !ok {

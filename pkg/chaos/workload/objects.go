@@ -15,8 +15,8 @@ import (
 // corruption in them cannot be masked by a later write.
 const staticObjects = 8
 
-// objectCounts returns how many registers and logs the clients work on. A register is an object that is replaced as a
-// whole, a log is one that is appended to. There are at least two registers for each writer.
+// objectCounts returns how many registers and logs the clients work on. A register is an object that is overwritten as
+// a whole, and a log is an object that is appended to. There are at least two registers per writer.
 func objectCounts(s *scenario.Scenario) (registers, logs int) {
 	n := max(s.Workload.Objects, 2*s.Workload.Writers)
 	return n, max(1, n/4)
@@ -43,10 +43,10 @@ func (w *Workload) PoolOf(object string) string {
 	return w.pools[Hash(object)%uint64(len(w.pools))]
 }
 
-// objectsLedBy returns the objects whose primary is the given OSD. A reader in that OSD's network reads only these
-// objects. An operation on another OSD would block until the partition heals, so the reader would have no chance to
-// observe a stale value. Each object gets a lane of its own, because a read also blocks if the object was being written
-// when the partition started.
+// objectsLedBy returns the objects whose primary is the given OSD. A reader that shares the OSD's network namespace
+// reads only these objects: during a partition, a request to any other OSD would block, and the reader would miss its
+// chance to observe a stale value. Each object gets its own lane (goroutine), because a read also blocks if its object
+// was being written when the partition started.
 func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	var all []string
 	for _, object := range ObjectNames(w.scenario) {

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// A value is a unique name that ends with a semicolon, such as `w0.1.1.17;`. An object's data starts with the value
-// that was written to it. The value may be followed by records derived from it, so that a reader can verify every byte.
-// Objects that are appended to contain only a sequence of values.
+// A value is a unique string that ends with a semicolon, such as `w0.1.1.17;`. An object's data starts with the value
+// that was written to it. The value may be followed by padding records derived from it, so that a reader can verify
+// every byte. Append-only objects contain just a sequence of values, without padding.
 
 // ValueBody returns the object contents that encode value.
 func ValueBody(value string) []byte {
@@ -23,7 +23,7 @@ func ValueBody(value string) []byte {
 // BodySize returns the length of ValueBody in bytes.
 func BodySize(value string) int { return len(value) + recordCount(value)*len(valueRecord(value, 0)) }
 
-// largePrefix is the prefix of values whose records fill 1 MiB.
+// largePrefix marks a value that is padded with records to 1 MiB.
 const largePrefix = "large."
 
 // recordCount returns how many records follow a value. Most values have none, since small objects are the common case.

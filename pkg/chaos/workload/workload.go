@@ -16,13 +16,13 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// MinRate is the minimum rate of completed operations per second for a run to count. At a lower rate, clients could
-// miss the effects of a fault. If a scenario makes the cluster unavailable for a while, clients compensate by pausing
-// less before and after the outage.
+// MinRate is the minimum number of completed operations per second for a run to be conclusive. At a lower rate, clients
+// could miss the effects of a fault. If a scenario makes the cluster unavailable for a while, clients compensate by
+// pausing less before and after the outage.
 const MinRate = 50
 
-// Workload runs the clients of a run. Each client has a few lanes, and each lane executes one operation at a time. All
-// operations and their outcomes are recorded.
+// Workload runs the clients of a run. Each client has a few goroutines, called lanes, and each lane executes one
+// operation at a time. All operations and their outcomes are recorded.
 type Workload struct {
 	LargeValues bool // one in eight register values is 1 MiB; set it before Start
 
@@ -37,9 +37,10 @@ type Workload struct {
 	stopping atomic.Bool  // set to stop clients from starting new operations
 	wg       sync.WaitGroup
 
-	mu          sync.Mutex
-	ops         []record.Op
-	newestValue map[string]string // last value written or read, by object; used for swaps
+	mu  sync.Mutex
+	ops []record.Op
+	// last value written to or read from each object; the expected value for compare-and-swap
+	newestValue map[string]string
 	clients     []*Client
 }
 
@@ -55,7 +56,8 @@ func New(t targets.Target, s *scenario.Scenario, seed uint64, history *record.Li
 // Now returns the time since the clients started, which is the time base for the whole run.
 func (w *Workload) Now() time.Duration { return time.Since(w.started) }
 
-// Start connects the clients, writes the static objects, and starts the lanes. The map must be the current one.
+// Start connects the clients, writes the static objects, and starts the clients' operations. m must be the current
+// osdmap.
 func (w *Workload) Start(ctx context.Context, m *osdmap.Map) error {
 	var clients []targets.ClientOptions
 	for i := range w.scenario.Workload.Writers {
@@ -99,9 +101,9 @@ func (w *Workload) Ops() []record.Op {
 	return slices.Clone(w.ops)
 }
 
-// readerDaemons returns the daemons whose network namespaces the readers are assigned to, round-robin. These are the
-// OSDs that the scenario will partition, followed by "" for a reader in no daemon's network. A reader next to a
-// partitioned OSD reaches only that OSD. A reader in no daemon's network reaches both the old primary and the new one.
+// readerDaemons returns the daemons whose network namespaces the readers are assigned to, round-robin: the OSDs that
+// the scenario will partition, followed by "", which stands for no daemon's namespace. A reader in a partitioned OSD's
+// namespace can reach only that OSD, whereas a reader outside it can reach both the old primary and the new one.
 func (w *Workload) readerDaemons(m *osdmap.Map) []string {
 	var all []string
 	for i := range w.scenario.Steps {

@@ -22,7 +22,7 @@ type App struct {
 	Cluster        string        // value of --cluster, or empty
 	Name           string        // value of --name, such as client.bob, or empty
 	keyring        string        // value of --keyring, a file or directory, or empty
-	KeyFile        string        // value of the ceph and rados flag --keyfile, or empty
+	KeyFile        string        // value of the --keyfile flag of the ceph and rados commands, or empty
 	Timeout        time.Duration // timeout for each request to the cluster
 	waitQuota      bool          // whether writes to a pool at its quota wait for space
 

@@ -26,8 +26,8 @@ type Commander interface {
 
 	// Map returns the newest osdmap, including its CRUSH map.
 	Map(ctx context.Context) (*osdmap.Map, error)
-	MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, error)               // see client.Client
-	Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] // see client.Client
+	MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, error)               // see client.Client.MapAt
+	Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] // see client.Client.Maps
 
 	Close() error
 }
@@ -65,7 +65,8 @@ func BoolArg(set bool) string {
 	return ""
 }
 
-// Answer is the cluster's reply to a command. JSON and YAML output pass Raw through, and text output uses Show.
+// Answer is the cluster's reply to a command. JSON and YAML output are generated from Raw, and text output is printed
+// by Show.
 type Answer struct {
 	Raw  json.RawMessage
 	Show func(w *bufio.Writer)

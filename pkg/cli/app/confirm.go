@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Change sends a mutating command to the monitors. If they require confirmation and stdin is a terminal, it asks the
-// user, and sends the command again with the argument "yes". Scripts get the monitors' error instead.
+// Change sends a mutating command to the monitors. If they require confirmation and stdin is a terminal, it prompts the
+// user and resends the command with the argument "yes". Without a terminal, it returns the monitors' error instead.
 func (a *App) Change(ctx context.Context, c Commander, name string, args Arguments) ([]byte, string, error) {
 	send := func() ([]byte, string, error) {
 		ctx, cancel := a.WithTimeout(ctx)

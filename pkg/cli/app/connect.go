@@ -19,7 +19,8 @@ func (a *App) Options() client.OpenOptions {
 	}}
 }
 
-// ReadCluster returns the cluster file, loaded with the user's selected keys, and its path.
+// ReadCluster returns the parsed cluster file, with the keys that the user selected loaded into it, and the file's
+// path.
 func (a *App) ReadCluster() (*world.Cluster, string, error) {
 	o := a.Options()
 	cluster, path, err := o.ReadCluster()
@@ -32,7 +33,8 @@ func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
 	return c, splitAdvice(err)
 }
 
-// splitAdvice moves the client library's advice out of the error text, so that it is printed on its own line.
+// splitAdvice separates the suggested next step from the text of a client.OpenError, so that the suggestion is printed
+// on its own line.
 func splitAdvice(err error) error {
 	if advised := (*client.OpenError)(nil); errors.As(err, &advised) {
 		return cmdline.WithAdvice(advised.Err, "%s", advised.Next)

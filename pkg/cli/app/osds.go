@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// SelectOSDs returns the OSDs that the words of a command line stand for: each is an OSD, or a CRUSH bucket such as a
-// host. An unknown word is a usage error.
+// SelectOSDs resolves command-line arguments to OSDs. Each argument names an OSD, or a CRUSH bucket such as a host. An
+// unknown name is a usage error.
 func SelectOSDs(cmd *cobra.Command, m *osdmap.Map, words []string) ([]osdmap.OSDID, error) {
 	devices, err := m.Crush().SelectDevices(words...)
 	if err != nil {
@@ -24,8 +24,9 @@ func SelectOSDs(cmd *cobra.Command, m *osdmap.Map, words []string) ([]osdmap.OSD
 	return ids, nil
 }
 
-// OSDNumbers is like SelectOSDs, but returns the ids as command arguments. It fetches the map only if a word is not an
-// OSD. Buckets are expanded here because the monitors of older releases accept only ids.
+// OSDNumbers is like SelectOSDs, but returns the ids as strings for use in monitor commands. It fetches the osdmap only
+// if an argument does not name an OSD directly. Buckets are expanded on the client because monitors of older releases
+// accept only ids.
 func (a *App) OSDNumbers(cmd *cobra.Command, words ...string) ([]string, error) {
 	numbers, err := cmdline.OSDNumbers(words)
 	if err == nil {

@@ -28,8 +28,8 @@ func auditCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// auditLines is the number of cluster log lines that "zeph audit ls" searches. Older records are in the monitors'
-// files.
+// auditLines is the number of cluster log lines that "zeph audit ls" searches. Older records are available only in the
+// audit files that the monitors write.
 const auditLines = "2000"
 
 func auditListCommand(a *app.App) *cobra.Command {

@@ -15,13 +15,14 @@ import (
 const (
 	// filingDelay is how long a monitor collects records before it appends them to its file.
 	filingDelay = time.Second
-	// maxBehind is how many records a copied file may be missing because they were logged after the copy was made.
+	// maxBehind is how many of the newest records may be absent from a copy of an audit file, on the assumption that
+	// they were logged after the copy was made. Such a gap causes only a warning.
 	maxBehind = 20
 )
 
-// compareWithCluster checks both ends of the trail against the records that the cluster still has. It returns the trail
-// to verify. This may differ from the one passed in, because the files are reread if a monitor may still be writing to
-// them.
+// compareWithCluster checks the start and the end of the audit trail against the records still in the cluster log. It
+// returns the trail to verify, which may differ from t, because the files are reread if a monitor may still be writing
+// to them.
 func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *trail) (*trail, error) {
 	oldest, newest := t.ends()
 	ask := func() ([]status.LogLine, error) {
@@ -75,14 +76,14 @@ func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *tra
 	return t, nil
 }
 
-// checkEnd is called when the files end before the record numbered due, and reports the likely cause. next is the
-// cluster's first record past the end of the files.
+// checkEnd reports the likely reason why the audit files end before the record with sequence number due. next is the
+// first record in the cluster log that the files do not contain.
 func (t *trail) checkEnd(a *app.App, next *status.LogLine, due uint64) {
 	const advice = "to check old copies, use --offline and --head"
 	_, last := t.ends()
 	missing := fmt.Sprintf("records %d to %d are missing", last.Seq+1, due)
 	if month := monthOf(next.TimeMS); month != monthOf(last.Time) {
-		// If the later file exists, the user has chosen to verify only earlier months.
+		// If the file for the missing records' month exists, the user has chosen to verify only earlier months.
 		if _, err := os.Stat(filepath.Join(filepath.Dir(last.file), month+".jsonl")); err != nil {
 			t.problem("%s: there is no file %s.jsonl; %s", missing, month, advice)
 		}

@@ -24,7 +24,7 @@ type trail struct {
 	files    []string
 	records  map[uint64][]filedRecord // by sequence number; a record may be in several files
 	noted    []notedHead
-	before   *status.LogLine // the cluster's line just before the oldest record; nil if unknown
+	before   *status.LogLine // the cluster log line that precedes the trail's oldest record; nil if unknown
 	problems []string
 }
 
@@ -55,7 +55,7 @@ func monthOf(t osdmap.UnixMilli) string { return time.UnixMilli(int64(t)).UTC().
 type notedHead struct {
 	seq  uint64
 	hash string // in hexadecimal
-	from string // source of the hash
+	from string // where the expected hash came from
 }
 
 // trailVerdict is the result of zeph audit verify.
@@ -68,7 +68,8 @@ type trailVerdict struct {
 	Compared int      `json:"compared"`        // number of records compared with an external hash
 	Problems []string `json:"problems"`
 
-	Unverified uint64 `json:"unverified,omitempty"` // the oldest record, if its content cannot be verified
+	// Unverified is the sequence number of the oldest record if its content cannot be verified, and 0 otherwise.
+	Unverified uint64 `json:"unverified,omitempty"`
 }
 
 func (v *trailVerdict) WriteText(w *bufio.Writer) {
@@ -156,8 +157,9 @@ func (t *trail) ends() (oldest, newest *filedRecord) {
 	return &t.records[slices.Min(numbers)][0], &t.records[slices.Max(numbers)][0]
 }
 
-// anchor returns the hash that the oldest record must chain from, which is empty at the start of a chain. ok is false
-// if that hash is unknown. It also checks that the record is the first of its month.
+// anchor returns the hash that precedes the oldest record in the hash chain; it is empty if that record starts the
+// chain. ok is false if the hash is unknown. anchor also reports a problem if earlier records from the same month are
+// missing.
 func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 	copies := t.records[v.First]
 	r := &copies[0]
@@ -176,8 +178,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		head, _ = hex.DecodeString(hash) // a malformed hash simply fails to match
 		return head, true
 	}
-	// Only release 0.2 omits the previous hash. If the next record has that field, it may have been stripped from this
-	// record to hide tampering.
+	// Only release 0.2 writes records without the previous record's hash. If the next record does have that field, it
+	// may have been stripped from this record to hide tampering.
 	next := t.records[v.First+1]
 	if len(next) > 0 {
 		hash, _ = next[0].previous()

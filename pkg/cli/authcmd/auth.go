@@ -119,7 +119,8 @@ func authCapsCommand(a *app.App) *cobra.Command {
 		if len(asked) == 1 {
 			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", args[0])
 		}
-		for _, service := range []caps.Service{caps.Mon, caps.OSD} { // older monitors store any caps that parse
+		// validate the caps here, because older monitors store any caps that parse
+		for _, service := range []caps.Service{caps.Mon, caps.OSD} {
 			if text, ok := asked[string(service)]; ok {
 				if asked[string(service)], err = mon.UsableCaps(service, text); err != nil {
 					return cmdline.Usagef(cmd, "%w", err)

@@ -33,7 +33,7 @@ func saveKeyring(a *app.App, path string, e *auth.Entry) error {
 func replacedContent(path string) ([]byte, error) {
 	at, info, open, err := localfile.FollowLinks(path)
 	if err != nil || open || info == nil || !info.Mode().IsRegular() {
-		return nil, nil // writing the file reports the error
+		return nil, nil // ignore err: the subsequent write to the file will report it
 	}
 	return os.ReadFile(at)
 }

@@ -128,7 +128,7 @@ func clientNamed(cmd *cobra.Command, name string) (string, error) {
 	return name, nil
 }
 
-// loginFile returns the keyring file of a login.
+// loginFile returns the path of the keyring file in which zeph login stores the named client's key.
 func loginFile(cluster *world.Cluster, name string) (string, error) {
 	file := world.LoginKeyring(cluster.FSID, name)
 	if file == "" {
@@ -139,7 +139,7 @@ func loginFile(cluster *world.Cluster, name string) (string, error) {
 
 // readToken reads a token from a file, or from stdin for "-".
 func readToken(a *app.App, path string) (string, error) {
-	const most = 64 << 10 // larger than the monitors' own limit
+	const most = 64 << 10 // maximum bytes to read; larger than the monitors' limit on token size
 	in := io.NopCloser(a.Stdin)
 	if path != "-" {
 		f, err := os.Open(path)

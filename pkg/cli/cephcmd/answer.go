@@ -24,25 +24,26 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// cephAnswer says how a command prints what Ceph prints. At most one field is set.
+// cephAnswer specifies how a command produces Ceph-compatible output. At most one field is set.
 type cephAnswer struct {
-	// reply is a prefix in cephreply.Commands, followed by its arguments. In name=VALUE the value is an argument of the
-	// command line, and in name=a|b it is whichever of these words the line contains.
+	// reply is a command prefix from cephreply.Commands, followed by its arguments. An argument written as name=VALUE
+	// takes the value of the command line's argument VALUE. One written as name=a|b takes whichever of the words a and
+	// b appears on the command line.
 	reply string
-	// convert turns the JSON output of the zeph command into Ceph's. The text output is Zeph's own.
+	// convert turns the zeph command's JSON output into Ceph's JSON format. Text output is left in Zeph's format.
 	convert func(output []byte, given arguments) (any, error)
-	// run replaces the zeph command.
+	// run, if set, is called instead of running a zeph command.
 	run func(ctx context.Context, a *app.App, given arguments, t *translation) error
 }
 
-// arguments holds the values of a command line by the names that its table entry uses.
+// arguments holds a command line's argument values, keyed by the argument names in its cephCommand pattern.
 type arguments = map[string][]string
 
 // object is a JSON object.
 type object = map[string]any
 
-// unformatted marks a command whose output in Ceph is the same in every format: nothing for most changes, and the data
-// for reads. Scripts often pass -f json to every command.
+// unformatted marks a command whose output in Ceph does not depend on --format: most mutating commands print nothing,
+// and reads print the raw data. Such commands accept -f json, because scripts often pass it to every command.
 var unformatted = &cephAnswer{}
 
 func reply(template string) *cephAnswer { return &cephAnswer{reply: template} }
@@ -70,7 +71,8 @@ func (a *cephAnswer) request(given arguments) (prefix string, args cephreply.Arg
 	return prefix, args
 }
 
-// replaces reports whether the answer is printed in place of running the zeph command, in a format that is "" for text.
+// replaces reports whether this answer produces the output itself for the given format, so that the zeph command is not
+// run. An empty format means text.
 func (a *cephAnswer) replaces(format string) bool {
 	if a == nil {
 		return false
@@ -104,7 +106,7 @@ func (a *cephAnswer) command(ap *app.App, given arguments, t *translation) *cobr
 	return app.AddWatch(cmd)
 }
 
-// source answers the queries of package cephreply over a connection.
+// source runs the queries that package cephreply needs against a cluster connection.
 type source struct {
 	ctx context.Context
 	c   app.Commander
@@ -120,7 +122,7 @@ func (s source) Query(name string, args cephreply.Args) (any, error) {
 	if pg := args["to_pg"]; pg != "" {
 		raw, _, err = s.c.PGCommand(s.ctx, pg, name, nil)
 	} else if osd := args["to_osd"]; osd != "" {
-		id, _ := strconv.Atoi(strings.TrimPrefix(osd, "osd.")) // a name from the map
+		id, _ := strconv.Atoi(strings.TrimPrefix(osd, "osd.")) // cannot fail: the name comes from the osdmap
 		raw, err = s.c.OSDCommand(s.ctx, osdmap.OSDID(id), name)
 	} else {
 		raw, _, err = s.c.MonCommand(s.ctx, name, app.Arguments(maps.Clone(args)).Given())
@@ -128,7 +130,7 @@ func (s source) Query(name string, args cephreply.Args) (any, error) {
 	return raw, err
 }
 
-// cephText is text that is printed as it is, with a final newline unless it is empty.
+// cephText is text that is printed verbatim, with a trailing newline unless it is empty.
 type cephText string
 
 func (t cephText) WriteText(w *bufio.Writer) {
@@ -195,7 +197,8 @@ func converted[T any](convert func(*T, arguments) any) *cephAnswer {
 var (
 	cephVersion = &cephAnswer{run: func(_ context.Context, a *app.App, given arguments, t *translation) error {
 		version := cephreply.Version(app.ThisBuild().Version)
-		if given[literals][0] != "version" { // the flag prints text in every format
+		// unlike the version command, --version prints plain text regardless of --format
+		if given[literals][0] != "version" {
 			version.JSON = nil
 		}
 		return t.print(a, version)
@@ -210,7 +213,7 @@ var (
 	cephSuccess = converted(func(r *struct{ Done string }, _ arguments) any { return object{"success": r.Done} })
 )
 
-// exitAsCeph reports an error, and returns the exit code that Ceph's tool has for it: 1 for rados, an errno for ceph.
+// exitAsCeph reports an error and returns the exit code that Ceph's tool would use: 1 for rados, or an errno for ceph.
 func (tr *translator) exitAsCeph(err error, rados bool) error {
 	switch code := tr.app.Report(err); {
 	case code == cmdline.ExitDone:
@@ -225,7 +228,8 @@ func (tr *translator) exitAsCeph(err error, rados bool) error {
 	return cmdline.ExitError(cephreply.Errno(err))
 }
 
-// forgive turns the error of a change that was already made into a warning, if the command is idempotent in Ceph.
+// forgive downgrades an error to a warning if it only says that the change has already been made, and the command is
+// idempotent in Ceph.
 func (tr *translator) forgive(c *cephCommand, err error) error {
 	if done := cephIdempotent[c.ceph]; done != nil && errors.Is(err, done) {
 		tr.app.Warn("%v; nothing was changed", err)
@@ -234,7 +238,7 @@ func (tr *translator) forgive(c *cephCommand, err error) error {
 	return err
 }
 
-// checkFormat rejects a format in which the command cannot print what Ceph prints.
+// checkFormat returns an error if the command cannot reproduce Ceph's output in the requested format.
 func checkFormat(l *cephLine, c *cephCommand, t *translation) error {
 	line := strings.Join(l.words, " ")
 	switch {

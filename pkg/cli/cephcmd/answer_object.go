@@ -33,7 +33,7 @@ type objectRead struct {
 	out   *bufio.Writer
 }
 
-// reading returns an answer that reads an object and prints text, which rados does in every format.
+// reading returns a cephAnswer that reads an object and prints plain text regardless of --format, as rados does.
 func reading(read func(context.Context, *objectRead) error) *cephAnswer {
 	return &cephAnswer{run: func(ctx context.Context, a *app.App, given arguments, _ *translation) error {
 		c, err := a.Open(ctx, a)

@@ -17,7 +17,7 @@ import (
 type cephLine struct {
 	strict bool                // invoked as ceph or rados rather than as zeph
 	words  []string            // the line without its flags
-	given  map[string][]string // values by argument name; empty for a flag that takes none
+	given  map[string][]string // values keyed by argument name; empty for a flag that takes no value
 	odd    string              // the first unknown flag
 
 	inherited map[string]bool // the arguments in given that come from the environment
@@ -38,7 +38,7 @@ func parseCeph(args []string, rados bool) (*cephLine, error) {
 			continue
 		}
 		name, value, joined := strings.Cut(word, "=")
-		if word[1] != '-' && len(word) > 2 { // as in -pdemo
+		if word[1] != '-' && len(word) > 2 { // a short flag with its value attached, as in -pdemo
 			name, value, joined = word[:2], strings.TrimPrefix(word[2:], "="), true
 		}
 		if rados && name == "-s" {
@@ -163,7 +163,8 @@ var argumentForms = map[string]*regexp.Regexp{
 
 var digits = regexp.MustCompile(`^\d+$`)
 
-// fits matches words against a cephCommand pattern. It returns the arguments and the literal words that matched.
+// fits matches a command line's words against a cephCommand pattern. It returns the argument values, and the words that
+// matched the pattern's literal parts.
 func fits(pattern, words []string) (given map[string][]string, same []string, ok bool) {
 	if len(pattern) == 0 {
 		return map[string][]string{}, nil, len(words) == 0
@@ -173,7 +174,7 @@ func fits(pattern, words []string) (given map[string][]string, same []string, ok
 	isArgument := strings.ToLower(part) != part
 	switch {
 	case len(words) == 0:
-	case repeated && isForm(part, words[0]): // takes as many words as it can
+	case repeated && isForm(part, words[0]): // a repeated argument greedily consumes all matching words
 		n := 1
 		for n < len(words) && isForm(part, words[n]) {
 			n++

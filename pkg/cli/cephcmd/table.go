@@ -10,19 +10,20 @@ import "zeph/pkg/wire"
 // argument that they set.
 type cephCommand struct {
 	ceph   string
-	zeph   string      // empty if there is only the answer
+	zeph   string      // empty if no zeph command is run and answer produces all output
 	answer *cephAnswer // output in Ceph's format; if nil, the output is Zeph's and -f json is rejected
 	not    string      // why Zeph has no such command, and what to do instead
 }
 
 // Two arguments that every command line has, whatever its pattern.
 const (
-	asTyped  = "WORDS"    // all words; the template of a command that is the same in Zeph
+	asTyped  = "WORDS"    // all words as typed; used as the zeph template when the command is the same in Zeph
 	literals = "LITERALS" // the words that matched the lowercase parts of the pattern
 )
 
-// cephCommands lists Ceph's commands. The first match wins, and a line that matches none runs as a zeph command. Every
-// entry that is not a refusal needs a case in ../testdata/ceph/cases.txt.
+// cephCommands lists Ceph's commands. The first match wins, and a command line that matches no entry runs as a zeph
+// command. Every entry needs a test case in ../testdata/ceph/cases.txt, except for those that reject the command as
+// unsupported.
 var cephCommands = []cephCommand{
 	// The cluster.
 	{"-s|status", "status", reply("status"), ""},
@@ -196,7 +197,7 @@ var cephCommands = []cephCommand{
 	{"pg scrub|deep-scrub|repair PG", asTyped, unformatted, ""},
 	{"pg force-recovery|force-backfill|cancel-force-recovery|cancel-force-backfill PG...", "", nil, "the order of recovery cannot be changed; to speed it up: zeph config set osd osd_max_backfills 4"},
 
-	// Settings, and commands to single daemons.
+	// Settings, and commands sent to individual daemons.
 	{"config dump", "config ls", reply("config dump"), ""},
 	{"config ls", asTyped, reply("config ls"), ""},
 	{"config help SETTING", "config ls", reply("config help key=SETTING"), ""},
@@ -256,7 +257,7 @@ var cephCommands = []cephCommand{
 	{"osd set-require-min-compat-client|get-require-min-compat-client [TEXT...]", "", nil, "features are required one by one, when a command first needs them; to see them: zeph features"},
 	{"osd require-osd-release|setmaxosd TEXT...", "", nil, "the cluster manages this automatically; to see the map: zeph osd dump"},
 
-	// All other pool and CRUSH commands, so that they get Zeph's error messages.
+	// Pass all other pool and CRUSH commands on to zeph, so that the user sees Zeph's error messages for them.
 	{"osd pool TEXT...", "pool TEXT", nil, ""},
 	{"osd crush TEXT...", "crush TEXT", nil, ""},
 }
@@ -310,7 +311,8 @@ var cephHarm = map[string]string{
 	"osd pool set POOL size 1": "each object would have only one copy and would be lost with its OSD",
 }
 
-// cephIdempotent lists the changes that succeed in Ceph if there is nothing to do, with Zeph's error for that.
+// cephIdempotent lists the mutating commands that succeed in Ceph when there is nothing to change, each with the error
+// that Zeph returns in that case.
 var cephIdempotent = map[string]error{
 	"mon remove|rm MON":         wire.NotFound,
 	"osd destroy WHO":           wire.NotFound,

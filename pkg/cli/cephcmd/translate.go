@@ -24,8 +24,8 @@ type translation struct {
 	out    string   // output file; empty for stdout
 
 	keyFile  string   // client key file, if any; zeph has no equivalent flag
-	dropped  []string // argument values that args cannot express; the cephAnswer applies them
-	warnings []string // ineffective flags and other differences from Ceph
+	dropped  []string // argument values that the zeph command cannot take; the cephAnswer applies them instead
+	warnings []string // warnings about flags that have no effect, and other differences from Ceph
 }
 
 // cephRefused explains why Zeph rejects certain flags. It is keyed by the argument that the flag sets.
@@ -58,7 +58,7 @@ var cephHints = map[string]string{
 // may be nil.
 func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	switch name {
-	// CommonFlags and translate handle the rest.
+	// ALWAYS and DEFAULT request the default behavior; commonFlags and translate handle the other flags in this case.
 	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT", "KEYFILE":
 		return true
 	case "ALL":
@@ -73,8 +73,8 @@ func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	return false
 }
 
-// translate returns the zeph command line for a line that matches c. If c is nil, the words are already Zeph's and only
-// the flags need translating.
+// translate returns the zeph command line for a Ceph command line that matches c. If c is nil, the words already form a
+// zeph command and only the flags need translating.
 func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]string) (*translation, error) {
 	refuse := func(format string, args ...any) error {
 		return cmdline.Usage(fmt.Errorf("%s: %w", strings.Join(l.words, " "), fmt.Errorf(format, args...)))
@@ -89,7 +89,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 	switch l.odd {
 	case "":
 	case "-h", "--help":
-		if len(words) == 0 { // there is no native command to describe
+		if len(words) == 0 { // no zeph command corresponds to the line, so show the help for "zeph ceph"
 			words = []string{"ceph"}
 		}
 		return &translation{args: append(words, "--help")}, nil
@@ -141,7 +141,8 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 			} else if name != "YES" {
 				return nil, refuse("unknown flag: --%s", flag)
 			}
-		case c != nil || accepts(tr.zeph.Root(), words): // otherwise Zeph's unknown-command error is more helpful
+		// for an unknown command, skip this error, because zeph's unknown-command error is more helpful
+		case c != nil || accepts(tr.zeph.Root(), words):
 			return nil, refuse("%s does not apply to this command", flagOf(name))
 		}
 	}
@@ -159,18 +160,19 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 
 // flagOf returns the long form of the flag that sets an argument.
 func flagOf(argument string) string {
-	// LEVEL is the only argument that appears in neither table.
+	// LEVEL is the only argument that appears in neither cephFlags nor cephSwitches.
 	flags := slices.Concat([]string{"--watch-LEVEL"}, cephFlags[argument], cephSwitches[argument])
 	return flags[len(flags)-1]
 }
 
 // dropped returns the argument values that are not passed on to the zeph command.
 func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
-	if c == nil || c.zeph == asTyped || cephDiffers[c.ceph] != "" { // the warning explains the difference
+	// for a command in cephDiffers, its warning already explains the difference
+	if c == nil || c.zeph == asTyped || cephDiffers[c.ceph] != "" {
 		return nil
 	}
 	names := argument.FindAllString(c.ceph, -1)
-	if c.ceph == "df" { // rados df -p POOL
+	if c.ceph == "df" { // "rados df" also takes -p POOL, which is not part of its pattern
 		names = append(names, "POOL")
 	}
 	for _, name := range names {

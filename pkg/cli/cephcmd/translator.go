@@ -134,7 +134,8 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	switch {
 	case err != nil:
 		return err
-	case (c == nil || c.zeph == asTyped && !c.answer.replaces("json")) && l.odd != "": // the flag may be Zeph's
+	// the unknown flag may be a zeph flag, so pass the line to zeph untranslated
+	case (c == nil || c.zeph == asTyped && !c.answer.replaces("json")) && l.odd != "":
 		env := &cephLine{given: make(map[string][]string)}
 		for name := range l.inherited {
 			env.given[name] = l.given[name]
@@ -226,7 +227,7 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 	if err != nil || len(l.words) == 0 {
 		return refused
 	}
-	accepted := accepts(tr.zeph.Root(), args) // if so, the error is about argument values
+	accepted := accepts(tr.zeph.Root(), args) // if true, zeph parsed the line and rejected only an argument's value
 	if cmd, _, err := tr.zeph.Root().Find(args); err == nil && l.odd != "" {
 		if name, _, _ := strings.Cut(strings.TrimPrefix(l.odd, "--"), "="); cmd.Flags().Lookup(name) != nil {
 			return refused // a zeph-only flag; do not mistake its value for an argument
@@ -265,8 +266,8 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 	return refused
 }
 
-// runHere prints the equivalent zeph command and then runs it. If there is none, or if it cannot take all arguments, the
-// output is Ceph's instead. c may be nil.
+// runHere prints the equivalent zeph command and then runs it. If there is no equivalent, or the equivalent cannot take
+// all of the arguments, runHere prints Ceph-style output instead. c may be nil.
 func (tr *translator) runHere(ctx context.Context, t *translation, c *cephCommand, given arguments) error {
 	if c != nil && !slices.Contains(t.args, "--help") && (c.zeph == "" || len(t.dropped) > 0 && t.format == "") {
 		return tr.runTranslation(ctx, t, c.answer, given)

@@ -68,7 +68,8 @@ func showFeatures(w *bufio.Writer, f *status.Features) {
 	t.Write(w)
 }
 
-// oldLeaderError returns the error for a command that needs a feature that the leading monitor is too old to support.
+// oldLeaderError returns the error to report when a command needs a feature that the leader monitor is too old to
+// support.
 func oldLeaderError(a *app.App, cmd *cobra.Command) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		s, err := app.Ask[status.Status](ctx, c, "status", nil)

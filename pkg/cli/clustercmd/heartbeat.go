@@ -27,7 +27,8 @@ dot means that the two do not ping each other.`
 	return cmdline.Group("heartbeat", "Show which daemons can reach each other", matrix)
 }
 
-// mostColumns is the largest number of OSDs whose matrix fits on a terminal. Larger clusters get one line per OSD.
+// mostColumns is the largest number of OSDs for which the heartbeat matrix fits in a terminal. Larger clusters get one
+// line per OSD.
 const mostColumns = 8
 
 func showHeartbeats(w *bufio.Writer, h *status.Heartbeats) {

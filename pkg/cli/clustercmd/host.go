@@ -48,7 +48,7 @@ func maintenanceCommand(a *app.App, name, short, forced string, enter bool) *cob
 	return cmd
 }
 
-// changeGroupFlag sets or unsets a flag for single OSDs and buckets.
+// changeGroupFlag sets or unsets a flag on individual OSDs and CRUSH buckets.
 func changeGroupFlag(a *app.App, cmd *cobra.Command, flag string, who []string, on bool) error {
 	name := map[bool]string{true: "osd set-group", false: "osd unset-group"}[on]
 	err := a.RunChange(cmd, name, app.Arguments{"flags": flag, "who": strings.Join(who, ",")})
@@ -97,8 +97,8 @@ func checkHostsCanStop(ctx context.Context, cmd *cobra.Command, c app.Commander,
 	return cmdline.WithAdvice(fmt.Errorf("%s: %s", verbOf(cmd), why), "%s; to accept the outage, add --force", advice)
 }
 
-// checkHostsAreBack returns an error if an OSD of the hosts is down and in, because it would be marked out as soon as
-// the flag is gone.
+// checkHostsAreBack returns an error if any OSD on the hosts is down but still in, because that OSD would be marked out
+// as soon as maintenance ends.
 func checkHostsAreBack(ctx context.Context, cmd *cobra.Command, c app.Commander, hosts []string) error {
 	m, err := c.Map(ctx)
 	if err != nil {
@@ -106,7 +106,8 @@ func checkHostsAreBack(ctx context.Context, cmd *cobra.Command, c app.Commander,
 	}
 	var down []osdmap.OSDID
 	for _, host := range hosts {
-		ids, _ := app.SelectOSDs(cmd, m, []string{host}) // an empty or removed host may still have the flag
+		// ignore the error: an empty or removed host may still be in maintenance
+		ids, _ := app.SelectOSDs(cmd, m, []string{host})
 		down = append(down, slices.DeleteFunc(ids, func(id osdmap.OSDID) bool { return m.IsUp(id) || !m.IsIn(id) })...)
 	}
 	if len(down) == 0 {

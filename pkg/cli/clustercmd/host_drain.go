@@ -63,17 +63,19 @@ func hostRemoveCommand(a *app.App) *cobra.Command {
 	return cmdline.AddYes(cmd, &yes)
 }
 
-// drain empties hosts. Its only state in the cluster is their CRUSH weights, so it can be interrupted and repeated.
+// drain moves all data off a set of hosts. The only state that it keeps in the cluster is their CRUSH weights, so it
+// can be interrupted and run again.
 type drain struct {
 	a     *app.App
 	cmd   *cobra.Command
 	c     app.Commander
-	hosts []string       // as the user wrote them
+	hosts []string       // host names as given on the command line
 	m     *osdmap.Map    // the newest map seen
 	osds  []osdmap.OSDID // the OSDs of the hosts when the command started
 }
 
-// withDrain connects to the cluster, finds the OSDs of the hosts, and calls work. Only single requests time out.
+// withDrain connects to the cluster, finds the hosts' OSDs, and calls work. The timeout applies to each request, not to
+// the drain as a whole.
 func withDrain(a *app.App, cmd *cobra.Command, hosts []string, work func(context.Context, *drain) error) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		m, err := c.Map(ctx)
@@ -231,8 +233,8 @@ func (d *drain) refreshMap(ctx context.Context) error {
 	return err
 }
 
-// drainProgress describes what is left to do. While any data is blocked or none moves, it adds the health checks, which
-// may explain the stall.
+// drainProgress describes the remaining work. If data movement is blocked or has stalled, it appends the health checks,
+// which may explain why.
 func drainProgress(r *status.SafeToDestroy, s *status.Status) string {
 	if r.Unknown != "" {
 		return r.Unknown
@@ -286,7 +288,8 @@ func (d *drain) remove(ctx context.Context) error {
 		}
 		args := idsArgument(d.osds).With("yes", "true")
 		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
-		if isUnknownCommand(err) { // older monitors can only purge, which lets the stores rejoin
+		// older monitors support only "osd purge", which does not stop the OSDs' stores from rejoining
+		if isUnknownCommand(err) {
 			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
 		}
 		if err != nil {
@@ -295,7 +298,7 @@ func (d *drain) remove(ctx context.Context) error {
 	}
 	var buckets []string
 	for _, host := range d.hosts {
-		item, _ := d.m.Crush().Select(host) // an unknown item has no buckets
+		item, _ := d.m.Crush().Select(host) // ignore the error: an unknown host has no buckets to remove
 		buckets = appendBuckets(buckets, d.m.Crush(), item)
 	}
 	for _, name := range buckets {
@@ -306,8 +309,8 @@ func (d *drain) remove(ctx context.Context) error {
 	return nil
 }
 
-// appendBuckets appends the names of a bucket and of those below it, innermost first, skipping any that are already in
-// names.
+// appendBuckets appends the names of a bucket and its descendant buckets, innermost first, skipping any that are
+// already in names.
 func appendBuckets(names []string, m *crush.Map, item crush.ItemID) []string {
 	b, ok := m.Bucket(item)
 	if !ok || slices.Contains(names, b.Name) {

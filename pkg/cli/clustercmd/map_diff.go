@@ -17,7 +17,7 @@ import (
 
 func mapDiffCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Verb("diff EPOCH [EPOCH]", "Compare the osdmaps of two epochs, or one epoch with the newest", cmdline.ArgRange(1, "EPOCH", "EPOCH"), func(cmd *cobra.Command, args []string) error {
-		var epochs [2]osdmap.Epoch // 0 means the newest
+		var epochs [2]osdmap.Epoch // an epoch of 0 means the newest osdmap
 		for i, arg := range args {
 			var err error
 			if epochs[i], err = cmdline.ParseEpoch(arg); err != nil {

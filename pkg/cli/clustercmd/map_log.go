@@ -39,9 +39,10 @@ type mapLog struct {
 
 // mapEpoch describes what one osdmap epoch changed.
 type mapEpoch struct {
-	Epoch   osdmap.Epoch        `json:"epoch"`
-	TimeMS  osdmap.UnixMilli    `json:"time_ms"`
-	Who     []string            `json:"who"`     // clients and daemons that caused it, according to the cluster log
+	Epoch  osdmap.Epoch     `json:"epoch"`
+	TimeMS osdmap.UnixMilli `json:"time_ms"`
+	// clients and daemons that caused this epoch's changes, according to the cluster log
+	Who     []string            `json:"who"`
 	Log     []string            `json:"log"`     // lines of the cluster log
 	Changes []osdmap.Difference `json:"changes"` // relative to the previous epoch
 }

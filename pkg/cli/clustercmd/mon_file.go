@@ -97,8 +97,8 @@ func currentMonitors(ctx context.Context, a *app.App, file world.Cluster, seed w
 	return moncache.ClusterOf(list)
 }
 
-// useDaemonKey selects the client.bootstrap-osd key, or else the monitors' keyring, if the user has not specified a key
-// and there is no client.admin key.
+// useDaemonKey falls back to the client.bootstrap-osd key, or failing that to the monitors' keyring, when the user has
+// not specified a key and no client.admin key is available.
 func useDaemonKey(o *client.OpenOptions) {
 	keys := &o.Cluster.Keys
 	if _, err := keys.Find(auth.AdminName); err == nil || o.Name != "" || o.KeyFile != "" || keys.Path != "" {
@@ -135,13 +135,13 @@ const monFileHeader = "# Monitors of monmap version"
 // strandCheckTimeout limits the wait for the list of monitors, which is only needed for a warning.
 const strandCheckTimeout = 5 * time.Second
 
-// warnOfStranding prints a warning if a monitor that is being removed is the last remaining one that a cluster file
-// lists. It checks the file in use and the outdated files that this user has used before, because other hosts probably
-// have copies of them.
+// warnOfStranding warns if the monitor being removed is the last remaining monitor listed in a cluster file, because
+// clients using that file could no longer connect. It checks the current file and also the outdated files that this
+// user has used before, because other hosts probably have copies of them.
 func warnOfStranding(ctx context.Context, a *app.App, name string) {
 	file, _, err := a.ReadCluster()
 	if err != nil {
-		return // the removal reports connection errors
+		return // skip the warning: the removal command itself will report connection errors
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(a.Timeout, strandCheckTimeout))
 	defer cancel()

@@ -101,7 +101,7 @@ func osdAffinityCommand(a *app.App) *cobra.Command {
 }
 
 // osdFactorCommand returns a command that sets an OSD's reweight or primary affinity, a value from 0 to 1. edit
-// describes the resulting data movement, and is nil if there is none.
+// describes the change so that its data movement can be previewed; it is nil if the command moves no data.
 func osdFactorCommand(a *app.App, name, what, short string, edit func(words ...string) whatif.Edit) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD "+what, short, cmdline.ExactArgs("OSD", what), func(cmd *cobra.Command, args []string) error {
 		if x, err := strconv.ParseFloat(args[1], 64); err != nil || !(x >= 0 && x <= 1) {

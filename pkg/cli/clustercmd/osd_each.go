@@ -43,8 +43,8 @@ func osdQueryCommand(a *app.App, name, short string, query func(context.Context,
 	return app.AddWatch(cmd)
 }
 
-// reachableOSDs returns the OSDs that word stands for, and warns about those that it omits because they are down. It
-// fails immediately if all of them are down.
+// reachableOSDs resolves word, an OSD or bucket name, to the OSDs that are up, and warns about any that it skips
+// because they are down. It returns an error if all of them are down.
 func reachableOSDs(a *app.App, cmd *cobra.Command, m *osdmap.Map, word string) ([]osdmap.OSDID, error) {
 	ids, err := app.SelectOSDs(cmd, m, []string{word})
 	if err != nil {

@@ -30,7 +30,7 @@ command is rejected while an object may exist only on the old disk, so it does n
 	return cmdline.AddYes(cmd, &yes)
 }
 
-// ReplaceOSDs tells the monitors that OSDs, given by number, will start on empty disks.
+// ReplaceOSDs tells the monitors that the OSDs with the given ids will restart with empty disks.
 func ReplaceOSDs(a *app.App, cmd *cobra.Command, ids []string, force bool) error {
 	args := app.Arguments{"ids": strings.Join(ids, ","), "yes": "true", "force": app.BoolArg(force)}
 	err := a.RunChange(cmd, "osd replace", args)

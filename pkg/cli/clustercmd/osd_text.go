@@ -50,7 +50,7 @@ func showOSDDF(w *bufio.Writer, d *status.OSDDF) {
 		t.Row(append([]string{fmt.Sprint(int32(o.ID)), render.Plain(o.Host), render.Plain(o.Class), fixed(o.CrushWeight), fixed(o.Reweight)}, usageCells(&o)...)...)
 	}
 	all := usageCells(&d.All)
-	all[len(all)-2] = "" // STATUS
+	all[len(all)-2] = "" // leave the STATUS column blank in the totals row
 	t.Row(append([]string{"", "all", "", fixed(d.All.CrushWeight), ""}, all...)...)
 	t.Drop("CLASS", "")
 	t.Drop("DEVIATION", "")

@@ -55,7 +55,8 @@ func subtree(t *status.OSDTree, name string) ([]status.TreeNode, bool) {
 		return nil, false
 	}
 	end := top + 1
-	for end < len(t.Nodes) && t.Nodes[end].Depth > t.Nodes[top].Depth { // descendants follow their bucket
+	// Nodes is in depth-first order, so a bucket's descendants follow it
+	for end < len(t.Nodes) && t.Nodes[end].Depth > t.Nodes[top].Depth {
 		end++
 	}
 	return t.Nodes[top:end], true
@@ -78,7 +79,7 @@ func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []st
 			return nil, err
 		}
 	}
-	nodes, _ := subtree(t, bucket) // absent if none of its OSDs matches
+	nodes, _ := subtree(t, bucket) // the bucket has been filtered out if none of its OSDs matches the states
 	t.Nodes, t.Stray = append([]status.TreeNode{}, nodes...), t.Stray[:0]
 	for i := len(t.Nodes) - 1; i >= 0; i-- {
 		t.Nodes[i].Depth -= t.Nodes[0].Depth
@@ -99,7 +100,8 @@ func AskOSDTree(ctx context.Context, c app.Commander, states []string) (*status.
 		return t, err
 	}
 	kept, above := make(map[int32]bool), 0
-	for _, n := range slices.Backward(t.Nodes) { // descendants follow their bucket and are deeper
+	// iterate backward, so that a bucket's descendants are visited before the bucket
+	for _, n := range slices.Backward(t.Nodes) {
 		if hasStates(&n, states) || n.Depth < above {
 			kept[n.ID], above = true, n.Depth
 		}

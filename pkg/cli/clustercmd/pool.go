@@ -35,7 +35,7 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 	var args struct{ size, minSize, pgNum, rule, autoscale string }
 	var yes bool
 	cmd := cmdline.Verb("create POOL", "Create a pool", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, given []string) error {
-		if args.autoscale == "off" { // the default; older monitors reject the argument
+		if args.autoscale == "off" { // "off" is the default, so omit the argument, which older monitors reject
 			args.autoscale = ""
 		}
 		return a.RunChange(cmd, "pool create", app.Arguments{
@@ -81,7 +81,8 @@ func poolSetCommand(a *app.App) *cobra.Command {
 			e.Staged = slices.Contains([]string{"pg_num", "pgp_num", "pg_autoscale_mode"}, args[1])
 			set := app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}
 			err := whatif.RunChange(a, cmd, "pool set", set, e)
-			if err != nil && strings.Contains(err.Error(), "cannot be split yet") { // error text of 0.1 and 0.2
+			// the error that monitors of releases 0.1 and 0.2 return
+			if err != nil && strings.Contains(err.Error(), "cannot be split yet") {
 				return oldLeaderError(a, cmd)
 			}
 			return err

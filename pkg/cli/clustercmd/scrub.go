@@ -20,7 +20,8 @@ import (
 // pgSelector returns the PGs that one argument of a scrub command names.
 type pgSelector func(ctx context.Context, cmd *cobra.Command, c app.Commander, name string) ([]status.PG, error)
 
-// withScrubs adds the commands scrub, deep-scrub and repair to a group. which describes the PGs that they select.
+// withScrubs adds the subcommands scrub, deep-scrub and repair to group. The parameter `which` is help text that
+// describes the PGs that they select.
 func withScrubs(a *app.App, group *cobra.Command, arg, which string, selectPGs pgSelector) *cobra.Command {
 	for _, verb := range []string{"scrub", "deep-scrub", "repair"} {
 		short := strings.ToUpper(verb[:1]) + verb[1:] + " " + which
@@ -56,7 +57,8 @@ func pgsOfPool(ctx context.Context, cmd *cobra.Command, c app.Commander, pool st
 	return l.PGs, nil
 }
 
-// pgsOfPrimary returns the PGs whose primary is the named OSD or is in the named bucket. Ceph's wildcards select all.
+// pgsOfPrimary returns the PGs whose primary is the named OSD or is in the named bucket. As in Ceph, "all", "any" and
+// "*" select every PG.
 func pgsOfPrimary(ctx context.Context, cmd *cobra.Command, c app.Commander, name string) ([]status.PG, error) {
 	l, err := app.Ask[status.PGList](ctx, c, "pg ls", nil)
 	if err != nil {
