@@ -24,13 +24,14 @@ const (
 
 const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-mgr ceph-common librados-dev gcc libc6-dev"
 
-// ceph is a Ceph cluster that runs as child processes: a monitor, a manager and the OSDs.
+// ceph is a Ceph cluster whose daemons (a monitor, a manager and the OSDs) run as child processes.
 type ceph struct {
 	folder  string
 	daemons []*exec.Cmd // the OSDs come last
 }
 
-// These settings keep Ceph's defaults, except as needed to run on one machine without authentication.
+// cephConf is the ceph.conf template. It overrides Ceph's defaults only as needed to run on one machine without
+// authentication.
 const cephConf = `[global]
 fsid = %[1]s
 mon_host = [v2:127.0.0.1:%[2]d]
@@ -56,7 +57,8 @@ log_file =
 admin_socket =
 `
 
-// startCeph starts a cluster with the same pool as a lab: 32 PGs, size 3, min_size 2.
+// startCeph starts a Ceph cluster whose pool matches the default pool of a Zeph lab (local cluster): 32 PGs, size 3,
+// min_size 2.
 func startCeph(ctx context.Context) (*ceph, error) {
 	for _, name := range []string{"monmaptool", "ceph-mon", "ceph-mgr", "ceph-osd", "ceph", "cc"} {
 		if _, err := exec.LookPath(name); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// buildLoad compiles the client that measures Ceph. It is a separate binary because it links librados.
+// buildLoad compiles the load generator for Ceph, which is a separate binary because it links against librados.
 func (c *ceph) buildLoad(ctx context.Context) error {
 	build := command(ctx, "go", "build", "-C", "bench", "-buildvcs=false", "-tags", "librados",
 		"-o", filepath.Join(c.folder, "load"), "./ceph/librados")

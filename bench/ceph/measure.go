@@ -17,7 +17,7 @@ import (
 // system is a cluster under test: Ceph, or one build of Zeph.
 type system interface {
 	name() string
-	osds() ([]int, error) // pids
+	osds() ([]int, error) // returns the process IDs of the OSDs
 	// bench returns a command that runs the workload of row r. The command prints its result and exits right after the
 	// measurement, leaving its objects in place.
 	bench(ctx context.Context, r row, seconds float64) *exec.Cmd
@@ -42,7 +42,7 @@ type reading struct {
 
 func (r reading) row() row { return row{r.Op, r.Size, r.InFlight} }
 
-// benchOutput is what a system's command prints.
+// benchOutput is the JSON result printed by the command that system.bench returns.
 type benchOutput struct {
 	Seconds float64    `json:"seconds"`
 	Failed  int        `json:"failed"`
@@ -77,8 +77,8 @@ func parseOutput(text []byte, r row) (benchSide, float64, error) {
 	return *side, out.Seconds, nil
 }
 
-// measure runs every workload, running the systems back to back and rotating which one goes first. It passes the header
-// and each reading to save.
+// measure runs each workload on every system in turn, rotating the order of the systems in each round. It calls save
+// with the report's header and then with each reading.
 func (r *report) measure(ctx context.Context, o options, save func(any) error, progress io.Writer) (err error) {
 	systems, err := start(ctx, o, progress)
 	defer func() {

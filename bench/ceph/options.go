@@ -23,7 +23,7 @@ type options struct {
 	turns   int
 	seconds float64 // duration of each measurement
 	format  string
-	from    string // results file of an earlier run; empty to measure now
+	from    string // results file of an earlier run to display; if empty, the benchmark is run
 }
 
 // build is a build of Zeph.
@@ -127,5 +127,5 @@ func (r row) String() string {
 	return fmt.Sprintf("%s %s, %d in flight", r.op, figures.Size(r.size), r.inFlight)
 }
 
-// objects returns the number of objects to write or read, matching zeph bench.
+// objects returns the number of objects that the workload uses. The formula is the same as in zeph bench.
 func (r row) objects() int { return max(r.inFlight, min(1024, 64<<20/r.size)) }

@@ -97,7 +97,7 @@ func (r *report) systems() []string {
 	return distinct(r.readings, func(got reading) string { return got.System })
 }
 
-// of returns the readings of one row and system.
+// of returns the readings for the given workload and system.
 func (r *report) of(w row, system string) []reading {
 	var all []reading
 	for _, got := range r.readings {
@@ -114,7 +114,7 @@ func (r *report) medians() figures.Table {
 		for _, system := range r.systems() {
 			all := r.of(w, system)
 			if len(all) == 0 {
-				continue // the run was interrupted
+				continue // the run was interrupted before this workload was measured on this system
 			}
 			line := []string{w.String(), system}
 			for _, field := range []func(reading) float64{
@@ -176,7 +176,7 @@ func (r *report) ratios() figures.Table {
 	return t
 }
 
-// comparison holds one system's figures divided by another's.
+// comparison holds the ratios of one system's metrics to the baseline system's.
 type comparison struct{ ops, p99, osds, client float64 }
 
 // compare compares a system's readings with the base's readings from the same round. It returns false if they have no
@@ -196,7 +196,8 @@ func compare(system, base []reading) (comparison, bool) {
 	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(osds), stats.Median(client)}, len(ops) > 0
 }
 
-// verdict describes the targets that were missed. A rate of 0 means that there is no throughput target.
+// verdict returns "met", or lists the targets that were missed. rate is the required throughput as a multiple of the
+// baseline's; 0 means that there is no throughput target.
 func (c comparison) verdict(rate float64) string {
 	var missed []string
 	for _, target := range []struct {

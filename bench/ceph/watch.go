@@ -75,7 +75,7 @@ func (w *watched) sample(osds []int, client time.Duration) error {
 	return nil
 }
 
-// last returns the CPU times used during the final d of the command.
+// last returns the CPU time consumed during the last d of the command's run time.
 func (w *watched) last(d time.Duration) sample {
 	end := w.samples[len(w.samples)-1]
 	from := w.samples[0]

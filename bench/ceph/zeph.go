@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// zeph is a lab that runs the daemons of one build. The same build's zeph binary is used as the client.
+// zeph is a local Zeph cluster (lab) that runs the daemons of one build. That build's zeph binary is the client.
 type zeph struct {
 	build build
 	lab   *lab.Scratch

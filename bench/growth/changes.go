@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// measureRecovery moves data between OSDs while clients write at full speed.
+// measureRecovery measures data movement between OSDs while clients write at full speed.
 func measureRecovery(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{OSDs: 6, Hosts: 3, Racks: 1}, func(c *cluster) error {
 		stored := load{size: 4 * mib}
@@ -57,7 +57,8 @@ func measureRecovery(ctx context.Context, b *bench) error {
 	})
 }
 
-// measureChange changes the cluster under client load, and waits until all data has moved.
+// measureChange calls do to change the cluster under client load, and measures until the resulting data movement has
+// finished.
 func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(context.Context) error) (values, error) {
 	was, err := c.pgs(ctx)
 	if err != nil {
@@ -124,8 +125,8 @@ func movedBytes(was, is []status.PG) float64 {
 	return sum
 }
 
-// awaitClean waits until all PGs have stayed clean for a while, and returns the time at which they became clean. The
-// delay gives the OSDs time to report pending work.
+// awaitClean waits until all PGs have been clean for two seconds, and returns the time at which they became clean. The
+// extra wait gives the OSDs time to report any pending recovery.
 func (c *cluster) awaitClean(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, 3*time.Minute, fmt.Errorf("not all PGs are clean after three minutes"))
 	defer cancel()
@@ -149,7 +150,7 @@ func (c *cluster) awaitClean(ctx context.Context) (time.Time, error) {
 	}
 }
 
-// measureJoin adds ten OSDs at once, while clients write.
+// measureJoin measures the effect of adding ten OSDs concurrently while clients write.
 func measureJoin(ctx context.Context, b *bench) error {
 	return with(ctx, three, func(c *cluster) error {
 		l := load{size: 4 * kib, objects: hot, inFlight: 16, rate: 200}
@@ -184,7 +185,7 @@ func measureJoin(ctx context.Context, b *bench) error {
 	})
 }
 
-// addTogether adds n OSDs at once.
+// addTogether adds n OSDs concurrently.
 func (c *cluster) addTogether(ctx context.Context, n int) error {
 	errs := make([]error, n)
 	var adding sync.WaitGroup
@@ -200,7 +201,8 @@ func (c *cluster) addTogether(ctx context.Context, n int) error {
 	return nil
 }
 
-// added returns the number of map epochs that it took for the new OSDs to come up.
+// added returns the number of distinct map epochs in which new OSDs came up. was and is map each OSD to the epoch in
+// which it came up, before and after the OSDs were added.
 func added(was, is map[osdmap.OSDID]osdmap.Epoch) int {
 	in := map[osdmap.Epoch]bool{}
 	for id, from := range is {

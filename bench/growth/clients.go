@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// measureClients measures a growing number of clients, first writing at a fixed total rate and then idle but connected.
+// measureClients measures the cost of increasing numbers of clients, both while they write at a fixed total rate and
+// while they are connected but idle.
 func measureClients(ctx context.Context, b *bench) error {
 	return with(ctx, three, func(c *cluster) error {
 		l := load{size: 4 * kib, objects: hot, rate: 200}
@@ -18,7 +19,7 @@ func measureClients(ctx context.Context, b *bench) error {
 				return err
 			}
 			waited := time.Since(began)
-			l.inFlight = max(n, 10) // with one op in flight, a lone client would serialize its writes
+			l.inFlight = max(n, 10) // at least 10, so that a single client's writes are not serialized
 			if err := sleep(ctx, b.each()); err != nil {
 				return err
 			}

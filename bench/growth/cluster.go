@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// cluster is a lab with clients in this process.
+// cluster is a lab (a local cluster) together with clients that run in this process.
 type cluster struct {
 	*lab.Scratch
 	*crowd
@@ -86,7 +86,7 @@ func (c *cluster) shares(v values, do func() error) error {
 	return err
 }
 
-// most calls memory for each OSD process and returns the maximum, in MiB.
+// most calls the memory function for each OSD process and returns the largest result, in MiB.
 func (c *cluster) most(memory func(pid int) (int64, error)) (float64, error) {
 	daemons, err := c.List()
 	if err != nil {
@@ -106,7 +106,7 @@ func (c *cluster) most(memory func(pid int) (int64, error)) (float64, error) {
 	return float64(most) / mib, nil
 }
 
-// up returns the OSDs that are up, and the epoch in which each came up.
+// up returns the epoch in which each up OSD came up, along with the current map epoch.
 func (c *cluster) up(ctx context.Context) (map[osdmap.OSDID]osdmap.Epoch, osdmap.Epoch, error) {
 	m, err := c.clients[0].Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil {

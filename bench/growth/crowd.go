@@ -18,7 +18,7 @@ type crowd struct {
 	pools   []client.Pool // by client
 }
 
-// grow connects additional clients concurrently until the crowd has n.
+// grow connects additional clients concurrently until there are n clients in total.
 func (c *crowd) grow(ctx context.Context, n int) error {
 	cluster, err := world.ReadCluster(c.file)
 	if err != nil {

@@ -34,7 +34,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	var r *report
-	var failed error // the other results are shown even if some measurements fail
+	var failed error // measurement failures; the successful results are still shown
 	if o.from != "" {
 		r, err = readReport(o.from)
 	} else {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// measureObjects fills one OSD and measures it at intervals. Objects have a single replica, so that a million can be
-// written in minutes.
+// measureObjects fills one OSD with objects and measures it at increasing object counts. The pool has a single replica,
+// so that a million objects can be written in minutes.
 func measureObjects(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{Mons: 1, OSDs: 1}, func(c *cluster) error {
 		l := load{size: 4 * kib, inFlight: 64}
@@ -31,7 +31,8 @@ func measureObjects(ctx context.Context, b *bench) error {
 	})
 }
 
-// measureFilled overwrites and reads random objects, and restarts the OSD.
+// measureFilled measures random overwrites, random reads and the restart time of an OSD that has been filled with
+// objects.
 func (b *bench) measureFilled(ctx context.Context, c *cluster, l load, v values) error {
 	for _, l.read = range []bool{false, true} {
 		got, err := c.measure(ctx, l, b.each())

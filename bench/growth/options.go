@@ -15,7 +15,7 @@ type options struct {
 	quick  bool
 	format string
 	svg    string // output file for the plots; empty for none
-	from   string // results file of earlier runs; empty to measure now
+	from   string // results file of earlier runs to display; if empty, the benchmark is run
 }
 
 var formats = []string{"text", "markdown", "json"}

@@ -45,7 +45,7 @@ func useCurves(row string) []curve {
 const (
 	panelWidth  = 480
 	panelHeight = 220
-	plotLeft    = 52 // left edge of the curves in a panel
+	plotLeft    = 52 // offset of the plot area from the panel's left edge
 	plotTop     = 48
 	plotHeight  = 136
 	plotWidth   = panelWidth - plotLeft - 28
@@ -78,14 +78,14 @@ func (r *report) plot(w io.Writer) error {
 // drawing is a panel with its points and axes.
 type drawing struct {
 	panel
-	points [][]point // by curve
+	points [][]point // the data points of each curve
 	across []float64 // x values that have data points
 	x, y   axis
 }
 
 type point struct{ x, y float64 }
 
-// newDrawing returns nil if no curve has two points.
+// newDrawing lays out a panel for the given readings. It returns nil if no curve has at least two points.
 func newDrawing(p panel, readings []reading) *drawing {
 	d := &drawing{panel: p}
 	var values []float64

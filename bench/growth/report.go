@@ -31,11 +31,11 @@ type header struct {
 type reading struct {
 	Series  string  `json:"series"`
 	Row     string  `json:"row"`          // what is measured, such as "write 4 KiB"
-	At      float64 `json:"at,omitempty"` // value of the growing quantity, such as the number of clients
+	At      float64 `json:"at,omitempty"` // value of the quantity that the series varies, such as the number of clients
 	Figures values  `json:"figures"`
 }
 
-// atText formats the value of the growing quantity, or returns "" if the series has none.
+// atText formats r.At, or returns "" if the series does not vary a quantity.
 func (r reading) atText() string {
 	if r.At == 0 {
 		return ""
@@ -77,7 +77,8 @@ func readReport(file string) (*report, error) {
 	return r, nil
 }
 
-// medians returns one reading for each row and size of a series, holding the medians of all matching readings.
+// medians merges the readings of a series that have the same Row and At into one reading, which holds the median of
+// each metric.
 func (r *report) medians(series string) []reading {
 	var list []reading
 	for _, got := range r.readings {

@@ -13,7 +13,7 @@ import (
 type series struct {
 	name    string
 	title   string
-	grows   string   // column heading for the growing quantity; empty if the rows differ in other ways
+	grows   string   // column heading for the quantity that the series varies; empty if there is none
 	columns []string // names of the figures, with their units
 	measure func(context.Context, *bench) error
 }
@@ -38,7 +38,7 @@ const (
 	p50        = "p50 ms"
 	p99        = "p99 ms"
 	slowest    = "slowest ms"
-	gap        = "longest gap ms" // time without an acknowledged write
+	gap        = "longest gap ms" // longest interval without an acknowledged write
 	failed     = "failed"
 	down       = "OSDs marked down"
 	peak       = "OSD MiB" // highest peak RSS of any OSD since it started
@@ -60,7 +60,7 @@ const (
 	before     = "writes/s before"
 	during     = "meanwhile"
 	after      = "after"
-	slower     = "slower %" // relative to the mean of the rates before and after the change
+	slower     = "slower %" // throughput loss, relative to the mean of the rates before and after a cluster change
 	p99Before  = "p99 ms before"
 	p99During  = "p99 ms meanwhile"
 	bootEpochs = "epochs that add OSDs"
@@ -85,7 +85,7 @@ func names() string {
 	return strings.Join(list, ",")
 }
 
-// bench measures one series.
+// bench holds the state for running one series of measurements.
 type bench struct {
 	series   *series
 	quick    bool
@@ -97,7 +97,8 @@ type bench struct {
 // values holds a reading's metrics, keyed by name.
 type values map[string]float64
 
-// add records a reading. row names what was measured, and at is the current value of the growing quantity.
+// add records a reading. row names what was measured, and at is the current value of the quantity that the series
+// varies, such as the number of clients.
 func (b *bench) add(row string, at float64, v values) error {
 	r := reading{b.series.name, row, at, v}
 	line := "  " + strings.TrimSpace(row+" "+r.atText()) + ":"
@@ -111,7 +112,7 @@ func (b *bench) add(row string, at float64, v values) error {
 	return b.save(r)
 }
 
-// either selects a parameter: it returns the argument quick in a quick run, and the argument whole in a full run.
+// either chooses between two values of a benchmark parameter: quick if b.quick is set, and whole otherwise.
 func either[T any](b *bench, whole, quick T) T {
 	if b.quick {
 		return quick
@@ -119,5 +120,5 @@ func either[T any](b *bench, whole, quick T) T {
 	return whole
 }
 
-// each returns the duration of a short measurement.
+// each returns the base duration of one measurement, which is shorter in a quick run.
 func (b *bench) each() time.Duration { return either(b, 2*time.Second, 300*time.Millisecond) }

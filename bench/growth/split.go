@@ -15,13 +15,13 @@ import (
 
 const splitPGs = 128
 
-// written is the set of objects that clients write during the test. Peering recovers any write that had not yet reached
-// all replicas. These objects are one byte each, so a PG's recovered-bytes counter shows whether recovery copied only
-// them or also the preloaded objects.
+// written describes the objects that clients write during the split benchmark. Recovery is expected to copy some of
+// them, because peering recovers writes that had not reached all replicas. They are only one byte each, so a large
+// value in a PG's recovered-bytes counter shows that the preloaded objects were copied too.
 var written = load{size: 1, objects: 1000}
 
-// measureSplit grows a pool from 32 PGs while clients write and read. The norebalance flag separates the split itself
-// from the pgp_num increases, which move data.
+// measureSplit measures increasing a pool's PG count from 32 while clients write and read. It sets the norebalance flag
+// so that the split can be measured separately from the pgp_num increases, which move data.
 func measureSplit(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{OSDs: 6, Hosts: 3, Racks: 1, Pool: lab.Pool{PGs: 32}}, func(c *cluster) error {
 		l := load{read: true, size: 256, objects: either(b, 100_000, 2_000), inFlight: 16, rate: 400}
@@ -59,8 +59,8 @@ type resizePhase struct {
 	isDone func(*osdmap.Pool) bool
 }
 
-// measure runs the phase under load until all PGs are clean. One listing reads a third of the objects before the phase,
-// a third during it, and the rest afterwards.
+// measure runs the phase under load until all PGs are clean. To check that listings survive a resize, it keeps one
+// object listing open throughout, consuming a third of it before the phase, a third during it, and the rest afterwards.
 func (p resizePhase) measure(ctx context.Context, b *bench, row string, c *cluster, l load) error {
 	if _, err := c.awaitClean(ctx); err != nil {
 		return err
@@ -101,7 +101,7 @@ func (p resizePhase) measure(ctx context.Context, b *bench, row string, c *clust
 	v := figuresOf(ops)
 	v[failed], v[took] = float64(ops.Failed), clean.Sub(began).Seconds()
 	v[mislisted] = float64(list.wrong(l) + list.wrong(written))
-	if row == "split" { // in later phases, a new primary resets the PG's counters
+	if row == "split" { // only here are a PG's counters reliable: later phases change primaries, which resets them
 		pgs, err := c.pgs(ctx)
 		if err != nil {
 			return err
@@ -131,7 +131,7 @@ func (c *cluster) awaitPool(ctx context.Context, isDone func(*osdmap.Pool) bool)
 	return context.Cause(ctx)
 }
 
-// listing counts how often a listing returns each name.
+// listing is an object listing in progress that counts how many times each name has been returned.
 type listing struct {
 	next func() (client.Info, error, bool) // from iter.Pull2
 	seen map[string]int
@@ -149,7 +149,7 @@ func (s *listing) read(n int) {
 	}
 }
 
-// wrong returns how many of a load's objects were omitted or repeated.
+// wrong returns the number of l's objects that the listing omitted or returned more than once.
 func (s *listing) wrong(l load) int {
 	n := 0
 	for i := range l.objects {

@@ -2,13 +2,13 @@ package main
 
 import "zeph/bench/internal/figures"
 
-// aim is a target for Zeph's messenger, together with the measured figure.
+// aim is a performance target for Zeph's messenger, together with the measured value.
 type aim struct {
 	text     string
 	want     float64
 	atMost   bool // the target is an upper bound; otherwise a lower bound
 	measured float64
-	ok       bool // the figure was measured
+	ok       bool // false if this run did not produce a measured value
 }
 
 func (a aim) verdict() string {

@@ -79,7 +79,7 @@ func clientEnd(v *variant, addr string, args []string, in io.Reader, out io.Writ
 		return err
 	}
 	writeLine(out, "sample", toJSON(s))
-	select {} // a server may stop when its client does, but must first report its usage
+	select {} // stay connected: a server may exit when its client does, and the parent has yet to read its usage
 }
 
 // writeLine prints a line with a single write, so that lines do not interleave.
@@ -88,7 +88,7 @@ func writeLine(out io.Writer, word, rest string) { fmt.Fprintf(out, "%s %s\n", w
 func toJSON(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // these values can always be encoded
+		panic(err) // the benchmark's own types always marshal successfully
 	}
 	return string(b)
 }

@@ -18,7 +18,7 @@ type sample struct {
 	Usage usage `json:"usage"`
 }
 
-// answerTimeout is the reply timeout.
+// answerTimeout is how long the client waits for a reply before it gives up.
 const answerTimeout = 20 * time.Second
 
 // drive keeps the connection under load. It calls begin at the start of the measurement period.
@@ -39,13 +39,14 @@ func drive(dial dialer, addr string, l load, begin func()) (sample, error) {
 	return d.calls(c, begin)
 }
 
-// driver generates the load. As soon as a call completes, it sends the next one in the same slot.
+// driver generates the load. It has one slot per concurrent call, and starts a slot's next call as soon as the previous
+// one completes.
 type driver struct {
 	load
 	start     time.Time
 	client    atomic.Pointer[client]
 	latencies atomic.Pointer[stats.Histogram] // latencies of the current phase
-	sent      []atomic.Int64                  // by slot: send time in nanoseconds since start
+	sent      []atomic.Int64                  // send time of each slot's current call, in nanoseconds since start
 	stopping  atomic.Bool
 	open      sync.WaitGroup
 	counted   chan struct{}
@@ -100,8 +101,8 @@ func (d *driver) calls(c client, begin func()) (sample, error) {
 	return s, d.stop()
 }
 
-// measure waits until the measurement period has elapsed and at least one call has completed. It returns the latencies
-// and the usage.
+// measure waits until the measurement period has elapsed and at least one call has completed. It returns a sample with
+// the elapsed time and resource usage, and a histogram of the call latencies.
 func (d *driver) measure(begin func()) (sample, *stats.Histogram, error) {
 	measured := new(stats.Histogram)
 	before, t := usageNow(), time.Now()
@@ -164,7 +165,8 @@ func (d *driver) oneWayMessages(c client, begin func()) (sample, error) {
 	return sample{Ops: int64(all - warmed), Time: int64(elapsed), Usage: usageNow().since(before)}, nil
 }
 
-// sendFor sends one-way messages for a given time. It takes the number sent so far and returns the new total.
+// sendFor sends one-way messages for the duration t. sent is the number of messages sent so far, and the result is the
+// new total.
 func (d *driver) sendFor(c client, t time.Duration, sent uint64) (uint64, error) {
 	// Reading the clock costs as much as sending a small message, so it is read only once every 32 messages.
 	const clockEvery = 32

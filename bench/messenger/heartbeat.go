@@ -14,7 +14,7 @@ import (
 // pingEvery is the ping interval.
 const pingEvery = 20 * time.Millisecond
 
-// measureHeartbeat pings a server on the heartbeat class while 4 MiB calls saturate the data class.
+// measureHeartbeat measures ping latency on the heartbeat traffic class while 4 MiB calls saturate the data class.
 func measureHeartbeat(ctx context.Context, pings int) (*heartbeat, error) {
 	l := load{size: 4 << 20, window: 8, warmUp: 300 * time.Millisecond, measured: time.Duration(pings) * pingEvery}
 	ctx, cancel := context.WithTimeout(ctx, l.measured+answerTimeout)

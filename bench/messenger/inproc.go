@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/messenger/inproc"
 )
 
-// measureInproc measures small calls between two messengers in this process: the writes used in the network benchmark,
-// and empty echoes, which show the messenger's own speed.
+// measureInproc measures small calls between two messengers in this process. It uses two kinds of call: the same writes
+// as the network benchmark, and empty echo requests, which isolate the messenger's overhead.
 func measureInproc(ctx context.Context, o options) ([]result, error) {
 	var results []result
 	for _, name := range []string{"write", "echo"} {

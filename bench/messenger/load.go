@@ -13,7 +13,7 @@ type load struct {
 	oneWay   bool          // send one-way messages instead of calls
 	size     int           // bytes of payload in a message or request
 	window   int           // number of calls in flight; 1 for one-way messages
-	empty    bool          // send an empty body instead of a write; only for zeph
+	empty    bool          // send an empty echo request instead of a write; zeph variant only
 	warmUp   time.Duration // warm-up period
 	measured time.Duration // measurement period
 }

@@ -14,9 +14,10 @@ const (
 type flags uint16
 
 const (
-	request flags = 1 << iota // reply with the same slot
-	oneWay                    // count it without replying
-	count                     // reply once all one-way messages are counted; the slot carries their count
+	request flags = 1 << iota // the server replies, echoing the slot number
+	oneWay                    // the server counts the message and does not reply
+	// the server replies after counting all one-way messages; the slot field holds their number
+	count
 )
 
 const (

@@ -27,7 +27,7 @@ type options struct {
 	profile  string
 }
 
-// parts lists the benchmarks in a run. The last three measure only Zeph.
+// parts lists the benchmarks that a run can include. heartbeat, inproc and recovery apply only to Zeph's messenger.
 var parts = []string{"call", "oneway", "heartbeat", "inproc", "recovery"}
 
 var formats = []string{"text", "json", "markdown"}

@@ -10,8 +10,8 @@ import (
 type reading struct {
 	ops        float64 // per second
 	p50, p99   float64 // microseconds
-	cpu        float64 // microseconds per operation, both ends
-	allocs     float64 // per operation, both ends
+	cpu        float64 // CPU microseconds per operation, client and server combined
+	allocs     float64 // allocations per operation, client and server combined
 	clientPeak float64 // MiB
 	serverPeak float64
 }

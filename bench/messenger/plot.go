@@ -12,13 +12,13 @@ import (
 	"zeph/bench/internal/svg"
 )
 
-// The plot has a panel for each size. A panel has a group of bars for each number of calls in flight, and one for
-// one-way messages. A bar shows a variant's rate as a fraction of bare TCP's, which is the line at 100 %. Lengths are
-// in SVG units.
+// Plot dimensions, in SVG units. The plot has one panel per message size. Each panel has a group of bars for each
+// number of calls in flight, plus a group for one-way messages. A bar shows a variant's rate relative to bare TCP,
+// which is drawn as a line at 100%.
 const (
 	panelWidth  = 480
 	panelHeight = 210
-	plotLeft    = 44 // left edge of the bars in a panel
+	plotLeft    = 44 // offset of the plot area from the panel's left edge
 	plotTop     = 34
 	plotHeight  = 140
 	plotWidth   = panelWidth - plotLeft - 12
@@ -85,7 +85,7 @@ func (p *plotter) legend(w io.Writer) {
 	svg.Text(w, x+30, 50, "", "start", "raw (bare Go TCP)")
 }
 
-// panel draws the panel of one size, with its upper left corner at x, y.
+// panel draws the panel for one message size, with its upper left corner at (x, y).
 func (p *plotter) panel(w io.Writer, size, x, y int) {
 	svg.Text(w, x+plotLeft, y+18, "size", "start", figures.Size(size))
 	for _, share := range []float64{0, 0.5, 1, ceiling} {
@@ -131,7 +131,7 @@ func (p *plotter) group(w io.Writer, bare result, left, width float64, y int) {
 	}
 }
 
-// level returns the vertical position for a fraction, in the panel that starts at y.
+// level returns the y coordinate of the top of a bar with the value share, in the panel whose top edge is at y.
 func level(y int, share float64) float64 {
 	return float64(y+plotTop) + plotHeight*(1-share/ceiling)
 }

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// raw is bare TCP in plain Go, with 64 KiB buffers, reused memory and no unnecessary goroutines. It flushes its buffer
-// when no more input is pending.
+// raw is the baseline variant: bare TCP in plain Go, with 64 KiB buffers, reused memory and no unnecessary goroutines.
+// It flushes its write buffer when no more input is pending.
 var raw = &variant{
 	name:  "raw",
 	about: "bare Go TCP, bufio of 64 KiB, buffers reused",
@@ -38,7 +38,7 @@ func serveTCP(ready func(string), answer func(net.Conn) error) error {
 	}
 }
 
-// answerRaw replies from the reading goroutine.
+// answerRaw serves one connection, reading requests and writing replies on the same goroutine.
 func answerRaw(conn net.Conn, size int) error {
 	defer conn.Close()
 	r, w := bufio.NewReaderSize(conn, rawBuffer), bufio.NewWriterSize(conn, rawBuffer)
@@ -49,7 +49,7 @@ func answerRaw(conn net.Conn, size int) error {
 		}
 		if flagsOf(head) != oneWay {
 			stamp(answer, 0, slotOf(head))
-			w.Write(answer) // Flush returns the error
+			w.Write(answer) // bufio.Writer remembers an error, which Flush returns below
 		}
 		if r.Buffered() < headSize {
 			if err := w.Flush(); err != nil {

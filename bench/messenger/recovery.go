@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// serveRestarted runs a server at a given endpoint. It prints "listening TIME ADDRS", with the time in
-// nanoseconds since 1970.
+// serveRestarted runs the server for the recovery benchmark at the given endpoint. It prints "listening TIME ADDRS",
+// where TIME is the Unix time in nanoseconds.
 func serveRestarted(endpoint string, in io.Reader, out io.Writer) error {
 	m, err := listenZeph(zmq.New(zmq.Settings{}), endpoint, nil)
 	if err != nil {
@@ -32,7 +32,7 @@ func serveRestarted(endpoint string, in io.Reader, out io.Writer) error {
 // restarted is the argument that makes a child process run serveRestarted.
 const restarted = "restarted"
 
-// recoveryClient is a client whose server is restarted and stopped.
+// recoveryClient is a client that measures how quickly calls succeed again after its server is restarted or paused.
 type recoveryClient struct {
 	m    *messenger.Messenger
 	link *messenger.Link

@@ -38,16 +38,17 @@ type result struct {
 	Ops        float64 `json:"ops"`        // per second
 	P50        float64 `json:"p50_us"`     // 0 for one-way messages
 	P99        float64 `json:"p99_us"`     // 0 for one-way messages
-	CPU        float64 `json:"cpu_us"`     // per operation, both processes
-	Allocs     float64 `json:"allocs"`     // per operation, both processes
-	ClientPeak float64 `json:"client_mib"` // resident memory
-	ServerPeak float64 `json:"server_mib"` // resident memory
+	CPU        float64 `json:"cpu_us"`     // CPU microseconds per operation, client and server combined
+	Allocs     float64 `json:"allocs"`     // allocations per operation, client and server combined
+	ClientPeak float64 `json:"client_mib"` // peak RSS of the client
+	ServerPeak float64 `json:"server_mib"` // peak RSS of the server
 	Rounds     int     `json:"rounds"`     // number of rounds that were measured
-	Least      float64 `json:"least_ops"`  // per second, slowest round
-	Most       float64 `json:"most_ops"`   // per second, fastest round
+	Least      float64 `json:"least_ops"`  // operations per second in the slowest round
+	Most       float64 `json:"most_ops"`   // operations per second in the fastest round
 }
 
-// heartbeat holds ping latencies measured while 4 MiB calls saturate another class.
+// heartbeat holds the ping latencies on the heartbeat traffic class, measured while 4 MiB calls saturate the data
+// class.
 type heartbeat struct {
 	Pings     int     `json:"pings"`
 	P50       float64 `json:"p50_ms"`
@@ -55,7 +56,7 @@ type heartbeat struct {
 	BulkBytes float64 `json:"bulk_mb_per_s"` // millions of bytes per second
 }
 
-// recovery holds the times until calls succeed again, in milliseconds.
+// recovery holds the time, in milliseconds, that calls take to succeed again after the server is restarted or resumed.
 type recovery struct {
 	Restarts     int     `json:"restarts"`
 	RestartP50   float64 `json:"restart_median_ms"` // measured from when the new server starts listening
@@ -65,7 +66,8 @@ type recovery struct {
 	ContWorst    float64 `json:"cont_worst_ms"`
 }
 
-// summarize returns the medians, ordered by load and then by variant.
+// summarize reduces the readings of each load and variant to their medians. The results are ordered by load and then by
+// variant.
 func summarize(all map[key][]reading, loads []load, vs []*variant) []result {
 	var results []result
 	for _, l := range loads {

@@ -15,9 +15,9 @@ type key struct {
 	load    load
 }
 
-// measureAll measures all loads in several rounds. It runs the variants of one load back to back, so that any
-// disturbance affects all of them, and starts each round with a different variant. If a measurement fails, the others
-// continue.
+// measureAll measures every load in several rounds. It runs all variants of a load back to back, so that background
+// noise affects them alike, and starts each round with a different variant. A failed measurement does not stop the
+// remaining ones.
 func measureAll(ctx context.Context, vs []*variant, loads []load, rounds int, progress io.Writer) (map[key][]reading, error) {
 	all := make(map[key][]reading)
 	failed := 0

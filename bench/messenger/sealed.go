@@ -18,7 +18,7 @@ var sealed = &variant{
 	dial:  dialZeph(newParty),
 }
 
-// signer is the cluster key, shared by both ends.
+// signer is the cluster key that signs the tickets of both the client and the server.
 var signer = func() auth.ClusterKey {
 	k, err := auth.ParseClusterKey(base64.StdEncoding.EncodeToString(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))))
 	if err != nil {
@@ -27,7 +27,7 @@ var signer = func() auth.ClusterKey {
 	return k
 }()
 
-// newParty returns a party that has a fresh key and ticket and requires its peers to authenticate.
+// newParty returns a messenger identity (Party) that has a fresh key and ticket and requires its peers to authenticate.
 func newParty(name string) *messenger.Party {
 	key := auth.NewKey()
 	ticket := signer.Sign(&wire.Claims{Entity: name, Key: key.Public()})

@@ -21,7 +21,7 @@ func (r *report) grids() []figures.Table {
 	return append(all, aimsGrid(r.aims()))
 }
 
-// cellGrids returns one table for each kind and size.
+// cellGrids returns one table for each combination of message kind (call or one-way) and payload size.
 func (r *report) cellGrids() []figures.Table {
 	var all []figures.Table
 	for i, c := range r.Results {

@@ -11,7 +11,7 @@ import (
 // usage holds the resources that a process has used since its start.
 type usage struct {
 	CPU     int64 `json:"cpu"`     // microseconds, user and system
-	Mallocs int64 `json:"mallocs"` // number of heap objects
+	Mallocs int64 `json:"mallocs"` // cumulative number of heap allocations
 	Peak    int64 `json:"peak"`    // peak memory in KiB; 0 if unknown
 }
 

@@ -15,13 +15,14 @@ type variant struct {
 // goroutines. failed is called when no more replies can arrive.
 type dialer func(addr string, l load, answered func(slot uint64), failed func(error)) (client, error)
 
-// client is the sending end. At first a single goroutine calls send; after that, it is called from the goroutines that
-// call answered.
+// client is the sending side of a connection. The initial sends all come from one goroutine; later sends come from
+// whichever goroutines run the dialer's answered callback.
 type client interface {
 	// send queues a message. It may wait for space, but not for a reply.
 	send(f flags, slot uint64) error
 
-	// flush sends any queued messages. It is called when the sender is about to go idle, and never from answered.
+	// flush sends any queued messages. It is called when the sender is about to go idle, and never from the dialer's
+	// answered callback.
 	flush() error
 }
 

@@ -14,9 +14,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// zeph is Zeph's messenger over ZeroMQ. A call is a write on the data class with all header fields. Its body is encoded
-// for each message, and parsed by the receiver. The response is a write reply. A one-way message is the same write
-// without a request id.
+// zeph is the variant that uses Zeph's messenger over ZeroMQ. Each call sends a write request with all header fields
+// set on the data traffic class, and receives a write reply. The body is encoded and parsed anew for every message. A
+// one-way message is the same write request without a request ID.
 var zeph = &variant{
 	name:  "zeph",
 	about: "Zeph's messenger over ZMTP, a link of class data, writes and their replies as CBOR",
@@ -24,7 +24,7 @@ var zeph = &variant{
 	dial:  dialZeph(nil),
 }
 
-const callTimeout = 30 * time.Second // the client default
+const callTimeout = 30 * time.Second // same as the Zeph client's default timeout
 
 // serveZeph returns a variant's serve function. party supplies the server's credentials; if party is nil,
 // authentication is off.
@@ -67,7 +67,8 @@ func newZeph(name string, cfg messenger.Config, party func(string) *messenger.Pa
 // emptyBody is an empty CBOR map.
 var emptyBody = []byte{0xa0}
 
-// zephServer replies to messages. It reuses a write's memory once the reply has been sent.
+// zephServer is the server of the zeph variant. It reuses the memory allocated for a write once the reply has been
+// sent.
 type zephServer struct{ idle sync.Pool }
 
 type writeAnswer struct {
@@ -224,7 +225,7 @@ func (c *zephClient) send(f flags, slot uint64) error {
 	if f == oneWay {
 		return c.sendOneWay()
 	}
-	s := &c.slots[slot%uint64(len(c.slots))] // the request for the count uses the first slot, which always exists
+	s := &c.slots[slot%uint64(len(c.slots))] // for a count request, slot holds the message count and must be wrapped
 	for {
 		s.full = false
 		c.link.Go(s.ready(), callTimeout, s.done)
@@ -235,8 +236,8 @@ func (c *zephClient) send(f flags, slot uint64) error {
 	}
 }
 
-// sendOneWay sends a one-way message. It waits while the queue is full, because sending is faster than
-// receiving.
+// sendOneWay sends a one-way message. It waits while the send queue is full, which happens because the client sends
+// faster than the server receives.
 func (c *zephClient) sendOneWay() error {
 	for {
 		err := c.link.Send(c.take().ready())
@@ -247,7 +248,7 @@ func (c *zephClient) sendOneWay() error {
 	}
 }
 
-// take returns a free message, which becomes free again once the messenger has sent it.
+// take returns an unused message from the pool. The message returns to the pool once the messenger has sent it.
 func (c *zephClient) take() *zephSlot {
 	if s, ok := c.idle.Get().(*zephSlot); ok {
 		return s

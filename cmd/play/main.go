@@ -1,6 +1,7 @@
 //go:build !js
 
-// Play prints about.json for the static web UI. Compiled to WebAssembly, it is that UI's simulator; see main_js.go.
+// Play prints about.json for the static web UI. When compiled to WebAssembly, this package is instead the simulator
+// that runs in that UI; see main_js.go.
 package main
 
 import (

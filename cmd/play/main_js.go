@@ -10,7 +10,7 @@ import (
 )
 
 func main() {
-	debug.SetGCPercent(400) // a small cluster has a heap of a few megabytes but produces a lot of garbage
+	debug.SetGCPercent(400) // collect less often: a small simulated cluster has a tiny heap but allocates heavily
 	var engine play.Engine
 	functions := make(map[string]any)
 	for _, name := range play.Functions() {

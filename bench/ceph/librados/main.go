@@ -4,8 +4,8 @@
 //
 //	librados CONF POOL write|read|remove BYTES THREADS OBJECTS SECONDS
 //
-// write creates the objects and then overwrites random ones; read creates them first and then reads random ones. Both
-// leave the objects behind for remove.
+// The write mode creates the objects and then overwrites them at random; the read mode creates them and then reads them
+// at random. Both leave the objects in place, and the remove mode deletes them.
 package main
 
 // #cgo LDFLAGS: -lrados
@@ -38,8 +38,8 @@ func main() {
 	}
 	_, err := fmt.Sscan(strings.Join(os.Args[4:], " "), &size, &threads, &objects, &seconds)
 	must(err)
-	// A blocking C call holds its P until the Go runtime reclaims it. Without a P for each thread, that delay would
-	// make Ceph look slower than it is.
+	// A blocking C call holds its scheduler slot (P) until the Go runtime reclaims it, which delays other goroutines.
+	// Give each worker its own P, so that this delay does not make Ceph look slower than it is.
 	runtime.GOMAXPROCS(threads + 1)
 
 	ctx, operation, pool := context.Background(), os.Args[3], connect(os.Args[1], os.Args[2])
@@ -69,7 +69,7 @@ func main() {
 		}
 	case "remove":
 		must(loadgen.Each(ctx, threads, objects, func(_ context.Context, i int) error {
-			C.rados_remove(pool, name(i)) // a short run may not have created every object
+			C.rados_remove(pool, name(i)) // errors are ignored: a short run may not have created every object
 			return nil
 		}))
 		return

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Table is a table with a title.
+// Table is a titled table of benchmark results that can be printed as text or Markdown.
 type Table struct {
 	Title string
 	Words int // number of leading text columns; the rest are numeric

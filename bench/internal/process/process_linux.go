@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// EndWithParent makes the kernel kill a child when the thread that started it exits. Ctrl-C in a terminal does not
-// reach the child, so the parent can shut it down cleanly.
+// EndWithParent makes the kernel kill a child when the thread that started it exits. It also puts the child in its own
+// process group, so that Ctrl-C reaches only the parent, which can then stop the child cleanly.
 var EndWithParent = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 
 // ProcessorTime returns the CPU time that all threads of a process have used.

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// EndWithParent puts a child in its own process group. Only Linux can kill it when its parent exits.
+// EndWithParent only puts a child in its own process group on this platform, because killing a child automatically when
+// its parent exits requires Linux.
 var EndWithParent = &syscall.SysProcAttr{Setpgid: true}
 
 // ProcessorTime is only supported on Linux.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 )
 
-// style works on light and dark backgrounds. The classes c0 to c5 are colours, for areas and for lines.
+// style is a style sheet for both light and dark backgrounds. Classes c0 to c5 select the colours of fills and lines.
 const style = `<style>
 text { font: 12px system-ui, sans-serif; fill: #24292f }
 .title { font-size: 15px; font-weight: 600 }

@@ -17,11 +17,12 @@ import (
 	"zeph/pkg/status"
 )
 
-// access identifies the sender of a request and decides what that entity's caps permit. versitygw additionally permits
-// whatever the bucket's policy or ACL allows.
+// access authenticates the sender of a request and decides what the caps (capabilities) of the sender's cluster entity
+// permit. In addition, versitygw permits whatever the bucket's policy or ACL allows.
 //
-// A versitygw account is named after its entity rather than its access key, so an entity keeps its bucket grants when
-// its keys are rotated. A gateway user's account is named after its access key.
+// The versitygw account of a cluster entity is named after the entity rather than its access key, so that the entity
+// keeps its bucket grants when its keys are rotated. A gateway user has no entity, so its account is named after its
+// access key.
 type access struct {
 	store    *bucket.Store
 	pool     string
@@ -44,7 +45,7 @@ type knownKey struct {
 // entity holds the parts of a cluster entity that the gateway needs.
 type entity struct {
 	osd   *caps.Caps
-	admin bool // has full access, including to the monitors
+	admin bool // has full access to the cluster, including the monitors
 }
 
 var (
@@ -92,8 +93,8 @@ func readEntities(ctx context.Context, c *client.Client) (map[string]entity, err
 	return all, nil
 }
 
-// entity returns an entity by its name, such as client.app. Before reporting that the entity does not exist, it reloads
-// the entities, unless the cache was filled after the given time.
+// entity looks up a cluster entity by name, such as client.app. If the entity is not in the cache and the cache was
+// filled before the time after, it reloads the cache and looks again.
 func (a *access) entity(name string, after time.Time) (e entity, ok bool, err error) {
 	lately := time.Now().Add(-maxAge)
 	all, err := a.entities.get(lately)
@@ -143,7 +144,7 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	if key.Entity == "" {
 		return key.account(), nil
 	}
-	e, ok, err := a.entity(key.Entity, since) // the entity may be as new as the key
+	e, ok, err := a.entity(key.Entity, since) // the entity may have been created just before the key was first used
 	if err != nil {
 		return auth.Account{}, apiError(err, subject{})
 	}
@@ -203,14 +204,15 @@ func (a *access) decider(account string) (func(action auth.Action, bucket, key s
 		return nil, apiError(err, subject{})
 	}
 	if !ok {
-		return nil, s3err.GetInvalidAccessKeyIdErr(account) // the entity was removed a moment ago
+		// the entity was removed after the request was authenticated
+		return nil, s3err.GetInvalidAccessKeyIdErr(account)
 	}
 	return func(action auth.Action, bucket, key string) decision {
 		switch {
 		case action == auth.ListAllMyBucketsAction, permits(e.osd, a.pool, action, bucket, key):
 			return allowed
 		case a.owns(account, bucket):
-			return denied // the owner no longer has caps for this, and ownership must not override them
+			return denied // the owner's caps no longer permit the action, and ownership must not override caps
 		}
 		return undecided
 	}, nil
@@ -225,8 +227,8 @@ func decideUser(role auth.Role, action auth.Action) decision {
 }
 
 // permits reports whether an entity's caps permit an action. A bucket maps to a namespace, and a key to an object name
-// in that namespace. Caps restricted to a prefix are enough to read and write objects; every other action needs caps
-// for the whole bucket.
+// in that namespace. Caps that are restricted to a name prefix allow reading and writing the objects with that prefix;
+// every other action needs caps for the whole bucket.
 func permits(c *caps.Caps, pool string, action auth.Action, bucket, key string) bool {
 	perm := caps.Write
 	verb := strings.TrimPrefix(string(action), "s3:")

@@ -8,14 +8,14 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// permitted wraps the backend to list buckets according to the caller's caps. By default, versitygw lists the buckets
-// that the caller created.
+// permitted wraps the backend so that ListBuckets returns the buckets that the caller's caps give access to. Without
+// it, versitygw would list only the buckets that the caller created.
 type permitted struct {
 	*s3Backend
 	access *access
 }
 
-// ListBuckets returns the buckets in which the caller may read or write everything.
+// ListBuckets returns the buckets for which the caller's caps grant bucket-wide read or write access.
 func (p *permitted) ListBuckets(ctx context.Context, in s3response.ListBucketsInput) (s3response.ListAllMyBucketsResult, error) {
 	if in.IsAdmin || !isEntity(in.Owner) {
 		return p.s3Backend.ListBuckets(ctx, in)

@@ -16,14 +16,14 @@ import (
 	"zeph/pkg/status"
 )
 
-// encryptedSecret is a secret key encrypted with AES-256-GCM. The access key is authenticated along with it, so the
-// ciphertext cannot be reused in another entry.
+// encryptedSecret is a secret key encrypted with AES-256-GCM. The access key is the additional authenticated data, so
+// the ciphertext cannot be copied to another access key's entry.
 type encryptedSecret struct {
-	PoolKey string `json:"pool_key"` // ID of the key that encrypted it
+	PoolKey string `json:"pool_key"` // ID of the pool key that encrypted the secret
 	Data    []byte `json:"data"`     // nonce, ciphertext and tag
 }
 
-// poolKeys caches the keys that the monitors hand out for a pool. It is safe for concurrent use.
+// poolKeys caches a pool's encryption keys, which are fetched from the monitors. It is safe for concurrent use.
 type poolKeys struct {
 	pool client.Pool
 
@@ -33,12 +33,12 @@ type poolKeys struct {
 	missing map[string]time.Time   // by ID: when the monitors last reported that the key is missing
 }
 
-// missingTime is how long a key is assumed to stay missing. Caching the miss matters because each fetch creates an
-// audit record, and anyone who knows an access key can trigger a fetch.
+// missingTime is how long the gateway remembers that the monitors do not have a pool key. Without this negative cache,
+// anyone who knows an access key could trigger repeated fetches, each of which writes an audit record.
 const missingTime = 10 * time.Minute
 
-// fetch asks the monitors for the keys. Unless force is set, the request fails with ErrDenied while any monitor runs a
-// release that is too old.
+// fetch fetches the pool's encryption keys from the monitors. Unless force is set, it fails with ErrDenied while any
+// monitor runs a release that is too old to support pool keys.
 func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	name := p.pool.Name()
 	args := client.Args{"pool": name, "force": strconv.FormatBool(force)}

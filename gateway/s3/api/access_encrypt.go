@@ -13,8 +13,9 @@ import (
 	"zeph/pkg/status"
 )
 
-// In a cluster that requires authentication, secret keys are encrypted so that read-only clients cannot use them.
-// This file decides when that starts, and migrates existing keys. Decision 0015 has the design.
+// In a cluster that requires authentication, secret keys are stored encrypted, so that a client with read-only access
+// to the pool cannot steal them. This file decides when to enable encryption and migrates existing keys. See decision
+// 0015 for the design.
 
 var (
 	errPostponed     = errors.New("secret keys are not encrypted yet")
@@ -70,13 +71,14 @@ func (k Keys) Encrypt(ctx context.Context) (int, error) {
 	return k.encryptAll(ctx)
 }
 
-// encryptAll migrates each key atomically, so it may be interrupted or run concurrently with other changes.
+// encryptAll encrypts the stored keys that need it. Each key is updated atomically, so it is safe to interrupt
+// encryptAll or to run it concurrently with other changes.
 func (k Keys) encryptAll(ctx context.Context) (n int, err error) {
 	all, err := k.entries(ctx)
 	if err != nil {
 		return 0, err
 	}
-	var lost error // reported last, so that one undecryptable key does not stop the migration
+	var lost error // a decryption error, returned at the end so that one bad key does not stop the migration
 	for _, e := range all {
 		if e.Secret != nil && e.Secret.PoolKey == k.cipher.currentID() {
 			continue
@@ -98,17 +100,17 @@ const (
 	encryptFirst = 3 * time.Second // maximum time that the first check may delay server startup
 )
 
-// encrypter ensures that the secret keys in a server's pool stay encrypted. It also catches keys stored by "zeph-s3 key
-// add" from an older release.
+// encrypter periodically encrypts any plaintext secret keys in a server's pool, including those that an older release's
+// "zeph-s3 key add" stores later.
 type encrypter struct {
 	keys Keys
 	log  *slog.Logger
 
-	checked client.Version // version of the keys object when it last had nothing to encrypt
+	checked client.Version // version of the keys object at the last check that found nothing to encrypt
 	problem string         // the last problem logged
 }
 
-// run checks periodically until ctx is done.
+// run calls check periodically until ctx is done.
 func (e *encrypter) run(ctx context.Context) {
 	ticks := time.NewTicker(encryptEvery)
 	defer ticks.Stop()

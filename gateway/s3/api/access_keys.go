@@ -40,7 +40,7 @@ func NewKey(entity string) Key {
 	return Key{AccessKey: "ZEPH" + rand.Text()[:16], SecretKey: rand.Text() + rand.Text()[:14], Entity: entity, Created: time.Now().UTC()}
 }
 
-// Check returns an error if clients cannot use the credentials.
+// Check returns an error if the access key or the secret has a form that S3 clients cannot use.
 func (c Credentials) Check() error {
 	switch {
 	case len(c.AccessKey) < 3 || len(c.AccessKey) > 128:
@@ -75,8 +75,9 @@ type keyEntry struct {
 
 // encryptedKey is the encoding of an entry with an encrypted secret. A plaintext entry is encoded as a Key.
 type encryptedKey struct {
-	// Release 0.2 must fail to parse the entry, because it would otherwise accept requests signed with an empty secret.
-	// That release expects a timestamp in this field, so it fails here and shows the notice in its error message.
+	// Notice makes release 0.2 fail to parse the entry; otherwise that release would see an empty secret and accept
+	// requests signed with it. Release 0.2 expects a timestamp under "created", so parsing fails and its error message
+	// shows the notice.
 	Notice string `json:"created"`
 
 	Key    *Key             `json:"key"`

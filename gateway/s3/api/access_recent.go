@@ -19,16 +19,17 @@ type recent[T any] struct {
 }
 
 const (
-	maxAge   = 2 * time.Second        // how long a value is normally served from the cache
+	maxAge   = 2 * time.Second        // how long a cached value counts as fresh
 	maxOld   = time.Minute            // how long a stale value is served while reads fail
 	patience = 500 * time.Millisecond // how long a request waits for a read before using a stale value
 )
 
-// get returns a value that was read after the given time, or an older value if the cluster does not respond.
+// get returns a value that was read from the cluster later than the time after. If the cluster does not respond, it
+// falls back to a stale value no older than maxOld.
 func (r *recent[T]) get(after time.Time) (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for range 2 { // a read already in flight may have started too early
+	for range 2 { // try twice, because a read already in flight may have started before the time after
 		if r.at.After(after) {
 			return r.value, nil
 		}
@@ -64,7 +65,7 @@ func (r *recent[T]) wait(done chan struct{}) bool {
 	}
 }
 
-// usable reports whether there is a value that is not too old.
+// usable reports whether there is a cached value younger than maxOld.
 func (r *recent[T]) usable() bool { return !r.at.IsZero() && time.Since(r.at) < maxOld }
 
 // renew refreshes the value. The read is bounded by the client's timeout.

@@ -98,11 +98,12 @@ func (a *access) ListUserAccounts() ([]auth.Account, error) {
 	return users, err
 }
 
-// noPolicy matches the message that versitygw sends when it denies a request and identity policies are in use.
+// noPolicy matches the message with which versitygw denies a request that no identity-based policy allows.
 var noPolicy = regexp.MustCompile(`User: [^<]* because no identity-based policy allows the (s3:\w+) action`)
 
-// simplify replaces the noPolicy message in responses to gateway users, who have no identity policies. The new message
-// is the one that versitygw sends when no policies exist.
+// simplify is a middleware that rewrites access-denied responses for gateway users. The noPolicy message would mislead
+// them, because they have no identity-based policies, so it is replaced with the message that versitygw sends when such
+// policies are not in use.
 func (a *access) simplify(ctx fiber.Ctx) error {
 	err := ctx.Next()
 	r := ctx.Response()

@@ -134,7 +134,7 @@ func (b *s3Backend) DeleteBucket(_ context.Context, name string) error {
 	return apiError(err, subject{bucket: name})
 }
 
-// ChangeBucketOwner transfers a bucket to a new owner, leaving no one else with access.
+// ChangeBucketOwner transfers a bucket to a new owner and revokes everyone else's access.
 func (b *s3Backend) ChangeBucketOwner(ctx context.Context, name, owner string) error {
 	return auth.UpdateBucketACLOwner(ctx, b, name, strings.Clone(owner))
 }

@@ -19,14 +19,15 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// checksumType is the key in Object.Checksums that holds a types.ChecksumType. The map's other key is the algorithm's
-// name.
+// checksumType is the key in Object.Checksums whose value is a types.ChecksumType. The map's only other entry maps the
+// algorithm's name to the checksum.
 const checksumType = "Type"
 
 // defaultAlgorithm is used when the client does not choose a checksum algorithm, as on AWS.
 const defaultAlgorithm = string(types.ChecksumAlgorithmCrc64nvme)
 
-// algorithms are the names of all algorithms. S3 requests and responses have a field for each: ChecksumCRC32 and so on.
+// algorithms lists the names of all checksum algorithms. S3 request and response structs have one field per algorithm,
+// such as ChecksumCRC32.
 var algorithms = func() (names []string) {
 	for _, a := range types.ChecksumAlgorithm("").Values() {
 		names = append(names, string(a))
@@ -65,7 +66,7 @@ func givenChecksum(request any) (algorithm, sum string, more bool) {
 func setChecksums(answer any, sums map[string]string) {
 	v := reflect.ValueOf(answer).Elem()
 	for a, sum := range sums {
-		name := "Checksum" + a // this also yields ChecksumType
+		name := "Checksum" + a // for the checksumType entry, this yields the field ChecksumType
 		if f := v.FieldByName(name); f.IsValid() {
 			if f.Kind() == reflect.Pointer {
 				p := reflect.New(f.Type().Elem())
@@ -87,10 +88,11 @@ type body struct {
 	sum       func() string
 }
 
-// newBody returns the body of a request. It uses the algorithm of the checksum in the request or the body's trailer,
-// and falls back to the given algorithm.
+// newBody wraps a request body in a checksumming reader. It uses the algorithm of the checksum that the client sent in
+// the body's trailer or in the request, or the algorithm argument if the client sent none.
 func newBody(r io.Reader, request any, algorithm string) (*body, error) {
-	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // self-verifying reader
+	// r already verifies the trailer's checksum
+	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" {
 		return &body{r, strings.ToUpper(trailer.Algorithm()), true, trailer.Checksum}, nil
 	}
 	given, sum, _ := givenChecksum(request)
@@ -108,7 +110,7 @@ func newBody(r io.Reader, request any, algorithm string) (*body, error) {
 	return &body{h, algorithm, given != "", h.Sum}, nil
 }
 
-// uploadAlgorithm returns the checksum algorithm of a PutObject request or a form.
+// uploadAlgorithm returns the checksum algorithm of a PutObject request or a form upload.
 func uploadAlgorithm(ctx context.Context, in *s3response.PutObjectInput) (string, error) {
 	given, _, _ := givenChecksum(in)
 	given = cmp.Or(given, text(&in.ChecksumAlgorithm))
@@ -123,7 +125,8 @@ func uploadAlgorithm(ctx context.Context, in *s3response.PutObjectInput) (string
 	return cmp.Or(given, named, defaultAlgorithm), nil
 }
 
-// crcReader computes the default checksum, which nearly all objects use. The library's reader is much slower.
+// crcReader computes the default checksum (CRC-64/NVME), which nearly all objects use. It replaces versitygw's hash
+// reader, which is much slower.
 type crcReader struct {
 	io.Reader
 	crc  hash.Hash64
@@ -177,8 +180,8 @@ func combined(algorithm string, kind types.ChecksumType, sums []string, sizes []
 	return stored, nil
 }
 
-// checkLength rejects a truncated body. A client's connection may break at any point, which versitygw mistakes for the
-// end of the body.
+// checkLength rejects a body whose length differs from the declared length. The check is needed because versitygw
+// mistakes a broken client connection for the end of the body.
 func checkLength(got int64, announced *int64) error {
 	if announced != nil && got != *announced {
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)

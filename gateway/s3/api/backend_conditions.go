@@ -36,8 +36,8 @@ func writeError(err error, of subject, c bucket.Conditions) error {
 	return apiError(err, of)
 }
 
-// dateHeader parses a date from a request header, or returns nil. It is needed because versitygw drops dates in the
-// future.
+// dateHeader returns the date in a request header, or nil if it is missing or invalid. The gateway parses such headers
+// itself because versitygw ignores dates that are in the future.
 func dateHeader(ctx context.Context, name string) *time.Time { return parseDate(header(ctx, name)) }
 
 // sourceConditions returns the preconditions that a copy places on its source.
@@ -52,15 +52,16 @@ func sourceConditions(ctx context.Context, match, noneMatch *string) backend.Pre
 // checkRead returns an error if an object does not meet the conditions of a read. Dates are compared with the
 // Last-Modified header, which has one-second resolution.
 func checkRead(o *bucket.Object, c backend.PreConditions) error {
-	if c.IfUnmodeSince != nil { // versitygw treats an equal time as a modification
+	if c.IfUnmodeSince != nil { // versitygw wrongly fails If-Unmodified-Since when the times are equal
 		c.IfUnmodeSince = new(c.IfUnmodeSince.Add(time.Nanosecond))
 	}
 	c.IfMatch, c.IfNoneMatch = pickETag(c.IfMatch, o.ETag, `" `), pickETag(c.IfNoneMatch, o.ETag, `" W/`)
 	return backend.EvaluatePreconditions(o.ETag, o.Modified.Truncate(time.Second), c)
 }
 
-// pickETag reduces a list of ETags to etag if it is among them, because versitygw compares only single values. cutset
-// lists the characters that may surround an ETag.
+// pickETag returns etag if it appears in the comma-separated list, and otherwise the list unchanged. This is needed
+// because versitygw can compare an object's ETag only with a single value. cutset holds the characters to trim from
+// each list element.
 func pickETag(list *string, etag, cutset string) *string {
 	for candidate := range strings.SplitSeq(text(list), ",") {
 		if strings.Trim(candidate, cutset) == etag {
@@ -70,8 +71,9 @@ func pickETag(list *string, etag, cutset string) *string {
 	return list
 }
 
-// rangeApplies reports whether the object matches the request's If-Range header, or there is no such header. On a
-// mismatch, the client is resuming a download of different data and needs the whole object.
+// rangeApplies reports whether the Range header should be honored: either If-Range is absent or the object matches it.
+// A mismatch means that the object has changed since the client started its download, so the client needs the whole
+// object.
 func rangeApplies(ifRange string, o *bucket.Object) bool {
 	if date := parseDate(ifRange); date != nil {
 		return date.Unix() == o.Modified.Unix()

@@ -31,14 +31,14 @@ func newDeletion(ctx context.Context, name *string, o types.ObjectIdentifier) de
 	return d
 }
 
-// check returns an error if the version to delete is locked or does not meet the conditions. It runs within the index
-// update, so no other request can lock or replace the version in between.
+// check returns an error if the version to delete is locked or fails the request's preconditions. It runs as part of
+// the atomic index update, so no other request can lock or replace the version between the check and the deletion.
 func (d *deletion) check(o bucket.Object) error {
 	if d.version != "" && isLocked(o, time.Now(), d.bypass) {
 		return s3err.GetAPIError(s3err.ErrObjectLocked)
 	}
 	want := d.want
-	if d.version == "" && o.Marker { // a delete marker cannot satisfy conditions on an object
+	if d.version == "" && o.Marker { // the current version is a delete marker, which matches no precondition
 		return s3err.GetPreconditionFailedErr(s3err.ConditionIfMatch)
 	}
 	if text(want.IfMatch) == "*" {
@@ -62,7 +62,7 @@ func (b *s3Backend) delete(d deletion) (*s3.DeleteObjectOutput, error) {
 	switch {
 	case err != nil && !isMissing(err):
 		return nil, apiError(err, d.subject)
-	case d.version != "": // the marker or the version that was removed, if there was one
+	case d.version != "": // report the requested version ID, and whether that version was a delete marker
 		return &s3.DeleteObjectOutput{DeleteMarker: &o.Marker, VersionId: &d.version}, nil
 	case o.Marker:
 		return &s3.DeleteObjectOutput{DeleteMarker: new(true), VersionId: new(versionOf(&o))}, nil
@@ -93,7 +93,8 @@ func (b *s3Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput
 		err error
 	}
 	results := make([]result, len(in.Delete.Objects))
-	deletions := make([]deletion, len(results)) // built up front: the request is not safe for concurrent use
+	// built before the goroutines start, because the request is not safe for concurrent use
+	deletions := make([]deletion, len(results))
 	for i, o := range in.Delete.Objects {
 		deletions[i] = newDeletion(ctx, in.Bucket, o)
 	}

@@ -86,7 +86,7 @@ func (b *s3Backend) list(name string, opt bucket.ListOptions, encode func(string
 	return l, nil
 }
 
-// shownAlgorithm returns the algorithm of an object's checksum.
+// shownAlgorithm returns an object's checksum algorithm and checksum type in the form used by listings.
 func shownAlgorithm(o bucket.Object) ([]types.ChecksumAlgorithm, types.ChecksumType) {
 	a := algorithmOf(o.Checksums)
 	if a == "" {

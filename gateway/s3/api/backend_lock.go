@@ -19,7 +19,8 @@ import (
 const (
 	extraRetention = "retention" // JSON of types.ObjectLockRetention
 	extraHold      = "hold"      // 1 if the object has a legal hold, 0 if the hold was released
-	extraACL       = "acl"       // the client's canned ACL; none of the accepted values grants access to others
+	// the canned ACL that the client sent; none of the accepted values grants access to other users
+	extraACL = "acl"
 )
 
 // extra builds the Extra map for a new object.
@@ -161,7 +162,8 @@ func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) er
 func (b *s3Backend) lock(of subject, name string) ([]byte, error) {
 	o, err := b.head(of)
 	if errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchVersion)) && of.version != "" {
-		// versitygw calls this before deleting a version, and the delete must succeed if the object does not exist.
+		// versitygw reads a version's locks before deleting it. Deleting a version of a nonexistent object must
+		// succeed, so report a missing key rather than a missing version.
 		if _, missing := b.store.Head(b.ctx, of.bucket, of.key, ""); errors.Is(missing, bucket.ErrNoKey) {
 			err = apiError(missing, of)
 		}

@@ -63,8 +63,8 @@ func (b *s3Backend) UploadPart(_ context.Context, in *s3.UploadPartInput) (*s3.U
 	return out, nil
 }
 
-// putPart stores a part and returns it with the checksum for the response. A copied part needs no checksum from the
-// client.
+// putPart stores a part of a multipart upload. It returns the part and the checksum to include in the response. If
+// copied is set (UploadPartCopy), the client is not required to supply a checksum.
 func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, length *int64, copied bool) (bucket.Part, map[string]string, error) {
 	var none bucket.Part
 	u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
@@ -125,7 +125,8 @@ func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMu
 	done := &completion{request: in}
 	done.upload, err = b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 	switch {
-	case errors.Is(err, bucket.ErrNoUpload): // the client may be retrying, in which case the store returns the object
+	// possibly a retry of a completed upload, for which store.Complete returns the object
+	case errors.Is(err, bucket.ErrNoUpload):
 		done = nil
 	case err != nil:
 		return none, "", apiError(err, of)

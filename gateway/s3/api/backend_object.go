@@ -31,8 +31,8 @@ const (
 	headerRedirect    = "x-amz-website-redirect-location"
 )
 
-// headers returns a map of the request's non-empty headers. The arguments are in the same order as the header name
-// constants.
+// headers builds the map of headers to store with an object, omitting empty values. The parameters are in the same
+// order as the header name constants, starting with headerType.
 func headers(kind, encoding, disposition, language, cache, expires, redirect *string) map[string]string {
 	h := map[string]string{}
 	for name, value := range map[string]*string{
@@ -51,8 +51,8 @@ func headers(kind, encoding, disposition, language, cache, expires, redirect *st
 	return h
 }
 
-// contentEncoding returns an object's Content-Encoding without aws-chunked, which is only the framing of an upload, or
-// nil if nothing else is left. Objects stored by earlier releases may still include aws-chunked.
+// contentEncoding returns an object's Content-Encoding with aws-chunked removed, or nil if no other encoding remains.
+// aws-chunked describes only how the upload was framed, but earlier releases may have stored it with the object.
 func contentEncoding(h map[string]string) *string {
 	codings := slices.DeleteFunc(strings.Split(h[headerEncoding], ","), func(coding string) bool {
 		return strings.EqualFold(strings.TrimSpace(coding), "aws-chunked")
@@ -60,7 +60,8 @@ func contentEncoding(h map[string]string) *string {
 	return optionalText(strings.TrimSpace(strings.Join(codings, ",")))
 }
 
-// metadata returns the user metadata of a new object: the pairs from both the request's headers and its URL.
+// metadata returns the user metadata for a new object, merging the x-amz-meta-* values from the request's headers and
+// its URL.
 func metadata(ctx context.Context, inHeaders map[string]string) (map[string]string, error) {
 	r := requestOf(ctx)
 	if r == nil || r.meta == nil {
@@ -129,7 +130,7 @@ func (b *s3Backend) put(of subject, o bucket.Object, r io.Reader, request any, a
 	return stored, nil
 }
 
-// versionID returns an object's version ID as S3 reports it. Buckets that never had versioning report none.
+// versionID returns an object's version ID as S3 reports it, or nil if the bucket has never had versioning enabled.
 func (b *s3Backend) versionID(name string, o bucket.Object) (*string, error) {
 	if o.Version != "" {
 		return &o.Version, nil
@@ -146,9 +147,9 @@ const nullVersion = "null"
 // selected is the portion of an object that a request asks for.
 type selected struct {
 	bucket.Object
-	version        *string // as versionID returns it
+	version        *string // version ID for the response; see versionID
 	offset, length int64
-	contentRange   *string // nil: the whole object
+	contentRange   *string // Content-Range header; nil if the whole object is selected
 	parts          *int32  // the object's part count, if the request asks for a single part
 	sums           map[string]string
 }
@@ -221,7 +222,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 			s.contentRange = new(fmt.Sprintf("bytes %d-%d/%d", offset, offset+length-1, o.Size))
 		}
 	}
-	if sums && s.length == o.Size { // the checksums cover the whole object
+	if sums && s.length == o.Size { // stored checksums are valid only for the whole object, not for a range
 		s.sums = o.Checksums
 	}
 	return s, nil

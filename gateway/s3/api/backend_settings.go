@@ -26,8 +26,8 @@ const (
 	settingOwnership   = "ownership"    // one of types.ObjectOwnership
 	settingTags        = "tags"         // JSON of a map
 	settingLock        = "lock"         // JSON of auth.BucketLockConfig
-	settingLifecycle   = "lifecycle"    // XML of lifecycle
-	settingMinimumSize = "minimum-size" // the lifecycle's minimumSizeHeader; absent for the default
+	settingLifecycle   = "lifecycle"    // XML encoding of the lifecycle type
+	settingMinimumSize = "minimum-size" // value of minimumSizeHeader sent with the lifecycle; absent for the default
 	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
 )
 
@@ -35,8 +35,8 @@ const (
 // entry, and some clients write long policies.
 const packFrom = 1 << 10
 
-// pack returns a document in its stored form, which is compressed if the document is long. No plain document starts
-// with the two magic bytes of a compressed one.
+// pack returns a settings document in its stored form, which is gzip-compressed if the document is long. unpack can
+// tell the forms apart because no uncompressed document starts with gzip's two magic bytes.
 func pack(doc []byte) []byte {
 	if len(doc) < packFrom {
 		return bytes.Clone(doc)
@@ -83,8 +83,8 @@ func setSetting(e *bucket.Bucket, setting string, doc []byte) {
 	}
 }
 
-// get returns a document from a bucket's settings. If there is none, it returns the S3 error whose code is given by
-// missing.
+// get returns a document from a bucket's settings. If the setting is absent, it returns an S3 error with the error code
+// passed in the missing parameter.
 func (b *s3Backend) get(name, setting string, missing s3err.ErrorCode) ([]byte, error) {
 	name = strings.Clone(name)
 	e, err := b.bucket(name)
@@ -158,7 +158,8 @@ func (b *s3Backend) DeleteBucketCors(_ context.Context, name string) error {
 	return b.set(name, settingCORS, nil)
 }
 
-// PutBucketOwnershipControls rejects disabling ACLs while the ACL has grants, because the grants would stay in force.
+// PutBucketOwnershipControls sets a bucket's object ownership mode. It rejects a request to disable ACLs while the
+// bucket's ACL has grants, because those grants would remain in effect.
 func (b *s3Backend) PutBucketOwnershipControls(_ context.Context, name string, o types.ObjectOwnership) error {
 	return b.change(name, func(e *bucket.Bucket) error {
 		doc, err := unpack(e.Settings[settingACL])

@@ -13,7 +13,7 @@ import (
 
 const (
 	maxRules = 1000      // per bucket
-	maxDays  = 1<<31 - 1 // per rule, as on AWS; much larger values would overflow into the past
+	maxDays  = 1<<31 - 1 // largest day count in a rule, as on AWS; much larger values would overflow into the past
 )
 
 // lifecycleName is the name of a lifecycle document's root element.
@@ -21,7 +21,7 @@ var lifecycleName = xml.Name{Space: "http://s3.amazonaws.com/doc/2006-03-01/", L
 
 // lifecycle is a bucket's lifecycle configuration: the rules that expire objects by age.
 type lifecycle struct {
-	XMLName xml.Name // lifecycleName; some clients leave out the namespace
+	XMLName xml.Name // should equal lifecycleName, but some clients omit the namespace
 	Rules   []rule   `xml:"Rule"`
 }
 
@@ -57,7 +57,8 @@ type ruleTag struct {
 	Value string `xml:"Value"`
 }
 
-// expiration removes objects, or adds delete markers in a versioned bucket. Exactly one field is set.
+// expiration is the lifecycle action that deletes objects or, in a versioned bucket, adds delete markers. Exactly one
+// field is set.
 type expiration struct {
 	Days    *int  `xml:"Days"`
 	Date    *date `xml:"Date"`
@@ -75,13 +76,13 @@ func (d *date) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// noncurrent expires noncurrent versions.
+// noncurrent is the lifecycle action that expires noncurrent object versions.
 type noncurrent struct {
-	Days *int `xml:"NoncurrentDays"`          // since the version was replaced
+	Days *int `xml:"NoncurrentDays"`          // days after the version became noncurrent
 	Keep *int `xml:"NewerNoncurrentVersions"` // number of noncurrent versions to keep
 }
 
-// abort removes multipart uploads that were not completed.
+// abort is the lifecycle action that aborts incomplete multipart uploads.
 type abort struct {
 	Days *int `xml:"DaysAfterInitiation"`
 }

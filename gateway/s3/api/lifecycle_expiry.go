@@ -12,8 +12,8 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// Lifecycle rules are applied in passes over a bucket. All rules count days that end at midnight UTC, so it is enough
-// to run one pass a day and one after each change to the rules.
+// Lifecycle rules are applied by scanning a bucket; each scan is called a pass. Every rule's deadline falls on midnight
+// UTC, so one pass per day, plus one after each change to the rules, is enough.
 const (
 	passCheck = 5 * time.Minute // interval between checks for buckets that need a pass
 	passLease = time.Hour       // how long a gateway keeps exclusive ownership of a pass
@@ -104,7 +104,8 @@ func (p *pass) run(ctx context.Context) error {
 		return err
 	}
 	return p.store.Change(ctx, p.bucket, func(e *bucket.Bucket) error {
-		if e.Settings[settingNextPass] != nil { // the rules did not change during the pass
+		// if it is nil, the rules changed during this pass and another pass is already due
+		if e.Settings[settingNextPass] != nil {
 			midnight := p.now.UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 			setSetting(e, settingNextPass, []byte(midnight.Format(time.RFC3339)))
 		}
@@ -146,7 +147,7 @@ func (p *pass) versions(ctx context.Context) error {
 	var (
 		batch  []removal
 		marker *bucket.Object // a current delete marker, held until it is known whether older versions follow
-		last   bucket.Object  // the previously listed version, which is newer
+		last   bucket.Object  // the previous version in the listing, which lists each key's versions newest first
 		older  int            // number of noncurrent versions of the key seen so far
 		errs   []error
 	)
@@ -240,7 +241,8 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 		switch {
 		case err == nil:
 			p.removed++
-		case !isMissing(err) && !errors.Is(err, errChanged): // ignore objects that a client changed first
+		// not an error if a client deleted or changed the object after it was listed
+		case !isMissing(err) && !errors.Is(err, errChanged):
 			errs = append(errs, err)
 		}
 	}

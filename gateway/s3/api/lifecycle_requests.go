@@ -12,8 +12,8 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// minimumSizeHeader applies only to transitions, which the gateway does not support. It is stored anyway, because
-// Terraform polls until a GET of the lifecycle returns the header.
+// minimumSizeHeader affects only storage class transitions, which the gateway does not support. Its value is stored
+// anyway, because Terraform polls the lifecycle configuration until the response includes this header.
 const minimumSizeHeader = "x-amz-transition-default-minimum-object-size"
 
 // minimumSizes are the valid values of minimumSizeHeader. The first is the default.

@@ -18,7 +18,7 @@ import (
 // versitygw evaluates bucket policies, but skips any parts that it does not recognize. This file finds those parts, so
 // that a new policy is either fully enforced or rejected, and a stored one never allows more than its author intended.
 
-// member is a member of a JSON object.
+// member is a name-value pair in a JSON object.
 type member struct {
 	name  string
 	value json.RawMessage
@@ -80,7 +80,7 @@ func scalars(value json.RawMessage) []string {
 type policy struct {
 	members    []member
 	statements [][]member
-	variables  bool // the policy's version treats ${...} as a variable rather than as literal text
+	variables  bool // true if the policy's Version treats ${...} as a variable rather than literal text
 }
 
 func parsePolicy(doc []byte) *policy {
@@ -167,8 +167,8 @@ func (p *policy) checkVariables(values []string) error {
 	return nil
 }
 
-// conditionKeys are the condition keys that have a value when a request is evaluated. versitygw also accepts other
-// keys.
+// conditionKeys are the policy condition keys that have a value when a request is evaluated. versitygw accepts other
+// keys in a policy too, but never supplies values for them.
 var conditionKeys = []string{
 	"aws:CurrentTime", "aws:EpochTime", "aws:Referer", "aws:SecureTransport", "aws:SourceIp", "aws:UserAgent",
 	"s3:delimiter", "s3:max-keys", "s3:prefix", "s3:VersionId", "s3:x-amz-acl",
@@ -197,7 +197,7 @@ func (p *policy) checkCondition(condition json.RawMessage) error {
 	return nil
 }
 
-// hasPatternFor reports whether a condition matches a key against a pattern.
+// hasPatternFor reports whether any condition in the policy matches the given condition key against a wildcard pattern.
 func (p *policy) hasPatternFor(key string) bool {
 	for _, s := range p.statements {
 		for _, operator := range members(only(s, "Condition")) {
@@ -224,8 +224,9 @@ func isOperand(operator, value string) bool {
 	return true
 }
 
-// enforceable returns the version of a stored policy to enforce. An earlier release may have accepted a policy that
-// checkPolicy rejects, so Allow statements with unsupported parts are dropped, and such Deny statements are widened.
+// enforceable converts a stored policy into the policy to enforce. An earlier release may have stored a policy that
+// checkPolicy now rejects. To fail safe, an Allow statement with unsupported parts is dropped, and a Deny statement
+// with unsupported parts is widened to deny more.
 func enforceable(doc []byte, bucket string) ([]byte, error) {
 	p := parsePolicy(doc)
 	flawed := func(s []member) bool { return p.checkStatement(s) != nil }
@@ -248,7 +249,8 @@ func enforceable(doc []byte, bucket string) ([]byte, error) {
 	return json.Marshal(map[string]any{"Statement": statements})
 }
 
-// widen returns a Deny statement in which each element that cannot be enforced matches everything.
+// widen returns a copy of a Deny statement in which every element that cannot be enforced is replaced by one that
+// matches all requests.
 func (p *policy) widen(s []member, bucket string) map[string]any {
 	arn := auth.ResourceArnPrefix + bucket
 	wide := map[string]any{"Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": []string{arn, arn + "/*"}}

@@ -16,7 +16,7 @@ import (
 )
 
 // router serves the S3 requests of one region. It replaces versitygw's router, which mistakes a request with an unknown
-// subresource for a plain PUT or DELETE, but it calls versitygw's signature checks and controllers.
+// subresource for a plain PUT or DELETE. It still uses versitygw's signature checks and controllers.
 type router struct {
 	backend    *permitted
 	controller controllers.S3ApiController
@@ -36,7 +36,7 @@ type request struct {
 	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
 }
 
-// response is what an operation returns. If there is an error, only its headers are used.
+// response is the result of an operation. If the operation also returns an error, only the response's headers are used.
 type response = controllers.Response
 
 // requestKey is the key of the *request in the context that versitygw passes to the backend.
@@ -136,7 +136,8 @@ func (r *request) authenticate() error {
 	if err := middlewares.VerifyPresignedV4Signature(r.root, r.backend.access, r.region, stream)(r); err != nil {
 		return err
 	}
-	// Clients that do not know the region yet sign ListBuckets for the default region, and curl sends no payload hash.
+	// A request without a bucket (ListBuckets) may be signed for any region, because the client may not know the region
+	// yet. HEAD and GetBucketAcl need no payload hash, because curl does not send one.
 	anyRegion, needsHash := r.bucket == "", r.Method() != http.MethodHead && r.op.name != "GetBucketAcl"
 	verify := middlewares.VerifyV4Signature(r.root, r.backend.access, r.region, stream, needsHash, anyRegion)
 	if err := verify(r); err != nil {
@@ -154,7 +155,7 @@ func (r *request) loadACL() error {
 	return middlewares.ParseAcl(r.backend)(r)
 }
 
-// account returns the caller, which is zero for an anonymous request.
+// account returns the caller's account, or the zero Account for an anonymous request.
 func (r *request) account() auth.Account {
 	account, _ := utils.ContextKeyAccount.Get(r).(auth.Account)
 	return account

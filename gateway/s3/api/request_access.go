@@ -73,7 +73,8 @@ func (r *request) admitAnonymous() error {
 	if !r.anonymous() {
 		return nil
 	}
-	if r.bucket == "" || r.signed() { // signed() is true for a form with a misplaced signature
+	// a signed request is anonymous here if it is a form whose signature is not in its fields
+	if r.bucket == "" || r.signed() {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
 	actions := r.actions()
@@ -85,13 +86,13 @@ func (r *request) admitAnonymous() error {
 	return r.authorize(r.backend, r.subject(), actions[1:]...)
 }
 
-// literalStar replaces each asterisk in a key while a policy is evaluated. Otherwise versitygw would match a wildcard
-// against the key's own asterisk as literal text, so secret/* would not cover secret/*a. No policy can contain this
-// byte.
+// literalStar is substituted for each asterisk in an object key during policy evaluation. Otherwise versitygw would
+// match a pattern's wildcard against the key's asterisk as a literal character, so that secret/* would not match the
+// key secret/*a. The substitute is a byte that no policy can contain.
 const literalStar = "\xff"
 
-// checkStar authorizes a request whose key contains an asterisk, because the controllers can miss a Deny for such a
-// key; see literalStar.
+// checkStar authorizes a request whose key contains an asterisk, because versitygw's controllers can overlook a Deny
+// statement that applies to such a key; see literalStar.
 func (r *request) checkStar() error {
 	if !strings.Contains(r.key, "*") {
 		return nil
@@ -99,9 +100,9 @@ func (r *request) checkStar() error {
 	return r.authorize(r.backend, r.subject(), r.actions()...)
 }
 
-// checkStarInConditions rejects the request if the bucket's policy matches a pattern against a value that contains an
-// asterisk. versitygw's StringLike operator mishandles such values (see literalStar), and the gateway has no way to
-// replace the asterisks in them.
+// checkStarInConditions rejects a request if one of its condition values, such as the Referer, contains an asterisk and
+// the bucket's policy matches that value against a pattern. versitygw's StringLike operator mishandles such values (see
+// literalStar), and the gateway cannot substitute the asterisks as it does for object keys.
 func (r *request) checkStarInConditions() error {
 	for _, in := range [][2]string{
 		{"aws:Referer", r.Get(fiber.HeaderReferer)}, {"aws:UserAgent", r.Get(fiber.HeaderUserAgent)},
@@ -173,15 +174,15 @@ func (withoutACLs) GetBucketAcl(context.Context, *s3.GetBucketAclInput) ([]byte,
 	return json.Marshal(auth.ACL{})
 }
 
-// authorized calls a controller for a request that authorize has already allowed. The controller's own check would use
-// the wrong key, so the call is made as the root user, for whom the controller skips that check.
+// authorized calls a versitygw controller for a request that authorize has already allowed. The controller's own access
+// check would use the wrong object key, so the request is marked as coming from the root user, which skips that check.
 func (r *request) authorized(controller func(ctl, fiber.Ctx) (*response, error)) (*response, error) {
 	utils.ContextKeyIsRoot.Set(r, true)
 	return controller(r.controller, r)
 }
 
-// copying wraps a controller to serve copy requests. On its own, versitygw would treat all of "KEY?versionId=ID" as the
-// source key.
+// copying wraps a versitygw controller to serve copy requests. The wrapper is needed because versitygw's access check
+// would treat the whole copy source, "KEY?versionId=ID", as the object key.
 func copying(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
 	return func(r *request) (*response, error) {
 		path := strings.TrimPrefix(r.Get(copySource), "/")
@@ -227,7 +228,7 @@ func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
 	if who := r.account().Access; who != "" && (who == o.Owner || who == e.Owner) {
 		return nil
 	}
-	action := auth.GetObjectAction // for a write, the object is the source of a copy
+	action := auth.GetObjectAction // if the request is a write, the object is being read as the source of a copy
 	if r.reads() {
 		action = r.actions()[0]
 	}

@@ -53,9 +53,11 @@ func (r *request) deleteObjects() (*response, error) {
 	}
 	var allowed []types.ObjectIdentifier
 	for i, o := range objects {
-		if id := text(o.VersionId); errs[i] == nil && id != "" { // for conditions on s3:VersionId
+		// authorize each version separately, because a policy may have conditions on s3:VersionId
+		if id := text(o.VersionId); errs[i] == nil && id != "" {
 			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, id), auth.DeleteObjectVersionAction)
-		} else if errs[i] == nil && strings.Contains(*o.Key, "*") { // see literalStar
+			// versitygw mishandles keys with an asterisk; see literalStar
+		} else if errs[i] == nil && strings.Contains(*o.Key, "*") {
 			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, ""), auth.DeleteObjectAction)
 		}
 		if errs[i] == nil {

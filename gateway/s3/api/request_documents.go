@@ -14,7 +14,8 @@ import (
 // schema lists the elements that an XML element may contain, by name. An element with a nil schema contains text. A
 // name that ends with * may be repeated, and one that ends with ! is valid in S3 but not implemented.
 //
-// encoding/xml skips unknown elements and keeps the last of repeated ones, so documents are checked first.
+// Documents are validated against a schema before they are decoded, because encoding/xml silently skips unknown
+// elements and keeps only the last of repeated ones.
 type schema map[string]schema
 
 // leaves returns the schema of an element whose children all contain text.
@@ -88,8 +89,8 @@ func (r *request) checkBody() error {
 			err = invalid("BadDigest", "The Content-MD5 you specified did not match what we received.")
 		}
 	default:
-		// If the body of a retention or legal hold request is missing, S3 returns MalformedXML, and so do the
-		// controllers for those requests.
+		// Retention and legal hold requests (summedBody with a key) are not required to have a body here. Their
+		// controllers reject a missing body with MalformedXML, which is the error that S3 returns.
 		required := kind == requiredBody || kind == summedBody && r.key == ""
 		err = middlewares.VerifyChecksums(kind == streamBody, required, kind == summedBody)(r)
 	}
@@ -111,7 +112,8 @@ func (s schema) checkContent(d *xml.Decoder, parent string) error {
 	seen := map[string]bool{}
 	for {
 		token, err := d.Token()
-		if err == io.EOF && len(seen) > 0 { // inside an element, EOF is a syntax error
+		// end of the document; within an element, the decoder reports EOF as a syntax error
+		if err == io.EOF && len(seen) > 0 {
 			return nil
 		}
 		if err != nil {

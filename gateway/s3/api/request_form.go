@@ -16,8 +16,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// Form fields are checked against an allow-list in the same way as headers. Other fields, such as a page's submit
-// button, mean nothing in S3.
+// Form fields that have a meaning in S3 are checked against an allow-list, as headers are. All other fields, such as a
+// web page's submit button, are ignored.
 const (
 	gatedFields = gatedHeaders + " " + gatedOnWrite + " redirect content-md5"
 	formFields  = "x-amz-algorithm x-amz-credential x-amz-date x-amz-signature x-amz-security-token x-amz-meta-* " +
@@ -27,7 +27,7 @@ const (
 // authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. It also sets the
 // request's key from the form.
 func (r *request) authenticateForm() error {
-	if err := r.checkQuery(); err != nil { // other operations also POST to a bucket
+	if err := r.checkQuery(); err != nil { // reject other operations that also POST to a bucket
 		return err
 	}
 	if err := r.rewriteForm(); err != nil {
@@ -55,7 +55,7 @@ func (r *request) authenticateForm() error {
 		}
 	}
 	if acl := cmp.Or(fields["acl"], fields["x-amz-acl"]); acl != "" {
-		r.Request().Header.Set("x-amz-acl", acl) // where policy conditions and the backend look for it
+		r.Request().Header.Set("x-amz-acl", acl) // policy conditions and the backend read the ACL from this header
 	}
 	return nil
 }
@@ -66,14 +66,14 @@ func (r *request) fields() map[string]string {
 	return form.Fields
 }
 
-// rewriteForm replaces the body with a form that has the same fields, followed by the file. versitygw treats everything
-// after the start of the file as the file's content, and does not expand ${filename}.
+// rewriteForm rebuilds the request body so that all form fields come before the file. This is needed because versitygw
+// treats everything after the start of the file as file content. It also expands ${filename}, which versitygw does not.
 func (r *request) rewriteForm() error {
 	req := r.Request()
 	if kind, _, err := mime.ParseMediaType(r.Get(fiber.HeaderContentType)); err != nil || kind != fiber.MIMEMultipartForm {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
 	}
-	if req.BodyStream() != nil { // the server has not parsed the form, and the parser may leave its end unread
+	if req.BodyStream() != nil { // the body is still unparsed, and the form parser may leave trailing bytes unread
 		r.Response().SetConnectionClose()
 	}
 	form, err := req.MultipartForm()
@@ -93,7 +93,7 @@ func (r *request) rewriteForm() error {
 	tail := "\r\n--" + w.Boundary() + "--\r\n"
 	size := head.Len() + int(file.size) + len(tail)
 	file.Reader = io.MultiReader(&head, file.Reader, strings.NewReader(tail))
-	req.SetBodyStream(file, size) // the server closes it
+	req.SetBodyStream(file, size) // the HTTP server closes the file
 	req.Header.SetContentType(w.FormDataContentType())
 	return nil
 }
@@ -126,11 +126,12 @@ func writeFields(w *multipart.Writer, form *multipart.Form, filename string) err
 type formFile struct {
 	io.Reader
 	io.Closer
-	name string // without directories; empty if the client sent none
+	name string // base name of the file; empty if the client sent none
 	size int64
 }
 
-// openFormFile opens the only file of a form. Scripts may send it as a field without a file name.
+// openFormFile opens the single file in an upload form. The file may also be an ordinary field without a file name,
+// which is how some scripts send it.
 func openFormFile(form *multipart.Form) (*formFile, error) {
 	var files []*multipart.FileHeader
 	var inline []string
@@ -156,8 +157,8 @@ func openFormFile(form *multipart.Form) (*formFile, error) {
 	return &formFile{f, f, path[strings.LastIndexByte(path, '\\')+1:], files[0].Size}, nil
 }
 
-// postObject stores the file in an upload form. versitygw would authorize the upload against the bucket instead of the
-// key.
+// postObject stores the file from an upload form. It does its own authorization, because versitygw would check access
+// to the bucket rather than to the object key.
 func (r *request) postObject() (*response, error) {
 	actions := r.actions()
 	if r.fields()["tagging"] != "" {

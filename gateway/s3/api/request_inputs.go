@@ -25,8 +25,9 @@ const (
 		"x-amz-user-agent x-amz-api-version x-amz-cf-id x-amz-te"
 )
 
-// Gated headers are rejected unless the operation supports them. HTTP lets a server ignore the standard headers in this
-// list on a read, but ignoring them on a write would change data that the client wanted to protect.
+// A header that matches these lists is "gated": a request that has it is rejected unless the operation supports it. The
+// standard headers in gatedOnWrite are gated only for writes. HTTP lets a server ignore them on a read, but ignoring
+// them on a write could overwrite data that the client wanted to protect.
 const (
 	gatedHeaders = "x-amz-* x-minio-*"
 	gatedOnWrite = "if-match if-none-match if-modified-since if-unmodified-since if-range range content-range"
@@ -36,9 +37,9 @@ const (
 const queryHeaders = "x-amz-* content-type content-encoding content-disposition content-language " +
 	"cache-control content-md5"
 
-// defaults lists the header values that every operation accepts even though the corresponding feature is not
-// implemented. These values request what the gateway does anyway, with one exception: many clients send AES256 by
-// default, so it is accepted although nothing is encrypted.
+// defaults lists header values that every operation accepts even though the corresponding feature is not implemented,
+// because they ask for the gateway's normal behavior. The exception is server-side encryption with AES256, which is
+// accepted because many clients send it by default, although nothing is encrypted.
 var defaults = map[string][]string{
 	"x-amz-acl":                    {"private", "bucket-owner-read", "bucket-owner-full-control"},
 	"x-amz-storage-class":          {"STANDARD"},

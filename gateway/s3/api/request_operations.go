@@ -18,8 +18,9 @@ type operation struct {
 	// route is the method, the kind of path, and the parameters that select the operation: "GET /bucket/key?tagging".
 	route string
 
-	// inputs lists the other query parameters and the gated headers, separated by spaces; a final * matches any suffix.
-	// An operation that lists x-amz-copy-source matches only requests that have that header.
+	// inputs is a space-separated list of the query parameters (other than those in route) and gated headers (see
+	// gatedHeaders) that the operation accepts. A trailing * matches any suffix. An operation that lists
+	// x-amz-copy-source matches only requests that have that header.
 	inputs string
 
 	action   auth.Action // what a policy must allow
@@ -57,13 +58,13 @@ func unimplemented(*request) (*response, error) {
 const (
 	copySource = "x-amz-copy-source"
 
-	// s3cmd and the AWS Common Runtime repeat headers from the source of a copy, or from a put that they split into
-	// parts. Operations that list these headers accept them but ignore them.
+	// s3cmd and the AWS Common Runtime send redundant headers, copied from the source object of a copy (sourceEcho) or
+	// from a PutObject that they split into parts (putEcho). Operations that list these headers accept and ignore them.
 	sourceEcho = " x-amz-tagging-count"
 	putEcho    = " x-amz-sdk-checksum-algorithm"
 
-	// mc sends the metadata parameter, which asks for optional elements. A sorted listing satisfies both
-	// allow-unordered and unsorted.
+	// MinIO's mc client sends the metadata parameter, which only asks for optional response elements. allow-unordered
+	// and unsorted are safe to accept because a sorted listing satisfies both.
 	listInputs = "prefix delimiter encoding-type metadata allow-unordered unsorted "
 	aclInputs  = "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp " +
 		"x-amz-grant-full-control "
@@ -80,13 +81,14 @@ const (
 	bypassHeader = "x-amz-bypass-governance-retention"
 )
 
-// operations is the allow-list. A request is served by the first entry that matches, so an entry without selecting
-// parameters comes last among those with the same method and path.
+// operations is the allow-list of S3 operations. A request is served by the first entry that matches, so among entries
+// with the same method and path, the one whose route has no query parameters must come last.
 var operations = []operation{
 	{"ListBuckets", "GET /", "prefix continuation-token max-buckets bucket-region",
 		auth.ListAllMyBucketsAction, noBody, nil, (*request).listBuckets},
 
-	// These fail with NotImplemented, but only after the access checks and validation that S3 does first.
+	// The following operations return NotImplemented, but only after the access checks and validation that S3 would
+	// perform first.
 	{"GetObjectAcl", "GET /bucket/key?acl", "versionId", auth.GetObjectAclAction, noBody, nil, unimplemented},
 	{"PutObjectAcl", "PUT /bucket/key?acl", aclInputs + "versionId",
 		auth.PutObjectAclAction, optionalBody, nil, unimplemented},
@@ -276,7 +278,7 @@ func (r *request) checkID() error {
 	return nil
 }
 
-// takes reports whether an operation understands a query parameter, or a header with a lowercase name.
+// takes reports whether the operation accepts the named query parameter or header. Header names must be in lowercase.
 func (op *operation) takes(name string) bool {
 	_, query, _ := strings.Cut(op.route, "?")
 	for selector := range strings.SplitSeq(query, "&") {

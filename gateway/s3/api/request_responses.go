@@ -12,12 +12,12 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// listTime formats a time in a listing. versitygw drops the milliseconds, which makes an object look older than the
-// file that was just uploaded to it, so aws s3 sync would upload the file again.
+// listTime formats a timestamp for a listing, with milliseconds. versitygw drops the milliseconds, which can make a
+// freshly uploaded object look older than its source file, so that aws s3 sync uploads the file again.
 func listTime(t *time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// The plain types are versitygw's types without their MarshalXML methods. A field of an outer struct shadows the
-// embedded field of the same name.
+// These types are versitygw's listing types without their MarshalXML methods. A struct can embed one of them and
+// override a field's encoding by declaring its own field with the same name.
 type (
 	plainObject  s3response.Object
 	plainVersion s3response.ObjectVersion

@@ -38,7 +38,7 @@ type Config struct {
 	Region string       // the only region that clients may use; empty to accept any
 	Domain string       // enables virtual-hosted addressing (BUCKET.DOMAIN); empty to disable it
 	Origin string       // origin (or "*") allowed to use buckets that have no CORS configuration; empty for none
-	Memory int64        // approximate memory budget for all requests, in bytes; 0 limits only their number
+	Memory int64        // approximate memory budget for all requests, in bytes; if 0, only the request count is limited
 	Log    *slog.Logger // nil disables logging
 }
 
@@ -73,7 +73,7 @@ type Server struct {
 // setGlobals applies the versitygw settings that all servers in a process share.
 var setGlobals = sync.OnceFunc(func() { utils.SetBucketNameValidationStrict(true) })
 
-// New returns a server. It starts nothing.
+// New returns a server, which does no work until Serve is called.
 func New(cfg Config) (*Server, error) {
 	setGlobals()
 	if cfg.Log == nil {
@@ -139,8 +139,8 @@ func closeAfterChunks(ctx fiber.Ctx) error {
 	return err
 }
 
-// healthChecks serves MinIO's health endpoints, which many compose files probe. They cannot collide with a bucket,
-// since none can be called minio/health.
+// healthChecks serves MinIO's health endpoints, which many Docker Compose files probe. The paths cannot collide with a
+// bucket name, because no bucket can be named minio/health.
 func healthChecks() []s3api.Option {
 	var all []s3api.Option
 	for _, check := range []string{"live", "ready", "cluster"} {
@@ -151,8 +151,9 @@ func healthChecks() []s3api.Option {
 	return all
 }
 
-// appOf extracts versitygw's private HTTP server. versitygw can only listen on an address, but tests need to pick a
-// free port and the daemon has to know its port before it serves.
+// appOf extracts the unexported HTTP server from versitygw, so that the gateway can serve on its own listener.
+// versitygw's API only accepts an address to listen on, but tests need to pick a free port, and the daemon must know
+// its port before it starts serving.
 func appOf(s *s3api.S3ApiServer) (*fiber.App, error) {
 	field := reflect.ValueOf(s).Elem().FieldByName("app")
 	if !field.IsValid() || field.Type() != reflect.TypeFor[*fiber.App]() {

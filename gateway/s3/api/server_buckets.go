@@ -16,7 +16,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// BucketSpec describes a bucket to create at startup, in the syntax of MinIO's images: NAME or NAME:POLICY.
+// BucketSpec describes a bucket to create at startup. It is written as NAME or NAME:POLICY, as in MinIO's container
+// images.
 type BucketSpec struct {
 	Name   string
 	Policy string // anonymous access policy; empty for no access

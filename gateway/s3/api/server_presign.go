@@ -20,8 +20,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// oldPresigned accepts Signature Version 2 presigned URLs, which boto3 generates by default. versitygw supports only
-// version 4, so a valid URL is re-signed for its remaining lifetime.
+// oldPresigned adds support for Signature Version 2 presigned URLs, which boto3 generates by default. versitygw
+// supports only version 4, so a valid version 2 URL is re-signed as a version 4 URL with the same expiry time.
 type oldPresigned struct {
 	iam    auth.IAMService
 	region string
@@ -33,7 +33,7 @@ const maxPresigned = 7 * 24 * time.Hour
 // oldParameters are the parameters of a version 2 presigned URL.
 var oldParameters = []string{"AWSAccessKeyId", "Signature", "Expires"}
 
-// signedParameters are the other parameters that a version 2 signature covers.
+// signedParameters are the query parameters, apart from oldParameters, that a version 2 signature covers.
 var signedParameters = []string{
 	"acl", "cors", "delete", "lifecycle", "location", "logging", "notification", "object-lock", "partNumber", "policy", "replication",
 	"requestPayment", "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
@@ -41,7 +41,8 @@ var signedParameters = []string{
 	"versions", "website",
 }
 
-// listParameters only select what a listing returns. Version 2 signatures do not cover them.
+// listParameters are query parameters that only select what a listing returns. They are allowed even though a version 2
+// signature does not cover them.
 var listParameters = []string{
 	"continuation-token", "delimiter", "encoding-type", "fetch-owner", "key-marker", "list-type", "marker", "max-keys", "max-uploads",
 	"prefix", "start-after", "upload-id-marker", "version-id-marker",
@@ -80,7 +81,8 @@ func (o *oldPresigned) sign(ctx fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	for name := range query { // otherwise anyone with the URL could turn it into a different request
+	// reject unsigned parameters, with which anyone holding the URL could change the operation
+	for name := range query {
 		if !slices.Contains(slices.Concat(oldParameters, signedParameters, listParameters), name) {
 			return s3err.APIError{
 				Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,

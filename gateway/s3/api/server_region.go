@@ -8,9 +8,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// regions lets clients use any region, as other S3 servers for development do, since applications come configured for
-// many different ones. versitygw accepts only one region, so each region gets its own HTTP server, which is just a
-// routing table without connections.
+// regions lets clients sign requests for any region, as other S3 development servers do, because applications come
+// configured for many different regions. A versitygw server accepts only one region, so each region gets its own
+// server, which only routes requests and has no listener.
 type regions struct {
 	build func(region string) (*fiber.App, error)
 

@@ -25,8 +25,8 @@ type record struct {
 	State string `json:"state,omitempty"`
 }
 
-// The states of a record. If a gateway exits while creating or removing a bucket, the record keeps its state, and the
-// next request resumes the work.
+// The transitional states of a bucket record. If a gateway exits while creating or removing a bucket, the record stays
+// in its state, and the next request for that bucket resumes the work.
 const (
 	creating = "creating" // the index may be incomplete, so the bucket does not exist yet
 	removing = "removing" // the bucket exists, but its index may have been removed
@@ -41,7 +41,8 @@ type catalogue struct {
 	changes int // counts this gateway's changes, to detect records that went stale while being read
 	known   map[string]knownBucket
 
-	// editing serializes edits. All records are in one object, so only one of several concurrent edits could succeed.
+	// editing serializes this gateway's edits of the catalogue. All records are in one object, so concurrent edits
+	// would conflict and only one of them would succeed.
 	editing sync.Mutex
 }
 
@@ -292,15 +293,17 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	})
 }
 
-// seal clears out a bucket that holds no object versions and seals its index. It returns the name that identifies this
-// removal (see index.Index.Seal), or ErrNotEmpty if a version exists.
+// seal prepares a bucket for removal: it removes the bucket's uploads and garbage, and then seals the index against
+// further writes. It returns the name that identifies this removal (see index.Index.Seal), or ErrNotEmpty if the bucket
+// holds an object version.
 func (b *space) seal(ctx context.Context) (removal string, err error) {
 	for {
 		err := b.empty(ctx)
 		if err != nil && !errors.Is(err, index.ErrRemoved) { // ErrRemoved: an earlier removal was interrupted
 			return "", err
 		}
-		// confirm fails if this bucket is gone and another one has taken its name.
+		// confirm marks the bucket as being removed. It fails if the bucket is already gone and a new one has taken its
+		// name.
 		confirm := func() error { return b.setState(ctx, removing) }
 		if err := confirm(); err != nil {
 			return "", err
@@ -312,8 +315,8 @@ func (b *space) seal(ctx context.Context) (removal string, err error) {
 	}
 }
 
-// empty clears out a bucket that holds no object versions, removing its uploads in progress and its garbage. It returns
-// ErrNotEmpty if a version exists.
+// empty removes a bucket's in-progress uploads and its garbage. It returns ErrNotEmpty if the bucket still holds an
+// object version.
 func (b *space) empty(ctx context.Context) error {
 	for _, err := range b.index.Scan(ctx, kindCurrent, "", index.Position{}).Expect(1).Rows() {
 		if err != nil {

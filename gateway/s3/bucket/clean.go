@@ -20,22 +20,22 @@ type garbage struct {
 	Data   string    `json:"data"`
 	Listed bool      `json:"listed,omitempty"` // Data is a part list, and the parts' data is removed too
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
-	Needed string    `json:"needed,omitempty"` // with Upload: name of the list of parts to keep
+	Needed string    `json:"needed,omitempty"` // if Upload is set: name of the part list whose parts must be kept
 	After  time.Time `json:"after"`
-	Run    string    `json:"run"` // the gateway run that removes the data, unless that run dies
+	Run    string    `json:"run"` // ID of the gateway incarnation (run) responsible for the removal, unless it dies
 }
 
-// cleaner removes garbage, including the leftovers of dead runs.
+// cleaner removes garbage, including data left behind by gateway incarnations (runs) that have died.
 type cleaner struct {
 	store *Store
 	wake  chan struct{} // signaled when due changes
 
 	mu    sync.Mutex
-	due   map[string]time.Time // by bucket: when its next garbage becomes removable
-	alive map[string]sighting  // other runs, by ID
+	due   map[string]time.Time // the time at which each bucket's next garbage becomes removable
+	alive map[string]sighting  // the other gateway incarnations that are believed to be alive, by run ID
 }
 
-// sighting is what this gateway last observed of another run.
+// sighting is the latest heartbeat entry that this gateway has read for another gateway incarnation (run).
 type sighting struct {
 	row   runRow
 	since time.Time // when this entry was first read
@@ -59,7 +59,8 @@ func (c *cleaner) expect(bucket string, at time.Time) {
 	}
 }
 
-// next returns a bucket whose garbage can be removed now, or else how long to wait for one.
+// next returns a bucket whose garbage can be removed now. If there is none, it returns how long to wait before trying
+// again.
 func (c *cleaner) next() (bucket string, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,7 +122,7 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 	now := time.Now()
 	err = b.sweep(ctx, func(g *garbage) bool {
 		switch {
-		case c.isAlive(g.Run): // leave it to the run that is responsible for it
+		case c.isAlive(g.Run): // the gateway responsible for this garbage is alive and will remove it
 			return false
 		case !g.After.After(now) && !c.store.readers.has(g.Data):
 			return true
@@ -134,7 +135,8 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 		return nil
 	}
 	if !next.IsZero() {
-		// Let more garbage accumulate, because each sweep reads all of the bucket's garbage entries.
+		// Delay the next sweep so that more garbage accumulates, because each sweep reads all of the bucket's garbage
+		// entries.
 		c.expect(bucket, maxTime(next, time.Now().Add(c.store.cfg.Grace/4)))
 	}
 	return err
@@ -166,7 +168,7 @@ func (b *space) sweep(ctx context.Context, due func(*garbage) bool) error {
 	return team.Wait()
 }
 
-// isAlive reports whether another run is alive.
+// isAlive reports whether the given ID belongs to another gateway incarnation (run) that is believed to be alive.
 func (c *cleaner) isAlive(id string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,7 +194,7 @@ func (b *space) removeGarbage(ctx context.Context, g *garbage) error {
 	case g.Listed:
 		parts, err := b.parts(ctx, g.Data)
 		if errors.Is(err, client.ErrNotFound) {
-			return nil // already removed by a gateway that then exited
+			return nil // a gateway removed the data but exited before deleting the garbage entry
 		}
 		if err != nil {
 			return err
@@ -217,7 +219,8 @@ func removeData(ctx context.Context, pool client.Pool, name string) error {
 	return nil
 }
 
-// removeUpload deletes a completed or aborted upload's object, along with the data of its unused parts.
+// removeUpload deletes the Zeph object that tracks a completed or aborted upload, along with the data of any parts that
+// the final S3 object does not use.
 func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	_, err := b.pool.Apply(ctx, g.Data, new(client.Write).Exists().SetXattr(attrState, []byte(uploadEnded)))
 	if errors.Is(err, client.ErrNotFound) {
@@ -230,7 +233,8 @@ func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	if g.Needed != "" {
 		parts, err := b.parts(ctx, g.Needed)
 		if err != nil && !errors.Is(err, client.ErrNotFound) {
-			// ErrNotFound is fine here: it means that the object has since been removed, along with its parts.
+			// ErrNotFound is ignored: a missing part list means that the completed S3 object has since been deleted, so
+			// no parts need to be kept.
 			return err
 		}
 		for _, p := range parts {

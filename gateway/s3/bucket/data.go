@@ -22,20 +22,21 @@ const (
 	attrUpload = "s3.upload" // the upload object that the part belongs to
 )
 
-// dataID returns the part of a data object's name that makes it unique. The rest of the name is a prefix of the key,
+// dataID returns the unique ID at the start of a data object's name. The rest of the name is a prefix of the S3 key,
 // included only for readability.
 func dataID(name string) string {
 	id, _, _ := strings.Cut(name, ".")
 	return id
 }
 
-// dropTimeout limits how long a failed request spends removing its data.
+// dropTimeout limits how long a failed request spends cleaning up the data that it has already written.
 const dropTimeout = 5 * time.Second
 
 // nameKeyBytes limits how many bytes of a key appear in its data object's name.
 const nameKeyBytes = 100
 
-// newName returns a unique name for a key's data object. The name starts with this run's ID.
+// newName returns a unique name for the data object of an S3 key. The name starts with the ID of this gateway
+// incarnation (run).
 func (r *run) newName(ctx context.Context, bucket, key string) (string, error) {
 	id, err := r.touch(ctx, bucket)
 	if err != nil {
@@ -77,7 +78,8 @@ func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs
 		d.name = name
 		if _, err := b.pool.Put(ctx, d.name, in, client.PutOptions{Xattrs: all}); err != nil {
 			in.stop()
-			if errors.Is(err, client.ErrUnknown) { // the write may still complete after the removal
+			// the Put may still take effect after dropData, so request a later sweep
+			if errors.Is(err, client.ErrUnknown) {
 				b.store.run.leave()
 			}
 			b.dropData(ctx, d.name)

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// The pool's format version. It is stored as an attribute of runsObject, so that a gateway of an older release can
-// reject the pool.
+// The pool's format version. It is stored as an xattr of runsObject, so that a gateway can refuse to start on a pool
+// whose format is newer than it supports.
 const (
 	attrFormat      = "s3.format"
 	format          = "1"
@@ -58,7 +58,7 @@ func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
 		case err != nil:
 			return err
 		default:
-			w.IsVersion(info.Version) // fails if a gateway registers in the meantime
+			w.IsVersion(info.Version) // makes the write fail if another gateway registers in the meantime
 		}
 		if enabled, err := KeyEncryptionEnabled(ctx, pool); enabled || err != nil {
 			return err

@@ -40,12 +40,13 @@ type pager struct {
 	used int // number of objects, uploads and common prefixes in the page
 }
 
-// add handles the next item. It reports whether the caller should add the item to the page, and whether the page is
-// full. For an item within a common prefix, it adds the prefix instead and advances the scans past it.
+// add accounts for the next listing entry. item reports whether the caller should append the entry to the page, and
+// full reports whether the page is full. If the key falls under a common prefix, add appends that prefix itself and
+// advances the scans past it.
 func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	common := p.opt.commonPrefix(key)
 	if n := len(p.page.Prefixes); common != "" && n > 0 && p.page.Prefixes[n-1] == common {
-		return false, false // this row was read before the scans skipped past the prefix
+		return false, false // the prefix is already listed; this entry was read before the scans skipped it
 	}
 	if p.used == p.opt.Limit {
 		p.page.More = true
@@ -140,10 +141,11 @@ func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions
 	return &p.page, nil
 }
 
-// placeOf returns a version's sort position, or "" if it sorts before all noncurrent versions of the key.
+// placeOf returns the sort position from which a listing resumes after the given version, or "" if that version sorts
+// before all noncurrent versions of the key.
 func (b *space) placeOf(ctx context.Context, key, version string) (string, error) {
 	if version != nullVersion {
-		return version, nil // the version may have been removed since the previous page
+		return version, nil // the ID is the position, even if the version has since been removed
 	}
 	now, err := b.current(ctx, key)
 	if err != nil || now == nil || now.Version == "" {

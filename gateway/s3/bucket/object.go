@@ -18,7 +18,7 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	if err == nil {
 		err = checkKey(o.Key)
 	}
-	if err == nil && c != (Conditions{}) { // reject a large body before reading it
+	if err == nil && c != (Conditions{}) { // check the preconditions early, to avoid reading a large body in vain
 		err = b.checkNow(ctx, o.Key, c)
 	}
 	if err != nil {
@@ -50,8 +50,8 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	return o, nil
 }
 
-// dropUnnamed removes data that is unreferenced because its index update failed. It keeps the data if the update may
-// have been applied.
+// dropUnnamed removes data that is unreferenced because its index update failed with err. If the outcome of the update
+// is unknown, it keeps the data for a later sweep to check.
 func (b *space) dropUnnamed(ctx context.Context, name string, err error) {
 	if errors.Is(err, client.ErrUnknown) {
 		b.store.run.leave()
@@ -92,9 +92,9 @@ func (b *space) current(ctx context.Context, key string) (*current, error) {
 	return parseCurrent(key, value)
 }
 
-// Head returns a version of an object, or the current one if version is empty. If the current version is a delete
-// marker, it returns the marker and ErrNoKey; if a marker is requested by its version, it returns the marker and
-// ErrMarker. The version "null" is the one without an ID.
+// Head returns the metadata of an object version, or of the current version if version is empty. If the current version
+// is a delete marker, Head returns the marker and ErrNoKey; if version names a delete marker, it returns the marker and
+// ErrMarker. Pass "null" for the version that was stored while versioning was off.
 func (s *Store) Head(ctx context.Context, bucket, key, version string) (Object, error) {
 	b, err := s.space(ctx, bucket)
 	if err == nil {
@@ -140,7 +140,8 @@ func (b *space) head(ctx context.Context, key, version string) (*Object, error) 
 			o, err := parseObject(index.Row{Kind: kindOlder, Key: key, Sub: place, Value: value})
 			return &o, err
 		}
-		// The version may have become the current one between the two reads.
+		// The requested version may have become current between the reads of the current and noncurrent entries, so
+		// retry until the current version stops changing.
 		if now.place() == before {
 			return nil, ErrNoVersion
 		}
@@ -171,8 +172,8 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 		if err := f(&changed); err != nil {
 			return err
 		}
-		// An edit must not change the fields that describe the data or order the versions, except that the newest
-		// version's modification time may advance.
+		// Restore the fields that describe the data or determine the order of versions, because an edit must not change
+		// them. The one exception is that the current version's modification time may advance.
 		changed.Version, changed.Marker = o.Version, o.Marker
 		if place != "" || changed.Modified.Before(o.Modified) {
 			changed.Modified = o.Modified
@@ -185,8 +186,9 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 	})
 }
 
-// Delete removes an object. In a versioned bucket it adds a delete marker, or removes the given version. It returns the
-// marker or version that was added or removed. If there is nothing to remove, it returns a zero Object.
+// Delete removes the given version of an object. If version is empty, it removes the object or, in a versioned bucket,
+// adds a delete marker. It returns the version or marker that was removed or added, or a zero Object if there was
+// nothing to remove.
 func (s *Store) Delete(ctx context.Context, bucket, key, version string, c Conditions) (Object, error) {
 	return s.remove(ctx, bucket, key, version, func(v *versions) error {
 		if c == (Conditions{}) {

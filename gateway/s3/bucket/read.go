@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// Read returns a range of an object that Head returned. It blocks until the first bytes arrive. The data stays readable
-// until the reader is closed or exhausted, even if the object is replaced.
+// Read returns a reader for a byte range of o, which must have come from Head. It blocks until the first bytes arrive.
+// The data stays readable until the reader is closed or exhausted, even if the object is replaced.
 func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, length int64) (io.ReadCloser, error) {
 	if offset < 0 || length < 0 || length > o.Size-offset {
 		return nil, fmt.Errorf("read %s/%s: the range of %d bytes from %d is not within its %d bytes", bucket, o.Key, length, offset, o.Size)
@@ -71,10 +71,11 @@ func (b *space) parts(ctx context.Context, name string) ([]Part, error) {
 	return parts, nil
 }
 
-// partLists caches part lists, because clients read a large object with many requests. A list never changes.
+// partLists caches the part lists of multipart objects, because clients typically read a large object with many ranged
+// requests. Part lists are immutable, so the cache never goes stale.
 type partLists struct {
 	mu    sync.Mutex
-	lists map[string][]Part // by the name of the list's object
+	lists map[string][]Part // keyed by the name of the Zeph object that stores the list
 	parts int               // number of parts in all lists
 }
 

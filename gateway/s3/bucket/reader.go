@@ -28,13 +28,13 @@ type extent struct {
 // reader reads extents sequentially. It is not safe for concurrent use.
 type reader struct {
 	ctx     context.Context
-	end     func() // cancels requests in flight and releases the data
+	end     func() // cancels reads in flight and lets the cleaner remove the data again
 	b       *space
 	key     string
 	extents []extent // not yet requested
 	chunks  []*chunk // already requested, in order
-	now     *chunk   // the chunk being returned, or nil
-	left    []byte   // unread bytes of now
+	now     *chunk   // the chunk that Read is consuming, or nil
+	left    []byte   // the bytes of r.now that Read has not yet returned
 }
 
 // chunk is a piece of an extent for which a read has been issued.
@@ -89,7 +89,8 @@ func (r *reader) request() {
 			}
 		}
 		e := &r.extents[0]
-		n := min(e.length, chunkSize-e.offset%chunkSize) // never cross a chunk boundary of the large object
+		// stay within one of the chunks in which the cluster stores a large object
+		n := min(e.length, chunkSize-e.offset%chunkSize)
 		c.data = buffers.Get(int(n))
 		name, offset := e.name, uint64(e.offset)
 		r.chunks = append(r.chunks, c)
@@ -136,7 +137,8 @@ type readers struct {
 	byData map[string]int
 }
 
-// add adds a reader. The returned function removes it, and may be called several times.
+// add registers a reader of a data object. The returned function unregisters the reader, and is safe to call more than
+// once.
 func (r *readers) add(data string) (remove func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,12 +13,12 @@ import (
 	"zeph/gateway/s3/index"
 )
 
-// The kinds of entries in a bucket's index. All entries of a key are in one shard, so they are updated atomically. A
-// key without a current version has no noncurrent ones.
+// The kinds of entries in a bucket's index. All entries for an S3 key are in the same shard, so they can be updated
+// atomically. A key that has no current version has no noncurrent versions either.
 const (
 	kindCurrent = 'c' // the current version of an object, which may be a delete marker; Sub is empty
 	kindOlder   = 'o' // a noncurrent version; Sub is its sort position, newest first
-	kindUpload  = 'u' // a multipart upload in progress; Sub is its ID, so that the oldest one comes first
+	kindUpload  = 'u' // a multipart upload in progress; Sub is its ID, which sorts oldest first
 	kindGarbage = 'g' // data scheduled for removal; Sub is the data's ID
 )
 
@@ -52,8 +52,8 @@ func validID(id string) bool {
 	return id != "" && len(id) <= index.MaxSub && strings.Trim(id, digitSet) == ""
 }
 
-// place returns a version's sort position (its Sub) among the noncurrent versions of its key. This is the version's ID,
-// except for the null version.
+// place returns the position at which a version sorts among the noncurrent versions of its key, which is also the Sub
+// field of its index entry. The position is the version's ID, except for the null version, which has no ID.
 func (o *Object) place() string {
 	if o.Version != "" {
 		return o.Version

@@ -14,17 +14,17 @@ import (
 	"zeph/pkg/client"
 )
 
-// runsObject is the object, in the default namespace, that registers gateway runs. Its omap has an entry run/ID for
-// each run that is alive or still needs cleanup, and an entry wrote/ID/BUCKET for each bucket that the run has written
-// to.
+// runsObject is the object, in the default namespace, in which gateway incarnations (runs) register. Its omap has an
+// entry run/ID for each run that is alive or still needs cleanup, and an entry wrote/ID/BUCKET for each bucket that the
+// run has written to.
 const (
 	runsObject = "runs"
 	rowRun     = "run/"
 	rowWrote   = "wrote/"
 )
 
-// run is one incarnation of a gateway. Its ID is part of the names of its data objects, so another gateway can find
-// what it left behind.
+// run is one incarnation of a gateway. The names of the data objects that it writes include its ID, so that another
+// gateway can find them if this one crashes.
 //
 // A run writes a heartbeat periodically. If its heartbeats stop for a while, another run marks it as dead and removes
 // its unreferenced data. A gateway that was merely paused sees the mark, continues under a new ID, and verifies that
@@ -32,35 +32,37 @@ const (
 type run struct {
 	pool  client.Pool // the default namespace
 	times times
-	names atomic.Uint64 // number of names generated
+	names atomic.Uint64 // number of data object names generated so far
 	left  atomic.Bool   // this run may have left unreferenced data older than unnamedFor
 
 	mu      sync.Mutex
 	id      string
 	begun   time.Time // when the first heartbeat was stored; zero until then
-	beaten  time.Time // when the last successful heartbeat started
+	beaten  time.Time // start time of the last successful heartbeat write
 	buckets map[string]*touched
 }
 
 // times holds a run's heartbeat timing.
 type times struct {
 	beat time.Duration // heartbeat interval
-	dead time.Duration // time without a heartbeat after which others sweep the run's data
+	dead time.Duration // time without a heartbeat after which other gateways declare the run dead
 }
 
 // touched is a bucket that the run has written to or is about to write to.
 type touched struct {
 	mu    sync.Mutex
-	noted bool // its wrote/ entry has been stored
+	noted bool // true once the bucket's wrote/ID/BUCKET entry is stored in runsObject
 }
 
 // runRow is a run's entry in runsObject.
 type runRow struct {
 	Begun time.Time `json:"begun"`
-	Last  time.Time `json:"last"`            // time of the last heartbeat
-	Left  bool      `json:"left,omitempty"`  // the run may have left unreferenced data older than unnamedFor
-	Ended bool      `json:"ended,omitempty"` // the gateway has exited, and its leftovers are recorded in the indexes
-	Dead  bool      `json:"dead,omitempty"`  // another run is removing its unreferenced data
+	Last  time.Time `json:"last"`           // time of the last heartbeat
+	Left  bool      `json:"left,omitempty"` // the run may have left unreferenced data older than unnamedFor
+	// the gateway has exited, and the garbage that it left is recorded in the bucket indexes
+	Ended bool `json:"ended,omitempty"`
+	// another gateway has declared this run dead and is removing its unreferenced data
+	Dead bool `json:"dead,omitempty"`
 
 	Decrypts bool `json:"decrypts,omitempty"` // the gateway can decrypt secret keys; false in release 0.2
 }
@@ -84,7 +86,8 @@ func (r *run) now() (id string, begun time.Time) {
 	return r.id, r.begun
 }
 
-// leave records that there may be unreferenced data, so that it is swept after the run exits.
+// leave records that this run may have left unreferenced data, so that another gateway sweeps for it after the run
+// exits.
 func (r *run) leave() { r.left.Store(true) }
 
 // beat writes a heartbeat. If another run has marked this one dead, it switches to a new ID.
@@ -117,7 +120,7 @@ func (r *run) beat(ctx context.Context) error {
 	return nil
 }
 
-// errRefused is returned by changeRun when its function returns nil.
+// errRefused is returned by changeRun when the callback declines the update by returning nil.
 var errRefused = errors.New("the row of the run is not as expected")
 
 // changeRun updates a run's entry atomically. f receives nil if there is none, and may be called several times.
@@ -140,7 +143,8 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 		if next == nil {
 			return errRefused
 		}
-		// The entry was read after the version, so it is at least as recent.
+		// The entry was read after the object's version, so if the version still matches, the entry has not changed
+		// either.
 		_, err = pool.Apply(ctx, runsObject, new(client.Write).IsVersion(now.Version).SetOmap(rowRun+id, next.encode()))
 		if errors.Is(err, client.ErrUnknown) || !errors.Is(err, client.ErrMismatch) {
 			return err
@@ -148,9 +152,9 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether this run is guaranteed to still own the data, meaning that no other run can have treated the
-// data as abandoned. It measures the time since the last heartbeat on both the monotonic and the wall clock, because
-// the monotonic clock may stop during suspend and the wall clock may be stepped.
+// owns reports whether the named data object was written by this run and no other gateway can have declared the run
+// dead and removed the data. It measures the time since the last heartbeat on both the monotonic and the wall clock,
+// because the monotonic clock may stop during suspend and the wall clock may be stepped.
 func (r *run) owns(data string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -181,8 +185,8 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 	return id, nil
 }
 
-// end removes the run's entries, except for those that another run needs in order to clean up. If there may be
-// unreferenced data, it keeps all entries; otherwise it keeps the entries for buckets that have garbage.
+// end unregisters the run from runsObject, but keeps the entries that another gateway needs to clean up after it: all
+// entries if the run may have left unreferenced data, and otherwise the entries for buckets that still have garbage.
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
@@ -236,7 +240,7 @@ func bucketsOf(ctx context.Context, pool client.Pool, id string) (buckets []stri
 	return buckets, nil
 }
 
-// others returns the rows of all other runs, by ID.
+// others returns the entries of all other gateway incarnations (runs), keyed by run ID.
 func (r *run) others(ctx context.Context) (map[string]runRow, error) {
 	mine, _ := r.now()
 	all, err := readRuns(ctx, r.pool)
@@ -244,7 +248,7 @@ func (r *run) others(ctx context.Context) (map[string]runRow, error) {
 	return all, err
 }
 
-// readRuns returns the rows of all runs, by ID.
+// readRuns returns the entries of all registered gateway incarnations (runs), keyed by run ID.
 func readRuns(ctx context.Context, pool client.Pool) (map[string]runRow, error) {
 	all := map[string]runRow{}
 	for row, err := range pool.Omap(ctx, runsObject, rowRun) {

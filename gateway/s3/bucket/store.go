@@ -17,7 +17,7 @@ type Config struct {
 	Pool   client.Pool   // holds the catalogue in its default namespace, and each bucket in its own namespace
 	Log    *slog.Logger  // nil disables logging
 	Shards int           // number of index shards for new buckets; default 16
-	Grace  time.Duration // how long replaced data is kept for readers in progress; default 5 min
+	Grace  time.Duration // how long replaced data is kept so that reads in progress can finish; default 5 min
 }
 
 // Store provides access to all buckets in a pool.

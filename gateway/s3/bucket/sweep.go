@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// watch reads the other runs' entries and takes over the cleanup for dead runs.
+// watch reads the heartbeat entries of the other gateway incarnations (runs), and cleans up after any that have died.
 func (c *cleaner) watch(ctx context.Context) error {
 	s := c.store
 	rows, err := s.run.others(ctx)
@@ -44,7 +44,7 @@ func (c *cleaner) watch(ctx context.Context) error {
 		if !row.Ended && !row.Dead {
 			err := changeRun(ctx, s.cfg.Pool, id, func(old *runRow) *runRow {
 				if old == nil || !old.Last.Equal(row.Last) {
-					return nil // the run is alive after all
+					return nil // the run has sent a new heartbeat or unregistered, so do not mark it dead
 				}
 				marked := *old
 				marked.Dead = true
@@ -64,7 +64,7 @@ func (c *cleaner) watch(ctx context.Context) error {
 	return nil
 }
 
-// takeOver cleans up after a dead run. If it is interrupted, another run repeats it.
+// takeOver cleans up after a dead gateway incarnation (run). If the cleanup is interrupted, another gateway repeats it.
 func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 	buckets, err := bucketsOf(ctx, s.cfg.Pool, id)
 	if err != nil {
@@ -79,7 +79,8 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 		if err := s.findData(ctx, id, row); err != nil {
 			return err
 		}
-		// A large object that was still being written has only chunks, and no head object yet.
+		// A large object that the dead gateway was still writing has chunks but no head object yet, so collect those
+		// orphaned chunks.
 		if _, err := s.cfg.Pool.GC(ctx, client.GCOptions{Prefix: id + "-"}); err != nil {
 			return err
 		}
@@ -90,9 +91,9 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 	return forgetRun(ctx, s.cfg.Pool, id, nil)
 }
 
-// unnamedFor bounds the age of a dead run's unreferenced data, measured back from the run's last heartbeat. The bound
-// does not apply if the run recorded that it left older data. The value exceeds both the duration of any index request
-// and any clock skew.
+// unnamedFor is how long before a dead run's last heartbeat its unreferenced data can have been written, so a sweep can
+// skip older objects. The limit does not apply if the run has recorded that it left older data (runRow.Left). The value
+// must exceed both the duration of any index request and any clock skew.
 const unnamedFor = time.Hour
 
 // findData finds a dead run's unreferenced data and marks it as garbage.
@@ -137,7 +138,8 @@ func (b *space) checkData(ctx context.Context, info client.Info) error {
 	}
 	key, upload := string(attrs[attrKey]), string(attrs[attrUpload])
 	if upload != "" {
-		// If the upload is still in progress, its completion or abort decides what happens to the parts' data.
+		// If the upload is still in progress, record the data object in the upload instead of removing it. Completing
+		// or aborting the upload then determines whether the data is kept.
 		w := new(client.Write).IsXattr(attrState, []byte(uploadOpen)).SetOmap(foundRow+dataID(info.Name), []byte(info.Name))
 		_, err := b.pool.Apply(ctx, upload, w)
 		if errors.Is(err, client.ErrUnknown) || !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrMismatch) {
@@ -153,7 +155,7 @@ func (b *space) checkData(ctx context.Context, info client.Info) error {
 	})
 }
 
-// names reports whether an entry of the key references the data, directly or through a part list.
+// names reports whether any index entry for v's key references the data object, either directly or through a part list.
 func (v *versions) names(ctx context.Context, info client.Info, part bool) (bool, error) {
 	value, err := v.rows.Get(kindGarbage, dataID(info.Name))
 	found := value != nil
@@ -171,7 +173,7 @@ func (v *versions) names(ctx context.Context, info client.Info, part bool) (bool
 				break
 			}
 			if kind == kindOlder && o.Modified.Before(info.Modified.Add(-unnamedFor)) {
-				break // a version cannot reference data that was stored later
+				break // this version and all older ones predate the data, so they cannot reference it
 			}
 			found, err = v.b.has(ctx, &o, info.Name, part)
 			sub = row.Sub
@@ -189,7 +191,7 @@ func (b *space) has(ctx context.Context, o *Object, data string, part bool) (boo
 		return false, nil
 	}
 	list, err := b.parts(ctx, o.Data)
-	if errors.Is(err, client.ErrNotFound) { // possibly corruption, so keep the data
+	if errors.Is(err, client.ErrNotFound) { // a missing part list may indicate corruption, so keep the data to be safe
 		return true, nil
 	}
 	return slices.ContainsFunc(list, func(p Part) bool { return p.Data == data }), err

@@ -1,8 +1,8 @@
 // Package bucket stores S3 buckets in a pool of a Zeph cluster. It knows nothing of HTTP.
 //
 // A bucket's index is the source of truth: an object version exists if and only if the index has an entry (a "row") for
-// it. The entry references the Zeph objects that hold the data, which are written before the entry and removed after
-// it. A crash at any point therefore leaves at most unreferenced objects, which a sweep removes.
+// it. The entry references the Zeph objects that hold the data. Those objects are written before the entry is added and
+// removed after it is deleted, so a crash can at worst leave unreferenced objects, which a sweep removes.
 package bucket
 
 import (
@@ -46,10 +46,11 @@ type Bucket struct {
 
 // Object is the metadata of one object version.
 type Object struct {
-	Key      string            `json:"-"`
-	Version  string            `json:"version,omitempty"` // empty: the null version
-	Latest   bool              `json:"-"`                 // whether this is the current version
-	Marker   bool              `json:"marker,omitempty"`  // whether this is a delete marker
+	Key string `json:"-"`
+	// empty for the null version, which is stored while versioning is off
+	Version  string            `json:"version,omitempty"`
+	Latest   bool              `json:"-"`                // whether this is the current version
+	Marker   bool              `json:"marker,omitempty"` // whether this is a delete marker
 	Size     int64             `json:"size"`
 	ETag     string            `json:"etag,omitempty"` // without quotes
 	Modified time.Time         `json:"modified"`
@@ -63,7 +64,8 @@ type Object struct {
 	Extra  map[string][]byte `json:"extra,omitempty"`
 	Parts  int               `json:"parts,omitempty"`  // number of parts; 0 unless it was a multipart upload
 	Upload string            `json:"upload,omitempty"` // ID of the multipart upload
-	// The Zeph object with the data or the part list; empty if the size is 0.
+	// Data is the name of the Zeph object that holds the data or, for a multipart object, the part list. It is empty if
+	// Size is 0.
 	Data string `json:"data,omitempty"`
 }
 
@@ -94,8 +96,8 @@ type Part struct {
 type ListOptions struct {
 	Prefix    string
 	Delimiter string
-	After     string // only keys and common prefixes after this one
-	AfterID   string // with After: continue within this key, after this version or upload
+	After     string // list only keys and common prefixes that sort after this value
+	AfterID   string // if set, resume within the key After, following this version or upload ID
 	Limit     int
 }
 

@@ -16,10 +16,10 @@ import (
 	"zeph/pkg/client"
 )
 
-// An upload has an entry in the index and a Zeph object whose omap has an entry for each stored part. Replacing a part
-// adds another entry, and nothing is removed while the upload is open, so a completion can use any part that it finds.
-// When the upload is completed or aborted, its index entry is deleted, and the cleaner removes the object and the
-// unused parts.
+// A multipart upload consists of an index entry and a Zeph object whose omap has one entry per stored part. Replacing a
+// part adds a new omap entry, and nothing is removed while the upload is open, so any part that Complete finds still
+// has its data. When the upload is completed or aborted, its index entry is deleted, and the cleaner removes the Zeph
+// object and the unused parts.
 
 // attrState is the xattr that holds an upload's state. Parts can be added only while its value is uploadOpen.
 const (
@@ -92,8 +92,9 @@ func (b *space) upload(ctx context.Context, key, id string) (*Upload, error) {
 	return &u, err
 }
 
-// foundRow is the key prefix of the omap entries that a sweep adds to an upload; they sort after the parts. Each names
-// a data object that the sweep found, which may belong to a part or to an interrupted request.
+// foundRow is the key prefix of the entries that a sweep adds to an upload's omap; these entries sort after the parts.
+// Each one names a data object that the sweep found, which either belongs to a part or was left by an interrupted
+// request.
 const foundRow = "~"
 
 // partRow returns the omap key of a part. The keys sort by part number.
@@ -193,9 +194,10 @@ func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit 
 	return b.partsAfter(ctx, u, max(after, 0), limit)
 }
 
-// Complete assembles the parts into an object. The caller sets each part's Number and ETag; finish receives the full
-// parts and sets the object's ETag and Checksums. If finish leaves the ETag empty, the object gets the standard S3
-// multipart ETag: the hash of the parts' hashes, followed by the part count.
+// Complete assembles the parts of an upload into an object. The caller sets only Number and ETag in each element of
+// parts. The finish callback receives the stored parts with all fields set, and sets the object's ETag and Checksums.
+// If it leaves the ETag empty, the object gets the standard S3 multipart ETag: the hash of the parts' hashes, followed
+// by the part count.
 //
 // A client that lost the response will retry, so a repeated Complete returns the object if it is still the current
 // version.
@@ -206,7 +208,8 @@ func (s *Store) Complete(ctx context.Context, bucket, key, id string, parts []Pa
 		if e == nil && now.Upload == id {
 			return now, nil
 		}
-		if e != nil && !errors.Is(e, ErrNoKey) && checkKey(key) == nil { // the upload may be complete
+		// Head failed, so it is unknown whether the upload was already completed
+		if e != nil && !errors.Is(e, ErrNoKey) && checkKey(key) == nil {
 			return Object{}, e
 		}
 	}
@@ -310,7 +313,7 @@ func etagOf(parts []Part) string {
 	sum := md5.New()
 	for _, p := range parts {
 		one, err := hex.DecodeString(p.ETag)
-		if err != nil { // the caller has chosen another ETag for the part
+		if err != nil { // the caller gave the part a custom ETag that is not hex, so hash it as is
 			one = []byte(p.ETag)
 		}
 		sum.Write(one)

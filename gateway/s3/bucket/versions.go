@@ -24,10 +24,10 @@ type versions struct {
 	now     []garbage // discarded data that is removed immediately
 }
 
-// current is the row of a current version.
+// current is the index entry for the current version of a key.
 type current struct {
 	Object
-	// Sort position of the null version among the noncurrent ones; empty if it is not among them.
+	// Null is the sort position of the null version if that version is noncurrent, and empty otherwise.
 	Null string `json:"null,omitempty"`
 }
 
@@ -75,7 +75,7 @@ func (b *space) removeNow(ctx context.Context, list []garbage, err error) {
 	}
 }
 
-// parseCurrent parses the row of a current version. It returns nil if there is none.
+// parseCurrent parses the index entry for a key's current version. It returns nil if value is nil.
 func parseCurrent(key string, value []byte) (*current, error) {
 	if value == nil {
 		return nil, nil
@@ -96,7 +96,7 @@ func (v *versions) object() *Object {
 	return &v.current.Object
 }
 
-// set stores a value in a row as JSON.
+// set stores value as JSON in the key's index entry with the given kind and sub.
 func (v *versions) set(kind byte, sub string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
@@ -117,10 +117,10 @@ func (v *versions) name(ctx context.Context, o *Object) error {
 	return v.add(o)
 }
 
-// confirm returns an error if data was removed before an entry could reference it, which happens if this gateway was
-// paused for so long that another one declared it dead. The check is free of races because the other gateway marks data
-// as garbage in the index before removing it: either that mark makes this update fail and retry, or the other gateway
-// sees the new entry and keeps the data.
+// confirm returns an error if a data object was removed before an index entry could reference it. That can happen if
+// this gateway was paused for so long that another gateway declared it dead. The check cannot race with the removal,
+// because the other gateway marks the data as garbage in the index before removing it: either that mark makes this
+// update fail and retry, or the other gateway sees the new entry and keeps the data.
 func (v *versions) confirm(ctx context.Context, data string) error {
 	if data == "" || v.b.store.run.owns(data) {
 		return nil
@@ -144,7 +144,8 @@ func (v *versions) add(o *Object) error {
 	o.Key, o.Latest, o.Version, o.Modified = v.key, true, "", time.Now().UTC()
 	null := ""
 	if c := v.current; c != nil {
-		if !o.Modified.After(c.Modified) { // another gateway's clock is ahead; sort positions need increasing times
+		// versions sort by time, so stay after one written by a gateway with a faster clock
+		if !o.Modified.After(c.Modified) {
 			o.Modified = c.Modified.Add(1)
 		}
 		null = c.Null
@@ -197,7 +198,7 @@ func (v *versions) discard(o *Object) error {
 }
 
 // discardData schedules data for removal. A full cluster cannot store the garbage entry, so in that case the data is
-// removed immediately: in-flight reads fail, but space is freed.
+// removed immediately, which frees space at the cost of failing any reads in flight.
 func (v *versions) discardData(g garbage) error {
 	if v.rows.Full() {
 		v.now = append(v.now, g)

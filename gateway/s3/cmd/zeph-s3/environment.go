@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// ofMinIO maps a flag to the equivalent environment variables of MinIO and its images. The first one that is set wins.
+// ofMinIO maps each flag to the equivalent environment variables of MinIO and its container images. If several are set,
+// the first one listed takes precedence.
 var ofMinIO = map[string][]string{
 	"access-key":  {"MINIO_ROOT_USER", "MINIO_ACCESS_KEY"},
 	"secret-key":  {"MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"},
@@ -56,8 +57,9 @@ func variablesOf(f *pflag.Flag) []string {
 	return append([]string{"ZEPH_S3_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))}, ofMinIO[f.Name]...)
 }
 
-// unknownVariables returns the names of the variables that look like settings but set no flag. Such variables are not
-// errors, because compose files and Kubernetes services define variables with the same prefixes.
+// unknownVariables returns the names of environment variables that look like gateway settings but match no flag. They
+// are not treated as errors, because Docker Compose files and Kubernetes services define unrelated variables with the
+// same prefixes.
 func unknownVariables(flags *pflag.FlagSet, environ []string) []string {
 	var known, unknown []string
 	flags.VisitAll(func(f *pflag.Flag) { known = append(known, variablesOf(f)...) })

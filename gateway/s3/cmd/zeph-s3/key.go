@@ -29,7 +29,7 @@ func keyCommand() *cobra.Command {
 	return key
 }
 
-// output is the value of the flag --output.
+// output is the value of the --output flag.
 type output string
 
 func (o *output) flag(cmd *cobra.Command) {
@@ -70,7 +70,7 @@ type shownKey struct {
 	AccessKey string    `json:"access_key"`
 	SecretKey string    `json:"secret_key,omitempty"` // set only for a new key
 	Created   time.Time `json:"created"`
-	Encrypted bool      `json:"encrypted,omitempty"` // the secret is stored encrypted; only in listings
+	Encrypted bool      `json:"encrypted,omitempty"` // the secret is stored encrypted; set only when listing keys
 }
 
 func keyAddCommand() *cobra.Command {
@@ -204,7 +204,7 @@ func (c *cluster) existingPool(ctx context.Context, cl *client.Client) (client.P
 	return pool, err
 }
 
-// checkEntity returns an error if the cluster has no such client.
+// checkEntity returns an error if the cluster has no client entity with the given name.
 func checkEntity(ctx context.Context, cl *client.Client, name, pool string) error {
 	if !strings.HasPrefix(name, "client.") {
 		return daemon.Usage(fmt.Errorf("%q: expected a client of the cluster, such as client.app", name))
