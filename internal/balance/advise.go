@@ -17,7 +17,7 @@ const (
 )
 
 const (
-	// minPGBytes is the size below which splitting a PG only adds overhead.
+	// minPGBytes is the smallest PG size worth creating by a split; smaller PGs only add overhead.
 	minPGBytes = 64 << 20
 
 	// urgentFactor is the ratio of the ideal to the current pg_num at which growing a pool is worth the data movement.
@@ -58,7 +58,7 @@ func Advise(in Input, opt AdviceOptions) []Advice {
 	}
 	all := make([]Advice, len(c.pools))
 	for i, p := range c.pools {
-		var osds, part uint64 // part is the pool's fraction of each OSD, summed, in units of 1/pgUnit
+		var osds, part uint64 // part sums the pool's fraction of each OSD's budget, in units of 1/pgUnit
 		for id, bytes := range demands[i] {
 			if bytes > 0 {
 				osds, part = osds+1, part+mulDiv(bytes, pgUnit, totals[id])

@@ -64,8 +64,8 @@ type Checker struct {
 // NewChecker returns a Checker for the table's map.
 func NewChecker(t *placement.Table) *Checker { return &Checker{t, newRules(t.Map(), false)} }
 
-// Items returns an error if a PG must not be given these upmap items. It rejects items that Review would remove, and
-// items that would move a replica to an OSD that is down.
+// Items returns an error if the upmap items are not acceptable for the PG. It rejects items that Review would remove,
+// and items that would move a replica to an OSD that is down.
 func (c *Checker) Items(id osdmap.PGID, items []osdmap.UpmapItem) error {
 	m := c.table.Map()
 	now, ok := c.table.PG(id)

@@ -60,17 +60,17 @@ type pg struct {
 	id     osdmap.PGID
 	pool   *pool
 	bytes  uint64
-	raw    []osdmap.OSDID // CRUSH's choice
+	raw    []osdmap.OSDID // the mapping that CRUSH computes, before upmaps
 	start  []osdmap.OSDID // the mapping before the plan, including OSDs that are down
-	osds   []osdmap.OSDID // the mapping after the moves so far; replaced, never modified
+	osds   []osdmap.OSDID // the mapping after the moves planned so far; the slice is replaced, never modified in place
 	acting []osdmap.OSDID // the OSDs that have its data, including OSDs that are down
 	pinned bool           // upmap items cannot move this PG
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
 
-// holds reports whether a mapping of the PG has OSD id at the given position. Only shards are tied to a position; a
-// replica matches anywhere in the mapping.
+// holds reports whether mapping has OSD id at position at. The position matters only for erasure-coded shards; in a
+// replicated pool, the OSD may be anywhere in the mapping.
 func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
 	if p.pool.CanShift() {
 		return slices.Contains(mapping, id)
@@ -133,7 +133,7 @@ func (c *cluster) addPool(p *pool) {
 	}
 }
 
-// osd returns an OSD, or nil for a hole or an id beyond max_osd.
+// osd returns the OSD with the given id, or nil if id is NoOSD (an unfilled position in a mapping) or beyond max_osd.
 func (c *cluster) osd(id osdmap.OSDID) *osd {
 	if id < 0 || int(id) >= len(c.osds) {
 		return nil
@@ -176,7 +176,7 @@ func (c *cluster) remap(p *pg, mapping []osdmap.OSDID) {
 	c.account(p, +1)
 }
 
-// fillAt returns the fill that the OSD would have with the given load.
+// fillAt returns the fill (load per unit of weight) that the OSD would have with the given load.
 func (o *osd) fillAt(load uint64) uint64 { return mulDiv(load, uint64(crush.One), o.weight) }
 
 // excess returns the load above the OSD's limit.

@@ -9,8 +9,9 @@
 //
 // # Terms
 //
-// An OSD's load is the size of the PGs that the map assigns to it, whether or not their data has arrived. Each PG
-// counts as at least 1 MiB, so without sizes PGs are balanced by number. An OSD that is down but in keeps its PGs.
+// An OSD's load is the total size of the PGs that the map assigns to it, whether or not their data has arrived. Each PG
+// counts as at least 1 MiB, so if sizes are unknown, the balancer evens out PG counts. An OSD that is down but still
+// marked in keeps its PGs.
 //
 // An OSD's fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only influence CRUSH's
 // choices and are not part of this weight.
@@ -21,9 +22,9 @@
 // # Guarantees
 //
 // Every move leaves its PG in a mapping that placement.Constraints allows, with at least as many failure domains as
-// before. Each move that Optimize makes leaves its target emptier than its source was, so each prefix of a plan is an
-// improvement, and planning terminates. Unless a limit cuts a plan short, planning again after applying it yields no
-// moves.
+// before. After each move that Optimize makes, the target OSD is still emptier than the source OSD was before the move,
+// so every prefix of a plan is an improvement, and planning terminates. Unless a limit cuts a plan short, planning
+// again after applying it yields no moves.
 //
 // PGs with a pg_upmap, which fixes the whole mapping, count towards the load but are not moved.
 package balance

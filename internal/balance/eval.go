@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Deviation is the distance of an OSD's load from its share, in parts per million of the share.
+// Deviation is the difference between an OSD's load and its fair share, in parts per million of that share.
 type Deviation int64
 
 // String returns the deviation in percent, such as "+21.3 %".
@@ -63,7 +63,7 @@ type OSD struct {
 	Deviation Deviation    `json:"deviation_percent"`
 }
 
-// Eval reports how far each OSD is from its share.
+// Eval reports how far each OSD's load deviates from its fair share.
 func Eval(in Input) *Report {
 	c := newCluster(in, Options{})
 	c.setShares(0)

@@ -40,9 +40,9 @@ func (g *group) name(m *crush.Map) string {
 
 // setShares divides the OSDs into groups, and gives each its share and limit.
 //
-// Roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. One mean
-// fill for all of these OSDs would be unreachable, because most data cannot move between classes. Instead, the root
-// that puts the highest fill on its OSDs becomes a group, and the process repeats with the remaining roots and OSDs.
+// CRUSH roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. These
+// OSDs cannot all reach the same fill, because most data cannot move between classes. Instead, the root with the
+// highest load per unit of weight forms a group, and the process repeats with the remaining roots and OSDs.
 func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	var taken big.Int
 	for roots := c.roots(); len(roots) > 0; {
@@ -69,8 +69,8 @@ func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	}
 }
 
-// groupOf returns a group of r's OSDs that are not yet in any group. Its load includes every root whose remaining OSDs
-// all lie in the new group.
+// groupOf returns a group made of the OSDs under r that no group has taken yet. The group's load is the total load of
+// all roots whose ungrouped OSDs lie entirely within it.
 func (c *cluster) groupOf(r *root, roots []*root, taken *big.Int) *group {
 	g := new(group)
 	g.osds.AndNot(&r.osds, taken)
@@ -106,8 +106,8 @@ func (c *cluster) addGroup(g *group) {
 	}
 }
 
-// roots returns the roots that have OSDs, with their loads. It also subtracts each OSD's share of a pool's PGs from the
-// pool's surplus.
+// roots returns the CRUSH roots that have OSDs, with their loads. As a side effect, it subtracts each OSD's fair share
+// of a pool's PGs from that OSD's entry in pool.surplus.
 func (c *cluster) roots() []*root {
 	var roots []*root
 	for _, p := range c.pools {

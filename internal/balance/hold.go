@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Hold plans upmaps that map each remapped PG back to the OSDs that have its data, as far as its rule allows. After a
-// change to the hierarchy, this cancels the backfill that CRUSH would cause, so that Optimize can then move only the
-// data needed for an even fill.
+// Hold plans upmaps that map each remapped PG back to the OSDs that have its data, as far as its CRUSH rule allows.
+// After a change to the CRUSH hierarchy, this cancels the resulting backfill, so that Optimize can then move only the
+// data needed to fill the OSDs evenly.
 //
 // The data is assumed to be on the acting set. Options.MaxBytes and Options.Primaries do not apply.
 func Hold(in Input, opt Options) *Plan {
@@ -29,14 +29,15 @@ func Hold(in Input, opt Options) *Plan {
 	return pl.finish()
 }
 
-// way is one way to avoid a backfill: an OSD that still has the PG's data returns to a given position in the mapping.
+// way is a candidate move that avoids a backfill: it puts an OSD that still has the PG's data back into the mapping at
+// a given position.
 type way struct {
 	at int
 	to osdmap.OSDID
 }
 
-// returns lists the candidate moves (see way) that bring a mapping closer to where the PG's data is, whether or not
-// they are legal. Those that put an OSD under the correct root for its position are listed first.
+// returns lists the candidate moves that put an OSD which still has the PG's data back into mapping, whether or not the
+// rule allows them. Moves whose OSD is under the CRUSH root that the rule uses for that position are listed first.
 func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 	var ways, foreign []way
 	for at, id := range mapping {
@@ -56,7 +57,8 @@ func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 	return append(ways, foreign...)
 }
 
-// taken returns the mapping that results from applying the ways in order, skipping any that conflict.
+// taken returns the mapping that results from applying the given candidate moves in order, skipping any move that
+// conflicts with an earlier one.
 func (p *pg) taken(mapping []osdmap.OSDID, ways ...way) []osdmap.OSDID {
 	next := slices.Clone(mapping)
 	for _, w := range ways {
@@ -68,9 +70,9 @@ func (p *pg) taken(mapping []osdmap.OSDID, ways ...way) []osdmap.OSDID {
 	return next
 }
 
-// closer returns a permitted mapping that is closer to where the PG's data is, or nil. Some replicas can only move back
-// together, for example to another rack, so closer first tries all ways at once, then all except those for one
-// position, and finally each way alone.
+// closer returns a permitted mapping that uses more of the OSDs that already have the PG's data, or nil. Some replicas
+// can only move back together, for example to another rack, so closer first tries all candidate moves together, then
+// all except the moves for one position, and finally each move alone.
 func (c *cluster) closer(p *pg, mapping []osdmap.OSDID) []osdmap.OSDID {
 	ways := c.returns(p, mapping)
 	tries := [][]way{ways}

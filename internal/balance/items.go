@@ -63,7 +63,8 @@ func (c *cluster) moved(p *pg, at int, to osdmap.OSDID) []osdmap.OSDID {
 	return c.scratch
 }
 
-// settle moves each OSD that CRUSH chose back to its original position, where it needs no upmap item.
+// settle reorders the mapping of a replicated PG so that each OSD that CRUSH chose is in its original position, where
+// it needs no upmap item.
 func (p *pg) settle(mapping []osdmap.OSDID) {
 	if !p.pool.CanShift() {
 		return

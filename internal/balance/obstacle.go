@@ -43,7 +43,7 @@ func (s *search) obstacle(from *osd) string {
 	return "no OSD that is up and below its limit may take one of its PGs" + example
 }
 
-// whyNot says why canMove rejects a move.
+// whyNot explains why canMove rejects a move.
 func (s *search) whyNot(p *pg, from, to *osd) string {
 	mapping := s.moved(p, p.position(from), to.id)
 	if err := s.objection(p, mapping); err != nil {

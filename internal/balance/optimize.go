@@ -29,7 +29,7 @@ func Optimize(in Input, opt Options) *Plan {
 	return best
 }
 
-// miss returns how far the fullest OSD stays above the tolerance.
+// miss returns the amount by which the fullest OSD's deviation still exceeds the tolerance after the plan.
 func (p *Plan) miss(opt Options) (most Deviation) {
 	for _, g := range p.After.Groups {
 		most = max(most, g.Fullest.Deviation-Deviation(opt.tolerance()))
@@ -39,19 +39,21 @@ func (p *Plan) miss(opt Options) (most Deviation) {
 
 func (p *Plan) waste() uint64 { return p.Bytes - p.Least }
 
-// nearMiss reports whether a complete plan ends just above the tolerance, or meets the tolerance but moves over 10 %
-// more data than necessary.
+// nearMiss reports whether a plan that ran to completion leaves the fullest OSD just above the tolerance, or meets the
+// tolerance but moves over 10 % more data than necessary.
 func (p *Plan) nearMiss(opt Options) bool {
 	miss := p.miss(opt)
 	return len(p.Moves) > 0 && !p.cutShort() && miss <= Deviation(opt.tolerance()) && (miss > 0 || p.waste() > p.Least/10)
 }
 
-// Search runs Optimize's first search incrementally, for callers that must stay responsive.
+// Search is an incremental form of Optimize, without the retries with different tie-breaks, for callers that must stay
+// responsive.
 type Search struct {
 	search
-	stuck     []bool // by OSD: no move was found for it in this pass
-	progress  bool   // this pass has made a move, so stuck OSDs are worth retrying
-	explained int    // number of OSDs checked for an obstacle so far, fullest first
+	stuck    []bool // by OSD: no move was found for it in this pass
+	progress bool   // this pass has made a move, so stuck OSDs are worth retrying
+	// number of OSDs, fullest first, that have been checked so far for a reason why they stay above their limit
+	explained int
 }
 
 // NewSearch starts a search. It reads in.Bytes only during the call.
@@ -90,8 +92,8 @@ func (s *Search) Run(effort int) *Plan {
 	return plan
 }
 
-// step tries to move a PG off the fullest OSD that is not stuck. Once all OSDs are stuck, each step instead records why
-// one of them stays above its limit. It returns the number of PGs examined.
+// step tries to move a PG off the fullest OSD that is not stuck (known to have no possible move). Once all OSDs are
+// stuck, each call instead records why one OSD stays above its limit. It returns the number of PGs examined.
 func (s *Search) step() int {
 	for _, from := range slices.Backward(s.byFill) {
 		if from.excess() == 0 || s.stuck[from.id] || s.osdmap.IsDown(from.id) {
@@ -119,8 +121,8 @@ func (s *Search) step() int {
 }
 
 const (
-	// maxVariants limits the number of repeated searches, and variantBudget limits the total number of replicas across
-	// those searches.
+	// maxVariants limits how many times Optimize searches with different tie-breaks. variantBudget limits the number of
+	// searches multiplied by the number of PG replicas, so larger clusters get fewer searches.
 	maxVariants   = 32
 	variantBudget = 16384
 
@@ -128,8 +130,8 @@ const (
 	// alone can move all PGs of a small pool off an OSD, which concentrates that pool's requests on the other OSDs.
 	maxSurplus = 2 * pgUnit
 
-	// allowanceDivisor limits the extra data that a plan moves to respect maxSurplus. The limit is the initial excess
-	// divided by this number.
+	// allowanceDivisor limits the extra data that a plan moves to respect maxSurplus. The limit is the OSDs' total load
+	// above their limits at the start of planning, divided by this number.
 	allowanceDivisor = 20
 
 	// overheadDivisor sets the fixed cost of a move, which is the source OSD's share divided by this number. The cost
@@ -137,8 +139,8 @@ const (
 	// score better than moving one PG that is slightly too large.
 	overheadDivisor = 8192
 
-	// negligibleDivisor excludes an OSD's smallest PGs from a plan if their total size is less than the OSD's excess
-	// divided by this number.
+	// negligibleDivisor determines which PGs are too small to be worth moving. An OSD's smallest PGs are left alone if
+	// their total size is less than the OSD's excess load divided by this number.
 	negligibleDivisor = 8
 )
 
@@ -174,16 +176,18 @@ func (s *search) take(from *osd, c candidate) bool {
 // candidate is a possible move of a PG from a given OSD. The zero value means no move and ranks below every other
 // candidate.
 type candidate struct {
-	pg     *pg
-	to     *osd
-	waste  uint64 // the part of the PG's load that does not reduce the total excess; up to twice the load
-	yield  int64  // excess removed for each byte moved, in fixed point; see perfect
-	saves  int    // 1 if the source has not yet received the data or the target still has it; 2 if both
+	pg    *pg
+	to    *osd
+	waste uint64 // the part of the PG's load that does not reduce the total excess; at most twice the PG's load
+	yield int64  // excess removed for each byte moved, in fixed point; see perfect
+	// backfills avoided: one if the source has not received the data yet, plus one if the target still has it
+	saves  int
 	rank   uint64 // breaks the remaining ties
-	undoes bool   // the target is CRUSH's choice
+	undoes bool   // the target is the OSD that CRUSH chose, so the move undoes an upmap
 }
 
-// perfect is the yield of a move that wastes nothing and is large enough to justify its overhead.
+// perfect is the candidate.yield of a move whose bytes all reduce excess load, and that is large enough to justify the
+// fixed cost of a move.
 const perfect = 1 << 30
 
 func (c *candidate) betterThan(other *candidate) bool {
@@ -229,8 +233,8 @@ func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 	return c
 }
 
-// bestMove returns the best move off an OSD. It prefers a move that keeps the pool evenly spread, as long as the
-// allowance covers the extra bytes.
+// bestMove returns the best move of a PG off an OSD. It prefers a move that keeps the PG's pool evenly spread, as long
+// as the extra bytes moved fit within s.allowance.
 func (s *search) bestMove(from *osd) candidate {
 	var best, spread candidate
 	for _, p := range s.worthMoving(from) {
@@ -302,8 +306,8 @@ func (s *search) canMove(p *pg, from, to *osd) bool {
 	return s.permits(p, mapping) && (len(r.Takes()) == 1 || r.Domains(mapping) >= r.Domains(p.osds))
 }
 
-// least computes Plan.Least. An OSD that stays above its limit does not raise the final fill assumed for the other
-// OSDs.
+// least computes Plan.Least, the lower bound on the bytes moved. It assumes that each OSD only had to drop to the final
+// fill of the fullest OSD in its group, capped at its own limit so that one overfull OSD does not distort the bound.
 func (s *search) least() uint64 {
 	final := make(map[*group]*osd) // the fullest OSD of each group
 	for _, o := range s.byFill {

@@ -22,10 +22,11 @@ type Options struct {
 	MaxBytes   uint64
 	AtLeastOne bool
 
-	SkipPools []osdmap.PoolID // their PGs count towards the load, but are not moved
+	SkipPools []osdmap.PoolID // pools whose PGs count towards the load, but are not moved
 	Primaries bool            // also balance primaries; clients must support pg_upmap_primaries
 	KeepData  bool            // move no data, so that only primaries can be balanced
-	ForCeph   bool            // plan only upmaps that Ceph's monitors keep; their check is stricter for some rules
+	// plan only upmaps that Ceph's monitors would not remove; Ceph's check is stricter for some rules
+	ForCeph bool
 }
 
 func (o Options) tolerance() osdmap.Ratio { return cmp.Or(o.Tolerance, DefaultTolerance) }
@@ -41,8 +42,8 @@ type Plan struct {
 	Replicas int    // number of replicas that the plan assigns to a different OSD
 	Bytes    uint64 // total size of those replicas
 
-	// Least is a lower bound on Bytes for any plan with the same result. It is the number of bytes by which OSDs
-	// initially exceeded their final fill, and is 0 for Hold.
+	// Least is a lower bound on Bytes for any plan with the same result. It is the total amount by which the OSDs'
+	// initial loads exceeded their final levels, and is 0 for a plan from Hold.
 	Least uint64
 
 	// BackfillBefore and BackfillAfter are the bytes waiting to be backfilled, before and after the plan is applied.
@@ -55,7 +56,7 @@ type Move struct {
 	Kind    Kind
 	Items   []osdmap.UpmapItem // for SetItems: all items of the PG after the move; empty removes the entry
 	Primary osdmap.OSDID       // for SetPrimary; NoOSD removes the entry
-	Bytes   uint64             // size of the replicas that it reassigns
+	Bytes   uint64             // total size of the replicas that the move reassigns
 	Reason  string
 }
 

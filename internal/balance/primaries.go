@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// balancePrimaries brings each OSD's number of primaries within one of its share, in each replicated pool. This moves
-// no data.
+// balancePrimaries adjusts each replicated pool so that the number of PGs for which an OSD is primary differs from the
+// OSD's fair share by at most one. This moves no data.
 func (pl *planner) balancePrimaries() {
 	for _, p := range pl.pools {
 		if !p.CanShift() || p.skipped || pl.plan.cutShort() {
@@ -64,20 +64,21 @@ func (c *cluster) newElection(p *pool) *election {
 		}
 		s.holder, e.led[s.was] = s.was, append(e.led[s.was], s)
 		for _, id := range g.osds {
-			// A rule with several take steps reserves the primary role for the first step, which often has the faster
-			// devices.
+			// If a rule has several take steps, only OSDs chosen by the first step may be primary, because that step
+			// often selects the faster devices.
 			if c.primaryOf(g, id) == id && p.rule.allows(withPrimary(g.osds, id)) {
 				s.eligible = append(s.eligible, id)
 			}
 		}
 		if !slices.Contains(s.eligible, s.was) {
-			s.eligible = []osdmap.OSDID{s.was} // keep an operator's choice, or a mapping that breaks the rule
+			// keep the primary if an operator chose it, or if the mapping violates the rule
+			s.eligible = []osdmap.OSDID{s.was}
 		}
 		for _, id := range s.eligible {
 			e.share[id] += primaryUnit / int64(len(s.eligible))
 		}
 		if _, remapped := c.osdmap.PGTemp(g.id); p.rule.forCeph && (remapped || !slices.Equal(g.osds, g.start)) {
-			s.eligible = nil // Ceph's monitors check a new primary against the acting set
+			s.eligible = nil // skip a remapped PG, because Ceph's monitors check a new primary against the acting set
 		}
 	}
 	return e
@@ -102,10 +103,10 @@ func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
 // shift transfers primary roles from donors (OSDs that satisfy gives) to takers (OSDs that satisfy takes), for as long
 // as a chain of PGs connects a donor to a taker.
 func (e *election) shift(gives, takes func(osdmap.OSDID) bool) {
-	via := make([]*seat, len(e.led)) // by OSD: the PG through which the search has reached it
+	via := make([]*seat, len(e.led)) // by OSD: the PG through which the search reached that OSD
 	for start := range osdmap.OSDID(len(e.led)) {
-		// After a failed search, the marks in via are kept, because none of the OSDs that it reached leads to a taker,
-		// so later searches can skip them.
+		// After a failed search, the marks in via are kept: none of the visited OSDs has a path to an OSD that can take
+		// a primary, so later searches can skip them.
 		for via[start] == nil && gives(start) {
 			reached, end := e.search(start, via, takes)
 			if end == osdmap.NoOSD {
@@ -124,8 +125,9 @@ func (e *election) shift(gives, takes func(osdmap.OSDID) bool) {
 	}
 }
 
-// search finds a shortest chain of PGs from start to a taker. Among direct neighbors, it prefers the taker that is
-// furthest below its share. It returns the OSDs that it marked in via, and the taker or NoOSD.
+// search finds a shortest chain of PGs from start to a taker (an OSD that satisfies takes). Among direct neighbors, it
+// prefers the taker that is furthest below its share. It returns the OSDs that it marked in via, and the taker or
+// NoOSD.
 func (e *election) search(start osdmap.OSDID, via []*seat, takes func(osdmap.OSDID) bool) ([]osdmap.OSDID, osdmap.OSDID) {
 	reached, end := []osdmap.OSDID{start}, osdmap.NoOSD
 	via[start] = new(seat)

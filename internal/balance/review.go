@@ -8,10 +8,10 @@ import (
 	"zeph/pkg/placement"
 )
 
-// Review returns the moves that remove every upmap which breaks its pool's rule or has no effect. An upmap that was
-// legal when it was set can become illegal after any change to the weights, the hierarchy or the rule. Unlike Ceph,
-// Review keeps a PG's other items if removing one is enough. Review's cost depends on the number of upmaps, not on the
-// number of PGs.
+// Review returns the moves that remove every upmap that violates its pool's CRUSH rule or has no effect. An upmap that
+// was legal when it was set can become illegal after any change to the weights, the hierarchy or the rule. Unlike Ceph,
+// Review keeps a PG's other upmap items if removing one makes the mapping legal. Review's cost depends on the number of
+// upmaps, not on the number of PGs.
 func Review(t *placement.Table) []Move {
 	var moves []Move
 	for _, f := range review(t, false) {
@@ -136,8 +136,8 @@ func legalItems(m *osdmap.Map, r *rule, base []osdmap.OSDID, items []osdmap.Upma
 	return nil, illegal
 }
 
-// repair starts a plan with the Review fixes that change a mapping. Otherwise the monitors would apply those fixes
-// later and spoil the plan's result.
+// repair starts the plan with those fixes from Review that change a PG's mapping. Otherwise the monitors would apply
+// the fixes later, and the cluster would not end up in the planned state.
 func (pl *planner) repair() {
 	for _, f := range review(pl.in.Table, pl.opt.ForCeph) {
 		p := pl.pg(f.PG)

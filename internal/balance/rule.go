@@ -22,10 +22,10 @@ type rule struct {
 type cephStep struct {
 	leaf    bool
 	n       int
-	buckets map[osdmap.OSDID]crush.ItemID // each OSD's bucket of the step's type
+	buckets map[osdmap.OSDID]crush.ItemID // by OSD: its ancestor bucket of the type that the step chooses
 }
 
-// rules lets pools with the same CRUSH rule and size share one rule value.
+// rules is a cache that lets pools with the same CRUSH rule and size share one *rule.
 type rules struct {
 	osdmap  *osdmap.Map
 	forCeph bool
@@ -114,7 +114,8 @@ func (r *rule) cephKeeps(mapping []osdmap.OSDID) bool {
 			return false
 		}
 	}
-	// Ceph does not advance past a position that the rule fills by taking a device.
+	// If a take step names a device instead of a bucket, Ceph's check does not advance to the next position in the
+	// mapping.
 	for _, t := range r.Takes() {
 		if t.Root.IsDevice() {
 			continue

@@ -17,7 +17,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// maxPGsPerOSD is far above any useful target, and keeps Advice.Cost fast to compute.
+// maxPGsPerOSD is the highest accepted target for PGs per OSD. It is far above any useful value, yet keeps Advice.Cost
+// fast to compute.
 const maxPGsPerOSD = 1000
 
 // AutoscaleStatus returns "zeph pool autoscale-status".
@@ -65,7 +66,7 @@ type adviceResult struct {
 type poolAdvice struct {
 	balance.Advice
 	MoveBytes uint64 `json:"move_bytes"`                  // bytes moved by growing to the ideal pg_num
-	Mode      string `json:"pg_autoscale_mode,omitempty"` // empty for dumps
+	Mode      string `json:"pg_autoscale_mode,omitempty"` // empty if the input is a dump file
 }
 
 func (r *adviceResult) advise(s *snapshot, opt balance.AdviceOptions) error {

@@ -45,7 +45,7 @@ type evalResult struct {
 
 type groupGain struct {
 	balance.Group
-	Balanced  balance.Deviation `json:"balanced_deviation_percent"` // the fullest OSD after the plan
+	Balanced  balance.Deviation `json:"balanced_deviation_percent"` // deviation of the fullest OSD after the plan
 	GainBytes uint64            `json:"gain_bytes"`
 }
 

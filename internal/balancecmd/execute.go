@@ -21,7 +21,8 @@ import (
 // movesPerEpoch keeps a command and the resulting map change well below the message size limit.
 const movesPerEpoch = 4096
 
-// checkExecute rejects --execute if other flags make the plan target anything but the running cluster.
+// checkExecute rejects --execute together with flags that base the plan on something other than the running cluster's
+// current map.
 func checkExecute(cmd *cobra.Command) error {
 	for _, name := range []string{"osdmap", "crush", "mark-up-in"} {
 		if cmd.Flags().Changed(name) {

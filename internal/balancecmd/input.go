@@ -20,7 +20,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// inputFlags select the cluster: a running one, or dumps.
+// inputFlags are the flags that select the input: a running cluster or dump files.
 type inputFlags struct {
 	maps mapinput.Flags
 	data pgsizes.Flags

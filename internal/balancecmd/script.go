@@ -22,7 +22,8 @@ type planResult struct {
 	executed osdmap.Epoch // the epoch in which the plan was applied, or 0
 }
 
-// shownObstacles is the maximum number of obstacles listed in a script. JSON output lists them all.
+// shownObstacles is the maximum number of obstacles (reasons why the cluster stays unbalanced) listed in a script. JSON
+// output lists them all.
 const shownObstacles = 10
 
 func (r *planResult) WriteText(w *bufio.Writer) {

@@ -12,7 +12,7 @@ type StoredObject struct {
 	Size    uint64 `json:"size"` // in bytes
 	Version string `json:"version"`
 	Striped bool   `json:"striped,omitempty"` // the data is stored in chunks, which have their own PGs
-	Corrupt bool   `json:"corrupt,omitempty"` // the record is corrupt, so only the name is known
+	Corrupt bool   `json:"corrupt,omitempty"` // the object's metadata record is corrupt, so only its name is known
 }
 
 // Listing is one page of a pool's objects, in hash order.
@@ -30,7 +30,7 @@ const (
 	maxScan  = 5000 // objects examined
 )
 
-// Needs returns the largest number of objects that Page reads from its sequence.
+// Needs returns the maximum number of objects that Page reads from its iterator for the given match string.
 func Needs(match string) int {
 	if match == "" {
 		return pageSize + 1
@@ -38,8 +38,8 @@ func Needs(match string) int {
 	return maxScan + 1
 }
 
-// Page returns the first objects whose names contain match, ignoring case. An error ends the page, but does not discard
-// the objects found so far.
+// Page returns the first page of objects whose names contain match, ignoring case. An error ends the page, but does not
+// discard the objects found so far.
 func Page(objects iter.Seq2[StoredObject, error], match string) *Listing {
 	l := &Listing{Objects: []StoredObject{}}
 	match = strings.ToLower(match)

@@ -32,8 +32,8 @@ type PG struct {
 	PrimaryTemp []osdmap.OSDID // at most one
 }
 
-// Of converts a map, except for its primary_temps and pg_upmap_primaries. compiled is the map's CRUSH map in binary
-// format.
+// Of converts an osdmap.Map to a Map, omitting its primary_temp and pg_upmap_primaries entries. compiled is m's CRUSH
+// map in Ceph's binary format.
 func Of(m *osdmap.Map, compiled []byte) *Map {
 	cl := &Map{Crush: compiled}
 	for id := range osdmap.OSDID(m.MaxOSD()) {
@@ -156,7 +156,7 @@ func (o OSD) state() uint32 {
 	return stateExists | stateUp
 }
 
-// noAddrs writes an empty list of addresses, which starts with its own marker.
+// noAddrs writes an empty address vector: a format marker byte followed by a count of zero.
 func (e *encoder) noAddrs(OSD) {
 	e.u8(2)
 	e.u32(0)
@@ -204,7 +204,7 @@ func (e *encoder) pool(p osdmap.Pool) {
 
 // osdPart writes the fields that only OSDs read.
 func (e *encoder) osdPart(cl *Map) {
-	each(e, cl.OSDs, e.noAddrs) // heartbeat, back
+	each(e, cl.OSDs, e.noAddrs) // heartbeat addresses on the back network
 	each(e, cl.OSDs, func(OSD) {
 		e.u8(1)        // version
 		e.zeros(6 * 4) // epochs
@@ -219,6 +219,6 @@ func (e *encoder) osdPart(cl *Map) {
 			e.u64(1<<64 - 1)          // features: all set, since monitors accept upmaps only if every OSD supports them
 		})
 	})
-	each(e, cl.OSDs, e.noAddrs) // heartbeat, front
+	each(e, cl.OSDs, e.noAddrs) // heartbeat addresses on the front network
 	e.zeros(3 * 4)              // ratios
 }

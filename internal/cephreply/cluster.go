@@ -21,7 +21,7 @@ func clusterStatus(q *request) Reply {
 		"osdmap": osdCounts(s),
 		"pgmap":  pgSummary(s),
 		"fsmap":  object{"epoch": 1, "by_rank": []any{}, "up:standby": 0},
-		// In Zeph, the leading monitor does the job of Ceph's mgr.
+		// In Zeph, the monitor leader does the job of Ceph's mgr.
 		"mgrmap":          object{"available": s.Mons.Leader != "", "num_standbys": 0, "modules": []any{}, "services": object{}},
 		"servicemap":      object{"epoch": 1, "modified": "0.000000", "services": object{}},
 		"progress_events": object{},
@@ -33,7 +33,7 @@ func fsid(q *request) Reply {
 	return Reply{JSON: object{"fsid": id}, Text: sprintf("%s", id)}
 }
 
-// pgsIn counts the PGs whose state includes a word.
+// pgsIn counts the PGs whose state includes the given component, such as "degraded".
 func pgsIn(s *status.Status, word string) (n int) {
 	for _, state := range s.PGs.States {
 		if hasState(state.State, word) {
@@ -61,7 +61,8 @@ func pgSummary(s *status.Status) object {
 	return sum
 }
 
-// addActivity adds the cluster's recovery and client traffic to a summary, and returns them as phrases.
+// addActivity adds the cluster's recovery and client I/O figures to the JSON summary sum, and returns the same figures
+// as phrases for the plain-text output.
 func addActivity(sum object, s *status.Status) []string {
 	phrases := addClientIO(sum, s.IO)
 	phrases = append(phrases, addRecovery(sum, &statSum{
@@ -77,7 +78,8 @@ func addActivity(sum object, s *status.Status) []string {
 	return phrases
 }
 
-// addClientIO adds the nonzero client rates to a summary, and returns them as at most one phrase.
+// addClientIO adds the nonzero client I/O rates to the JSON summary sum. It also returns them as one phrase for the
+// plain-text output, or nil if there is no I/O.
 func addClientIO(sum object, io status.IO) []string {
 	if io == (status.IO{}) {
 		return nil
@@ -93,8 +95,8 @@ func addClientIO(sum object, io status.IO) []string {
 	return []string{phrase + count(io.ReadOps+io.WriteOps) + " op/s"}
 }
 
-// addRecovery adds the nonzero counts of degraded, misplaced and unfound objects to a summary, and returns them as
-// phrases.
+// addRecovery adds the nonzero counts of degraded, misplaced and unfound objects to the JSON summary sum, and returns
+// the same counts as phrases for the plain-text output.
 func addRecovery(sum object, s *statSum) (phrases []string) {
 	add := func(name string, n, total uint64) {
 		if n > 0 {
@@ -165,7 +167,7 @@ func health(q *request) Reply {
 	}}
 }
 
-// space is the capacity and usage of some OSDs, in bytes.
+// space is the combined capacity and usage of a set of OSDs, in bytes.
 type space struct{ size, used, avail uint64 }
 
 func (s *space) add(o *status.OSDUse) {

@@ -3,8 +3,8 @@ package cephreply
 // Command is a Ceph command whose reply this package builds.
 type Command struct {
 	Args    string // argument names, separated by spaces; a required one ends in "!"
-	OwnText bool   // the reply has no text form; the command line prints Zeph's own
-	Direct  bool   // needs more than queries to the monitors, so only the command line offers it
+	OwnText bool   // the reply has no text form, so the CLI prints Zeph's native output instead
+	Direct  bool   // needs more than monitor queries, so it is available only in the CLI
 	build   func(*request) Reply
 }
 
@@ -85,7 +85,7 @@ var Commands = map[string]Command{
 	"config show-with-defaults": {build: configShow, Args: "who! key"},
 	"auth ls":                   {build: authList, OwnText: true},
 
-	// Commands that Ceph sends to a daemon, and those of rados.
+	// Commands that Ceph sends directly to a daemon, and commands of the rados tool.
 	"tell version":                {build: daemonVersion, Args: "who!", Direct: true},
 	"tell config":                 {build: daemonConfig, Args: "who! key", Direct: true},
 	"tell mon_status":             {build: monStatus, Args: "who!", Direct: true},

@@ -74,7 +74,7 @@ func bareValue(all []status.Setting) Reply {
 	return Reply{Text: lines(all, func(s status.Setting) string { return s.Value })}
 }
 
-// configGet returns one setting of a daemon, or those that were set for it.
+// configGet returns one setting of a daemon or, without a key, all settings that were explicitly set for that daemon.
 func configGet(q *request) Reply {
 	all := q.settings(q.args["who"])
 	if q.args["key"] != "" {

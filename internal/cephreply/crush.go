@@ -42,7 +42,7 @@ type device struct {
 	Class string
 }
 
-// hierarchy returns the newest hierarchy, which is empty after an error.
+// hierarchy returns the CRUSH hierarchy of the latest osdmap, or an empty hierarchy if the request has failed.
 func (q *request) hierarchy() *hierarchy {
 	m := q.osdmap()
 	if m == nil {
@@ -154,7 +154,7 @@ func osdsIn(nodes []node) []int32 {
 	return slices.Compact(ids)
 }
 
-// object returns the keys that all of Ceph's trees have for a node.
+// object returns the JSON fields of a node that are common to all of Ceph's tree commands.
 func (h *hierarchy) object(n node) object {
 	o := object{"id": n.id, "name": n.name, "type": n.kind, "type_id": n.typeID}
 	if n.class != "" {

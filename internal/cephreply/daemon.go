@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// The Ceph release whose output is imitated. Scripts check it.
+// The Ceph release whose output this package imitates. It is reported because scripts check the Ceph version.
 const (
 	release     = "18.2.0"
 	releaseName = "reef"
@@ -23,7 +23,8 @@ func Version(version string) Reply {
 	return Reply{JSON: object{"version": text}, Text: sprintf("%s", text)}
 }
 
-// versionOf returns the version of a daemon, given its description of its software.
+// versionOf returns the "ceph version" reply for a daemon, given the software description string that the daemon
+// reports.
 func versionOf(software string) Reply {
 	software, _, _ = strings.Cut(software, ",") // the rest describes the machine
 	_, number, _ := strings.Cut(software, " ")
@@ -54,7 +55,8 @@ func newDaemon(name, software string, running bool, metadata object) daemon {
 	return daemon{name, running, metadata}
 }
 
-// monsMetadata describes the monitors. Their host names are unknown, so the address takes the name's place.
+// monsMetadata returns the monitors' metadata. Their host names are unknown, so each monitor's address is used as its
+// host name.
 func monsMetadata(q *request) []daemon {
 	return each(ask[status.MonList](q, "mon ls", nil).Mons, func(m status.Mon) daemon {
 		addr := hostPort(m.Addrs["control"])
@@ -84,7 +86,7 @@ func osdsMetadata(q *request) []daemon {
 	})
 }
 
-// named returns the daemon with a name.
+// named returns the daemon with the given name.
 func (q *request) named(daemons []daemon, name string) daemon {
 	if i := slices.IndexFunc(daemons, func(d daemon) bool { return d.name == name }); i >= 0 {
 		return daemons[i]
@@ -97,7 +99,7 @@ func (q *request) named(daemons []daemon, name string) daemon {
 func metadataOf(q *request, kind string, daemons []daemon) Reply {
 	if id := q.args["id"]; id != "" {
 		metadata := q.named(daemons, kind+strings.TrimPrefix(id, kind)).metadata
-		delete(metadata, "name") // Ceph names a monitor only in the list
+		delete(metadata, "name") // Ceph includes the name only when listing all monitors
 		return Reply{JSON: metadata}
 	}
 	return Reply{JSON: each(daemons, func(d daemon) object { return d.metadata })}
@@ -174,7 +176,7 @@ func features(q *request) Reply {
 	return Reply{JSON: groups}
 }
 
-// told returns the running daemon that the argument "who" names.
+// told returns the target of a "ceph tell" command: the running daemon named by the argument "who".
 func (q *request) told() daemon {
 	name, list := q.args["who"], monsMetadata
 	if !strings.HasPrefix(name, "mon.") {
@@ -218,7 +220,8 @@ func daemonStatus(q *request) Reply {
 	}}
 }
 
-// daemonOps lists an OSD's operations in flight. The counts include those that the OSD leaves out of a long list.
+// daemonOps lists an OSD's in-flight operations. The OSD truncates a long list, but the counts still include the
+// omitted operations.
 func daemonOps(q *request) Reply {
 	type op struct {
 		Type, From, PG, Object, Waits string

@@ -123,7 +123,7 @@ func monOkToStop(q *request) Reply {
 		}
 		delete(staying, name)
 	}
-	if 2*len(staying) <= len(voters) { // each may stop, but not all together
+	if 2*len(staying) <= len(voters) { // stopping all of them together would lose quorum
 		return q.fail(EBUSY, "the remaining monitors (%s) would not form a quorum", commas(slices.Sorted(maps.Keys(staying))))
 	}
 	return Reply{}

@@ -52,7 +52,7 @@ func (q *request) osd(name string) *status.OSD {
 	return new(status.OSD)
 }
 
-// locationOf returns the buckets above an OSD by type.
+// locationOf returns the names of an OSD's ancestor buckets, keyed by bucket type.
 func locationOf(o *status.OSD) map[string]string {
 	location := make(map[string]string)
 	for _, at := range o.Location {
@@ -79,7 +79,7 @@ func (q *request) dump() (all object, pools, osds []object) {
 	all = decode[object](m.Dump())
 	objects := func(key string) []object { return each(all[key].([]any), func(o any) object { return o.(object) }) }
 	pools = objects("pools")
-	modes := make(map[string]string) // they are not part of the map
+	modes := make(map[string]string) // autoscale modes are not part of the osdmap
 	for _, p := range ask[status.Pools](q, "pool ls", nil).Pools {
 		modes[fmt.Sprint(p.ID)] = p.Autoscale
 	}
@@ -130,7 +130,7 @@ func osdDump(q *request) Reply {
 	}}
 }
 
-// osdLine formats an OSD of a dump.
+// osdLine formats one OSD's line in the text output of "osd dump".
 func osdLine(o object) string {
 	word := func(key, set, unset string) string {
 		return map[string]string{"1": set, "0": unset}[fmt.Sprint(o[key])]
@@ -179,7 +179,8 @@ func osdStatus(q *request) Reply {
 	})))}
 }
 
-// perfStat returns an OSD's latencies. A commit includes applying the write.
+// perfStat returns an OSD's latencies. In Zeph a commit includes applying the write, so the commit and apply latencies
+// are equal.
 func perfStat(o *status.OSD) object {
 	ms, ns := (o.CommitUS+500)/1000, o.CommitUS*1000
 	return object{"commit_latency_ms": ms, "apply_latency_ms": ms, "commit_latency_ns": ns, "apply_latency_ns": ns}
@@ -261,7 +262,8 @@ func osdOkToStop(q *request) Reply {
 	return reply
 }
 
-// safeToDestroy classifies OSDs. As in Ceph, only the plain format fails if one is still needed.
+// safeToDestroy implements "osd safe-to-destroy". As in Ceph, an OSD that is still needed makes the command fail only
+// with plain output, not with JSON.
 func safeToDestroy(q *request) Reply {
 	lists := map[string][]osdmap.OSDID{"safe_to_destroy": {}, "active": {}, "missing_stats": {}, "stored_pgs": {}}
 	pgs := ask[status.PGList](q, "pg dump", nil).PGs

@@ -19,12 +19,14 @@ const PGStates = "stale creating active activating clean recovery_wait recovery_
 // cephState returns a PG's state with its components in Ceph's order.
 func cephState(state string) string {
 	words := strings.Split(state, "+")
-	position := func(word string) uint { return uint(strings.Index(" "+PGStates+" ", " "+word+" ")) } // others come last
+	// Unknown components sort last, because -1 converts to the largest uint.
+	position := func(word string) uint { return uint(strings.Index(" "+PGStates+" ", " "+word+" ")) }
 	slices.SortStableFunc(words, func(x, y string) int { return cmp.Compare(position(x), position(y)) })
 	return strings.Join(words, "+")
 }
 
-// hasState reports whether a PG's state includes a word. "inactive" and "unclean" stand for the absence of a word.
+// hasState reports whether a PG's state includes the given component. The pseudo-states "inactive" and "unclean" match
+// if "active" or "clean", respectively, is absent.
 func hasState(state, word string) bool {
 	if opposite := map[string]string{"inactive": "active", "unclean": "clean"}[word]; opposite != "" {
 		return !hasState(state, opposite)
@@ -48,7 +50,8 @@ type statSum struct {
 	Errors    uint64 `json:"num_scrub_errors"`
 }
 
-// briefPG holds the fields of pgs_brief. PGs are structs instead of objects because a reply may have many thousands.
+// briefPG holds the fields of pgs_brief. It is a struct rather than a map because a reply may contain many thousands of
+// PGs.
 type briefPG struct {
 	ID        string         `json:"pgid,omitempty"`
 	State     string         `json:"state"`
@@ -74,7 +77,7 @@ type fullPG struct {
 	Blocked   []osdmap.OSDID `json:"blocked_by"`
 }
 
-// pgSum is the total of some PGs.
+// pgSum holds the summed statistics of a set of PGs.
 type pgSum struct {
 	Pool    osdmap.PoolID `json:"poolid,omitempty"`
 	PGs     uint32        `json:"num_pg,omitempty"`
@@ -85,7 +88,7 @@ type pgSum struct {
 	Acting  int           `json:"acting"`
 }
 
-// pgTable holds all PGs, and what else is needed to describe them.
+// pgTable holds all PGs, along with the cluster status and pool details needed to describe them.
 type pgTable struct {
 	*status.PGList
 	status *status.Status
@@ -158,7 +161,8 @@ func holds(p *status.PG, id osdmap.OSDID) bool {
 
 func leads(p *status.PG, id osdmap.OSDID) bool { return p.Primary == id }
 
-// selected returns the PGs that match the arguments. onOSD says what the argument "osd" means.
+// selected returns the PGs that match the request's arguments. onOSD decides whether a PG matches an OSD given in the
+// argument "osd".
 func (t *pgTable) selected(q *request, onOSD func(*status.PG, osdmap.OSDID) bool) []status.PG {
 	pgs := t.PGs
 	if name := cmp.Or(q.args["poolstr"], q.args["pool"]); name != "" {
@@ -210,14 +214,15 @@ func briefTable(pgs []status.PG) string {
 	}))
 }
 
-// pgsStuck lists the PGs that have been in a bad state for at least a threshold, in seconds. The default is 0, because
-// the monitors know only when a PG last changed its state: one that alternates between bad states would be missed.
+// pgsStuck lists the PGs that have been in a bad state for at least a threshold, in seconds. The threshold defaults to
+// 0 because the monitors know only when a PG last changed state, so a higher one would miss a PG that alternates
+// between bad states.
 func pgsStuck(q *request) Reply {
 	t, states, threshold := q.pgs(), q.list("stuckops", PGStates+" inactive unclean"), q.number("threshold", 0)
 	if len(states) == 0 {
 		states = []string{"unclean"}
 	}
-	pgs := only(t.PGs, func(p status.PG) bool { // a PG that no primary reports has no age
+	pgs := only(t.PGs, func(p status.PG) bool { // the time in state is unknown for a PG that no primary reports
 		return hasAnyState(&p, states) && (p.Seconds >= int64(threshold) || hasAnyState(&p, []string{"unknown", "stale"}))
 	})
 	reply := Reply{JSON: object{"pg_ready": t.Known, "stuck_pg_stats": each(pgs, t.full)}, Text: sprintf("")}

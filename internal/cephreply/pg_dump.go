@@ -82,7 +82,7 @@ func (t *pgTable) section(q *request, name string) Reply {
 	}
 }
 
-// usage returns the keys that the statistics of one OSD share with their total.
+// usage returns the JSON fields that appear both in per-OSD statistics and in the total for all OSDs.
 func usage(o *status.OSDUse) object {
 	return object{
 		"kb": o.SizeBytes >> 10, "kb_used": o.UsedBytes >> 10, "kb_avail": o.AvailBytes >> 10, "num_pgs": o.PGs, "num_osds": 1,

@@ -17,7 +17,7 @@ func askPrimary[T any](q *request, name string) *T {
 func pgQuery(q *request) Reply {
 	t := q.pgs()
 	stats, p := t.full(t.pg(q)), askPrimary[status.Query](q, "pg query")
-	stats.ID = "" // Ceph has it one level up
+	stats.ID = "" // Ceph's reply has the PG id outside the stats object
 	state := object{"name": "Started/Primary/Peering"}
 	if hasState(p.State, "active") || hasState(p.State, "peered") {
 		state["name"] = "Started/Primary/Active"

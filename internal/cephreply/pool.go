@@ -43,7 +43,7 @@ func poolList(q *request) Reply {
 	})}
 }
 
-// poolLine formats a pool of a dump.
+// poolLine formats one pool's line in the text output of "osd dump".
 func poolLine(p object) string {
 	line := fmt.Sprintf("pool %v '%v' replicated size %v min_size %v crush_rule %v object_hash rjenkins pg_num %v pgp_num %v",
 		p["pool"], p["pool_name"], p["size"], p["min_size"], p["crush_rule"], p["pg_num"], p["pg_placement_num"])
@@ -158,7 +158,7 @@ func poolApplications(q *request) Reply {
 	return Reply{JSON: byPool}
 }
 
-// radosPools lists the pools, which rados does as text in every format.
+// radosPools lists the pools. Like "rados lspools", it prints plain text regardless of the requested format.
 func radosPools(q *request) Reply { return Reply{Text: poolList(q).Text} }
 
 // radosDF reports the space of the pools, including all replicas. The totals in JSON are in KiB.

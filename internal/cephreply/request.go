@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Cluster supplies the facts from which replies are built.
+// Cluster supplies the cluster state from which replies are built.
 type Cluster interface {
 	// Query runs one of Zeph's read-only commands, and returns its reply as a value or as a json.RawMessage. The
 	// arguments "to_pg" and "to_osd", which only Direct commands pass, select a recipient other than the monitors.
@@ -28,7 +28,7 @@ type Args = map[string]string
 // Reply is the output of a command.
 type Reply struct {
 	JSON any           // nil if Ceph prints the text in every format
-	Text func() string // the plain format, without a final newline; nil if that is the indented JSON
+	Text func() string // renders the plain format, without a final newline; if nil, the plain format is indented JSON
 	Err  *Error        // a failure that Ceph reports in addition to the output
 }
 
@@ -165,7 +165,7 @@ func (q *request) osdmap() (m *osdmap.Map) {
 	return m
 }
 
-// decode parses JSON that Zeph wrote in Ceph's format, keeping the digits of its numbers.
+// decode parses JSON that Zeph wrote in Ceph's format. It decodes numbers as json.Number to preserve their exact text.
 func decode[T any](text []byte) (value T) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.UseNumber()
@@ -205,7 +205,8 @@ func (q *request) choice(name, choices string) string {
 	return q.args[name]
 }
 
-// isSet reports whether a switch is on. Ceph passes a switch as a boolean or as its own word, such as "detail".
+// isSet reports whether a boolean argument is set. Ceph passes such an argument either as true or false, or as a
+// keyword such as "detail".
 func (q *request) isSet(name, word string) bool {
 	value := q.choice(name, word+" true false")
 	return value != "" && value != "false"

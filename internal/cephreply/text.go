@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// unmeasured fills the cells for which Zeph has no value, so that the later columns keep their positions.
+// unmeasured is the placeholder for table cells for which Zeph has no value, so that later columns keep their
+// positions.
 const unmeasured = "-"
 
 // sprintf returns a Reply.Text that formats its arguments.
@@ -21,7 +22,7 @@ func lines[T any](list []T, line func(T) string) func() string {
 	return func() string { return strings.Join(each(list, line), "\n") }
 }
 
-// listed returns the reply for a list whose text has one element per line.
+// listed returns a Reply that is a JSON array or, in the plain format, one element per line.
 func listed[T any](list []T) Reply {
 	return Reply{JSON: list, Text: lines(list, func(element T) string { return fmt.Sprint(element) })}
 }
@@ -51,7 +52,7 @@ func table(headings string, rows [][]any) string {
 	return lines(cells, func(row []string) string { return strings.TrimRight(strings.Join(row, "  "), " ") })()
 }
 
-// fixed formats a number that is not negative with 1 to 6 decimal places.
+// fixed formats a non-negative number with the given number of decimal places, which must be 1 to 6.
 func fixed(d status.Decimal, places int) string {
 	step := status.Unit
 	for range places {
@@ -111,7 +112,7 @@ func ctime(t osdmap.UnixMilli) string {
 	if n, _ := fmt.Sscanf(stamp, "%4d-%2d-%2d", &year, &month, &day); n < 3 {
 		return ""
 	}
-	weekday := int(t/(24*3600*1000)) % 7 // 1970 began on a Thursday
+	weekday := int(t/(24*3600*1000)) % 7 // January 1, 1970 was a Thursday
 	return fmt.Sprintf("%.3s %.3s %2d %s %d", "ThuFriSatSunMonTueWed"[3*weekday:],
 		"JanFebMarAprMayJunJulAugSepOctNovDec"[3*(month-1):], day, stamp[11:19], year)
 }

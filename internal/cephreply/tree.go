@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// withOSDs returns the nodes at or above the OSDs that match.
+// withOSDs returns the nodes of the OSDs that match, along with their ancestor buckets.
 func withOSDs(nodes []node, matches func(id int32) bool) []node {
 	nodes = only(nodes, func(n node) bool { return slices.ContainsFunc(n.osds, matches) })
 	kept := make(map[int32]bool)
@@ -154,7 +154,8 @@ func osdDF(q *request) Reply {
 	}}
 }
 
-// rootMeanSquare requires at least one value. Each must be within ±100, so that its square fits into an int64.
+// rootMeanSquare returns the root mean square of values, which must not be empty. Each value must be within ±100, so
+// that its square fits in an int64.
 func rootMeanSquare(values []status.Decimal) status.Decimal {
 	mean := int64(0)
 	for _, v := range values {

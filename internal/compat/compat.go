@@ -15,8 +15,8 @@ import (
 
 // Check returns an error if a peer is missing a required feature. Daemon features do not apply to clients.
 //
-// The code is Denied because every release treats it as final. Release 0.1 does not know NoAccess, and would retry
-// until its timeout.
+// The error code is Denied because every release treats that code as permanent. Release 0.1 does not recognize
+// NoAccess, and would retry until it timed out.
 func Check(peer wire.Entity, lacks, required osdmap.Features) *wire.Error {
 	missing := lacks & required
 	if peer.Kind() == wire.Client {
@@ -32,7 +32,7 @@ func Check(peer wire.Entity, lacks, required osdmap.Features) *wire.Error {
 // Memory is how long a client is remembered after its last request.
 const Memory = time.Hour
 
-// Limits that keep a report small, regardless of the names that clients send.
+// These limits keep the result of Clients.Report small, regardless of the software names that clients send.
 const (
 	maxClients  = 16
 	maxSoftware = 64 // characters
@@ -68,7 +68,7 @@ func (c *Clients) Note(m *core.Received, now time.Duration) bool {
 	return isNew
 }
 
-// Report returns the clients that were seen within the period set by Memory.
+// Report returns the recorded clients whose last request was no more than Memory ago.
 func (c *Clients) Report(now time.Duration) []wire.OldClient {
 	var list []wire.OldClient
 	for _, s := range c.seen {
@@ -82,7 +82,8 @@ func (c *Clients) Report(now time.Duration) []wire.OldClient {
 	return list
 }
 
-// printable shortens a peer's text and removes control characters, because it ends up in messages and the cluster log.
+// printable truncates a string received from a peer and removes control characters, because the string ends up in
+// messages and the cluster log.
 func printable(s string) string {
 	runes := slices.DeleteFunc([]rune(s), func(r rune) bool { return !unicode.IsPrint(r) })
 	return strings.TrimSpace(string(runes[:min(len(runes), maxSoftware)]))

@@ -4,8 +4,8 @@
 // transport in a gate that holds back the traffic that the rules block. As with lost TCP packets, neither side gets an
 // error, and a connection that outlasts the partition loses no bytes.
 //
-// Only the side that dials knows who its peer is, so that side enforces both directions. The gate has no goroutine: it
-// rereads the file when traffic passes.
+// Only the side that dials a connection knows who its peer is, so that side blocks traffic in both directions. The gate
+// has no background goroutine; it reloads the rules file as needed during dials, reads and writes.
 package cutgate
 
 import (
@@ -22,7 +22,7 @@ import (
 	"zeph/pkg/durable"
 )
 
-// Env is the environment variable that holds the path of a daemon's rules.
+// Env is the environment variable that holds the path of a daemon's rules file.
 const Env = "ZEPH_LAB_CUTS"
 
 // Everyone, used as a port, matches all connections, including those that the daemon has accepted.
@@ -42,7 +42,8 @@ func matches(ports []int, port int) bool {
 	return slices.Contains(ports, port) || slices.Contains(ports, Everyone)
 }
 
-// Write replaces the rules in a file. Empty rules remove the file, which also works on a full disk.
+// Write replaces the rules in a file. If r is empty, Write removes the file instead, so a partition can be healed even
+// on a full disk.
 func Write(file string, r Rules) error {
 	if len(r.Out)+len(r.In) == 0 {
 		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
@@ -60,7 +61,8 @@ func Write(file string, r Rules) error {
 	return durable.WriteFile(file, text, 0o644)
 }
 
-// IsObeyed reports whether the process with the given pid follows the rules in a file. Older releases do not.
+// IsObeyed reports whether the process with the given pid enforces the rules in file. Daemons from older releases
+// ignore the file.
 func IsObeyed(file string, pid int) bool {
 	text, _ := os.ReadFile(file + pidSuffix) // a missing file matches no pid
 	return string(text) == strconv.Itoa(pid)
@@ -68,14 +70,14 @@ func IsObeyed(file string, pid int) bool {
 
 const pidSuffix = ".pid"
 
-// announce records that this process follows the rules in a file. It ignores errors, because a daemon must start even
-// on a full disk, and IsObeyed then returns false.
+// announce records that this process enforces the rules in file. It ignores errors, because a daemon must start even on
+// a full disk; in that case IsObeyed returns false.
 func announce(file string) {
 	_ = os.Mkdir(filepath.Dir(file), 0o755)
 	_ = os.WriteFile(file+pidSuffix, []byte(strconv.Itoa(os.Getpid())), 0o644)
 }
 
-// maxAge is how long a change of the rules can take to have an effect.
+// maxAge is how long the rules are cached, and therefore the longest delay before a change to the file takes effect.
 const maxAge = 50 * time.Millisecond
 
 // ruleFile caches the rules in a file.

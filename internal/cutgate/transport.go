@@ -87,7 +87,8 @@ type conn struct {
 	cancel context.CancelFunc
 }
 
-// socket is a connection with the optional methods that the messenger looks for. Not every system provides them all.
+// socket is a connection that implements the optional interfaces that the messenger checks for. Not every platform
+// supports all of them.
 type socket interface {
 	messenger.Gauge
 	messenger.ArrivalClock

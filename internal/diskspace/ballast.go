@@ -43,7 +43,8 @@ func (b Ballast) add(name string) error {
 		return err
 	}
 	data := make([]byte, ballastStep)
-	_, _ = rand.Read(data) // never fails; random data, because a compressing file system would not store zeros
+	// Use random data, because a compressing file system would allocate no space for zeros. rand.Read never fails.
+	_, _ = rand.Read(data)
 	if err := Overwrite(name, data, 0o600); err != nil {
 		return errors.Join(err, os.Remove(name))
 	}

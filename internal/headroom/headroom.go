@@ -16,7 +16,7 @@ type Limits struct {
 	writers uint64 // OSDs that are up; any of them may be a primary and write to any store
 }
 
-// Of returns the limits under a map.
+// Of returns the limits that apply under the osdmap m.
 func Of(m *osdmap.Map) Limits {
 	l := Limits{ratios: m.Ratios()}
 	for _, o := range m.OSDs() {
@@ -55,16 +55,16 @@ func (l Limits) LargestWrite(used, size uint64) uint64 {
 // attributes.
 const chunkWrite = 4<<20 + 4<<10
 
-// StopsRecovery reports whether a store is too full for recovery and backfill. They stop at the backfillfull ratio, or
-// earlier if a writer's Share would no longer hold a chunk. At most a fifth of the store is kept free for writers in
-// this way, so that a very small store can still recover.
+// StopsRecovery reports whether a store is too full for recovery and backfill. Both stop at the backfillfull ratio, or
+// earlier if a primary's Share of the free space would become too small for a client to write one chunk. This reserve
+// for client writes is capped at a fifth of the store, so that a very small store can still recover.
 func (l Limits) StopsRecovery(used, size uint64) bool {
 	forClients := min(2*l.writers*WithOverhead(chunkWrite), size/5)
 	return reaches(used, size, l.ratios.BackfillFull) || reaches(used+forClients, size, store.FullAt)
 }
 
-// StopsUrgentRecovery is like StopsRecovery, for an object that a client is waiting for. The limit is higher, because
-// the object cannot even be removed until it has been recovered.
+// StopsUrgentRecovery is like StopsRecovery, but for an object that a client is waiting for. The limit is higher,
+// because a client cannot even delete the object to free space until it has been recovered.
 func (l Limits) StopsUrgentRecovery(used, size uint64) bool {
 	return reaches(used, size, (l.ratios.BackfillFull+l.ratios.Full)/2)
 }

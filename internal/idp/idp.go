@@ -69,7 +69,8 @@ func Start(t testing.TB) *Provider {
 	return p
 }
 
-// OktaToken returns an Okta-style token for a user, alice or bob. Alice is in the group app-writers.
+// OktaToken returns an Okta-style token for the given user, which must be alice or bob. Alice is in the group
+// app-writers.
 func (p *Provider) OktaToken(person string) string {
 	p.t.Helper()
 	return p.ask(p.Okta.at("/token"), url.Values{"user": {person}}, http.MethodGet)

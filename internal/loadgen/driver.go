@@ -98,7 +98,7 @@ func (d *Driver) Lap() *Result {
 	defer d.mu.Unlock()
 	now, lap := time.Now(), d.lap
 	d.lap = newResult(now)
-	d.lap.last = lap.last // a stall that spans laps counts in full
+	d.lap.last = lap.last // measure a stall that spans laps from its actual start
 	return lap.finish(now)
 }
 

@@ -14,7 +14,7 @@ type Result struct {
 	Latency stats.Histogram // successful operations only
 	Stall   time.Duration   // longest time without a success, including a stall that is still in progress
 	Failed  int             // number of operations that failed
-	Errors  []error         // the first keptErrors failures
+	Errors  []error         // errors of the first failed operations, at most keptErrors
 
 	began time.Time
 	last  time.Time // time of the latest success

@@ -18,7 +18,8 @@ import (
 // defaultPort is a monitor's control port, unless its address names another one.
 const defaultPort = 7100
 
-// At returns a monitor that listens at HOST or HOST:PORT, on three consecutive ports.
+// At returns a monitor entry for addr, which is HOST or HOST:PORT. The monitor listens on three consecutive ports,
+// starting at PORT.
 func At(name, addr string) (world.ClusterMon, error) {
 	host, port := addr, defaultPort
 	if h, p, err := net.SplitHostPort(addr); err == nil {
@@ -69,7 +70,7 @@ func ClusterOf(l *status.MonList) (*world.Cluster, error) {
 	c := &world.Cluster{FSID: fsid, Version: l.Version}
 	for _, m := range l.Mons {
 		if m.Addrs["control"] == "" {
-			continue // it is being added or removed
+			continue // the monitor is being added or removed
 		}
 		store, err := osdmap.ParseUUID(m.Store)
 		if err != nil {

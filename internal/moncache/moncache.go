@@ -6,9 +6,9 @@
 //
 //	~/.local/state/zeph/monitors/FSID.HASH.json
 //
-// HASH covers the names and control addresses in the cluster file. A copy of a cluster has the same fsid but other
-// addresses, so it never uses the original's entry. The cache is only a hint: an entry that cannot be read or written
-// is ignored, and a cached monitor must authenticate like any other.
+// HASH is a hash of the monitor names and control addresses in the cluster file. A clone of a cluster has the same fsid
+// but different addresses, so it never uses the original's cache entry. The cache is only a hint: an entry that cannot
+// be read or written is ignored, and a cached monitor must authenticate like any other.
 package moncache
 
 import (
@@ -47,7 +47,7 @@ func encodeMons(mons []world.ClusterMon) (all []mon) {
 	return all
 }
 
-// decodeMons skips invalid monitors.
+// decodeMons converts cached monitor entries to world.ClusterMon values, skipping invalid ones.
 func decodeMons(mons []mon) (all []world.ClusterMon) {
 	for _, m := range mons {
 		if _, err := wire.ParseEntity("mon." + m.Name); err == nil && m.Control != "" {
@@ -57,7 +57,7 @@ func decodeMons(mons []mon) (all []world.ClusterMon) {
 	return all
 }
 
-// prefix returns the start of the paths of a cluster's cache files, or "" if the user has no state directory.
+// prefix returns the path prefix shared by all cache files of a cluster, or "" if the user has no state directory.
 func prefix(fsid osdmap.UUID) string {
 	dir, err := running.StateDir()
 	if err != nil {
@@ -85,7 +85,7 @@ func Path(file *world.Cluster) string {
 	return fmt.Sprintf("%s%x.json", start, sum[:8])
 }
 
-// read returns the zero entry if the file is missing or invalid.
+// read loads the cache file at path. It returns the zero entry if the file is missing or invalid.
 func read(path string) (e entry) {
 	if text, err := os.ReadFile(path); err != nil || json.Unmarshal(text, &e) != nil {
 		return entry{}
@@ -109,8 +109,9 @@ func Merge(lists ...[]world.ClusterMon) (all []world.ClusterMon) {
 	return all
 }
 
-// Seeds returns the monitors to try for a cluster file. Those in the cached monmap come first, because an attempt to
-// reach a removed monitor may have to time out. The result is longer than file.Mons if the file is outdated.
+// Seeds returns the monitors to try for a cluster file. Monitors from the cached monmap come first, because the file
+// may list removed monitors, and connecting to one can block until a timeout. If the file is outdated, the result has
+// more entries than file.Mons.
 func Seeds(file *world.Cluster) []world.ClusterMon {
 	return Merge(decodeMons(read(Path(file)).Mons), file.Mons)
 }
@@ -123,8 +124,8 @@ func Save(file *world.Cluster, m *wire.Monmap) {
 	}
 	cached, mons := read(path), world.ClusterOf(file.FSID, m).Mons
 	for i, now := range mons {
-		// If the file lists the same store at another address, the file takes precedence, because it may describe a
-		// copy of the cluster, whose monmap still has the addresses of the original.
+		// If the cluster file lists the same monitor (same name and store id) at a different address, the file takes
+		// precedence, because it may describe a cloned cluster whose monmap still has the original's addresses.
 		if listed, ok := file.Mon(now.Name); ok && listed.Store == now.Store {
 			mons[i] = *listed
 		}

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// bareWordError reports a word such as nan in a field that is used.
+// bareWordError reports an unquoted JSON token, such as nan, in a numeric field that this package reads.
 type bareWordError struct{ error }
 
 func (e bareWordError) Unwrap() error { return e.error }
@@ -82,7 +82,8 @@ func objects(text []byte, key string) []map[string]mapfile.Value {
 	return all
 }
 
-// rejectWords returns an error if one of the named fields is a bare word, such as nan, instead of a number.
+// rejectWords returns an error if one of the named fields holds an unquoted JSON token, such as nan, instead of a
+// number.
 func rejectWords(object map[string]mapfile.Value, keys ...string) error {
 	for _, key := range keys {
 		if value := object[key]; value.IsBareWord() {

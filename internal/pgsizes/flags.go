@@ -26,10 +26,10 @@ import (
 type Sizes struct {
 	Of         placement.Bytes // size of one replica or shard of a PG; nil if unknown
 	Unknown    []string        // names of pools of unknown size, which count as empty
-	Averaged   bool            // some PG sizes are derived from the pool sizes in a report
+	Averaged   bool            // some PG sizes are estimated from the pool totals in "ceph report"
 	Incomplete bool            // some OSDs have not reported to the leader yet
 
-	Disks map[osdmap.OSDID]balance.Disk // the OSDs whose usage is in a dump
+	Disks map[osdmap.OSDID]balance.Disk // capacity and usage of the OSDs, if the dump includes them
 }
 
 // Flags holds the flags that describe the amount of data.
@@ -75,7 +75,7 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 			return Sizes{}, err
 		}
 	} else {
-		// Only reports from old releases include a PG dump, and they do not always have sizes.
+		// Only old Ceph releases include a PG dump in "ceph report", and that dump does not always have sizes.
 		if byPG, err = parsePGDump(text); errors.As(err, new(bareWordError)) {
 			return Sizes{}, fmt.Errorf("PG sizes in the report: %w", err)
 		}
@@ -92,7 +92,8 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 	return s, nil
 }
 
-// combine returns the sizes of replicas and shards. It uses PG sizes where they are known, and pool sizes otherwise.
+// combine returns the size of one replica or shard of each PG. It uses the PG's own size where that is known, and
+// derives it from the pool's size otherwise.
 func combine(m *osdmap.Map, byPG map[osdmap.PGID]uint64, byPool, shards map[osdmap.PoolID]uint64) Sizes {
 	var unknown []string
 	for pool := range m.Pools() {

@@ -27,13 +27,13 @@ type Cluster struct {
 	Locate func(host int) string // CRUSH location of an OSD that is added on a host
 }
 
-// Limits of an interactive step, so that a typo cannot exhaust the machine.
+// Limits on a step entered interactively, so that a typo cannot exhaust the machine's resources.
 const (
 	maxPGs   = 1024 // per pool
 	maxAdded = 16   // OSDs per step
 )
 
-// Supports reports whether a verb can have a preview.
+// Supports reports whether scenario steps with the given verb can be previewed.
 func Supports(verb string) bool {
 	return slices.Contains([]string{"add", "balancer", "create", "drain", "in", "out", "pool", "reweight", "weight"}, verb)
 }
@@ -77,7 +77,7 @@ func Of(s *scenario.Step, osds []string, c Cluster) (*view.Preview, error) {
 	return p, nil
 }
 
-// imagine returns the mappings after a step, including the upmaps that the monitors would add or remove.
+// imagine predicts the PG mappings after a scenario step, including the upmaps that the monitors would add or remove.
 func (c Cluster) imagine(s *scenario.Step, osds []string, t *placement.Table, sizes placement.Bytes) (*placement.Table, error) {
 	m := c.Map
 	for _, words := range c.edits(s, osds) {
@@ -102,7 +102,7 @@ func (c Cluster) imagine(s *scenario.Step, osds []string, t *placement.Table, si
 	return t.Next(m)
 }
 
-// edits translates a step into the edits of placement.ImagineEdit.
+// edits translates a scenario step into the map edits that placement.ImagineEdit accepts.
 func (c Cluster) edits(s *scenario.Step, osds []string) (all [][]string) {
 	switch s.Do {
 	case "add":
@@ -195,7 +195,7 @@ func sizesOf(pgs []status.PG) placement.Bytes {
 	return func(id osdmap.PGID) uint64 { return sizes[id.String()] }
 }
 
-// changesOf sums up the flows for each OSD.
+// changesOf totals the incoming and outgoing data flows of each OSD.
 func changesOf(flows []placement.Flow) []view.Change {
 	var all []view.Change
 	add := func(id osdmap.OSDID, gains, loses int) {
@@ -215,7 +215,7 @@ func changesOf(flows []placement.Flow) []view.Change {
 	return all
 }
 
-// remapped returns the new OSDs of the PGs that move, except in pools that split.
+// remapped returns the new up set of each PG that moves. It skips pools whose PGs are being split.
 func remapped(before, after *placement.Table) map[string][]osdmap.OSDID {
 	up := make(map[string][]osdmap.OSDID)
 	for pool := range before.Map().Pools() {

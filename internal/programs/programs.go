@@ -12,7 +12,8 @@ import (
 // folder names the environment variable that holds the directory of the binaries built by "make test".
 const folder = "ZEPH_TEST_PROGRAMS"
 
-// Put places a binary at file. name selects its main package: client, mon or osd. Outside "make test", Put builds it.
+// Put installs a binary at the path file. name selects its main package: client, mon or osd. Under "make test", Put
+// uses the prebuilt binary; otherwise it builds one.
 func Put(name, file string) error {
 	if built := os.Getenv(folder); built != "" {
 		return link(filepath.Join(built, name), file)

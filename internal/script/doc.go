@@ -6,7 +6,7 @@
 //	> write c1 a hello
 //	| c1.1 write a hello: done, version 4'1
 //
-// The first character of a line is its mark, and a space follows it:
+// The first character of a line is a mark that gives the line's type, and is followed by a space:
 //
 //	mark  meaning
 //	>     a command

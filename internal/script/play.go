@@ -33,7 +33,7 @@ func Lines(lines []string) Result {
 	return Result{Output: output.String()}
 }
 
-// marked returns the result as lines of a script.
+// marked formats the result as script lines, each prefixed with the mark for its type.
 func (r Result) marked() []string {
 	var lines []string
 	for line := range strings.Lines(r.Output) {
@@ -48,8 +48,8 @@ func (r Result) marked() []string {
 	return lines
 }
 
-// Play plays each script in testdata/*.txt in a subtest named after the file. Each subtest calls begin to get a new
-// machine; begin may call t.Parallel or t.Chdir.
+// Play runs each script in testdata/*.txt in a subtest named after the file. Each subtest calls begin to get a new
+// Machine; begin may call t.Parallel or t.Chdir.
 func Play(t *testing.T, begin func(t *testing.T) Machine) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", "*.txt"))
@@ -67,14 +67,14 @@ func Play(t *testing.T, begin func(t *testing.T) Machine) {
 	}
 }
 
-// PlayFile plays one script.
+// PlayFile runs the script in one file.
 func PlayFile(t *testing.T, file string, m Machine) {
 	t.Helper()
 	play(t, file, file, m, *Update)
 }
 
-// play plays the script at path, using name in failure messages. It reports only the first difference, because later
-// ones mostly follow from it. If update is true, it writes the results into the file instead.
+// play runs the script at path, using name in failure messages. It reports only the first mismatch, because later ones
+// are usually caused by it. If update is true, it writes the actual results into the file instead.
 func play(t testing.TB, name, path string, m Machine, update bool) {
 	t.Helper()
 	text, err := os.ReadFile(path)

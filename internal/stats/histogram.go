@@ -49,7 +49,7 @@ func (h *Histogram) Count() uint64 {
 	return n
 }
 
-// Max returns the exact longest duration.
+// Max returns the longest recorded duration. Unlike a percentile, it is exact.
 func (h *Histogram) Max() time.Duration { return time.Duration(h.max.Load()) }
 
 // Mean returns the average duration, or 0 for an empty histogram.
@@ -60,7 +60,8 @@ func (h *Histogram) Mean() time.Duration {
 // Percentile returns the p-th percentile by the nearest-rank method, or 0 for an empty histogram. p is rounded to three
 // decimals.
 func (h *Histogram) Percentile(p float64) time.Duration {
-	const whole = 100_000 // the rank is computed in integers, because 99.9 % of 1000 exceeds 999 in floating point
+	// compute the rank in integers, because in floating point 99.9 % of 1000 is slightly more than 999
+	const whole = 100_000
 	rank := max(1, (h.Count()*uint64(math.Round(p*whole/100))+whole-1)/whole)
 	var seen uint64
 	for i := range h.counts {

@@ -12,9 +12,9 @@ import (
 // Corpus runs a file of test cases that is shared with python/tests/test_corpus.py. read returns the result for a
 // file's content, or an error.
 //
-// A case is a line "== TITLE -> RESULT" followed by the content, in which %XX is a byte. The result of an error is
-// "rejected". Before the first case, a line "$NAME=TEXT" defines an abbreviation. Each case is also run as various
-// editors would save it.
+// A case is a line "== TITLE -> RESULT" followed by the content, in which %XX is a hex-escaped byte. RESULT is
+// "rejected" if read must return an error. Before the first case, a line "$NAME=TEXT" defines an abbreviation. Each
+// case is also run in the encodings and line endings that various editors would save it with.
 func Corpus(t *testing.T, path string, read func(content []byte) (string, error)) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -47,7 +47,7 @@ func Corpus(t *testing.T, path string, read func(content []byte) (string, error)
 	}
 }
 
-// asSaved returns the forms in which editors save a text, by description.
+// asSaved returns variants of text as different editors would save it, keyed by a description of the variant.
 func asSaved(text string) map[string]string {
 	forms := map[string]string{
 		"unchanged":           text,

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Isolated is the environment variable that marks an environment as already isolated. Some tests re-execute their own
-// binary as a daemon and pass it settings that must not be cleared.
+// Isolated is the environment variable that marks an environment as already isolated, so that it is not cleared again.
+// Some tests re-execute their own binary as a daemon and pass it settings that must survive.
 const Isolated = "ZEPH_TEST_ISOLATED"
 
 // setting matches the environment variables that affect the behavior or output of Zeph or of a client under test.
 var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GOMEMLIMIT)$`)
 
-// forTests matches the variables that are meant for tests.
+// forTests matches the environment variables that configure the tests themselves, which isolation leaves set.
 var forTests = regexp.MustCompile(`^ZEPH_(TEST_.*|NO_UPLINK|VERSION)$`)
 
 func init() {

@@ -18,7 +18,8 @@ func Long(t testing.TB, reason string) {
 	}
 }
 
-// Needs skips the test under -short or if missing is not nil. In CI, a missing prerequisite fails the test instead.
+// Needs skips the test under -short, or if missing, the error from checking for a prerequisite, is not nil. In CI, a
+// missing prerequisite fails the test instead.
 func Needs(t testing.TB, missing error) {
 	t.Helper()
 	Long(t, "needs more than Go")
@@ -30,7 +31,8 @@ func Needs(t testing.TB, missing error) {
 	}
 }
 
-// Program returns the path of a program that the test [Needs]. debian names the package that provides the program.
+// Program returns the path of an executable that the test requires; see [Needs] for what happens if it is missing.
+// debian names the Debian package that provides it.
 func Program(t testing.TB, name, debian string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -41,8 +43,8 @@ func Program(t testing.TB, name, debian string) string {
 	return path
 }
 
-// Python returns the path of a Python interpreter that can import the comma-separated modules, which the test [Needs].
-// debian names the packages that provide them.
+// Python returns the path of a Python interpreter that can import the comma-separated modules; see [Needs] for what
+// happens if there is none. debian names the Debian packages that provide the modules.
 func Python(t testing.TB, modules, debian string) string {
 	t.Helper()
 	Long(t, "needs Python")

@@ -35,7 +35,8 @@ func Value(src []byte) string {
 
 // PlainSpaces replaces non-breaking and other Unicode spaces with ASCII spaces, and removes zero-width characters, such
 // as the byte-order marks inside concatenated files. Quoted strings are data, so they are left alone. A quote that
-// follows a letter or digit is an apostrophe, and an unclosed string ends with its line.
+// follows a letter or digit is treated as an apostrophe and does not open a string, and an unclosed string ends at the
+// end of the line.
 func PlainSpaces(src []byte) []byte {
 	var text []byte // the result for src[:copied]
 	copied, quote := 0, byte(0)

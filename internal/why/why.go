@@ -18,7 +18,7 @@ type Explanation struct {
 	Hash      uint32     `json:"hash"`
 	PG        string     `json:"pg"`
 	PGNum     uint32     `json:"pg_num"`
-	Seed      uint32     `json:"seed"` // CRUSH's input for the PG
+	Seed      uint32     `json:"seed"` // CRUSH's input value x for the PG
 	Rule      string     `json:"rule"`
 	Steps     []RuleStep `json:"steps"`
 	Raw       OSDSet     `json:"raw"`
@@ -45,8 +45,8 @@ type RuleEvent struct {
 	Outcome  string `json:"verdict,omitempty"`
 }
 
-// Straw is the straw of one item. Its length is ln(u)/weight, where u is the hash. Lengths are negative or zero, so
-// zero is the longest. Items with zero weight have no straw.
+// Straw is one item's draw in a straw2 bucket, where the longest straw wins. Its length is ln(u)/weight, where u is the
+// hash. Lengths are negative or zero, so zero is the longest. Items with zero weight have no straw.
 type Straw struct {
 	Item   string   `json:"item"`
 	Weight string   `json:"weight"`

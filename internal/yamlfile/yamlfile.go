@@ -79,8 +79,8 @@ func Parse(src []byte) (body ast.Node, err error) {
 	return nil, nil
 }
 
-// onlyDocument returns the tokens up to the end of the first document with content, and rejects content after it. It
-// works on tokens because the parser itself drops what follows an empty document.
+// onlyDocument returns the tokens up to the end of the first non-empty document, and rejects any content after that
+// document. It works on tokens because the parser silently discards everything that follows an empty document.
 func onlyDocument(all token.Tokens) (token.Tokens, error) {
 	start, end, depth, directiveLine := -1, len(all), 0, 0
 	for i, t := range all {

@@ -2,7 +2,7 @@ package auth
 
 import "zeph/pkg/caps"
 
-// The initial clients of every new cluster that has keys.
+// Names of the clients that are created with every new cluster that requires authentication.
 const (
 	AdminName     = "client.admin"         // has full access; the default client name
 	BootstrapName = "client.bootstrap-osd" // may add OSDs

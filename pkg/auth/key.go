@@ -109,8 +109,9 @@ func (k ClusterKey) Public() ClusterPublic {
 	return ClusterPublic((*k.private)[ed25519.SeedSize:])
 }
 
-// Derive returns a 32-byte secret for a purpose. It reveals nothing about the cluster key or about the secrets for
-// other purposes. Stored data is encrypted with these secrets, so the derivation must never change.
+// Derive derives a 32-byte secret for the given purpose from the cluster key. The secret reveals nothing about the
+// cluster key or about the secrets for other purposes. Stored data is encrypted with these secrets, so the derivation
+// must never change.
 func (k ClusterKey) Derive(purpose string) []byte {
 	secret, err := hkdf.Key(sha256.New, k.private.Seed(), nil, "zeph derived secret: "+purpose, 32)
 	if err != nil {

@@ -43,7 +43,7 @@ type Entry struct {
 	Key     Key                     // the entity's key; zero in the monitors' section
 	Signer  ClusterKey              // only in the monitors' section
 	Cluster []ClusterPublic         // cluster public keys, used to authenticate monitors; two during a key rotation
-	Ticket  []byte                  // from a login; if empty, the entity uses its key to get tickets
+	Ticket  []byte                  // ticket obtained by logging in; if empty, the entity uses its key to get tickets
 	Caps    map[caps.Service]string // informational and not validated; the monitors hold the authoritative caps
 
 	Settings map[string]string // monitors' section only: initial settings such as auth_cluster_required
@@ -65,8 +65,8 @@ func (k *Keyring) Entry(name string) (*Entry, bool) {
 	return nil, false
 }
 
-// Check returns an error that says what is wrong if the entity's section has a key that cannot be used to authenticate.
-// A missing section or key is not an error.
+// Check returns a descriptive error if the named entity's section has a key that cannot be used to authenticate. A
+// missing section or key is not an error.
 func (k *Keyring) Check(name string) error {
 	next := "zeph auth get " + name + " prints a complete keyring"
 	if name == MonName {
@@ -201,7 +201,7 @@ func (e *Entry) set(name, value string) (err error) {
 			e.Settings = make(map[string]string)
 		}
 		e.Settings[strings.ReplaceAll(name, " ", "_")] = value
-	case "auid", "pending key": // only Ceph uses them
+	case "auid", "pending key": // only Ceph uses these fields
 	default:
 		if !strings.HasPrefix(name, "caps ") { // caps for Ceph's other daemons are ignored
 			// Do not echo the line, which may contain a secret.

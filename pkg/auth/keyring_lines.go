@@ -12,16 +12,16 @@ import (
 )
 
 // This file handles the syntax of keyrings, which is the syntax of ceph.conf. python/zeph/_keyring.py accepts the same
-// files, and the tests of both run testdata/keyrings.txt.
+// files, and both implementations are tested against testdata/keyrings.txt.
 
 // line is a logical line of a keyring: a physical line together with its continuation lines.
 type line struct {
 	number  int    // of the first physical line, counted from 1
-	raw     string // as in the file, without the last line ending
+	raw     string // the original text, without the final line ending
 	section string // the section that the line opens or belongs to
 	kind    lineKind
 
-	name, value string // of an assignment; the words of the name are separated by single spaces
+	name, value string // set for an assignment; words in the name are separated by single spaces
 	comment     string // what follows the value of an assignment, including the space before it
 }
 
@@ -40,11 +40,12 @@ var (
 	continued = regexp.MustCompile(`^(?:[^\\#;]|\\.)*\\$`)
 	heading   = regexp.MustCompile(`^\[(.*?)\][ \t]*(?:[#;].*)?$`)
 	escape    = regexp.MustCompile(`\\(.)`)
-	// valueForms match a value and its comment. The first match wins.
+	// valueForms match an assignment's value and trailing comment, with one pattern per quoting style. The first
+	// pattern that matches is used.
 	valueForms = []*regexp.Regexp{
 		regexp.MustCompile(`^"((?:[^\\"]|\\.)*)"([ \t]*(?:[#;].*)?)$`),
 		regexp.MustCompile(`^'((?:[^\\']|\\.)*)'([ \t]*(?:[#;].*)?)$`),
-		regexp.MustCompile(`^"(.*)"()$`), // the inner quotes are not escaped
+		regexp.MustCompile(`^"(.*)"()$`), // a double-quoted value that contains unescaped quotes
 		regexp.MustCompile(`^((?:[^\\#;]|\\.)*?)([ \t]*(?:[#;].*)?)$`),
 	}
 )
@@ -108,9 +109,9 @@ func fields(text, separators string) []string {
 var errSyntax = errors.New("expected a section such as [client.app], then lines such as key = …")
 
 // UpdateKeyring returns the text of a keyring file with e's section updated. The keys and ticket are always replaced,
-// and the caps are replaced unless e's caps are nil. It adds a section if e has none, and turns invalid lines in e's
-// section into comments. All other sections, lines and comments are kept, even if they are invalid. It returns false if
-// old is not a keyring.
+// and the caps are replaced unless e's caps are nil. It adds a section for e if the file has none, and comments out
+// invalid lines in e's section. All other sections, lines and comments are kept, even if they are invalid. It returns
+// false if old is not a keyring.
 func UpdateKeyring(old []byte, e *Entry) (text []byte, ok bool) {
 	lines, newline, err := splitKeyring(old)
 	hasSection := slices.ContainsFunc(lines, func(l line) bool { return l.kind == headingLine })

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The session handshake is Noise_IX_25519_AESGCM_SHA256. Its two messages are the bulk parts of the hello and welcome
-// frames.
+// The session handshake is Noise_IX_25519_AESGCM_SHA256. Its two messages are carried as the bulk payloads of the hello
+// and welcome frames.
 //
 //	initiator Greet  ── hello, message 1 ──▶  Meet     responder
 //	          Finish ◀── welcome, message 2 ──  Answer
@@ -26,10 +26,10 @@ const (
 	answerSize   = 32 + 32 + 2*wire.TagSize // both keys again, with the static key encrypted
 )
 
-// GreetingSize returns the length of message 1.
+// GreetingSize returns the length of the first handshake message, which the initiator sends, with payload p.
 func GreetingSize(p *wire.HelloProof) int { return greetingSize + len(wire.AppendBody(nil, p)) }
 
-// AnswerSize returns the length of message 2.
+// AnswerSize returns the length of the second handshake message, which the responder sends, with payload p.
 func AnswerSize(p *wire.WelcomeProof) int { return answerSize + len(wire.AppendBody(nil, p)) }
 
 // Handshake is one side of a handshake in progress.
@@ -51,8 +51,8 @@ func newHandshake(k Key, dials bool, hello []byte) (Handshake, error) {
 	return Handshake{s}, err
 }
 
-// Greet starts a handshake as the initiator and returns message 1. hello is the header and body of the hello, which the
-// handshake authenticates.
+// Greet starts a handshake as the initiator and returns the first handshake message. hello is the header and body of
+// the hello frame, which the handshake authenticates.
 func Greet(k Key, hello []byte, p *wire.HelloProof) (Handshake, []byte, error) {
 	h, err := newHandshake(k, true, hello)
 	if err != nil {
@@ -76,8 +76,8 @@ func Meet(k Key, hello, message []byte) (Handshake, wire.PublicKey, *wire.HelloP
 	return h, wire.PublicKey(h.state.PeerStatic()), p, wire.ParseBody(payload, p, false)
 }
 
-// Answer returns message 2 and the session keys. The initiator is authenticated once one of its frames decrypts with
-// those keys.
+// Answer returns the responder's handshake message and the session keys. The initiator is not authenticated until one
+// of its frames decrypts with those keys.
 func (h Handshake) Answer(p *wire.WelcomeProof) ([]byte, *Channel, error) {
 	m, in, out, err := h.state.WriteMessage(nil, wire.AppendBody(nil, p))
 	if err != nil {
@@ -86,8 +86,8 @@ func (h Handshake) Answer(p *wire.WelcomeProof) ([]byte, *Channel, error) {
 	return m, h.channel(out, in), nil
 }
 
-// Finish reads message 2. welcome is the header and body of the welcome, which must match the digest in the responder's
-// message.
+// Finish completes the handshake on the initiator by reading the responder's message. welcome is the header and body of
+// the welcome frame, which must match the digest in that message.
 func (h Handshake) Finish(welcome, message []byte) (*wire.WelcomeProof, *Channel, error) {
 	payload, out, in, err := h.state.ReadMessage(nil, message)
 	if err != nil {

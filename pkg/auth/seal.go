@@ -22,7 +22,8 @@ type Sealer struct {
 // 2^40 bytes.
 const rekeyEvery = 1 << 16
 
-// ErrSeal means that a frame was modified in transit, or belongs to another position or session.
+// ErrSeal means that a frame failed authentication: it was modified in transit, is out of sequence, or belongs to
+// another session.
 var ErrSeal = errors.New("the frame was modified in transit or belongs elsewhere")
 
 func newSealer(key [32]byte) *Sealer {

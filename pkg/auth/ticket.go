@@ -11,8 +11,8 @@ import (
 // MaxTicket is the maximum length of a ticket in bytes.
 const MaxTicket = 2560
 
-// purpose prefixes the signed bytes of every ticket, so that no other signature by the cluster key can pass for a
-// ticket.
+// purpose is prepended to the signed bytes of every ticket for domain separation, so that nothing else signed with the
+// cluster key can be mistaken for a ticket.
 const purpose = "zeph ticket"
 
 // Sign returns a ticket: the claims in CBOR, followed by the signature.
@@ -24,8 +24,8 @@ func (k ClusterKey) Sign(c *wire.Claims) []byte {
 // ErrTicket means that a ticket was not signed by any known cluster key.
 var ErrTicket = errors.New("the ticket was not signed by this cluster's monitors")
 
-// OpenTicket returns a ticket's claims if it was signed by one of the cluster keys. It does not check expiry, because
-// only the receiver knows the current ticket time.
+// OpenTicket returns a ticket's claims if it was signed by one of the cluster keys. The caller must check expiry, which
+// is measured in ticket time, a logical clock that the monitors advance (protocol 14.17).
 func OpenTicket(ticket []byte, keys []ClusterPublic) (*wire.Claims, error) {
 	n := len(ticket) - ed25519.SignatureSize
 	if n <= 0 || len(ticket) > MaxTicket {

@@ -10,5 +10,5 @@
 // WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too; other
 // memory is copied first. On macOS, and on file systems without direct I/O, everything goes through the page cache.
 //
-// A Recorder observes every change to a file, so that a test can work out what a power failure would have left.
+// A Recorder observes every change to a file, so that a test can reconstruct the file's state after a power failure.
 package blockio

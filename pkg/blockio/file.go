@@ -15,8 +15,9 @@ const Align = 4 << 10
 
 // File is an open file. It is safe for concurrent use.
 //
-// A failed sync poisons the file: every later write and sync fails, too. Linux reports a writeback error only once for
-// a descriptor and then treats the pages as clean, so the next sync would succeed although the data is not on the disk.
+// A failed sync poisons the file: every later write and sync fails, too. This is necessary because Linux reports a
+// writeback error only once per file descriptor and then marks the pages clean, so the next sync would succeed even
+// though the data is not on disk.
 type File struct {
 	name       string
 	random     *os.File // buffered, without readahead

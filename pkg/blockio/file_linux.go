@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// Datasync makes a file's content and size durable, but not its timestamps. Syncing those as well would wait for other
-// files' writes to the file system.
+// Datasync makes a file's content and size durable, but not its timestamps. Syncing the timestamps too would have to
+// wait for unrelated writes to other files on the same file system.
 func Datasync(f *os.File) error {
 	for {
 		if err := syscall.Fdatasync(int(f.Fd())); !errors.Is(err, syscall.EINTR) {
@@ -27,8 +27,8 @@ const (
 	adviceUnneeded = 4
 )
 
-// adviseRandom disables readahead. It also stops ext4 from caching the file in large folios, which ext4 does since
-// Linux 6.16 and which makes small overwrites slow.
+// adviseRandom disables readahead. It also stops ext4 from caching the file in large folios (the default since Linux
+// 6.16), which make small overwrites slow.
 func adviseRandom(f *os.File)   { advise(f, adviceRandom) }
 func adviseUnneeded(f *os.File) { advise(f, adviceUnneeded) }
 
@@ -48,7 +48,9 @@ func readCached(f *os.File, b []byte, off int64) bool {
 	part.SetLen(len(b))
 	var n uintptr
 	var e syscall.Errno
-	if len(b) <= 128<<10 { // this never blocks, so skip the scheduler hooks, which cost as much as the call
+	// Small reads with RWF_NOWAIT return quickly, so use RawSyscall6 to skip the Go scheduler's hooks, which cost as
+	// much as the read itself.
+	if len(b) <= 128<<10 {
 		n, _, e = syscall.RawSyscall6(preadv2, f.Fd(), uintptr(unsafe.Pointer(&part)), 1, uintptr(off), 0, nowait)
 	} else {
 		n, _, e = syscall.Syscall6(preadv2, f.Fd(), uintptr(unsafe.Pointer(&part)), 1, uintptr(off), 0, nowait)

@@ -37,8 +37,8 @@ func (f *File) recordZeros(off, n int64) {
 	}
 }
 
-// NextHole returns the first range at or after from that holds no data. Most file systems include space that was
-// preallocated but never written. The range is empty if there is none, or if the system cannot tell.
+// NextHole returns the first range at or after from that holds no data. Most file systems also report preallocated
+// space that was never written as a hole. The range is empty if there is no hole, or if the system cannot tell.
 func (f *File) NextHole(from int64) (start, end int64) {
 	seekData, seekHole := 3, 4
 	if runtime.GOOS == "darwin" {

@@ -9,7 +9,7 @@
 //
 // Bbolt ignores a meta page with a bad checksum and uses the newest valid one. That is correct for a commit interrupted
 // by a crash, which was never acknowledged. But if a meta page is corrupted after its commit, the file silently rolls
-// back by one commit. Each meta lies within the first sector of its page, which disks write atomically, so a crash
+// back by one commit. The contents of a meta page fit in its first sector, which disks write atomically, so a crash
 // never leaves a bad checksum. A bad checksum therefore always means corruption; see Check.
 //
 // No other page has a checksum. Repair validates the other pages by cross-checking them against each other.
@@ -71,8 +71,9 @@ func View(db *bbolt.DB, read func(*bbolt.Tx) error) error {
 	return Guard(func() error { return db.View(read) })
 }
 
-// Update runs a function in a transaction, and commits it. After an error or a panic, db may only be closed. (DB.Update
-// would reload the freelist after a panic, which may panic in another goroutine.)
+// Update runs a function in a read-write transaction and commits it. After an error or a panic, the caller must close
+// db without using it again. Update avoids bbolt's DB.Update, which reloads the freelist after a panic and may then
+// panic again in another goroutine.
 func Update(db *bbolt.DB, write func(*bbolt.Tx) error) error {
 	return Guard(func() error {
 		tx, err := db.Begin(true)

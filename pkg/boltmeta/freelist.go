@@ -9,14 +9,15 @@ import (
 
 var errLost = errors.New("the tree and the freelist do not match: the tree contains a stale copy of a node")
 
-// freelistIsDamaged compares the stored freelist with the pages that no visited node uses. The freelist is a special
-// node whose header is followed by the ids of all free pages in ascending order. If their number overflows the header's
-// count, it is stored before the ids. The list does not include its own pages.
+// freelistIsDamaged reports whether the stored freelist is corrupt, by comparing it with the pages that the tree walk
+// found to be unused. The freelist is a special node whose header is followed by the ids of all free pages in ascending
+// order. If the number of ids does not fit in the header's count field, it is stored just before the ids. The list does
+// not include its own pages.
 //
-// If the stored list differs from the expected one, either the list or the tree may be wrong, because a flipped bit in
-// the tree can lead to a stale copy of a node that looks valid. The freelist is therefore considered corrupt only if it
-// differs from the expected one in a single bit or is not a freelist at all. Otherwise freelistIsDamaged returns an
-// error.
+// If the stored list differs from the expected one, either the list or the tree may be corrupt, because a flipped bit
+// in a child pointer can point to a stale copy of a node that looks valid. The freelist is therefore considered corrupt
+// only if it differs from the expected one in a single bit or is not a freelist at all. For any other difference,
+// freelistIsDamaged returns an error.
 func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if id == noFreelist {
 		return false, nil
@@ -38,7 +39,7 @@ func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if !t.isFreelist(id, stored) {
 		return true, nil
 	}
-	for bit := range 33 { // the last iteration leaves the overflow count unchanged
+	for bit := range 33 { // try flipping each bit of the overflow count, and finally no bit
 		right := further ^ uint32(uint64(1)<<bit)
 		if uint64(right) < t.pages-id && distance(stored, freelistBytes(id, right, unused)) == 1 {
 			return true, nil

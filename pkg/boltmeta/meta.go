@@ -82,8 +82,8 @@ type syncedWriter interface {
 	Sync() error
 }
 
-// dataFile syncs only a file's data. Syncing its timestamps as well would wait for other files' writes to the file
-// system.
+// dataFile is a file whose Sync skips the timestamps, because syncing them would have to wait for unrelated writes to
+// other files on the same file system.
 type dataFile struct{ *os.File }
 
 // Sync makes the content durable.

@@ -17,8 +17,9 @@ import (
 // node therefore belongs either to the top-level tree ("above the buckets") or to one bucket. A bucket that fits in a
 // quarter of a page is called small, or inline: its only node is stored in the value of its row.
 //
-// Bbolt checks only the page id and the type and trusts the rest; with a wrong overflow count, for example, it would
-// free pages of other nodes. But each field can be derived from the others, so a node can be validated on its own.
+// Bbolt checks only a node's page id and type, and trusts the other fields; given a wrong overflow count, for example,
+// it would free pages that belong to other nodes. However, each field can be derived from the others, so a node can be
+// validated on its own.
 const (
 	branchType   = 1
 	leafType     = 2
@@ -80,7 +81,7 @@ func (n node) value(i int) []byte {
 // flags returns the flags of an element in a leaf.
 func (n node) flags(i int) uint32 { return binary.NativeEndian.Uint32(n.element(i)) }
 
-// flags returns the flags that all elements of a leaf must have at this position.
+// flags returns the flags that every element must have in a leaf at position p in the tree.
 func (p position) flags() uint32 {
 	if p.bucket == nil {
 		return bucketFlag

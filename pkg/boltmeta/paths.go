@@ -7,13 +7,13 @@ import (
 	"syscall"
 )
 
-// Paths validates the pages that a transaction is about to replace. Bbolt may reread a page long after the startup
-// check, by which time the page may have been corrupted on disk. The methods read mapped memory, so call them within
-// Guard.
+// Paths validates the B+tree pages that a transaction is about to rewrite. This is needed because bbolt may reread a
+// page long after the startup check, by which time the page may have been corrupted on disk. The methods read
+// memory-mapped data, so call them within Guard.
 type Paths struct {
 	file *os.File
 	tree tree
-	seen map[uint64]node // validated nodes of the base commit, by page id
+	seen map[uint64]node // nodes already validated in the commit that the transaction builds on, by page id
 }
 
 // OpenPaths opens a file for validation. Bbolt may have the file open at the same time. space is the number of bytes of
@@ -87,7 +87,7 @@ func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 		}
 		below, is := n.below(at, i)
 		if !is {
-			return nil // a small bucket, which is stored in this leaf
+			return nil // an inline bucket, which is stored in this leaf
 		}
 		if n.leaf {
 			want = key

@@ -8,8 +8,8 @@ import (
 
 var errSuspect = errors.New("the freelist includes pages that are in use")
 
-// quickCheck validates the structures whose corruption would be most harmful during a write: the branches, and the
-// freelist, which must not contain pages in use. Of the leaves, which make up nearly all pages, it reads only those
+// quickCheck validates the structures whose corruption would be most harmful during a write: the branch nodes, and the
+// freelist, which must not contain pages in use. Leaves make up nearly all pages, so it reads only the leaves that are
 // adjacent to free pages.
 func (t *tree) quickCheck(freelist uint64) error {
 	top, err := t.check(position{id: t.root})
@@ -50,8 +50,7 @@ func (t *tree) levels(n node, p position) (levels int) {
 	return levels
 }
 
-// markPages marks the pages of a branch and of all branches below it, and the first page of each
-// leaf.
+// markPages marks as used the pages of a branch node and of all branches below it, and the first page of each leaf.
 func (t *tree) markPages(p position, n node, levels int) error {
 	for i := range len(n.body) / t.size {
 		t.use(p.id + uint64(i))
@@ -79,7 +78,7 @@ func (t *tree) markPages(p position, n node, levels int) error {
 	return nil
 }
 
-// checkFree returns an error if a page in the freelist is marked or belongs to a leaf.
+// checkFree returns an error if the freelist contains a page that is marked as used or is an overflow page of a leaf.
 func (t *tree) checkFree(id uint64) error {
 	if id < 2 || id >= t.pages || !t.isFreelist(id, t.data[int(id)*t.size:]) {
 		return errors.New("there is no freelist")
@@ -111,7 +110,7 @@ func (t *tree) isInLeaf(page uint64) bool {
 	for start := page - 1; start >= 2; start-- {
 		if t.isUsed(start) {
 			n, err := t.node(start)
-			if err != nil { // a branch's overflow pages have no header
+			if err != nil { // start may be an overflow page of a branch, which has no header
 				return binary.NativeEndian.Uint64(t.data[int(start)*t.size:]) == start
 			}
 			return start+uint64(len(n.body)/t.size) > page
@@ -129,9 +128,9 @@ func freePages(list []byte) (ids []byte, count uint64) {
 	return ids, count
 }
 
-// isLengthOf reports whether a freelist with count entries may occupy own pages. Bbolt computes the list's size before
-// allocating pages for it, so if it takes those pages from the list itself, the list ends up with that many fewer
-// entries.
+// isLengthOf reports whether own is a valid length, in pages, for a freelist with count entries. Bbolt computes the
+// list's size before allocating pages for it, so if it takes those pages from the freelist itself, the stored list has
+// that many fewer entries than it was sized for.
 func isLengthOf(own, count uint64, size int) bool {
 	pages := func(count uint64) uint64 {
 		if count >= manyFree {

@@ -26,7 +26,7 @@ type Reader struct {
 
 // commit holds the state shared by all Readers of one commit.
 type commit struct {
-	tx    *bbolt.Tx // while it is open, bbolt does not reuse the commit's pages
+	tx    *bbolt.Tx // while this transaction is open, bbolt does not reuse the commit's pages
 	size  int       // page size in bytes
 	pages uint64
 	roots map[string]root
@@ -157,7 +157,7 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 }
 
 // longestNode limits the bytes allocated for a node whose header may be corrupt. A valid node is always smaller,
-// because bbolt ends a node after the row that fills its page, and no row is this large.
+// because bbolt splits a node after the key-value pair that fills its page, and no pair is this large.
 const longestNode = 64 << 20
 
 func (r *Reader) read(at position, buffer *[]byte) (node, error) {

@@ -15,17 +15,17 @@ type Report struct {
 
 // Repair makes a file safe for writes by bbolt. No process may have it open.
 //
-// Bbolt trusts what it reads. A flipped bit in its freelist or in one of the tree's links makes it overwrite pages that
-// are in use, destroying intact data. Repair reads every page that has keys, and corrects a single-bit error if the
-// rest of the file shows which bit it is. Otherwise it returns ErrDamaged, and bbolt must not open the file. Repair
-// does not check the contents of values.
+// Bbolt trusts what it reads. A flipped bit in its freelist or in a child pointer makes it overwrite pages that are in
+// use, destroying intact data. Repair reads every page that has keys, and corrects a single-bit error if the rest of
+// the file shows which bit was flipped. If it cannot correct an error, it returns ErrDamaged, and bbolt must not open
+// the file. Repair does not check the contents of values.
 //
-// If whole is set, Repair reads the whole file. Otherwise it reads only the branches and the freelist, which are about
-// one page in a hundred, unless it finds an inconsistency in them. After such a partial check, Paths must validate
-// leaves before they are written to.
+// If whole is set, Repair reads the whole file. Otherwise it reads only the branch nodes and the freelist, about 1 % of
+// the pages, and reads the rest only if it finds an inconsistency in those. After such a partial check, the caller must
+// use Paths to validate each leaf before modifying it.
 //
-// Repair also makes the newest commit durable. If a sync failed, or a process exited before syncing, the operating
-// system may show a meta page that is not on the disk.
+// Repair also makes the newest commit durable, because after a failed sync, or if a process exited before syncing, the
+// page cache may hold a meta page that is not on disk.
 func Repair(name string, whole bool, rows Rows) (r Report, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {

@@ -1,8 +1,9 @@
 package boltmeta
 
-// repairBit repairs a node that is invalid because of one flipped bit, in the node itself or in its parent. Several
-// flips may make the node valid, for example different bits of a key, so it picks the one that leaves the fewest
-// invalid rows and applies it to data. It returns false if neither a single bit nor repairKey makes the node valid.
+// repairBit repairs a node that is invalid because of one flipped bit, in the node itself or in its parent. More than
+// one candidate bit may make the node valid, for example different bits of a key, so repairBit flips the bit in t.data
+// that leaves the fewest invalid key-value pairs. It returns false if neither a single bit nor repairKey makes the node
+// valid.
 func (t *tree) repairBit(p position, above *parent) bool {
 	best, least := -1, 0
 	try := func(id uint64, check func() (bad int, ok bool)) {
@@ -41,8 +42,8 @@ func (t *tree) repairBit(p position, above *parent) bool {
 // mostKeyBytes limits how many bytes of a key repairKey searches for a pair of flipped bits.
 const mostKeyBytes = 96
 
-// repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms that
-// the right two bits were flipped.
+// repairKey repairs a leaf that is invalid because of two flipped bits in one key. It uses the checksum of the
+// key-value pair to confirm that it has found the correct two bits.
 func (t *tree) repairKey(p position, above *parent) bool {
 	n, err := t.node(p.id)
 	if err != nil || !n.leaf || p.bucket == nil {
@@ -88,8 +89,8 @@ func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 // flip inverts a bit of data.
 func (t *tree) flip(bit int) { t.data[bit/8] ^= 1 << (bit % 8) }
 
-// checkedParts returns the parts of a node that check reads: its first page, and keys on overflow pages. Each part is a
-// range of offsets in data.
+// checkedParts returns the parts of a node that tree.check reads: the node's first page, and any keys on overflow
+// pages. Each part is a range of offsets in t.data.
 func (t *tree) checkedParts(id uint64) [][2]int {
 	if id < 2 || id >= t.pages {
 		return nil

@@ -27,9 +27,9 @@ type batch struct {
 	changes []*change
 	rest    []*change // changes that did not fit
 
-	version client.Version        // the shard version that the next three fields describe; zero if unknown
+	version client.Version        // the shard version at which read, mark and writers were fetched; zero if unknown
 	read    map[string]client.Row // maps an omap key to the first row after it; Key is empty if there is none
-	mark    string                // the mark of a removal in progress
+	mark    string                // the shard's removal marker (see attrMark); empty if no removal is in progress
 	writers map[string][]byte     // shard attributes that record each Index's last write
 
 	many   bool                         // the shard is at its row limit and has rejected a write
@@ -97,7 +97,7 @@ func (b *batch) call(c *change) bool {
 	size := 0
 	for k, v := range r.mine {
 		if v != nil && b.full {
-			c.err = client.ErrFull // this write would block and delay the batch's removals
+			c.err = client.ErrFull // the batch would block waiting for space, which would delay its removals
 			return true
 		}
 		size += len(k) + len(v)
@@ -135,7 +135,7 @@ func (b *batch) fetch(ctx context.Context) error {
 		for i, k := range after[:n] {
 			row := client.Row{}
 			if rows := now.Omap[i].Rows; len(rows) > 0 {
-				// The copy is non-nil even if the value is empty.
+				// Copy into a non-nil slice even if the value is empty, because nil means that the row does not exist.
 				row = client.Row{Key: rows[0].Key, Value: append([]byte{}, rows[0].Value...)}
 			}
 			b.read[k] = row
@@ -161,7 +161,8 @@ func (b *batch) setAttrs(attrs map[string][]byte) {
 }
 
 // An Index records the time and sequence number of its last write in an xattr of the shard, so that it can tell whether
-// a write that got no reply was applied. Other processes' xattrs are removed if there are too many.
+// a write that got no reply was applied. Once a shard has maxWriters such xattrs from other writers, each write removes
+// the oldest.
 const (
 	attrWriter = "s3.writer."
 	maxWriters = 16
@@ -237,9 +238,9 @@ func (b *batch) resolve(ctx context.Context, note string, unknown error) (done b
 			s.version = now.Version
 			return true, nil
 		case now.Version != b.version && (noted || len(now.Xattrs) < maxWriters):
-			return false, nil // the write's precondition can no longer hold
+			return false, nil // the write was not applied, and its version check can no longer succeed
 		case now.Version != b.version:
-			return true, unknown // another process has removed the xattr
+			return true, unknown // another process may have evicted our xattr, so the outcome is unknown
 		}
 		// The write may still be applied, so fence it off by changing the shard's version with another write.
 		_, err = s.x.pool.Apply(ctx, s.name, new(client.Write).IsVersion(b.version).SetXattr(s.x.writer, s.note()))

@@ -25,7 +25,7 @@ type shard struct {
 	writes  uint64         // number of writes started
 }
 
-// change is one call of Change.
+// change holds the state of one call to Index.Change.
 type change struct {
 	key  string
 	f    func(*Rows) error
@@ -35,7 +35,7 @@ type change struct {
 	left bool // the caller has given up, so f must not be called again
 
 	err  error // the result of the last call to f
-	open bool  // f asked for an unread row, or saw a row written by another change in the batch
+	open bool  // err is provisional: f asked for an unread row, or saw another change's uncommitted write
 }
 
 // Change updates the rows of a key atomically. It calls f with the current rows, possibly several times, because other
@@ -122,7 +122,7 @@ func (s *shard) run() {
 	}
 }
 
-// end reports the result to the caller. err is the error of the batch.
+// end delivers the change's result to the caller of Index.Change. err is the error from the whole batch, if any.
 func (c *change) end(err error) {
 	if err == nil || c.err != nil && !c.open {
 		err = c.err

@@ -12,8 +12,8 @@
 // # Removal
 //
 // An index may be removed only if it is empty, but other gateways can add rows at any time, and no request can update
-// two shards. Removal therefore marks every shard first and then commits in shard 0. A change that finds a mark takes
-// priority and cancels the removal.
+// two shards atomically. Removal therefore marks every shard first and then commits with a write to shard 0. A change
+// that finds the mark of an uncommitted removal takes priority and cancels the removal.
 //
 // # Files
 //
@@ -62,7 +62,8 @@ type pool interface {
 	IsFull() bool
 }
 
-// New returns the index with the given number of shards in a namespace. It does not contact the cluster.
+// New returns a handle for the index that has the given number of shards in pool's namespace. It does not contact the
+// cluster.
 func New(pool client.Pool, shards int) *Index {
 	x := &Index{pool: pool, writer: fmt.Sprintf("%s%016x", attrWriter, rand.Uint64())}
 	for i := range shards {
@@ -107,7 +108,7 @@ func (x *Index) Get(ctx context.Context, kind byte, key, sub string) ([]byte, er
 	s := x.shard(key)
 	value, err := x.pool.GetOmap(ctx, s.name, rowKey(kind, key, sub))
 	if errors.Is(err, client.ErrNotFound) {
-		_, err = s.state(ctx) // either the row or the shard is missing
+		_, err = s.state(ctx) // distinguish a missing row from a missing shard
 		return nil, err
 	}
 	return value, err

@@ -20,7 +20,7 @@ const (
 // ErrKey is returned for a key that cannot be stored in the index.
 var ErrKey = errors.New("the key cannot be used")
 
-// CheckKey returns an error if a key cannot be stored in the index. It wraps ErrKey.
+// CheckKey returns an error that wraps ErrKey if key cannot be stored in the index.
 func CheckKey(key string) error {
 	switch {
 	case len(key) > MaxKey:
@@ -60,8 +60,8 @@ func shardOf(key string, shards int) int {
 	return int(h.Sum64() % uint64(shards))
 }
 
-// from returns a string that sorts directly before the first row after the position. The string is never itself a row's
-// key.
+// from returns the omap key after which a scan from this position starts reading. The result is never the key of an
+// actual row.
 func (p Position) from(kind byte) string {
 	k := string(rune(kind)) + possible(p.Key)
 	switch {
@@ -75,8 +75,8 @@ func (p Position) from(kind byte) string {
 	return rowKey(kind, possible(p.Key), possible(p.Sub))
 }
 
-// possible returns the longest prefix of a string that is valid in a row key. Clients may start a listing after any
-// string.
+// possible returns the longest prefix of text that is valid in a row key. It is needed because S3 clients may pass an
+// arbitrary string as the start of a listing.
 func possible(text string) string {
 	text, _, _ = strings.Cut(text[:min(len(text), MaxKey)], "\x00")
 	for i, r := range text {

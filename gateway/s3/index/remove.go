@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// attrMark is the attribute that marks a shard for removal. Its value is the random name of the removal. In shard 0 the
-// name is preceded by the removal's state, and the change from begun to decided is the commit point.
+// attrMark is the xattr that marks a shard for removal. Its value is a random name that identifies the removal. In
+// shard 0 the name is prefixed with the removal's state, begun or decided; switching to decided commits the removal.
 const (
 	attrMark = "s3.removal"
 	begun    = "begun "
@@ -137,8 +137,8 @@ func (s *shard) callOff(ctx context.Context, mark string) error {
 	return nil // already canceled
 }
 
-// Remove deletes the shards, given the name that Seal returned. It never deletes a later index with the same name,
-// because that index does not have the marks.
+// Remove deletes the shards that are marked with name, the removal name that Seal returned. It never deletes an index
+// that was re-created in the meantime, because the new shards do not carry that mark.
 func (x *Index) Remove(ctx context.Context, name string) error {
 	if name == "" {
 		return nil

@@ -65,7 +65,8 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 	return parseRow(row.Key, row.Value)
 }
 
-// Full reports whether space has run out, in which case a change can succeed only if it does nothing but remove rows.
+// Full reports whether the cluster or the shard is out of space, in which case a change can succeed only if it does
+// nothing but remove rows.
 func (r *Rows) Full() bool { return r.batch.full }
 
 // Set sets a row. A nil value removes it.

@@ -17,7 +17,8 @@ type Position struct {
 	PastAll  bool   // after all keys with the prefix Key
 }
 
-// Page sizes for scanning a shard. Pages grow while all of their rows are used, and shrink when the scan skips rows.
+// Page sizes, in rows, for scanning a shard. The page size grows while the caller consumes every row, and shrinks when
+// the caller skips ahead.
 const (
 	firstPage = 100
 	maxPage   = 1000
@@ -29,7 +30,7 @@ type Scan struct {
 	kind   byte
 	prefix string // omap key prefix, which starts with the kind
 	from   string // the rows after this key are still to be returned
-	skips  int    // number of skips so far
+	skips  int    // number of SkipTo calls so far
 	parts  []*part
 }
 
@@ -47,7 +48,7 @@ type part struct {
 func (x *Index) Scan(ctx context.Context, kind byte, prefix string, after Position) *Scan {
 	s := &Scan{ctx: ctx, kind: kind, prefix: string(rune(kind)) + prefix}
 	s.from = max(after.from(kind), s.prefix)
-	if utf8.ValidString(prefix) && !strings.Contains(prefix, "\x00") { // otherwise there are no such keys
+	if utf8.ValidString(prefix) && !strings.Contains(prefix, "\x00") { // no key can match an invalid prefix
 		for _, shard := range x.shards {
 			s.parts = append(s.parts, &part{shard: shard, page: firstPage})
 		}
@@ -58,7 +59,7 @@ func (x *Index) Scan(ctx context.Context, kind byte, prefix string, after Positi
 // Expect hints how many rows the caller will consume, so that the scan reads no more than needed.
 func (s *Scan) Expect(rows int) *Scan {
 	for _, p := range s.parts {
-		p.page = min(rows/len(s.parts)*5/4+8, maxPage) // keys are not spread quite evenly
+		p.page = min(rows/len(s.parts)*5/4+8, maxPage) // read extra rows, because shards are not equally full
 	}
 	return s
 }

@@ -25,7 +25,7 @@ import (
 // Server is an S3 server with its cluster. Both are stopped when the test finishes.
 type Server struct {
 	URL       string // the endpoint, such as http://127.0.0.1:40123
-	Addr      string // URL without http://
+	Addr      string // the URL field without the http:// prefix
 	AccessKey string // the root user's access key
 	SecretKey string
 	Region    string

@@ -41,7 +41,7 @@ const (
 type event struct {
 	kind eventKind
 	name string // relative to the directory
-	off  int64  // for resized and committed, the file size; anything past data is zeros
+	off  int64  // write offset or, for resized and committed events, the file size; bytes beyond data are zero
 	data []byte
 	mark uint64
 }
@@ -85,7 +85,8 @@ func (r *Recording) Committed(name string) {
 	r.add(event{kind: committed, name: name, off: int64(len(data)), data: bytes.Clone(bytes.TrimRight(data, "\x00"))})
 }
 
-// Mark records a number, such as the index of an acknowledged transaction.
+// Mark records a caller-defined progress marker, such as the index of an acknowledged transaction. Leave returns the
+// last marker before the simulated power failure.
 func (r *Recording) Mark(n uint64) { r.add(event{kind: marked, mark: n}) }
 
 // Begin records the current contents of all files in the directory as durable. The bbolt argument lists the files that
@@ -128,13 +129,13 @@ func (r *Recording) Commits() (ends []int) {
 // file is the state of a file after some of the events have been applied.
 type file struct {
 	durable []byte
-	size    int64   // minimum size; anything past durable is zeros
+	size    int64   // minimum file size; bytes beyond len(durable) are zero
 	later   []event // writes that were not synced
 }
 
-// Leave writes to dir the files that a power failure after the first n events could have left, and returns the last
-// mark before the failure. dir may also contain files that were not recorded. If draw is nil, only synced data
-// survives.
+// Leave simulates a power failure after the first n events and writes one possible state of the files to dir. It
+// returns the last value passed to Mark before the failure. dir may also contain files that were not recorded. draw
+// picks which unsynced writes survive; if it is nil, only synced data survives.
 func (r *Recording) Leave(dir string, n int, draw *rand.Rand) (mark uint64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -227,8 +228,8 @@ func (f *file) writePart(w event, draw *rand.Rand) {
 	}
 }
 
-// torn returns the contents of a file after a power failure during a commit: either complete, or with the old meta
-// pages.
+// torn returns the contents of a bbolt file after a power failure during a commit: either the complete commit, or the
+// old meta pages with a subset of the new data pages.
 func torn(before, after []byte, draw *rand.Rand) []byte {
 	if draw != nil && draw.IntN(4) == 0 {
 		return after

@@ -37,7 +37,7 @@ type certificate struct {
 
 	mu     sync.Mutex
 	loaded *tls.Certificate
-	at     time.Time // the newer of the two files' modification times when loaded
+	at     time.Time // the later of the two files' modification times, as of the last load
 }
 
 // listener wraps l in TLS, or returns l unchanged if there is no certificate.

@@ -133,8 +133,8 @@ func (s *settings) run(cmd *cobra.Command) error {
 	return <-ended
 }
 
-// checkNames rejects a domain or an origin that no request would ever match, such as a list of several values, which
-// MinIO allows.
+// checkNames rejects a --domain or CORS origin that no request could ever match, such as a list of several values in
+// one string (a syntax that MinIO accepts).
 func (s *settings) checkNames() error {
 	if strings.ContainsAny(s.domain, ", /*") || strings.HasPrefix(s.domain, ".") {
 		return fmt.Errorf("--domain %q: expected one host name, such as s3.example.com", s.domain)
@@ -166,7 +166,7 @@ func closeStore(store *bucket.Store, log *slog.Logger) {
 	}
 }
 
-// advise logs how to get an access key, if none exists yet.
+// advise logs instructions for creating an access key if none exists yet.
 func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Pool) error {
 	if s.root != (api.Credentials{}) {
 		return nil
