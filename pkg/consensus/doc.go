@@ -24,8 +24,8 @@
 //     its store is a different member.
 //   - Pipelining, VerifyLeader and the last-contact time are not used.
 //
-// The bulk part of a LogCall is a request or a part of a snapshot, and the bulk part of a LogReply is the response.
-// Integers are big-endian, and byte strings have a four-byte length prefix:
+// The bulk payload of a LogCall is a raft request or a chunk of a snapshot, and the bulk payload of a LogReply is the
+// response. Integers are big-endian, and byte strings have a four-byte length prefix:
 //
 //	every request    version u8, id bytes, address bytes (of the sender), term u64
 //	append           previous index u64, its term u64, commit index u64, entries u32, then each:

@@ -7,16 +7,16 @@ import (
 	"zeph/pkg/core"
 )
 
-// ErrExcluded stops a member that no longer belongs to the log because another member was recovered without it. The
-// excluded member must not restart from its directory, because several excluded members could form a quorum and become
-// a second cluster.
+// ErrExcluded stops a member that was dropped from the cluster when an operator ran disaster recovery on another
+// member. The excluded member must not restart from its directory, because several excluded members could form a quorum
+// and become a second cluster.
 var ErrExcluded = errors.New("another monitor was recovered without this one")
 
 // exclude makes Run return ErrExcluded. answer is the error received from the excluding member.
 func (n *Node) exclude(answer error) {
 	select {
 	case n.excluded <- fmt.Errorf("%w: %w", ErrExcluded, answer):
-	default: // Run is already returning
+	default: // an earlier exclusion is already making Run return
 	}
 }
 

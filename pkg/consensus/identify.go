@@ -18,7 +18,7 @@ type identifyRequest struct {
 func (w *identifyRequest) GetRPCHeader() raft.RPCHeader { return w.RPCHeader }
 
 // identifyTimeout is how long a new member may take to identify itself. It is short because the client that requested
-// the change waits only this long before trying another monitor.
+// the membership change waits only this long before trying another monitor.
 const identifyTimeout = 2 * time.Second
 
 // wrongMemberError reports a reply from a member other than the intended one.
@@ -31,8 +31,9 @@ func (e *wrongMemberError) Error() string {
 	return fmt.Sprintf("%s replied at %s, which is the address of %s", e.got, e.addr, e.want)
 }
 
-// identify verifies that member id is listening at an address before the address enters the log's configuration. A
-// member that never replies would leave the change pending, and one with a different id must not vote.
+// identify verifies that member id is listening at addr before the address is added to the raft configuration.
+// Otherwise a member that never replies would leave the membership change pending, or a monitor with a different id
+// could be given a vote.
 func (t *transport) identify(id raft.ServerID, addr raft.ServerAddress) error {
 	var cause error // most recent error; a timeout never replaces another kind of error
 	for began := time.Now(); ; {

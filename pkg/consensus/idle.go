@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Even when there is nothing to append, raft wants to send each follower thirteen heartbeats and as many appends per
-// second, so that followers quickly learn which entries are committed. The transport cuts this to five messages per
-// second. It holds back an append that contains nothing new until there is something new to send ("news"), and sends
-// the held append's content in place of heartbeats:
+// Even when there is nothing to append, raft tries to send each follower thirteen heartbeats and thirteen appends per
+// second, so that followers quickly learn which entries are committed. The transport reduces this to five messages per
+// second. It holds back an empty append until there are new entries or a new commit index to send ("news"), and
+// meanwhile sends the held append in place of each heartbeat:
 //
 //	raft ──▶ append ──▶ nothing new ──▶ news ──▶ return to raft, which sends the news
 //	                      ▲      └────▶ the follower may have changed ──▶ send it
@@ -31,8 +31,8 @@ func (t *transport) confirm(id raft.ServerID, r *raft.AppendEntriesRequest) {
 	t.contact(id).confirmed = confirmedBy(r)
 }
 
-// doubt forces the next append to a follower to be sent rather than held. It is called when the follower fails to reply
-// or no longer follows this member.
+// doubt forgets the log position that a follower has confirmed, so that the next append is sent rather than held back.
+// It is called when the follower fails to reply or no longer follows this member.
 func (t *transport) doubt(id raft.ServerID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -57,8 +57,8 @@ func (t *transport) wake() {
 	t.news = make(chan struct{})
 }
 
-// awaitNews blocks while an append contains only what its follower has already confirmed. It returns true if the append
-// can be skipped because there is something newer to send.
+// awaitNews blocks as long as the append r would tell the follower nothing that it has not already confirmed. It
+// returns true if r can be skipped because raft has newer entries or a newer commit index to send.
 func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bool {
 	if len(r.Entries) > 0 {
 		return false
@@ -71,7 +71,9 @@ func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bo
 			return false
 		}
 		if stored, applied := t.lastEntry(); stored > r.PrevLogEntry || applied > r.LeaderCommitIndex {
-			return t.answeredWithin(id, 2*t.times.beat) // raft treats success as contact, so require a recent reply
+			// Raft counts a skipped append as contact with the follower, so skip it only if the follower replied
+			// recently.
+			return t.answeredWithin(id, 2*t.times.beat)
 		}
 		select {
 		case <-news:
@@ -81,8 +83,9 @@ func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bo
 	}
 }
 
-// hold records that an append is being held for a follower, and returns a channel that is closed when there is news. It
-// returns nil if the follower has not confirmed the append's content.
+// hold records that an empty append to a follower is being held back, and returns a channel that is closed when there
+// may be something new to send. It returns nil if the follower has not confirmed the append's log position, in which
+// case the append must be sent.
 func (t *transport) hold(id raft.ServerID, r *raft.AppendEntriesRequest) <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -102,9 +105,9 @@ func (t *transport) release(id raft.ServerID, r *raft.AppendEntriesRequest) {
 	}
 }
 
-// heartbeat sends a heartbeat once it is due. If an append is being held for the follower, its content is sent instead.
-// This lets the leader notice a follower that has restarted without its last entries, and tells a restarted follower
-// which entries are committed.
+// heartbeat sends a heartbeat once it is due. If an empty append to the follower is being held back, heartbeat sends
+// that append instead. Because the append carries a log position, it lets the leader notice a follower that has
+// restarted without its last entries, and tells a restarted follower which entries are committed.
 func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	t.awaitBeat(id)
 	t.mu.Lock()
@@ -113,7 +116,7 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	switch {
 	case held == nil:
 	case held.Term != args.Term || !t.leads(args.Term) || !t.member(id):
-		t.doubt(id) // release the held append, since raft keeps sending heartbeats until then
+		t.doubt(id) // Unblock the held append, because raft keeps sending heartbeats until that append returns.
 	default:
 		err := t.request(id, addr, held, resp, t.times.heartbeat)
 		if err == nil && resp.Success {

@@ -23,7 +23,8 @@ type raftLog struct {
 
 const repeatAfter = 10 * time.Second
 
-// normal lists the raft warnings that are expected in every new cluster. The node logs leader changes itself.
+// normal lists the raft warnings that are expected in every new cluster. Election warnings are among them, because Node
+// logs leader changes itself.
 var normal = []string{"skipping application of old log", "heartbeat timeout reached, starting election"}
 
 func newRaftLog(to *slog.Logger) hclog.Logger {
@@ -40,7 +41,7 @@ func (l *raftLog) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	case level >= hclog.Warn && l.noteWarning(msg, args):
 		to = slog.LevelWarn
 	case level == hclog.Info:
-		to = slog.LevelDebug // the node logs leaders and members itself
+		to = slog.LevelDebug // Node logs leader and membership changes itself
 	}
 	if !l.to.Enabled(context.Background(), to) {
 		return

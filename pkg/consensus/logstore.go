@@ -20,8 +20,8 @@ import (
 //	self  "format" → kind and version of the file; "member" → the member's id; "bounds" → first, last, commit index;
 //	      "stable" → values that raft stores by key: term, vote
 //
-// The bounds are written with every change to the log, and the keys in self always exist, so a missing key is always
-// detected.
+// The bounds are written with every change to the log, and every key in the "self" bucket is always present, so a key
+// lost to corruption is always detected.
 //
 // A failed write never returns to its caller, because raft would panic or draw the wrong conclusion about the entry.
 // The store treats it like a hung write, and the process exits (ErrDisk). A write that fails because the disk is full
@@ -32,15 +32,15 @@ type logStore struct {
 	failed     func(error) // called once, when the disk fails
 	once       sync.Once
 
-	// This lock is a channel rather than a mutex, because the tests' virtual clock does not advance while a goroutine
-	// is blocked on a mutex.
-	writing     chan struct{} // holds an element during a write
+	// writing is a channel rather than a mutex, because the tests' virtual clock does not advance while a goroutine is
+	// blocked on a mutex.
+	writing     chan struct{} // write lock; full while a write is in progress
 	beforeWrite func()        // for tests: called before each write
 	staged      atomic.Uint64 // commit index for the next write
 	reserve     int64         // bytes to preallocate past the last page; may be 0
 	reservedTo  int64         // end of the preallocated part of the file
 
-	isLeader func() bool // reports whether this member is the leader; nil until it runs
+	isLeader func() bool // reports whether this member is the leader; nil until raft starts
 	added    func()      // called after entries are added; nil until the member runs
 
 	mu          sync.Mutex
@@ -126,7 +126,7 @@ func (s *logStore) GetLog(index uint64, e *raft.Log) error {
 		key := entryKey(index)
 		row := tx.Bucket(bucketLog).Get(key)
 		if found = row != nil; !found {
-			return nil // removed in the meantime
+			return nil // the entry was deleted after the bounds check
 		}
 		value, err := openRow(bucketLog, key, row)
 		if err != nil {
@@ -278,7 +278,8 @@ func (s *logStore) write(do func(*bbolt.Tx, *bounds) error) error {
 	return nil
 }
 
-// fail silences this member permanently. It never returns; see logStore.
+// fail reports a disk failure and permanently stops this member from sending messages. It blocks forever, because raft
+// cannot handle a failed write; see logStore.
 func (s *logStore) fail(err error) {
 	s.writeTimer.failed.Store(true)
 	s.once.Do(func() { s.failed(err) })

@@ -23,9 +23,9 @@ func Make(dir, name, store string, first []core.Member) error {
 }
 
 // MakeUnverified is like Make, for a caller that does not know whether the member previously had another directory.
-// When the member runs, it queries the other initial members. It starts voting once all of them report that they are
-// new too, or once one of them lists this directory among those that the log started with. Otherwise Run returns
-// ErrEmptied.
+// When the member runs, it queries the other initial members. It starts voting once all of them report that their
+// directories are new too, or once one of them confirms that this directory is one of the log's original directories.
+// Otherwise Run returns ErrEmptied.
 func MakeUnverified(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{folder: newFolderID()}, true)
 }
@@ -78,8 +78,8 @@ func makeFolder(dir, id string, first []core.Member, sync bool) error {
 	return makeFolderAs(dir, id, first, unverifiedFolder{}, sync)
 }
 
-// unverifiedFolder is the state that a new directory stores for its member's first startup. The zero value lets the
-// member vote immediately.
+// unverifiedFolder is the state stored in a new directory so that its member can check at first startup whether it may
+// vote. The zero value skips the check and lets the member vote immediately.
 type unverifiedFolder struct {
 	folder  folderID
 	vouched bool // see MakeVouched
@@ -132,8 +132,8 @@ func checkFirst(id string, first []core.Member) error {
 	return fmt.Errorf("%s is not among the initial members: either it has a different store, or it must be added to the log later", id)
 }
 
-// writeFirstEntry writes the first entry, as raft.BootstrapCluster does. If the member is not
-// verified, it also writes its origin.
+// writeFirstEntry writes the first log entry, as raft.BootstrapCluster does. For an unverified directory (see
+// MakeUnverified), it also stores the directory's origin record.
 func writeFirstEntry(dir, id string, first []core.Member, b unverifiedFolder, sync bool) error {
 	if len(first) == 0 {
 		return nil

@@ -73,7 +73,7 @@ func (n *Node) makeChange(c core.ChangeMembers) core.Proposed {
 	return refused(fmt.Errorf("unknown change %d", c.Action))
 }
 
-// changeResult returns the result of one step of a change.
+// changeResult waits for one step of a membership change and returns its result.
 func changeResult(f raft.IndexFuture) core.Proposed {
 	err := f.Error()
 	switch {
@@ -95,7 +95,7 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 		if n.raft.State() != raft.Leader {
 			return refused(ErrNotLeader)
 		}
-		if string(id) != n.cfg.id() || string(addr) != n.cfg.Addr { // this member need not identify itself
+		if string(id) != n.cfg.id() || string(addr) != n.cfg.Addr { // the local member needs no identity check
 			if err := n.transport.identify(id, addr); err != nil {
 				return refused(err)
 			}

@@ -64,8 +64,8 @@ type originAnswer struct {
 }
 
 // askFounders queries the other members of the initial configuration until it can tell whether the log is new. It
-// returns the directory ids of the founders (the log's initial members) that it found. vouched is true for directories
-// created by MakeVouched.
+// returns the directory ids that it has learned for the founders (the log's initial members). vouched is true for
+// directories created by MakeVouched.
 func (n *Node) askFounders(ctx context.Context, c raft.Configuration, own folderID, vouched bool) ([]folderID, error) {
 	ctx, stop := context.WithCancel(ctx)
 	var asking sync.WaitGroup
@@ -153,7 +153,8 @@ func (q *inquiry) verdict() ([]folderID, error) {
 			}
 		}
 		return founders, nil
-	// All other members must have replied, because a silent one might still recognize this member as a founder.
+	// Require replies from all other members, because one that has not replied might still recognize this member as a
+	// founder.
 	case exists && len(q.others) == q.size-1:
 		return nil, fmt.Errorf("%w (%s)", ErrEmptied, q.summary())
 	}
@@ -171,7 +172,7 @@ func (q *inquiry) withStatus(s status) (names []string) {
 	return names
 }
 
-// missing lists the members whose replies are missing or unhelpful, with the reason.
+// missing lists the members that could not be queried or are still waiting to join a cluster, each with the reason.
 func (q *inquiry) missing() string {
 	var list []string
 	for id, o := range q.others {
@@ -206,8 +207,8 @@ type originRequest struct {
 
 func (a *originRequest) GetRPCHeader() raft.RPCHeader { return a.RPCHeader }
 
-// originOf requests a member's origin. The reply comes from the monitor with the member's name, even if that monitor
-// now has a different member id.
+// originOf requests a member's origin record. The request is addressed by monitor name, so the monitor replies even if
+// it now has a different member id.
 func (t *transport) originOf(id raft.ServerID, addr raft.ServerAddress) (origin, error) {
 	ctx, cancel := context.WithTimeout(t.done, askTimeout)
 	defer cancel()
@@ -227,8 +228,9 @@ func (t *transport) originOf(id raft.ServerID, addr raft.ServerAddress) (origin,
 	return o, r.end()
 }
 
-// originByTerm infers the origin of a monitor that runs an older release without originRequest. The monitor's term
-// shows whether there has been an election, and a pre-vote for a past term returns that term without side effects.
+// originByTerm infers the origin of a monitor whose release is too old to support originRequest. The monitor's term
+// shows whether there has been an election. To read the term without side effects, originByTerm sends a pre-vote
+// request for a past term.
 func (t *transport) originByTerm(id raft.ServerID, addr raft.ServerAddress) (origin, error) {
 	var resp raft.RequestPreVoteResponse
 	err := t.request(id, addr, &raft.RequestPreVoteRequest{RPCHeader: t.header()}, &resp, askTimeout)

@@ -38,7 +38,7 @@ type Node struct {
 
 	proposals chan proposal
 	changes   chan core.ChangeMembers
-	changed   chan struct{} // signaled when raft's leader or state may have changed
+	changed   chan struct{} // signaled when the leader or this member's raft state may have changed
 	announced core.Leading  // the last Leading event
 
 	mu      sync.Mutex
@@ -225,9 +225,9 @@ func (n *Node) observe() {
 	}))
 }
 
-// supervise announces leaders and checks the disk until Run has to return. Its timer only runs while there are writes,
-// because every tick would wake an idle process. Raft persists a new term before using it, so every term change
-// involves a write and is detected at the next tick.
+// supervise announces leader changes and checks the disk until Run has to return. Its timer runs only while there are
+// writes, to avoid waking an idle process. No term change is missed, because raft persists a new term before using it,
+// and that write starts the timer.
 func (n *Node) supervise(ctx context.Context) error {
 	every := min(readEvery, n.cfg.HangAfter/4)
 	tick := time.NewTimer(every)
@@ -301,7 +301,7 @@ func (n *Node) leading() core.Leading {
 }
 
 // Serve handles a call from another member, whose identity the messenger has verified. Serve may block on the disk, so
-// it must not be called from a loop that others depend on. Any error is a *wire.Error to be sent as the reply.
+// it must not be called from a shared event loop. Any error is a *wire.Error to be sent as the reply.
 func (n *Node) Serve(ctx context.Context, from wire.Entity, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
 	if call.Kind == kindOrigin {
 		return n.serveOrigin(from, bulk)
@@ -328,8 +328,8 @@ func (n *Node) Snapshot() error {
 // to lose its lease.
 const stopTimeout = 5 * time.Second
 
-// stop stops raft and all goroutines. Pending proposals must complete first, because raft forgets them when it shuts
-// down. With the transport closed, raft steps down by itself, which completes the proposals.
+// stop stops raft and all goroutines. Pending proposals must complete first, because raft never completes them after it
+// has shut down. Closing the transport makes a leader lose its lease and step down, which completes the proposals.
 func (n *Node) stop(err error, working *sync.WaitGroup) error {
 	n.transport.close()
 	idle := n.refuseNew()

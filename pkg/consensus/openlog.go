@@ -33,9 +33,9 @@ const (
 	allocSize = 1 << 20  // bytes by which the file grows
 )
 
-// openLog opens the log store in a locked directory. bbolt pages have no checksums, and bbolt trusts the pages of any
-// file that it writes to. openLog therefore first reads every key-value pair and copies it to a new file, which
-// replaces the old one. The returned store is intact, and a corrupt file is an error. On a nearly full disk, openLog
+// openLog opens the log store in a locked directory. bbolt pages have no checksums, so bbolt could write to a corrupt
+// file without noticing. openLog therefore first verifies every key-value pair and copies it to a new file, which
+// replaces the old one. It returns either an intact store or an error. If the disk is too full for a copy, openLog
 // verifies all pages in place instead.
 //
 // failed is called once if the disk fails later.
@@ -87,7 +87,7 @@ func openNew(name string, sync bool) (*bbolt.DB, error) {
 	return db, err
 }
 
-// asDamage wraps err in ErrDamaged, unless its cause is known not to be corruption.
+// asDamage wraps err in ErrDamaged, unless err has a known cause other than corruption, such as a full disk.
 func asDamage(err error) error {
 	if diskspace.Caused(err) {
 		return fmt.Errorf("%w: free some space, or move the directory to a larger disk: %w", ErrNoSpace, err)
@@ -132,7 +132,7 @@ func rewrite(name, member string, sync bool) error {
 		return errors.New("the file is empty") // bbolt would turn it into a new database
 	}
 	if err := boltmeta.Check(name); err != nil {
-		return err // bbolt would roll back to the previous commit, which could forget a vote
+		return err // opening the file would silently roll back the last commit, which could lose a vote
 	}
 	from, err := boltmeta.Open(name, 0o600, bbolt.Options{Timeout: time.Second, ReadOnly: true})
 	if err != nil {
@@ -150,7 +150,7 @@ func rewrite(name, member string, sync bool) error {
 		}
 		if !inPlace {
 			err = copyLog(tx, copied, member, b, kept)
-			if inPlace = diskspace.Caused(err); !inPlace { // quotas are not reflected in the free space
+			if inPlace = diskspace.Caused(err); !inPlace { // a quota can fail the copy despite free space
 				return err
 			}
 		}

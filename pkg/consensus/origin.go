@@ -25,9 +25,9 @@ const (
 	statusMember               // a member that may have voted
 )
 
-// origin describes how a directory relates to its log: whether its member may have voted, and which directories the log
-// started with. The log store keeps it under keyOrigin, and other members query it (protocol 14.11). Directories from
-// earlier releases have the zero origin.
+// origin records whether a directory's member may have voted, and which directories the log's initial members had when
+// the log was created. The log store keeps it under keyOrigin, and other members query it (protocol 14.11). Directories
+// from earlier releases have the zero origin.
 //
 //	status u8, directory id 16 bytes, founders u32, 16 bytes each
 type origin struct {
@@ -74,14 +74,14 @@ func (r *reader) folderID() (b folderID) {
 	return b
 }
 
-// maxFounders keeps a reply within wire.MaxLogAnswer.
+// maxFounders limits the number of founders in an origin, so that the reply that carries it fits in wire.MaxLogAnswer.
 const maxFounders = 50
 
 // founds reports whether a directory belongs to one of the log's initial members.
 func (o *origin) founds(b folderID) bool { return slices.Contains(o.founders, b) }
 
-// origin returns this directory's origin. The stored origin applies only to the log that the directory was created for;
-// after a recovery, the directory holds a different log.
+// origin returns this directory's origin. The stored origin is valid only for the log that the directory was created
+// for, so it no longer applies after disaster recovery, which starts a different log.
 func (n *Node) origin() (origin, error) {
 	b, err := n.store.Get(keyOrigin)
 	if err != nil {

@@ -31,8 +31,8 @@ func entityOf(id string) wire.Entity {
 	return e
 }
 
-// encodePeer encodes a member's id and address for raft's messages. Raft stores and compares these bytes as its vote,
-// so a vote is cast for an id and not for an address.
+// encodePeer encodes a member's id and address for raft's messages. Raft records its vote as these bytes, so including
+// the id ties the vote to a member and not just to an address.
 func encodePeer(id raft.ServerID, addr raft.ServerAddress) []byte {
 	return []byte(string(id) + "\n" + string(addr))
 }

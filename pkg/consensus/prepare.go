@@ -14,10 +14,10 @@ import (
 // 128 batches, before it starts the goroutine that reads the channel. It would block forever if they did not all fit.
 const maxReplay = 4096
 
-// prepare makes a directory safe for raft to start from. It handles states that a crash or corruption may have left and
-// that raft does not check. It also replays committed entries into a snapshot in the cases where raft would replay them
-// incorrectly. With RestoreCommittedLogs, NewRaft (v1.8.0) ignores configuration entries during replay. The member
-// would then not know its peers, and would never start an election again.
+// prepare makes a directory safe for raft to start from. It handles inconsistencies that a crash or corruption may have
+// left and that raft does not check for. It also replays committed entries into a snapshot when raft would replay them
+// incorrectly: with RestoreCommittedLogs, NewRaft (v1.8.0) ignores configuration entries during replay, so the member
+// would not know its peers and would never start an election again.
 func prepare(s *logStore, snaps *snapshots, machine core.Machine) error {
 	newest, err := newestIntact(snaps)
 	if err != nil {

@@ -89,8 +89,8 @@ func (n *Node) release() {
 	}
 }
 
-// refuseNew makes accept reject everything. It returns a channel that is closed once everything already accepted has
-// completed.
+// refuseNew makes accept reject all further proposals and membership changes. It returns a channel that is closed once
+// all the accepted ones have completed.
 func (n *Node) refuseNew() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -140,8 +140,8 @@ func (n *Node) submit(p proposal) {
 	}()
 }
 
-// outcome waits for the result of a proposal. Raft returns it after the machine has applied the command, so the Applied
-// event is already queued.
+// outcome waits for the result of a proposal. Raft reports the result only after the state machine has applied the
+// command, so the Applied event is already queued by then.
 func outcome(f raft.Future) core.Proposed {
 	err := f.Error()
 	if err != nil {

@@ -34,7 +34,7 @@ func (q *queue) merge(ev core.Event) bool {
 	}
 	last, ok := q.events[len(q.events)-1].(core.Applied)
 	if !ok || a.From != last.To+1 || a.From > a.To || last.From > last.To {
-		return false // an event that replaces the state stays separate
+		return false // an event that resets the state, as after a snapshot restore, is never merged
 	}
 	q.events[len(q.events)-1] = core.Applied{From: last.From, To: a.To, State: a.State}
 	return true

@@ -18,7 +18,7 @@ type Recovery struct {
 	Snapshot    uint64        // last entry of the newest intact snapshot; 0 if there was none
 	First, Last uint64        // first and last entries in the log
 	Known       uint64        // index of the last entry known to be committed; later entries may be uncommitted
-	Index       uint64        // last entry in the recovered state
+	Index       uint64        // index of the last entry included in the recovered state
 	Was, Is     []core.Member // membership before and after the recovery
 }
 
@@ -27,8 +27,8 @@ type Recovery struct {
 // committed, even if it never was, and entries held only by the lost members are gone. Recover only the most up-to-date
 // directory, with its own member as the only voter. Then add the other members back with new stores.
 //
-// If edit is not nil, it is called before anything is written. It receives the findings so far and the log's final
-// state, and returns the state to continue with.
+// If edit is not nil, it is called before anything is written. It receives the partly filled Recovery and the state
+// after the log's last entry, and returns the state that the recovered log should start from.
 func Recover(dir, name, store string, machine core.Machine, members []core.Member, edit func(*Recovery, core.State) (core.State, error)) (*Recovery, error) {
 	id := MemberID(name, store)
 	if err := checkFirst(id, members); err != nil || len(members) == 0 {
@@ -42,7 +42,7 @@ func Recover(dir, name, store string, machine core.Machine, members []core.Membe
 	}
 	done := make(chan error, 1)
 	r := new(Recovery)
-	go func() { done <- n.recover(r, members, edit) }() // in a goroutine, because a failed write never returns
+	go func() { done <- n.recover(r, members, edit) }() // in a goroutine, because a failed write blocks forever
 	select {
 	case err := <-n.failed:
 		return nil, fmt.Errorf("%w: %w", ErrDisk, err)
@@ -81,7 +81,7 @@ func (n *Node) recover(r *Recovery, members []core.Member, edit func(*Recovery, 
 	return err
 }
 
-// recoveredFSM is a state machine whose snapshots name the new members and contain the state that edit returns.
+// recoveredFSM is a state machine whose snapshots contain the new membership and the state that edit returns.
 type recoveredFSM struct {
 	*fsm
 	to   raft.Configuration
@@ -105,7 +105,7 @@ func (f *recoveredFSM) Snapshot() (raft.FSMSnapshot, error) {
 // Report writes a description of the recovery for the operator.
 func (r *Recovery) Report(w io.Writer) error {
 	_, err := fmt.Fprintf(w, "member %s: state up to entry %d\n", r.Member, r.Index)
-	if r.Index > max(r.Known, 1) { // entry 1 is the same in all directories; see Make
+	if r.Index > max(r.Known, 1) { // every initial member starts with entry 1, so it is always committed
 		_, err2 := fmt.Fprintf(w, "entries %d to %d may not have been committed before; they are now\n", r.Known+1, r.Index)
 		err = errors.Join(err, err2)
 	}

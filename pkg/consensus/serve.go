@@ -63,7 +63,8 @@ func (t *transport) handle(ctx context.Context, from wire.Entity, call *wire.Log
 	}
 	if s, ok := request.(*raft.InstallSnapshotRequest); ok {
 		if s.LastLogIndex <= t.applied() {
-			// The snapshot is stale: its entries are already applied here, and raft would roll back to it.
+			// This member has already applied the snapshot's entries. Acknowledge the stale snapshot without passing it
+			// to raft, which would roll the state back to it.
 			return answer{term: s.Term, success: true}, nil
 		}
 		file, err := t.addPart(string(head.ID), s.Size, call, bulk)

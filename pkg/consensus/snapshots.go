@@ -19,8 +19,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapshots keeps the newest states, one per file. A checksum covers both the state and raft's metadata, so a corrupt
-// file causes an error and is never mistaken for another snapshot:
+// snapshots stores the most recent raft snapshots, one per file. A checksum covers both the state and raft's metadata,
+// so a corrupt file causes an error and is never mistaken for another snapshot:
 //
 //	magic "ZEPHSNP1", term u64, index u64, configuration index u64, configuration bytes, state, CRC-64 of all
 //

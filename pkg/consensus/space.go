@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// Monitors often share a disk with each other or with OSDs, and clients need a quorum even to delete. The log therefore
-// preallocates space for a few thousand entries. When the reserve is used up, writes wait for free space (protocol
-// 14.5).
+// A full disk must not cost the monitors their quorum, because clients need a quorum even to delete data, and monitors
+// often share a disk with each other or with OSDs. The log therefore preallocates space for a few thousand entries.
+// When this reserve is used up, writes wait for free space (protocol 14.5).
 const (
 	logReserve = 4 << 20 // bytes past the log's last page
 	spacePause = 200 * time.Millisecond
@@ -40,8 +40,8 @@ func (s *logStore) reserveSpace() {
 	}
 }
 
-// commit runs a transaction, retrying for as long as the disk is full. Meanwhile the member counts as hung, but the
-// time does not count toward ExitAfter.
+// commit runs a transaction, retrying for as long as the disk is full. While it waits, the member goes silent as if its
+// disk were hung, but the wait does not count toward ExitAfter.
 func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 	defer s.writeTimer.full.Store(false)
 	for {
@@ -58,8 +58,8 @@ func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 	}
 }
 
-// abandon gives up on a member that is waiting for space. Raft cannot be shut down in the middle of a write, so its
-// goroutines stay blocked and the directory stays locked until the process exits.
+// abandon is used instead of a clean shutdown when a write is waiting for disk space. Raft cannot be shut down in the
+// middle of a write, so its goroutines stay blocked and the directory stays locked until the process exits.
 func (n *Node) abandon() {
 	n.store.writeTimer.failed.Store(true)
 	n.closed.Do(func() {})

@@ -15,17 +15,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Caller sends a call to another member and returns its reply. ctx has a deadline. The bulk part of a reply is at most
-// wire.MaxLogAnswer bytes. A member is identified by its ID, and the Caller may know a newer endpoint than Addr.
-// Without an ID, the call goes to the monitor with that name at Addr. A Caller is invoked from many goroutines, with a
-// few concurrent calls per member.
+// Caller sends a call to another member and returns its reply. ctx has a deadline. The reply's bulk payload is at most
+// wire.MaxLogAnswer bytes. The target is identified by to.ID, and the Caller may use a newer endpoint than to.Addr if
+// it knows one. If to.ID is empty, the call goes to the monitor named to.Name at to.Addr. A Caller is invoked from many
+// goroutines, with a few concurrent calls per member.
 type Caller func(ctx context.Context, to core.Member, class wire.Class, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error)
 
 const (
 	protocolVersion = 3 // raft's protocol version
 
 	controlBulk  = 256 << 10 // requests larger than this many bytes use the bulk class
-	appendBulk   = 4 << 20   // bytes of entries in one append request, unless a single entry is larger
+	appendBulk   = 4 << 20   // maximum bytes of entries per append; a larger entry is sent alone
 	snapshotPart = 1 << 20   // bytes in one part of a snapshot
 	minRate      = 1 << 20   // slowest transfer rate that deadlines allow for, in bytes per second
 )
@@ -120,9 +120,9 @@ func (t *transport) EncodePeer(id raft.ServerID, addr raft.ServerAddress) []byte
 // DecodePeer extracts the address from the output of EncodePeer.
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return decodePeer(b) }
 
-// SetHeartbeatHandler ignores the handler. A heartbeat that bypassed raft's main loop would change the state and term
-// concurrently with that loop. A candidate could then count a late vote from a past term, and become a second leader in
-// the new term.
+// SetHeartbeatHandler ignores raft's fast-path heartbeat handler. A heartbeat that bypassed raft's main loop would
+// change the raft state and term concurrently with that loop. A candidate could then count a late vote from a past
+// term, and become a second leader in the new term.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // RequestVote asks a member for its vote.
@@ -130,8 +130,8 @@ func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, args 
 	return t.request(id, addr, args, resp, t.times.vote)
 }
 
-// RequestPreVote asks a member whether it would vote for this one. If the call fails, the error has a fixed text,
-// because raft treats one particular error message from a peer as a granted vote.
+// RequestPreVote asks a member whether it would vote for this one. Any failure is reported as errNoReply, because raft
+// inspects the error text and treats one particular message from a peer as a granted vote.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if err := t.request(id, addr, args, resp, t.times.vote); err != nil {
 		return errNoReply
@@ -194,9 +194,10 @@ func (t *transport) append(id raft.ServerID, addr raft.ServerAddress, args *raft
 	return t.request(id, addr, args, resp, t.times.append)
 }
 
-// holdError delays an append's error until the target member replies to any call, such as a heartbeat. Raft backs off
-// after each error, for up to ten seconds, so a member that has just come back could otherwise receive no entries for
-// that long, even if it is needed for a majority. holdError returns immediately if the member has been removed.
+// holdError delays returning a failed append's error to raft until the target member replies to any call, such as a
+// heartbeat. Raft backs off for up to ten seconds after repeated errors, so without the delay a member that has just
+// come back could receive no entries for that long, even if it is needed for a majority. holdError returns immediately
+// if the member has been removed.
 func (t *transport) holdError(id raft.ServerID, term uint64) {
 	t.mu.Lock()
 	heard := t.contact(id).nextAnswer

@@ -18,7 +18,7 @@ type unsavedSnapshot struct {
 // ID returns the name of the snapshot.
 func (u *unsavedSnapshot) ID() string { return u.meta.ID }
 
-// Cancel does nothing, because the snapshot is not listed before Close.
+// Cancel does nothing, because the store only learns of the snapshot in Close.
 func (u *unsavedSnapshot) Cancel() error { return nil }
 
 // Close makes the snapshot the newest one, until another one is saved.

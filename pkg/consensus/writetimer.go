@@ -11,7 +11,7 @@ import (
 type writeTimer struct {
 	clock  runningClock
 	begun  atomic.Int64 // clock reading when the write started, plus one; 0 if no write is running
-	failed atomic.Bool  // a write has failed, which counts as hanging forever
+	failed atomic.Bool  // a write has failed; the disk is treated as hung from then on
 	full   atomic.Bool  // the write is waiting for disk space
 
 	started chan struct{} // signaled when a write starts; capacity 1
@@ -62,7 +62,7 @@ type runningClock struct {
 
 const (
 	readEvery = 125 * time.Millisecond
-	maxGap    = 2 * readEvery // longest gap between readings that still counts entirely as running time
+	maxGap    = 2 * readEvery // any part of a gap between readings beyond this counts as suspended time
 )
 
 func (a *runningClock) now() time.Duration {

@@ -29,8 +29,8 @@ type Time struct {
 func (t Time) After(at time.Duration) bool { return t.Mono >= at }
 
 // Next returns the time at which periodic work with the given interval is next due. The result is a multiple of the
-// interval, between half an interval and one and a half intervals from now. This aligns the periodic work of all
-// daemons on a machine, so that idle processes wake up less often.
+// interval, between half an interval and one and a half intervals from now. Rounding to a multiple aligns the periodic
+// work of all daemons on a machine, so that idle processes wake up less often.
 func (t Time) Next(every time.Duration) time.Duration { return (t.Mono + every*3/2) / every * every }
 
 // Token identifies a call, transaction, read or proposal that is in flight. The event that completes it carries the

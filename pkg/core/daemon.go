@@ -11,9 +11,9 @@ type Ready struct{}
 
 // Rename gives the daemon a new gid, so that its peers treat it as a new incarnation. The addresses stay the same.
 //
-// Later messages are sent with the new gid, over new sessions. Each old session closes with a SessionReset, and its
-// calls fail with ErrReset. The core must still complete the requests that arrived over old sessions, but the replies
-// are not sent. Messages to the old gid that have not arrived yet are discarded.
+// After a Rename, messages are sent with the new gid, over new sessions. Each old session closes with a SessionReset,
+// and its calls fail with ErrReset. The core must still complete the requests that arrived over old sessions, but the
+// replies are not sent. Messages to the old gid that have not arrived yet are discarded.
 //
 // Until its first Rename, a daemon uses the gid chosen by its runtime. An OSD stores a new gid, then renames itself,
 // and then boots (protocol 1.1 to 1.4).

@@ -14,8 +14,8 @@
 // A core has no clock, socket, disk or goroutine. Its random numbers derive from a seed, and it never depends on Go's
 // map iteration order, so the same events produce the same effects on every machine.
 //
-// There are two worlds. Package world runs a core with a real clock, ZeroMQ and a disk, and package sim runs it from a
-// queue of events in virtual time. Both provide the following guarantees and no others:
+// There are two worlds, or runtimes. Package world runs a core with a real clock, ZeroMQ and a disk, and package sim
+// runs it from a queue of events in virtual time. Both provide the following guarantees and no others:
 //
 //   - Messages of one session arrive in order, each at most once. After SessionReset no message of that session
 //     arrives. A Send may be lost when its session closes, or when a queue is full.

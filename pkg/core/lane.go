@@ -52,7 +52,8 @@ type Inbox struct {
 	n       int
 }
 
-// waiting is one lane's queue. It reuses its buffer, but frees it once a long queue has drained.
+// waiting is one lane's queue. Its buffer is normally reused, but a buffer that has grown large is freed once the queue
+// drains.
 type waiting struct {
 	all  []Event
 	next int

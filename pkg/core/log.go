@@ -20,20 +20,21 @@ type Machine interface {
 // State is a state of a Machine. It may also implement Excluder.
 type State any
 
-// Excluder is a State that can permanently ban members. A member is banned if the log was recovered without it.
+// Excluder is a State that can permanently ban members. A member is banned if disaster recovery rewrote the log's
+// membership and left that member out.
 type Excluder interface {
 	Excludes(member string) bool
 }
 
-// Propose appends a command to the log once the members agree on it. Only the leader can propose. The effect completes
-// with Proposed.
+// Propose asks the members to agree on a command and append it to the log. Only the leader can propose. The effect
+// completes with a Proposed event.
 type Propose struct {
 	Token   Token
 	Command []byte
 }
 
-// Barrier completes with Proposed once the local state includes every command that any member had acknowledged before
-// the Barrier was requested.
+// Barrier is a linearizable read barrier. It completes with a Proposed event once the local state includes every
+// command that any member had acknowledged before the Barrier was requested.
 type Barrier struct {
 	Token Token
 }
@@ -91,8 +92,9 @@ type Members struct {
 
 // Member is a member of the consensus group that replicates the log.
 type Member struct {
-	Name  string // name of the monitor, such as "a"
-	ID    string // name and store UUID, so a monitor that loses its data directory returns as a different member
+	Name string // name of the monitor, such as "a"
+	// Monitor name plus store UUID, so that a monitor that loses its data directory rejoins as a different member.
+	ID    string
 	Addr  string // the member's control-class endpoint
 	Voter bool
 }

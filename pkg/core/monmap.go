@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// NewMonmap replaces the list of monitors that the daemon started with. From then on the runtime subscribes to hints
-// from these monitors, and contacts them first at the next startup.
+// NewMonmap replaces the list of monitors that the daemon started with. From then on the runtime subscribes to the
+// notifications ("hints") that these monitors publish, and it contacts these monitors first at the next startup.
 type NewMonmap struct {
 	Monmap wire.Monmap
 }

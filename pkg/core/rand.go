@@ -38,7 +38,7 @@ func (r *Rand) IntN(n int) int {
 	if n <= 0 {
 		panic("core: IntN: n must be positive")
 	}
-	hi, _ := bits.Mul64(r.Uint64(), uint64(n)) // the bias is less than n in 2^64
+	hi, _ := bits.Mul64(r.Uint64(), uint64(n)) // the bias is negligible: less than n/2^64
 	return int(hi)
 }
 

@@ -2,7 +2,8 @@ package core
 
 import "time"
 
-// Trace accompanies a request whose sender wants a latency breakdown. The reply then includes a wire.Times.
+// Trace accompanies a request whose sender wants a latency breakdown. The reply to such a request includes a
+// wire.Times.
 type Trace struct {
 	ID      uint64        // shared by all requests that one client operation causes
 	Arrived time.Duration // when the request arrived on this machine; monotonic, as Time.Mono

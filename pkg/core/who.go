@@ -16,7 +16,7 @@ type Who struct {
 func (w *Who) HasTicket() bool { return w != nil && w.OSD != nil }
 
 // Demand selects which peers must authenticate to open a session. Until the core emits its first Demand, the runtime's
-// configuration applies. Sessions that do not satisfy a new Demand are closed.
+// configuration applies. When the policy changes, existing sessions that do not satisfy it are closed.
 type Demand struct {
 	Mons    bool
 	OSDs    bool

@@ -9,8 +9,8 @@ const (
 	Uniform Alg = 1 // a pseudo-random permutation; all items have the same weight
 	List    Alg = 2 // tries the newest item first; appending an item moves little data
 	Tree    Alg = 3 // walks down a binary tree of weights
-	Straw   Alg = 4 // the longest straw wins; its length depends on all weights; replaced by Straw2
-	Straw2  Alg = 5 // the longest straw wins; its length depends only on the item's own weight
+	Straw   Alg = 4 // longest straw wins; straw lengths depend on all items' weights; superseded by Straw2
+	Straw2  Alg = 5 // longest straw wins; each straw's length depends only on its own item's weight
 )
 
 var algNames = [...]string{Uniform: "uniform", List: "list", Tree: "tree", Straw: "straw", Straw2: "straw2"}

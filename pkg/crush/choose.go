@@ -34,12 +34,12 @@ func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 	return placed
 }
 
-// place finds the item for out[placed], and reports whether it found one. Attempt numbers start at first and increase
-// with each failure.
+// place finds the item for out[placed], and reports whether it found one. The parameter first is the initial attempt
+// number, which increases with each failure.
 //
-// The tunables determine where the next attempt starts. Legacy tunables first retry in the bucket where the failure
-// occurred, with another draw and then by permutation. After that, or immediately with current tunables, the descent
-// restarts at the top.
+// The tunables determine where the next attempt starts. With legacy tunables, place first retries within the bucket
+// where the failure occurred, by drawing again and then by walking a permutation of the bucket's items. When those
+// retries are exhausted, or immediately with current tunables, the descent restarts at the top.
 func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed int) bool {
 	at, failedHere := from, 0
 	for failed := 0; ; {
@@ -69,8 +69,8 @@ func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed
 	}
 }
 
-// testFirstn tests a candidate for firstn. The item must not have been chosen already, a device must not be out, and
-// for chooseleaf a bucket must have a device below it.
+// testFirstn tests a candidate item for firstn. The item must not have been chosen already, a device must not be marked
+// out, and for chooseleaf a bucket must have a usable device below it.
 func (c *chooser) testFirstn(f finding, out, leaves []ItemID, placed int) Outcome {
 	if slices.Contains(out[:placed], f.item) {
 		return Collision
@@ -103,8 +103,8 @@ func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
 // indep fills each position of out independently, leaving None where it finds no item. A position keeps its item when
 // others change, which erasure codes need because each position holds a different shard.
 //
-// It works in rounds, with one attempt per open position in each round, so that the retries for one position cannot
-// take an item that another position finds on its first attempt.
+// indep works in rounds, with one attempt per unfilled position in each round, so that the retries for one position
+// cannot take an item that another position finds on its first attempt.
 //
 // first is the position of out[0], and outer is the attempt number that selected this bucket.
 func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []ItemID) {
@@ -172,16 +172,17 @@ func (c *chooser) testIndep(f finding, position int, out, leaves []ItemID, i int
 // finding is the result of a descent.
 type finding struct {
 	item    ItemID
-	in      *bucket // the bucket that contains the item, or that was empty
+	in      *bucket // the item's parent bucket, or the empty bucket that ended the descent
 	attempt uint32  // attempt number of the last draw
 	outcome Outcome // Accepted (right type, not tested yet), Empty or DeadEnd
 }
 
 // descend draws from one bucket after another, until it finds an item of the wanted type.
 //
-// In round 0 all draws use the given attempt number. Each later round of indep increases the attempt number by a stride
-// equal to the number of positions, so that no two positions ever use the same attempt number. A uniform bucket whose
-// size is a multiple of that stride would choose the same items in every round, so its stride is one larger.
+// In round 0, all draws use the given attempt number. Each later round of indep increases the attempt number by a
+// stride equal to the number of positions, so that no two positions ever use the same attempt number. For a uniform
+// bucket whose size is a multiple of that stride, the stride is increased by one, because otherwise the bucket would
+// choose the same items in every round.
 func (c *chooser) descend(at *bucket, attempt uint32, round, position, failedHere int) finding {
 	for {
 		size := len(at.items)
@@ -259,8 +260,8 @@ func (c *chooser) permute(b *bucket, r uint32) int {
 	return i
 }
 
-// override returns the set's weights and ids for a bucket at the given result position. Positions beyond the end of the
-// set use the weights of its last position.
+// override returns the weights and ids that the weight set specifies for a bucket at the given result position. If the
+// set has fewer positions, the weights of its last position are used.
 func (set *WeightSet) override(b *bucket, position int) ([]Weight, []ItemID) {
 	weights, ids := b.weights, b.items
 	a := set.args[b.id]
@@ -276,9 +277,9 @@ func (set *WeightSet) override(b *bucket, position int) ([]Weight, []ItemID) {
 	return weights, ids
 }
 
-// testOut rejects a device in proportion to its reweight: with a reweight w < 1, the device is accepted for a fraction
-// w of all inputs. The hash does not depend on the attempt, so for a given input a device is either always or never
-// rejected. When w decreases, the data that leaves the device is spread over all the others.
+// testOut rejects a device according to its reweight: with a reweight w < 1, the device is accepted for a fraction w of
+// all inputs. The hash does not depend on the attempt number, so for a given input a device is either always or never
+// rejected. When w decreases, the data that leaves the device is spread over all other devices.
 func (c *chooser) testOut(item ItemID) Outcome {
 	if !item.IsDevice() {
 		return Accepted

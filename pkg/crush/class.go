@@ -9,16 +9,16 @@ import (
 // maxClasses limits the number of device classes, because each class has its own copy of the hierarchy.
 const maxClasses = 64
 
-// shadowKey identifies a shadow bucket by its original and its device class.
+// shadowKey identifies a shadow bucket (a per-class copy of a bucket) by the original bucket and the device class.
 type shadowKey struct {
 	original ItemID
 	class    string
 }
 
-// RebuildShadows returns a map with new shadow trees. Call it after a change of devices, classes, buckets or weights;
-// Ceph does the same whenever a class changes. Existing shadows keep their ids. Classes that are used by neither a
-// device nor a rule's take step are removed. In weight sets, a shadow inherits the original bucket's weight overrides
-// but, as in Ceph, not its id overrides.
+// RebuildShadows returns a copy of the map with its shadow trees, the per-class copies of the hierarchy, rebuilt. Call
+// it after changing devices, classes, buckets or weights; Ceph does the same whenever a class changes. Existing shadow
+// buckets keep their ids. Classes that are used by neither a device nor a rule's take step are removed. In weight sets,
+// a shadow inherits the original bucket's weight overrides but, as in Ceph, not its id overrides.
 //
 // Apart from its shadows, the map must be valid. Like Ceph, RebuildShadows cannot shadow a non-empty uniform bucket and
 // leaves the trees incomplete in that case. If a rule's take step refers to a missing shadow, the resulting map is
@@ -40,7 +40,7 @@ func (m *Map) rebuildShadows(classes []string) *Map {
 	for i := range next.ChooseArgs {
 		next.ChooseArgs[i].drop(func(a ChooseArg) bool { return shadow[a.Bucket] })
 	}
-	_ = addShadows(next, classes, known) // the trees may stay incomplete: see RebuildShadows
+	_ = addShadows(next, classes, known) // on error the trees stay incomplete, as in Ceph; see RebuildShadows
 	next.sort()
 	return next
 }
@@ -81,8 +81,8 @@ func (m *Map) usedClasses() []string {
 	return slices.DeleteFunc(m.classes(), func(class string) bool { return !live[class] })
 }
 
-// addShadows adds the shadow trees of the given classes to a map that has none. It starts with the root that has the
-// lowest id, and adds the classes in the given order, depth first.
+// addShadows adds the shadow trees of the given classes to a map that has none. It visits the roots starting with the
+// lowest id, and builds each root's shadow trees depth first, in the given class order.
 //
 // On entry, known holds the ids of previously existing shadows; new shadows get the highest free ids. On return, known
 // holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the map.
@@ -144,7 +144,8 @@ func newShadowBuilder(m *Map, known map[shadowKey]ItemID) *shadowBuilder {
 	return s
 }
 
-// build creates the shadow of a bucket, after the shadows of its children. It returns the index in s.shadows.
+// build creates the shadow of a bucket for one class, first building the shadows of its children. It returns the
+// shadow's index in s.shadows.
 func (s *shadowBuilder) build(of ItemID, class string) (int, error) {
 	key := shadowKey{of, class}
 	if i, done := s.built[key]; done {
@@ -201,7 +202,7 @@ func (s *shadowBuilder) idFor(key shadowKey) (ItemID, error) {
 	return 0, fmt.Errorf("no bucket id is free down to %d", MinBucketID)
 }
 
-// finish adds the shadows to the map, and their weights to its weight sets.
+// finish adds the shadow buckets to the map, and adds their weights to the map's weight sets.
 func (s *shadowBuilder) finish(known map[shadowKey]ItemID) {
 	clear(known)
 	for i := range s.m.ChooseArgs {
@@ -213,10 +214,10 @@ func (s *shadowBuilder) finish(known map[shadowKey]ItemID) {
 	}
 }
 
-// addWeights adds the shadows' weights to a weight set that covers their originals. A device keeps its weight from the
-// original bucket. A child bucket gets the sum of the weights that the set has for that child's shadow, or its regular
-// weight if the set has no entry for it. (Ceph differs: with several positions it sums only the last one, and it uses 0
-// for a bucket that is not in the set.)
+// addWeights adds entries to a weight set for the shadows whose original buckets have an entry. A device gets the
+// weight that the set gives it in the original bucket. A child bucket gets the sum of the set's weights for that
+// child's shadow, or its regular weight if the set has no entry for it. Ceph differs in two ways: if the set has
+// several positions, it sums only the last one, and it uses 0 for a bucket that is not in the set.
 func (s *shadowBuilder) addWeights(set *ChooseArgs) {
 	args := make(map[ItemID]ChooseArg)
 	for _, a := range set.Args {

@@ -23,7 +23,7 @@ type Judgement struct {
 
 // CheckKeys rejects JSON in which an object has the same key twice. It does not report syntax errors.
 //
-// Deprecated: the readers of maps detect conflicting keys themselves.
+// Deprecated: the map parsers now detect conflicting keys themselves.
 func CheckKeys(src []byte) error {
 	dec := json.NewDecoder(bytes.NewReader(src))
 	dec.UseNumber()

@@ -11,8 +11,9 @@ import (
 // dumpKeys are the keys that identify a JSON object as a CRUSH map.
 var dumpKeys = []string{"buckets", "rules"}
 
-// ParseDump reads the JSON that "crushtool --dump" and "ceph osd crush dump" print. It may be part of a "ceph report".
-// The warnings list the parts that have no effect in Zeph. Errors include the position in the input.
+// ParseDump reads the JSON that "crushtool --dump" and "ceph osd crush dump" print. The JSON may be embedded in the
+// output of "ceph report". The returned warnings list the parts of the input that have no effect in Zeph. Errors
+// include the position in the input.
 func ParseDump(src []byte) (*Map, []string, error) {
 	text, err := mapfile.Text(src)
 	if err != nil {
@@ -46,7 +47,7 @@ func readDump(n node) *Map {
 	for _, t := range n.at("types").list() {
 		t.warnUnknownKeys("type_id", "name")
 		typ := Type{TypeID(t.at("type_id").int(0, math.MaxUint16)), t.at("name").name()}
-		if typ != (Type{0, defaultTypeName(0)}) { // Ceph prints this if type 0 has no name
+		if typ != (Type{0, defaultTypeName(0)}) { // skip the placeholder that Ceph prints when type 0 has no name
 			m.Types = append(m.Types, typ)
 		}
 	}
@@ -91,7 +92,7 @@ func readTunables(n node) Tunables {
 	keys := slices.Concat(derived, unsupported)
 	for i, f := range t.named() {
 		keys = append(keys, f.name)
-		if n.has(f.name) || i < 4 { // every release prints the first four
+		if n.has(f.name) || i < 4 { // the first four tunables are required, as every Ceph release prints them
 			*f.value = int(n.at(f.name).int(0, math.MaxInt32))
 		}
 	}

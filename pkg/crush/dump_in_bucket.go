@@ -29,13 +29,13 @@ func readBucket(n node) Bucket {
 			Weight: readDumpWeight(it.at("weight")),
 		})
 	}
-	return b // the bucket's own weight is ignored, since it is the sum of its items
+	return b // the dumped bucket weight is ignored, because it is just the sum of the item weights
 }
 
 // readDumpWeight reads a weight. Ceph prints weights as signed numbers, so large ones are negative.
 func readDumpWeight(n node) Weight { return Weight(n.int(math.MinInt32, math.MaxUint32)) }
 
-// findOriginals uses each shadow's name to find its original bucket.
+// findOriginals links each shadow bucket to the bucket that it copies, using the shadow's name, such as "host1~ssd".
 func findOriginals(n node, m *Map) {
 	byName := make(map[string]ItemID)
 	for _, b := range m.Buckets {

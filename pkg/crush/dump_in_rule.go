@@ -25,9 +25,9 @@ func readRule(n node, types map[string]TypeID) Rule {
 	return r
 }
 
-// readRules reads the rules. A rule has both an id and a ruleset number, which can differ. The text format refers to a
-// rule by its ruleset, and so do pools from before Ceph 12. The ruleset is therefore used as the id, unless several
-// rules share one.
+// readRules reads the rules. In a dump, a rule has both an id and a ruleset number, which can differ. The text format
+// and pools created before Ceph 12 both refer to a rule by its ruleset number. That number is therefore used as the
+// rule's id, unless several rules share a ruleset.
 func readRules(list []node, types map[string]TypeID) []Rule {
 	var rules []Rule
 	seen := make(map[RuleID]bool)

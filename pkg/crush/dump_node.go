@@ -30,7 +30,7 @@ func (r *dumpReader) warnOnce(kind, format string, args ...any) {
 	}
 }
 
-// node is a value in a dump, with its path.
+// node is a JSON value in a dump, together with its path from the root for use in messages.
 type node struct {
 	r     *dumpReader
 	path  string
@@ -106,7 +106,8 @@ func (n node) list() []node {
 	return nodes
 }
 
-// element returns the node for one element of a collection; all elements share the same kind.
+// element returns the node for one element of a collection. The index is left out of the node's kind, so that a warning
+// is reported once for the whole collection.
 func (n node) element(index string, value mapfile.Value) node {
 	return newNode(n.r, n.path+"["+index+"]", n.kind, value)
 }

@@ -124,7 +124,8 @@ func (sets dumpSets) MarshalJSON() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// dumpDevices lists all ids up to the largest one that the map declares or that a bucket contains.
+// dumpDevices returns an entry for every device id up to the largest one that is declared in the map or appears in a
+// bucket.
 func (m *Map) dumpDevices() []dumpDevice {
 	n := m.MaxDevices()
 	all := make([]dumpDevice, 0, n)

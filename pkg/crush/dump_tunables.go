@@ -65,8 +65,8 @@ func (m *Map) dumpTunables() dumpTunables {
 	return d
 }
 
-// cephProfile returns the profile that Ceph reports. Unlike Profile, it compares the allowed algorithms, but not the
-// straw calculation version.
+// cephProfile returns the tunables profile name that Ceph would report. Unlike Profile, it takes the allowed bucket
+// algorithms into account when matching a profile, and ignores the straw calculation version.
 func (t Tunables) cephProfile() string {
 	for _, p := range slices.Backward(profiles) {
 		t.StrawCalc = p.tunables.StrawCalc

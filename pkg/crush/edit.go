@@ -135,8 +135,8 @@ func (b *Bucket) index(id ItemID) int {
 	return slices.IndexFunc(b.Items, func(it Item) bool { return it.ID == id })
 }
 
-// weight returns the weight of an item. For a bucket that is the sum of its items' weights, and for a device its weight
-// in the bucket that contains it.
+// weight returns the weight of an item. A bucket's weight is the sum of its items' weights, and a device's weight is
+// the one recorded in its parent bucket.
 func (e *editor) weight(id ItemID) (Weight, error) {
 	if b, ok := e.m.Bucket(id); ok && !b.IsShadow() {
 		return b.Weight(), nil
@@ -244,7 +244,7 @@ func (e *editor) contains(from, to ItemID) bool {
 
 // removeFromParents removes an item from all buckets that contain it.
 func (e *editor) removeFromParents(id ItemID) {
-	for holders := e.parents(id); len(holders) > 0; holders = e.parents(id) { // a bucket may contain it twice
+	for holders := e.parents(id); len(holders) > 0; holders = e.parents(id) { // a bucket may list the item twice
 		b := holders[0]
 		i := b.index(id)
 		b.Items = slices.Delete(b.Items, i, i+1)
@@ -290,7 +290,8 @@ func (e *editor) updateParents(b *Bucket) {
 	}
 }
 
-// updateParentSet sets the parent's item i, within one weight set, to the sum of the child's weights in that set.
+// updateParentSet updates one weight set, setting the weight of the parent's item i to the sum of the child's item
+// weights in that set.
 func (e *editor) updateParentSet(set *ChooseArgs, parent *Bucket, i int, child *Bucket) {
 	a := set.arg(parent.ID)
 	if a == nil {

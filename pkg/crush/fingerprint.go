@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 )
 
-// Fingerprint identifies the content of a map. It is the same in every process, and differs for maps that differ. It is
-// empty if the map cannot be encoded.
+// Fingerprint returns a hash of the map's content. The hash is the same in every process, and differs between different
+// maps. It is empty if the map cannot be encoded.
 func (m *Map) Fingerprint() string {
 	b, err := m.encode()
 	if err != nil {

@@ -22,13 +22,13 @@ func parseTextWeight(s string) (Weight, error) {
 }
 
 // formatTextWeight returns the shortest decimal that parseTextWeight converts into w, with at least three digits after
-// the point. If a float32 cannot represent w, it returns the nearest value, and exact is false.
+// the point. If a float32 cannot represent w, text is the nearest approximation, and exact is false.
 func formatTextWeight(w Weight) (text string, exact bool) {
 	const most = 16 // a 16-bit fraction needs at most 16 decimal digits
 	for digits := 3; digits <= most; digits++ {
-		// Parsing rounds down, so every decimal from w to just below w+1 gives w. Try the decimal nearest to w first.
-		// It may be below w, so then try the one nearest to w+0.5, which is in the range if any decimal with this many
-		// digits is.
+		// Parsing rounds down, so in fixed-point units every decimal in [w, w+1) parses as w. First try the decimal
+		// nearest to w. Since that may fall below w, also try the decimal nearest to w+0.5, which lies in the range if
+		// any decimal with this many digits does.
 		for _, raw := range [...]float64{float64(w), float64(w) + 0.5} {
 			s := strconv.FormatFloat(raw/float64(One), 'f', digits, 64)
 			if back, err := parseTextWeight(s); err == nil && back == w {

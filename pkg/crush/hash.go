@@ -44,7 +44,7 @@ func (h Hash) hash3(a, b, c uint32) uint32 {
 	return rjenkins3(a, b, c)
 }
 
-// hash4 also hashes the id of the bucket. List and tree buckets use it.
+// hash4 hashes the input, an item, the attempt number and the bucket id. List and tree buckets use it.
 func (h Hash) hash4(a, b, c, d uint32) uint32 {
 	if h == XXHash64 {
 		return xxHash(a, b, c, d)
@@ -88,7 +88,8 @@ func xxHash(a, b, c uint32, more ...uint32) uint32 {
 	return uint32(xxhash.Sum64(buf))
 }
 
-// rjenkinsSeed is the initial value of every rjenkins1 hash. x0 and y0 pad the input to a whole number of mixes.
+// rjenkinsSeed is the initial value of every rjenkins1 hash. x0 and y0 are padding words that fill out the three-word
+// input of the mix function.
 const (
 	rjenkinsSeed = 1315423911
 	x0, y0       = 231232, 1232
@@ -118,7 +119,7 @@ func mixPart3(a, b, c uint32) (uint32, uint32, uint32) {
 	return a, b, c
 }
 
-// Mix computes one whole mix, for other hashes that are based on it.
+// Mix computes one full round of Jenkins' 96-bit mix. It is exported for other hash functions that are built on it.
 func Mix(a, b, c uint32) (uint32, uint32, uint32) { return mixPart3(mixPart2(mixPart1(a, b, c))) }
 
 // Hash2 returns the rjenkins1 hash of two words. Like Ceph, Zeph also uses it for the seeds of placement groups, for

@@ -75,7 +75,7 @@ func (b *bucket) tree(x, r uint32) int {
 			node += half
 		}
 	}
-	return min(int(node/2), len(b.items)-1) // if all weights are 0, the walk ends after the last item
+	return min(int(node/2), len(b.items)-1) // if all weights are 0, the walk can end past the last item
 }
 
 // treeNodes returns the weight of each tree node, which is the sum of the leaves below it.
@@ -96,9 +96,10 @@ func treeNodes(weights []Weight) []Weight {
 	return nodes
 }
 
-// straw is the predecessor of straw2. The longest straw wins here too, but its length is a hash multiplied by a factor
-// derived from all the weights in the bucket (see strawLengths). Changing one weight therefore changes other factors as
-// well, and data moves between items whose weights did not change. Straw2 was designed to fix that.
+// straw is the predecessor of straw2. As in straw2, the item with the longest straw wins, but here a straw's length is
+// a hash multiplied by a factor derived from all the weights in the bucket (see strawLengths). Changing one weight
+// therefore changes the other items' factors as well, and data moves between items whose weights did not change. Straw2
+// was designed to fix that.
 func (b *bucket) straw(x, r uint32) int {
 	winner, best := 0, uint64(0)
 	for i, id := range b.items {

@@ -6,9 +6,9 @@ import "math/bits"
 // one. The result matches Ceph bit for bit: Ceph's crush_ln computes 2^44·log2(u+1), from which Ceph then subtracts
 // 2^48.
 //
-// The argument is shifted left until it lies in [2^15, 2^16]; call the result x. The shift count gives the exponent.
-// The first table gives logarithms in steps of 1/128 of an octave. The remaining factor is 1 + fine/2^15, whose
-// logarithm is in the second table.
+// u+1 is shifted left until it lies in [2^15, 2^16], and the shift count gives the integer part of the logarithm.
+// lnTable gives the fractional part in coarse steps, 128 per power of two. The remaining factor has the form 1 +
+// fine/2^15, and its logarithm is in lnFine.
 func negLog(u uint16) uint64 {
 	x := uint64(u) + 1
 	exponent := uint64(15)

@@ -12,7 +12,7 @@ package crush
 // exceed the formula by exactly 5493489663 (0.44 of a step), 21 entries follow the formula, and 17 differ in other
 // ways. TestNegLogIsPinned guards every entry.
 
-// lnEntry holds the values for one step, which is 1/128 of an octave.
+// lnEntry holds the values for one of the 128 equal steps into which lnTable divides the interval from 1 to 2.
 type lnEntry struct {
 	reciprocal uint64 // 2^48 divided by the start of the step
 	log        uint64 // log2 of the start of the step, times 2^48

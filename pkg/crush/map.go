@@ -45,9 +45,9 @@ const (
 	defaultItems  = 10         // assumed number of items for a step that does not specify a count
 )
 
-// Map is a hierarchy of weighted buckets over devices, and the rules that choose from it. It is plain data. Do not
-// modify a shared map. Use NewMapper to build a Mapper from it. The shadow trees of device classes consist of ordinary
-// buckets, as in Ceph.
+// Map is a hierarchy of weighted buckets with devices as leaves, plus the rules that choose from it. It is plain data
+// and must not be modified once it is shared. To compute placements, pass it to NewMapper. As in Ceph, the per-class
+// copies of the hierarchy (shadow trees) consist of ordinary buckets.
 type Map struct {
 	Tunables   Tunables
 	Devices    []Device     // ascending id
@@ -117,7 +117,8 @@ const DefaultChooseArgs int64 = -1
 // ChooseArg replaces the weights or ids of one bucket.
 type ChooseArg struct {
 	Bucket ItemID
-	// Indexed by result position, then by item. Later positions use the last entry. Empty means no override.
+	// Weights is indexed by result position, then by item. Positions past the end use the last entry. Empty means no
+	// override.
 	Weights [][]Weight
 	IDs     []ItemID // ids to hash instead of the items' ids; empty means no override
 }

@@ -12,7 +12,7 @@ const undefined ItemID = 0x7ffffffe
 type Mapper struct {
 	tunables   Tunables
 	maxDevices int32
-	buckets    []*bucket // by −1−id; nil if there is no bucket with that id
+	buckets    []*bucket // indexed by −1−id; nil if there is no bucket with that id
 	rules      []*Rule   // by id; nil if there is no rule with that id
 	sets       map[int64]*WeightSet
 }
@@ -156,7 +156,8 @@ func (mp *Mapper) Map(dst []ItemID, s *Scratch, q Query) []ItemID {
 	return dst
 }
 
-// settings are the tunables in effect while a rule runs; its steps may override them. They count attempts, not retries.
+// settings are the tunables in effect while a rule runs; the rule's steps may override them. The tries fields count all
+// attempts, including the first.
 type settings struct {
 	tries         int // descents for each position
 	leafTries     int // chooseleaf descents below each chosen bucket; if 0, leafTriesFor decides

@@ -12,8 +12,9 @@ var mapWords = []string{
 	"choose_args", "bucket_id", "weight_set", "ids",
 }
 
-// isOtherText reports whether a line is clearly not part of the map, such as a title, a command line or a prompt. A
-// line that resembles a declaration does not count, so that the parser reports a typo instead of skipping it.
+// isOtherText reports whether a line is clearly not part of the map, such as a title, a command line or a prompt. It
+// returns false for a line that resembles a declaration, so that the parser reports a typo instead of skipping the
+// line.
 func isOtherText(line []byte) bool {
 	words := strings.Fields(string(line))
 	if len(words) == 0 || words[0][0] == '#' {

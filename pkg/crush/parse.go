@@ -21,13 +21,14 @@ import (
 //	args    = "choose_args" id "{" { "{" "bucket_id" -id
 //	          [ "weight_set" "[" { "[" { decimal } "]" } "]" ] [ "ids" "[" { id } "]" ] "}" } "}"
 //
-// The warnings list the parts that have no effect. An error with a position in the text is a *SyntaxError.
+// The returned warnings list the parts of the input that have no effect in Zeph. An error that has a position in the
+// text is a *SyntaxError.
 //
 // ParseText accepts some forms that crushtool rejects: xxhash64, noop steps, rule types by number, rules without sizes
 // or steps (as newer releases print them), and choose_args -1. Unlike crushtool, it requires whitespace between words,
 // and rejects numbers that would overflow.
 //
-// Other text before the map and after its last rule is skipped, such as titles, command lines and prompts.
+// Unrelated text, such as titles, command lines and prompts, is skipped before the map and after its last rule.
 func ParseText(src []byte) (*Map, []string, error) {
 	text, err := mapfile.Text(src)
 	if err != nil {
@@ -68,7 +69,7 @@ type textParser struct {
 
 	types     map[string]TypeID
 	items     map[string]ItemID
-	sums      map[ItemID]Weight // bucket weights, used for items that do not specify one
+	sums      map[ItemID]Weight // total weight of each bucket; the default for an item line without a weight
 	devices   map[ItemID]int    // index in m.Devices
 	typeAt    map[TypeID]int    // index in m.Types
 	classes   []string          // in order of appearance, which is how Ceph numbers them

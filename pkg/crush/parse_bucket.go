@@ -6,12 +6,13 @@ import (
 	"slices"
 )
 
-// maxTextWeight is the largest weight that crushtool accepts for a bucket. Zeph applies it to devices too: crushtool
-// limits those to 100, which is too low for today's disks and lower than what Ceph's other commands accept.
+// maxTextWeight is the largest weight that crushtool accepts for a bucket. Zeph uses the same limit for devices,
+// because crushtool's device limit of 100 is too low for today's disks and lower than what Ceph's other commands
+// accept.
 const maxTextWeight = 65535 * One
 
-// bucketDecl is a bucket as it is written in the text. Buckets are built after all of them have been read, because
-// their order and the free ids depend on all declarations.
+// bucketDecl is a bucket as it is written in the text. Buckets are built only after all declarations have been read,
+// because the build order and the set of unused ids depend on all of them.
 type bucketDecl struct {
 	at       position
 	typeName string
@@ -122,7 +123,7 @@ func (p *textParser) itemDecl() itemDecl {
 // crushtool does. This resolves only simple cases. In other cases the item is still unknown when the bucket is built,
 // which is an error.
 func swapForwardReferences(decls []*bucketDecl) error {
-	index := make(map[string]int) // each declaration's index in the text; as in crushtool, never updated
+	index := make(map[string]int) // declaration order; as in crushtool, not updated after a swap
 	for i, d := range decls {
 		index[d.name] = i
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Default sizes of a rule, and the largest size that Ceph can store.
+// Defaults for a rule's min_size and max_size, and the largest value that Ceph can store for either.
 const (
 	defaultMinSize = 1
 	defaultMaxSize = 10

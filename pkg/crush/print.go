@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Text returns the map in the text format, with the same layout as "crushtool -d". Weights may have more digits, so
-// that they can be read back exactly. Items without a name get the name that Ceph generates from their id, and are
-// declared if necessary. TextLoss lists what the text format cannot represent.
+// Text returns the map in the text format, with the same layout as "crushtool -d". Weights may have more digits than
+// crushtool prints, so that they can be read back exactly. Items without a name get the name that Ceph generates from
+// their id, and are declared if necessary. TextLoss lists what the text format cannot represent.
 func (m *Map) Text() []byte {
 	p := &printer{
 		m:       m,
@@ -165,8 +165,8 @@ func algNote(b *Bucket) string {
 	return ""
 }
 
-// item prints an item. If the item is a bucket whose weight equals the sum of its items but does not fit a float32, the
-// weight is omitted, so that the parser recomputes it exactly.
+// item prints a bucket's item line. For a child bucket whose weight equals the sum of its items' weights but cannot be
+// represented as a float32, the weight is omitted, so that the parser recomputes it exactly.
 func (p *printer) item(b *Bucket, pos int) {
 	it := b.Items[pos]
 	line := "\titem " + p.m.ItemName(it.ID)

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// Read reads a map in any format: Ceph's text, Ceph's JSON or the result of MarshalBinary. The warnings list the parts
-// that have no effect.
+// Read reads a map in any supported format: Ceph's text format, Ceph's JSON dump or the output of MarshalBinary. The
+// returned warnings list the parts of the input that have no effect in Zeph.
 func Read(src []byte) (*Map, []string, error) {
 	if bytes.HasPrefix(src, []byte(magic)) {
 		m := new(Map)
@@ -32,5 +32,5 @@ func Read(src []byte) (*Map, []string, error) {
 	case err != nil:
 		return nil, nil, err
 	}
-	return parseDump(dump) // other JSON: the error names the missing keys
+	return parseDump(dump) // JSON, but not a CRUSH map; parseDump's error names the missing keys
 }

@@ -8,9 +8,9 @@ import "math/bits"
 // x, the item and the attempt r. −ln(u)/weight is therefore an exponentially distributed random number whose rate is
 // the weight. The probability that a given item has the smallest of these numbers is exactly weight/(sum of weights).
 //
-// A straw depends only on its own item. If one weight changes, only that item wins or loses, and no data moves between
-// other items. That is why CRUSH moves so little data. (Weil et al., "CRUSH: Controlled, Scalable, Decentralized
-// Placement of Replicated Data", SC 2006, section 3.4 on straw; Ceph's Hammer release notes on straw2.)
+// A straw's length depends only on its own item. If one weight changes, data moves only to or from that item, never
+// between other items. That is why CRUSH moves so little data. (Weil et al., "CRUSH: Controlled, Scalable,
+// Decentralized Placement of Replicated Data", SC 2006, section 3.4 on straw; Ceph's Hammer release notes on straw2.)
 //
 // The computation uses integers. u has 16 bits, and −ln(u) is negLog(u), up to a factor that all straws share. The
 // logarithm is negative, so the longest straw has the smallest quotient negLog(u)/weight, rounded down. If quotients
@@ -28,8 +28,8 @@ func (b *bucket) straw2(x, r uint32, weights []Weight, ids []ItemID) int {
 			}
 			n := negLog(uint16(hashes[i]))
 
-			// n < best·w is the same as n/w < best, but needs no division. Few items beat the best so far, so most skip
-			// the division.
+			// Testing n < best·w is equivalent to n/w < best but needs no division. Few items beat the best so far, so
+			// the division below rarely runs.
 			if hi, lo := bits.Mul64(best, uint64(w)); hi != 0 || n < lo {
 				if q := n / uint64(w); q < best {
 					winner, best = start+i, q

@@ -6,14 +6,15 @@ import (
 	"slices"
 )
 
-// strawLengths returns the factors for the straws of a straw bucket, in 16.16 fixed point, chosen so that items win in
-// proportion to their weights. It goes through the items by ascending weight. At each step up in weight, the straws of
-// all heavier items are scaled up by a root of a weight ratio.
+// strawLengths returns each item's straw scaling factor for a straw bucket, in 16.16 fixed point, chosen so that items
+// win in proportion to their weights. It visits the items in order of ascending weight. Each time the weight increases,
+// the factors of all remaining items are multiplied by the nth root of a weight ratio, where n is the count of
+// remaining items.
 //
 // Ceph stores the factors in its binary map but not in its text or JSON, so this function recomputes them exactly as
-// Ceph does, bugs included. Version 0 miscounts the remaining items if weights are equal or zero. Both versions lose
-// the upper bits if weights differ by more than 2^16. Each floating-point operation is rounded separately, and the root
-// is rounded correctly, so the result is the same on every machine.
+// Ceph does, bugs included. Version 0 of the calculation miscounts the remaining items if weights are equal or zero.
+// Both versions overflow and lose the upper bits if weights differ by more than 2^16. Each floating-point operation is
+// rounded separately, and the nth root is correctly rounded, so the result is the same on every machine.
 func strawLengths(weights []Weight, version int) []uint32 {
 	order := make([]int, len(weights))
 	for i := range order {
@@ -68,7 +69,8 @@ func fixed(length float64) uint32 {
 	return uint32(uint64(length))
 }
 
-// root returns x to the power of the float64 nearest to 1/n, for x ≥ 1. The result is rounded correctly.
+// root returns the nth root of x, for x ≥ 1. More precisely, it returns the correctly rounded value of x raised to the
+// float64 nearest to 1/n.
 func root(x float64, n int) float64 {
 	if x == 1 || n == 1 {
 		return x

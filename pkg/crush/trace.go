@@ -7,7 +7,7 @@ type Tracer interface {
 	Decide(Decision)
 }
 
-// Draw is one draw in one bucket.
+// Draw records one pseudo-random choice of an item from a bucket.
 type Draw struct {
 	Bucket  ItemID
 	Attempt uint32 // Ceph's r

@@ -7,11 +7,12 @@ type Tunables struct {
 	LocalTries         int // retries within a bucket after a collision; 0 since bobtail
 	LocalFallbackTries int // retries within a bucket by permutation; 0 since bobtail
 	TotalTries         int // retries of a whole descent; the first attempt is not counted
-	DescendOnce        int // chooseleaf: if there is no device below a bucket, start the whole descent again
-	VaryR              int // chooseleaf: the draws below a bucket depend on the outer attempt
-	Stable             int // chooseleaf: the draws below a bucket do not depend on the position
-	StrawCalc          int // straw calculation version; see strawLengths
-	AllowedAlgs        int // bit set of the Algs that new buckets may have; informational only
+	// chooseleaf: if the device search below a bucket fails, restart from the top instead of retrying in that bucket
+	DescendOnce int
+	VaryR       int // chooseleaf: the draws below a bucket depend on the outer attempt
+	Stable      int // chooseleaf: the draws below a bucket do not depend on the position
+	StrawCalc   int // straw calculation version; see strawLengths
+	AllowedAlgs int // bit set of the Algs that new buckets may have; informational only
 }
 
 // profiles are the named sets of tunables.

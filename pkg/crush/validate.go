@@ -173,8 +173,8 @@ func (v *validator) bucket(b *Bucket) {
 	}
 }
 
-// measureDepth returns the number of levels below an item, and reports cycles. Buckets may share items, but the number
-// of downward paths is limited.
+// measureDepth returns the number of levels below an item, and reports cycles. An item may have several parents, so
+// measureDepth also enforces a limit on the number of paths from a bucket down to its devices.
 func (v *validator) measureDepth(id ItemID, level int) int {
 	if id >= 0 || level > MaxDepth {
 		return 0

@@ -114,7 +114,7 @@ func (c *Common) AskAt(ctx context.Context, addr string, typ wire.Type, body, re
 	return answer.Entity, bytes.Clone(answer.Bulk), answer.Parse(reply)
 }
 
-// maxAnswer is the maximum length in bytes of the bulk part of a reply to Ask.
+// maxAnswer is the maximum size in bytes of the bulk payload of a reply to Ask.
 const maxAnswer = wire.MaxControlFrame - 16<<10
 
 // announced returns the daemon's endpoints by name, as written by Announce.

@@ -33,8 +33,8 @@ type Common struct {
 	Messenger string   // name of the transport
 	LogLevel  string
 	LogFormat string
-	StopWait  time.Duration // how long to keep running after a stop signal while the cluster needs the daemon
-	CopyID    string        // UUID shared by all daemons of a copied cluster; empty if it is not a copy
+	StopWait  time.Duration // maximum time to delay shutdown while the cluster still needs the daemon
+	CopyID    string        // UUID that isolates a cloned cluster from its original; empty if not a clone
 
 	openFiles []fs.FileInfo // files in Data that the daemon has open; see Hold
 	private   bool          // see MakePrivate
@@ -62,7 +62,7 @@ func (c *Common) Flags(f *pflag.FlagSet) {
 	f.StringVar(&c.Fail, "fail", "", "")
 	stopWait := f.Lookup("stop-wait")
 	stopWait.Value = units.DurationFlag{Flag: stopWait.Value}
-	stopWait.DefValue = "0" // pflag would print "0s" as a default, because it does not know this type
+	stopWait.DefValue = "0" // otherwise the help shows a default of "0s", as pflag does not know this type
 	for _, name := range []string{"wall-skew", "fail"} {
 		_ = f.MarkHidden(name) // fails only if there is no such flag
 	}
@@ -118,7 +118,8 @@ func (c *Common) copyID() (osdmap.UUID, error) {
 	return osdmap.ParseUUID(c.CopyID)
 }
 
-// Copy returns the id that the daemons of a copied cluster share, or zero if the cluster is not a copy.
+// Copy returns the UUID that the daemons of a cloned cluster share so that they ignore the original cluster. It returns
+// zero if the cluster is not a clone.
 func (c *Common) Copy() osdmap.UUID {
 	id, _ := c.copyID() // already validated by Complete
 	return id
@@ -143,8 +144,8 @@ func (c *Common) listen(names []string) (map[string]string, error) {
 	return listen, errors.Join(errs...)
 }
 
-// Endpoints returns the endpoints to listen on, by name. For a name that has no --listen flag, it calls otherwise to
-// get the default endpoint.
+// Endpoints returns the endpoints to listen on, by name. If a name has no --listen flag, its endpoint is the default
+// returned by otherwise(name).
 func (c *Common) Endpoints(names []string, otherwise func(name string) string) map[string]string {
 	listen, _ := c.listen(names) // Complete has already reported any errors
 	for _, name := range names {
@@ -171,7 +172,7 @@ func (c *Common) TryListen(endpoints map[string]string) error {
 				errs = append(errs, fmt.Errorf("listen for %s on %s: %w", name, at, err))
 				continue
 			}
-			defer l.Close() // deferred, to detect two names that use the same port
+			defer l.Close() // keep listening until return, to detect two endpoints with the same port
 		}
 	}
 	return errors.Join(errs...)
@@ -186,7 +187,8 @@ func (c *Common) ReadCluster() (*world.Cluster, error) {
 	return f, nil
 }
 
-// Transport returns the configured transport. In a lab, the transport also enforces the lab's partitions.
+// Transport returns the configured transport. In a lab (a local test cluster), the transport also enforces injected
+// network partitions.
 func (c *Common) Transport() (messenger.Transport, error) {
 	t, err := backend.Named(c.Messenger, zmq.Settings{})
 	if file := os.Getenv(cutgate.Env); err == nil && file != "" {

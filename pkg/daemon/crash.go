@@ -16,8 +16,7 @@ type crashHandler struct {
 	die   func()
 }
 
-// Enabled returns true for all levels, because the states of placement groups are logged at debug
-// level.
+// Enabled returns true for all levels, because Handle must see PG state changes, which are logged at debug level.
 func (f crashHandler) Enabled(context.Context, slog.Level) bool { return true }
 
 // Handle kills the process if the record reports the target state. It forwards other records if their level is enabled.

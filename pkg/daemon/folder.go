@@ -15,8 +15,9 @@ import (
 	"zeph/pkg/world"
 )
 
-// ErrFolderGone stops a daemon whose directory was removed, renamed or replaced, or whose file system was unmounted.
-// The process could still write to its open files, but the writes that it acknowledged would be gone at its next start.
+// ErrFolderGone stops a daemon whose data directory was removed, renamed or replaced, or whose file system was
+// unmounted. The process could still write to its open files, but writes that it acknowledged would be lost when it
+// next starts.
 var ErrFolderGone = errors.New("it is no longer the file that this daemon has open, so new writes would be gone at the next start")
 
 // checkFolderEvery is how often a daemon checks its directory.
@@ -84,7 +85,7 @@ func (c *Common) watchFolder(ctx context.Context) error {
 		if err := c.CheckFolder(); err != nil {
 			return err
 		}
-		_ = c.writeAnnouncements() // the next round tries again
+		_ = c.writeAnnouncements() // on failure, the next iteration retries
 	}
 	return nil
 }

@@ -19,15 +19,16 @@ import (
 )
 
 const (
-	ballastEvery = 500 * time.Millisecond // ballast adjustment interval; writes may wait this long for space
+	ballastEvery = 500 * time.Millisecond // how often the ballast is resized; writes may wait this long
 	restartPause = time.Second
 	fullBelow    = 1 << 20  // the disk is logged as full when free bytes drop below this
 	freeAbove    = 32 << 20 // the disk is logged as having space again when free bytes exceed this
 )
 
 // Supervise calls run, which opens the data directory and serves. If run fails because the disk is full, Supervise
-// calls it again so that the daemon resumes by itself, unless the error matches an entry in final. Supervise also logs
-// when the disk fills up, and manages the ballast on a copy-on-write file system.
+// calls it again so that the daemon recovers automatically, unless the error matches an entry in final. Supervise also
+// logs when the disk fills up. On a copy-on-write file system it manages the ballast, filler files that reserve disk
+// space and are released when the disk is full.
 func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() error, final ...error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -88,7 +89,7 @@ func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
 
 func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
 	if _, err := os.Stat(filepath.Join(c.Data, "pid")); err != nil {
-		return // no daemon has served from this directory, so the path may be a mistake
+		return // no daemon has ever served from here, so the path may be wrong; create no ballast
 	}
 	if err := diskspace.BallastOf(c.Data).Adjust(free); err != nil {
 		log.Debug("cannot adjust the ballast", "err", err)
@@ -98,7 +99,8 @@ func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
 // writeAnnouncements writes any files still pending from Announce. On a full disk it overwrites them in place; if that
 // fails too, they stay pending.
 func (c *Common) writeAnnouncements() error {
-	for _, name := range slices.Sorted(maps.Keys(c.announcements)) { // pid comes last, because scripts wait for it
+	// sorted so that the pid file is written last; scripts wait for it
+	for _, name := range slices.Sorted(maps.Keys(c.announcements)) {
 		path, text := filepath.Join(c.Data, name), c.announcements[name]
 		err := durable.WriteFile(path, text, c.fileMode())
 		if diskspace.IsFull(err) {
@@ -114,7 +116,7 @@ func (c *Common) writeAnnouncements() error {
 }
 
 // reusable returns an endpoint that a new listener can use. Listening on an inherited socket closes its descriptor, so
-// a duplicate is kept for the next restart.
+// reusable keeps a duplicate of the descriptor for the next time the daemon restarts within this process.
 func (c *Common) reusable(endpoint string) string {
 	number, inherited := strings.CutPrefix(endpoint, Inherited)
 	fd, err := strconv.Atoi(number)

@@ -34,7 +34,7 @@ func (c *Common) Auth(name string) (*world.Auth, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Until the daemon knows what the cluster requires, every peer must authenticate.
+	// Until the daemon learns the cluster's authentication policy, require every peer to authenticate.
 	all := core.Demand{Mons: true, OSDs: true, Clients: true}
 	if mon, ok := k.Entry(auth.MonName); ok && !mon.Signer.IsZero() {
 		return &world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{mon.Signer.Public()}, Signer: mon.Signer, Demand: all}, nil
@@ -65,7 +65,8 @@ func (c *Common) ConnectAsDaemon(ctx context.Context, cluster *world.Cluster, na
 	return client.Connect(ctx, c.withOwnKey(client.Config{Cluster: c.WithKnownMonitors(cluster), Transport: transport, Name: name}))
 }
 
-// withOwnKey makes a client authenticate with the daemon's keyring, if there is one. An OSD then connects as itself.
+// withOwnKey makes a client authenticate with the daemon's keyring, if there is one. On an OSD, the client then
+// connects with the OSD's own identity.
 func (c *Common) withOwnKey(cfg client.Config) client.Config {
 	ring, err := c.Keyring()
 	if err != nil || len(ring.Entries) == 0 {

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// Inherited is the prefix of an address that names an open socket by its descriptor, such as fd://3. A lab uses such
-// addresses to start its servers.
+// Inherited is the prefix of an address that names an open socket by its descriptor, such as fd://3. A lab (a local
+// test cluster) uses such addresses to pass sockets to the servers that it starts.
 const Inherited = "fd://"
 
 // ErrPortInUse means that Listen failed because the port is taken.

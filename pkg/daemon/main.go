@@ -68,8 +68,8 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	return 1
 }
 
-// addVersion adds the --version flag. Cobra's own flag prints through a template, and a binary that uses templates
-// retains every method of every type, which makes it 2 MB larger.
+// addVersion adds the --version flag. Cobra's built-in flag prints through text/template, which prevents the linker
+// from removing unused methods and makes the binary 2 MB larger.
 func addVersion(root *cobra.Command) {
 	asked := root.Flags().BoolP("version", "v", false, "version for "+root.Name())
 	run := root.RunE
@@ -85,7 +85,8 @@ func addVersion(root *cobra.Command) {
 // endTimeout is how long a daemon may take to exit after a signal.
 const endTimeout = 5 * time.Second
 
-// runWithin runs f. Once ctx is done it waits at most timeout, because a hung disk may block f forever.
+// runWithin runs f and waits for it to return. Once ctx is done, it waits at most timeout longer, because a hung disk
+// may block f forever.
 func runWithin(ctx context.Context, timeout time.Duration, f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// memoryShare is the percentage of a cgroup's memory limit that the Go runtime may use. The page
-// cache, mapped files and socket buffers count against the same limit. Ceph's osd_memory_target has
-// the same default.
+// memoryShare is the percentage of a cgroup's memory limit that the Go runtime may use. The rest is left for the page
+// cache, mapped files and socket buffers, which count against the same limit. Ceph uses the same default percentage to
+// derive osd_memory_target from a cgroup limit.
 const memoryShare = 80
 
 const (
 	memoryEvery = 5 * time.Second // how often the cgroup's limit is read, because it may change
-	findEvery   = 12              // the cgroup lookup is much more expensive, so it runs only once per this many reads
+	findEvery   = 12              // limit reads per lookup of the process's cgroup, which is much more expensive
 )
 
 // keepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT
@@ -97,7 +97,8 @@ func limitFiles(root string) []string {
 	return files
 }
 
-// noLimit is below the value that cgroup v1 uses for "no limit", and above any machine's memory.
+// noLimit is the threshold at which a memory limit is treated as unlimited. It is below the value that cgroup v1 uses
+// for "no limit", and above any machine's memory.
 const noLimit = 1 << 60
 
 // cgroupMount is a mounted cgroup hierarchy that may have the memory controller.

@@ -18,10 +18,10 @@ import (
 // MonmapName is the file in the data directory that caches the latest monitor list, in cluster file format.
 const MonmapName = "monmap.yaml"
 
-// Monitors returns the monitors that the daemon connects to at startup: first the ones in its stored list (see
-// MonmapName), then the ones in the user's cache and the cluster file, which may be newer. version is the stored list's
-// version, or 0. If that list is invalid, Monitors logs a warning and skips it, and the next monmap from a monitor
-// replaces the list.
+// Monitors returns the monitors that the daemon connects to at startup: first those listed in its data directory (see
+// MonmapName), then those in the per-user monitor cache and the cluster file, which may be newer. version is the
+// version of the list in the data directory, or 0. If that list is invalid, Monitors logs a warning and skips it, and
+// the next monmap from a monitor replaces it.
 func (c *Common) Monitors(file *world.Cluster, log *slog.Logger) (dests []core.Dest, version uint64) {
 	kept, err := c.storedMonitors(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -6,8 +6,9 @@ import (
 	"net/netip"
 )
 
-// AddrIn returns this machine's address in a network such as 10.0.0.0/24. It lets a setting name a network instead of
-// an address when a machine has several dynamically assigned addresses, like Ceph's public_network and cluster_network.
+// AddrIn returns this machine's address in a network such as 10.0.0.0/24. Like Ceph's public_network and
+// cluster_network, it lets a setting name a network instead of an address, which is useful when a machine has several
+// dynamically assigned addresses.
 func AddrIn(network string) (string, error) {
 	prefix, err := netip.ParsePrefix(network)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 // otherUsers is the mask of permission bits for "other" users, who are neither the owner nor in the group.
 const otherUsers fs.FileMode = 0o007
 
-// MakePrivate denies other users access to the data directory and its contents if the daemon has a key, because reading
-// the files directly would bypass authentication. This includes files written by older releases. The group keeps its
-// access, for backups.
+// MakePrivate denies other users access to the data directory and its contents, including files written by older
+// releases. It does so only if the daemon has a key, in which case reading the files directly would bypass
+// authentication. Group access is kept, for backups.
 func (c *Common) MakePrivate(log *slog.Logger) {
 	if _, err := os.Stat(c.KeyringPath()); err != nil {
 		return
@@ -24,7 +24,8 @@ func (c *Common) MakePrivate(log *slog.Logger) {
 	}
 }
 
-// makePrivate does not follow symbolic links in the directory, because their targets may be shared.
+// makePrivate removes other users' permissions from dir and its contents. It does not follow symbolic links in the
+// directory, because their targets may be shared.
 func makePrivate(dir string) error {
 	var errs []error
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {

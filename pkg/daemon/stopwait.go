@@ -50,9 +50,9 @@ func BeforeEnd(ctx context.Context, wait func(context.Context)) {
 	}
 }
 
-// StopWhenDispensable makes the daemon keep serving after a stop signal until the monitors approve a query such as "osd
-// ok-to-stop", or until StopWait has passed. This keeps the cluster available when all daemons are restarted, whether
-// one by one or all at once.
+// StopWhenDispensable makes the daemon keep serving after a stop signal until the monitors confirm that it is safe to
+// stop, through a command such as "osd ok-to-stop", or until StopWait has passed. This keeps the cluster available when
+// all daemons are restarted, whether one by one or all at once.
 func (c *Common) StopWhenDispensable(ctx context.Context, cluster *world.Cluster, log *slog.Logger, question string, args client.Args) {
 	if c.StopWait <= 0 {
 		return

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// startLimit is how long systemctl start waits for a daemon. After this time the daemon counts as started, although it
-// may still be waiting for monitors on hosts that the operator has yet to start.
+// startLimit is the longest that "systemctl start" waits for a daemon. After this time the daemon reports to systemd
+// that it has started, even if it is still waiting for monitors that the operator has not started yet.
 const startLimit = 10 * time.Second
 
-// ReportStart returns a function that tells systemd that the daemon is serving. The function is called automatically
-// after startLimit. Without systemd it does nothing.
+// ReportStart returns a function that tells systemd that the daemon is serving. If the caller has not called that
+// function within startLimit, it is called automatically. Without systemd it does nothing.
 func ReportStart() (serves func()) {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {
@@ -21,7 +21,7 @@ func ReportStart() (serves func()) {
 	serves = sync.OnceFunc(func() {
 		c, err := net.Dial("unixgram", socket)
 		if err != nil {
-			return // systemd stops a service that does not report in time, and logs why
+			return // no need to log: systemd will time out the service and log the reason
 		}
 		defer c.Close()
 		_, _ = c.Write([]byte("READY=1"))

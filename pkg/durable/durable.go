@@ -25,7 +25,7 @@ func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	}
 	_, err = f.Write(data)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path+Suffix)) // the disk may be full, and the incomplete file takes up space
+		return errors.Join(err, os.Remove(path+Suffix)) // remove the incomplete file, as the disk may be full
 	}
 	return Rename(path+Suffix, path)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Verdict says whether a history is linearizable, object by object.
+// Verdict is the result of checking each object's history for linearizability.
 type Verdict struct {
 	Operations int
 	Objects    int
@@ -41,7 +41,7 @@ func (v *Violation) String() string {
 	return b.String()
 }
 
-// Check checks a history for linearizability, spending at most patience on each object; 0 means no limit.
+// Check checks a history for linearizability. patience is the time limit for each object; 0 means no limit.
 func Check(ops []Operation, patience time.Duration) Verdict {
 	v := Verdict{Operations: len(ops)}
 	for _, object := range byObject(ops) {
@@ -100,9 +100,9 @@ func check(ops []Operation, patience time.Duration) porcupine.CheckResult {
 	return porcupine.CheckOperationsTimeout(model, history, patience)
 }
 
-// explain finds the first operation that cannot be linearized. It truncates the history at an instant, treating
-// operations that had not completed by then as unknown. If a truncated history is not linearizable, neither is any
-// longer one, which permits a binary search.
+// explain finds the first operation that cannot be linearized, by binary search over prefixes of the history. In each
+// prefix, operations that had not yet completed are treated as having an unknown outcome. Binary search works because
+// if a prefix is not linearizable, neither is any longer one.
 func explain(ops []Operation, patience time.Duration) Violation {
 	var ends []time.Duration
 	for i := range ops {

@@ -26,10 +26,10 @@ func evidenceOf(ops []Operation) evidence {
 
 // mayMatter reports whether an operation with an unknown outcome may matter for the verdict.
 //
-// Reads never matter, because they change nothing. For a write or append, suppose that no read returned a value
-// containing its data. Then nothing was read between this operation and the next write, so the history is linearizable
-// with the operation if and only if it is linearizable without it. If there are compares or removes, however, the
-// object's mere existence may reveal the operation.
+// Reads never matter, because they change nothing. A write or append does not matter if no read returned a value
+// containing its data: in that case no read was ordered between it and the next write, so omitting it does not change
+// whether the history is linearizable. This reasoning fails if the history has compares or removes, because their
+// outcomes can reveal the operation merely through the object's existence.
 func (t *evidence) mayMatter(op *Operation) bool {
 	if op.Kind == Read {
 		return false

@@ -11,10 +11,10 @@ import (
 type Judge struct {
 	fail           func(string)
 	members        []member
-	order          []entry        // the global order, as far as any member has revealed it
+	order          []entry        // the global command order, as far as it has been observed
 	position       map[uint64]int // each command's position in order
 	requests       map[core.Token]*request
-	refused        map[uint64]bool   // keyed by command
+	refused        map[uint64]bool   // ids of the commands that were rejected
 	acknowledged   uint64            // highest index that was reported as committed
 	acknowledgedID map[uint64]uint64 // the command that was reported as committed at each index
 	leaders        map[uint64]int    // the leader of each term
@@ -139,8 +139,8 @@ func (j *Judge) applied(m int, a core.Applied) {
 	*mem = member{hasState: true, to: a.To, count: s.Count, term: mem.term}
 }
 
-// learn compares the commands in a member's state with what other members have revealed, and appends new ones to the
-// order.
+// learn checks the commands in a member's state against the global order observed so far, and appends any new commands
+// to that order.
 func (j *Judge) learn(m int, s *State) {
 	var fresh []*State
 	for ; s.Count > uint64(len(j.order)); s = s.Before {

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// Machine is a state machine that stores every command. A command consists of eight unique bytes
-// and padding.
+// Machine is a state machine that stores every command. A command consists of a unique eight-byte id followed by
+// padding.
 type Machine struct{}
 
 // State is a linked list of all commands so far, newest first.

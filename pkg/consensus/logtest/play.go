@@ -15,7 +15,7 @@ type Cluster interface {
 	Restart(m int)             // starts the member after Crash
 	Cut(m int)                 // partitions the member from all others
 	Pause(m int)               // suspends the member, like SIGSTOP, or at least delays all its messages
-	Hang(m int)                // makes the member's disk hang; the test heals it soon
+	Hang(m int)                // makes the member's disk hang; callers must call Heal soon
 	Heal(m int)                // undoes Cut, Pause and Hang
 	Snapshot(m int)            // makes the member write a snapshot now
 }
@@ -183,7 +183,8 @@ func (p *Play) others(m int) []int {
 	return o
 }
 
-// commit proposes commands until count of them are committed. If among is not empty, only those members are asked.
+// commit proposes commands until count of them are committed. If among is not empty, commands are proposed only to the
+// members that it lists.
 func (p *Play) commit(count int, among ...int) {
 	p.Helper()
 	for done := 0; done < count; {

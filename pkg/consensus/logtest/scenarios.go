@@ -10,7 +10,7 @@ import (
 type Scenario struct {
 	Name    string
 	Members int
-	Well    bool // applies only to well-behaved logs, which fail only when a fault is injected
+	Well    bool // The scenario requires a well-behaved log, that is, one that fails only when a fault is injected.
 	play    func(*Play)
 }
 
@@ -133,7 +133,7 @@ func leaderPaused(p *Play) {
 		p.c.Pause(l)
 		p.commit(5, p.others(l)...)
 		p.c.Heal(l)
-		p.barrier(l) // the checker verifies that the barrier covers what the others committed
+		p.barrier(l) // the checker verifies that the barrier covers commands committed during the pause
 		p.propose(l)
 		p.wait(2 * time.Second)
 	}
@@ -205,8 +205,8 @@ func backBySnapshot(p *Play) {
 	p.restart(away)
 }
 
-// longAway checks that a member that was down for minutes receives new entries immediately. Another member stops soon
-// afterwards, so the returning member is needed for a majority.
+// longAway checks that a member that was down for minutes receives new entries as soon as it restarts. Another member
+// stops soon afterwards, so the restarted member is needed for a majority.
 func longAway(p *Play) {
 	p.commit(3)
 	l := p.leader()
@@ -265,8 +265,8 @@ func Soak(members int, duration time.Duration) Scenario {
 	}}
 }
 
-// chaos injects random faults for a while. The faults usually affect at most a minority at once, but sometimes all
-// members.
+// chaos injects random faults for the given duration. Usually at most a minority of the members is faulty at any one
+// time, but occasionally all of them are.
 func chaos(p *Play, duration time.Duration) {
 	hurt := make([]time.Duration, p.n) // per member: when its fault ends
 	for at := time.Duration(0); at < duration; at += p.step {
