@@ -6,5 +6,5 @@ import (
 	"zeph/pkg/cli/app"
 )
 
-// Command returns the whole command tree, for generating documentation. It cannot be executed.
+// Command returns the whole command tree for generating documentation. The returned commands must not be executed.
 func Command() *cobra.Command { return (&program{app: new(app.App)}).Root() }

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/osddaemon"
 )
 
-// daemons maps each daemon name that this binary can be invoked as to its entry point.
+// daemons maps daemon names to entry points. When invoked under one of these names, the binary runs that daemon.
 var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main}
 
 func init() { lab.HasDaemons = true }

@@ -23,9 +23,9 @@
 //	cmdline     command groups, arguments and flags; errors with advice
 //	render      results as text, JSON or YAML
 //
-// Packages in the first list import those in the second, and packages in the second list import only those below them.
-// Command packages do not import each other, with four exceptions: clustercmd and crushcmd use whatif, cephcmd uses
-// clustercmd, and labcmd uses clustercmd and simcmd. No subpackage imports cli.
+// Command packages import the shared packages, and each shared package imports only those listed below it. Command
+// packages do not import each other, with four exceptions: clustercmd and crushcmd use whatif, cephcmd uses clustercmd,
+// and labcmd uses clustercmd and simcmd. No subpackage imports cli.
 //
 // Within each package, a command lives in the file of the same name, such as clustercmd/osd.go for "zeph osd". Files
 // ending in _text.go format human-readable output.

@@ -39,7 +39,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return await(ctx, a, done)
 }
 
-// await waits for the command's exit code. After an interrupt it waits only for the grace period.
+// await waits for the command to finish and returns its exit code. After an interrupt, it waits no longer than the
+// grace period.
 func await(ctx context.Context, a *app.App, done <-chan int) int {
 	select {
 	case code := <-done:
@@ -68,7 +69,7 @@ const (
 )
 
 // calledAs rewrites the arguments when zeph is invoked through a link with another name, so that "ceph osd tree"
-// becomes "zeph ceph osd tree". The container image also has a link called s3.
+// becomes "zeph ceph osd tree". It also handles the link named s3, which the container image provides.
 func calledAs(program string, args []string) []string {
 	switch name := filepath.Base(program); name {
 	case "ceph", "rados":

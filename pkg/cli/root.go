@@ -25,7 +25,7 @@ import (
 type program struct {
 	app   *app.App
 	help  helpWriter
-	began bool // set once a command's own code runs; earlier errors are usage errors
+	began bool // set once a command's run function starts; any error before that is a usage error
 }
 
 // runApp runs a command line, prints its error, and returns the exit code.
@@ -38,7 +38,7 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 	return a.Report(err)
 }
 
-// Execute runs a command line. Any extra commands (more) are added for this call only.
+// Execute runs a command line. The commands in more are added to the tree for this call only.
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
 	p.began, p.app.Output = false, render.FormatTable
 	root := p.Root(more...)

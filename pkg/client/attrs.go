@@ -79,8 +79,9 @@ type Row struct {
 	Value []byte
 }
 
-// Omap iterates over the entries of an object's omap that follow the key after, in key order. It reads one page at a
-// time, so entries that change during the iteration may or may not be included. It stops at the first error.
+// Omap iterates in key order over the entries of an object's omap whose keys are greater than the argument after. It
+// reads one page at a time, so entries that change during the iteration may or may not be included. It stops at the
+// first error.
 func (p Pool) Omap(ctx context.Context, name, after string) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		for {

@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// removeNote removes a large put's in-progress marker (its note) from an object's record. If the record is only a
-// placeholder (void) and has no other notes, removeNote removes the whole record. It reports whether the note was
-// present.
+// removeNote removes a note, the attribute that marks a large put as in progress, from an object's record. If the
+// record is only a placeholder (kindVoid) and has no other notes, removeNote removes the whole record. It reports
+// whether the note was present.
 func (p Pool) removeNote(ctx context.Context, name string, h *head, note string, r *retries) (bool, error) {
 	found := false
 	for _, n := range h.notes {
@@ -35,13 +35,14 @@ func (p Pool) removeNote(ctx context.Context, name string, h *head, note string,
 	return true, err
 }
 
-// cleanupContext returns a context that outlives ctx by a short time, so that cleanup can finish.
+// cleanupContext returns a context that ignores ctx's cancellation and has a short timeout of its own, so that cleanup
+// can finish.
 func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), min(c.cfg.Timeout, 5*time.Second))
 }
 
-// removePieces removes the chunks listed in a manifest that no object uses anymore. Chunks on an unresponsive OSD
-// remain until the next GC.
+// removePieces removes the chunks of a manifest that is no longer in use. Chunks on an unresponsive OSD remain until
+// the next GC.
 func (p Pool) removePieces(ctx context.Context, name string, m *manifest) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

@@ -33,12 +33,12 @@ type Config struct {
 	Logger   *slog.Logger  // if nil, nothing is logged
 	Software string        // name and version of the program, sent to the daemons
 
-	// Deaf disables the monitors' hints about new maps, for tests. The client then refreshes its map only when an OSD
-	// reports a newer one or an operation has waited a long time.
+	// Deaf disables the monitors' notifications of new osdmaps, for tests. The client then refreshes its map only when
+	// an OSD reports a newer one or an operation has waited a long time.
 	Deaf bool
 
-	// RefuseQuota makes a write to a pool that has reached its quota fail immediately with ErrFull. By default such a
-	// write waits for space until its timeout, like a write to a full cluster.
+	// RefuseQuota makes writes fail immediately with ErrFull if the pool has reached its quota. By default such writes
+	// wait for space until they time out, as they do when the cluster is full.
 	RefuseQuota bool
 
 	// OnWaiting is called when an operation has been blocked for a second, with a reason such as "the cluster is
@@ -52,13 +52,13 @@ type Config struct {
 type Client struct {
 	cfg   Config
 	world *world.World
-	ended chan struct{} // closed when the client's event loop (its world) has stopped
+	ended chan struct{} // closed when the client's event loop, world.Run, has returned
 	err   error         // result of world.Run; set before the ended channel is closed
 	stop  context.CancelFunc
 	noKey *world.NoKeyError             // lists the paths searched for a key; nil if a key was found
 	now   atomic.Pointer[osdmap.Map]    // the newest osdmap; nil until the first one arrives
 	mons  atomic.Pointer[world.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
-	piece int                           // PieceSize, except in tests
+	piece int                           // chunk size in bytes: PieceSize, unless a test overrides it
 
 	mu      sync.Mutex
 	lastTok uint64
@@ -93,8 +93,8 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	if !cfg.Daemon.IsZero() {
 		entity = cfg.Daemon
 	}
-	// With thousands of clients, new connections queue up at the daemon. A client that times out has to queue again, so
-	// clients use a longer handshake timeout than daemons do.
+	// With thousands of clients, new connections queue up at the daemon, and a client that times out goes to the back
+	// of that queue. Clients therefore use a longer handshake timeout than daemons do.
 	cfg.Limits.Hello = cmp.Or(cfg.Limits.Hello, 10*time.Second)
 	cfg.Limits.RedialMax = cmp.Or(cfg.Limits.RedialMax, 4*time.Second)
 	keys, noKey, err := findAuth(&cfg.Cluster.Keys, entity.String())
@@ -134,8 +134,8 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 	return c, nil
 }
 
-// Close closes the connection. Operations in progress fail, with ErrUnknown if they may have taken effect. It is safe
-// to call Close more than once.
+// Close closes the connection. Operations in progress fail; those that may have taken effect return ErrUnknown. It is
+// safe to call Close more than once.
 func (c *Client) Close() error {
 	c.stop()
 	<-c.ended
@@ -160,8 +160,8 @@ func (c *Client) clusterOf(m *wire.Monmap) *world.Cluster {
 // GID returns the random number that identifies this connection to the cluster.
 func (c *Client) GID() wire.GID { return c.world.GID() }
 
-// effect executes the effects that are specific to a client's core. It runs on the core's event loop, so it must not
-// block.
+// effect executes a client-specific side effect requested by the core (the objecter state machine). It runs on the
+// core's event loop, so it must not block.
 func (c *Client) effect(e core.Effect) {
 	switch e := e.(type) {
 	case objecter.Done:
@@ -195,7 +195,7 @@ func (c *Client) reportWaiting(tok core.Token, w *waiter) {
 	}
 }
 
-// do passes an operation to the core and waits for its result.
+// do submits an operation to the core (the objecter state machine) and waits for its result.
 func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) core.Event) (objecter.Done, error) {
 	if err := ctx.Err(); err != nil {
 		return objecter.Done{}, err
@@ -228,12 +228,13 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 		}
 	}
 	select {
-	case d := <-done: // the result arrived before Close, or was caused by it
+	case d := <-done: // the operation completed before Close, or Close canceled it
 		return closedBy(d)
 	default:
 	}
 	if c.err == nil {
-		return objecter.Done{}, ErrClosed // the core has exited and completed every operation that it had started
+		// The core completes every operation it has started before it exits, so this one never started.
+		return objecter.Done{}, ErrClosed
 	}
 	return objecter.Done{}, fmt.Errorf("%w: %w", ErrUnknown, ErrClosed)
 }

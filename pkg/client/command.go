@@ -51,8 +51,8 @@ func (c *Client) OSDCommand(ctx context.Context, osd osdmap.OSDID, name string, 
 	})
 }
 
-// command sends a command. A long reply arrives in parts, so the command is repeated until all parts have been
-// received.
+// command sends a command. A large reply is split into parts, so the command is resent with an increasing offset until
+// all parts have been received.
 func (c *Client) command(ctx context.Context, name string, args Args,
 	event func(core.Token, []wire.Setting, time.Duration) core.Event) (*Answer, error) {
 	var all *Answer

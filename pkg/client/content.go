@@ -18,7 +18,7 @@ type content struct {
 // sumSpace is the spare capacity in a chunk's buffer, enough for its checksum and kind.
 const sumSpace = 64
 
-// readContent reads up to size+1 bytes from r.
+// readContent reads up to size+1 bytes from r. The extra byte reveals whether the input is larger than size.
 func readContent(ctx context.Context, r io.Reader, size int) (*content, error) {
 	guess := min(blindBytes, size)
 	if known, ok := r.(interface{ Len() int }); ok {
@@ -41,7 +41,8 @@ func readContent(ctx context.Context, r io.Reader, size int) (*content, error) {
 	return &content{bytes: buf[:n]}, nil
 }
 
-// request builds a request from the steps in guard, the write of the content, and the steps in more, in that order.
+// request builds a request that consists of the guard steps, a step that writes the content, and then the steps in
+// more.
 func (c *content) request(guard steps, more ...steps) steps {
 	r := all(more...)
 	if len(guard.bulk) > 0 || c.inUse || len(r.bulk) > cap(c.bytes)-len(c.bytes) {
@@ -50,8 +51,8 @@ func (c *content) request(guard steps, more ...steps) steps {
 	return steps{slices.Concat(guard.steps, writeFull(c.bytes).steps, r.steps), append(c.bytes, r.bulk...)}
 }
 
-// sent records the outcome of a request that used the buffer and was transmitted n times. The buffer is only safe to
-// modify if the request was sent once and got a reply.
+// sent records the outcome of a request that used the buffer and was transmitted n times. The buffer is safe to modify
+// only if the request was sent once and got a reply; otherwise a queued message may still reference it.
 func (c *content) sent(n int, err error) {
 	c.inUse = c.inUse || n != 1 || err != nil && !isConflict(err)
 }

@@ -15,17 +15,17 @@ import (
 // destination is replaced, but keeps any attributes that the source does not have. Everything that is copied comes from
 // a single version of the source. The data passes through this process, a few chunks at a time.
 //
-// The copy appears atomically, with one exception: attributes and omap entries beyond the first 1000, or beyond the
-// first 1 MiB, are written afterwards. If that fails, Copy returns the Info of the incomplete copy along with the
-// error.
+// The destination is created atomically, with one exception: attributes and omap entries beyond the first 1000, or
+// beyond the first 1 MiB, are written afterwards. If those later writes fail, Copy returns the Info of the incomplete
+// copy along with the error.
 //
-// An object that has grown through appends or partial writes is not striped. If it is at most 14 MiB, its copy is not
-// striped either and so also accepts such writes.
+// An object that has grown through appends or partial writes is not striped. If such an object is at most 14 MiB, its
+// copy is also unstriped and therefore accepts appends and partial writes too.
 func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt PutOptions) (Info, error) {
 	var created Info
 	for r := (retries{c: p.c}); ; {
 		info, err := p.copyOnce(ctx, name, to, toName, opt)
-		if info.Version != (Version{}) { // the copy was created, so the conditions were met
+		if info.Version != (Version{}) { // the destination was created, so the preconditions in opt were met
 			created, opt.IfAbsent, opt.IfVersion = info, false, nil
 		}
 		if !errors.Is(err, ErrChanged) || ctx.Err() != nil {
@@ -38,11 +38,12 @@ func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt
 }
 
 const (
-	// maxSets is the maximum number of attributes and omap entries in the write that creates a copy. OSDs accept 1024
-	// steps per request.
+	// maxSets is the maximum number of attributes and omap entries in the write that creates a copy. Each takes one
+	// step, and OSDs accept at most 1024 steps per request.
 	maxSets = 1000
 
-	// maxPlainCopy is how much data fits in one request alongside the attributes and a page of the omap.
+	// maxPlainCopy is the largest object that can be copied unstriped: the data must fit in one request along with the
+	// attributes and one page of the omap.
 	maxPlainCopy = store.MaxWrite - 2*store.MaxPageBytes
 )
 
@@ -85,7 +86,9 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		opt.omap = &omapPage{rows: opt.omap.rows[:n], more: true}
 	}
 	putCtx := ctx
-	if len(later) > 0 || opt.omap != nil && opt.omap.more { // await the reply, to report a partial copy
+	// Follow-up writes are needed, so wait for the put's reply even after cancellation, to be able to report an
+	// incomplete copy.
+	if len(later) > 0 || opt.omap != nil && opt.omap.more {
 		var cancel context.CancelFunc
 		putCtx, cancel = withGrace(ctx)
 		defer cancel()
@@ -110,7 +113,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 // cancelGrace is how long a write in flight may wait for its reply after the caller has canceled.
 const cancelGrace = 5 * time.Second
 
-// withGrace returns a context that is canceled cancelGrace after ctx.
+// withGrace returns a context whose cancellation lags ctx's by cancelGrace.
 func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
 	graceful, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(cancelGrace, cancel) })
@@ -137,7 +140,8 @@ func (p Pool) copyBytes(ctx, putCtx context.Context, name string, v Version, to 
 	return info, err
 }
 
-// copyRows copies the omap entries after page. It returns ErrChanged if the object is no longer at version v.
+// copyRows copies the remaining omap entries, those that follow page. It returns ErrChanged if the source object is no
+// longer at version v.
 func (p Pool) copyRows(ctx context.Context, name string, v Version, to Pool, toName string, page *omapPage) error {
 	for page.more {
 		after := ""

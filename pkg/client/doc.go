@@ -11,8 +11,8 @@
 // # Errors
 //
 // Errors wrap sentinel values, so callers can test them with errors.Is. ErrUnknown needs special care: the write may
-// have happened, or may still happen. If a write fails with any other error, none of it has happened. Reads never
-// return ErrUnknown.
+// have been applied, or may still be applied later. A write that fails with any other error has had no effect. Reads
+// never return ErrUnknown.
 //
 // # Objects
 //
@@ -21,11 +21,11 @@
 // kinds.
 //
 // An object NAME is stored as one or more objects on the OSDs. One of them, the record, is also called NAME. The record
-// of a plain object contains its data. An object larger than PieceSize is striped: its data is split into chunks
-// (called "pieces" in identifiers), which are listed in the manifest, an attribute of the record. While a large Put is
-// in progress, the record has another attribute, the put's note. If the object does not exist yet, the note is kept in
-// a placeholder, or "void", record. docs/reference/striping.md describes the format and explains why a Put of any size
-// is atomic.
+// of a plain (unstriped) object contains its data. An object larger than PieceSize is striped: its data is split into
+// chunks (called "pieces" in identifiers), which are listed in the manifest, an attribute of the record. While a large
+// Put is in progress, the record also carries a marker attribute, called the put's note. If the object does not exist
+// yet, the note is kept in a placeholder, or "void", record. docs/reference/striping.md describes the format and
+// explains why a Put of any size is atomic.
 //
 // Pool.Open and Pool.Create give access to an object through the interfaces of package io, and Pool.FS presents a whole
 // pool as an fs.FS.

@@ -18,8 +18,8 @@ import (
 //	fs.ErrPermission          the client has no valid key, or its caps do not allow the operation
 //	context.DeadlineExceeded  every error that wraps ErrTimeout
 var (
-	ErrUnknown  = objecter.ErrUnknown // the write may have happened, or may still happen
-	ErrTimeout  = objecter.ErrTimeout // the call timed out; a write has not happened and never will
+	ErrUnknown  = objecter.ErrUnknown // the write may have been applied, or may still be applied later
+	ErrTimeout  = objecter.ErrTimeout // the call timed out; a write was not applied and never will be
 	ErrNotFound = error(wire.NotFound)
 	ErrExists   = error(wire.Exists)
 	ErrMismatch = error(wire.Mismatch) // a condition on the object's version or an attribute was not met
@@ -29,10 +29,11 @@ var (
 	ErrDamaged  = error(wire.Damaged)
 	ErrTooLarge = error(wire.TooLarge) // an unstriped object would exceed 128 MiB
 
-	ErrStriped = errors.New("object is striped")                      // the operation needs an unstriped object
-	ErrChanged = errors.New("object changed while it was being read") // some old data was already returned
-	ErrSwept   = errors.New("put was removed by garbage collection")  // GC mistook a slow put for an interrupted one
-	ErrClosed  = errors.New("client is closed")                       // Close was called
+	ErrStriped = errors.New("object is striped") // the operation needs an unstriped object
+	// The object changed after part of its old data had already been returned to the caller.
+	ErrChanged = errors.New("object changed while it was being read")
+	ErrSwept   = errors.New("put was removed by garbage collection") // GC mistook a slow put for an interrupted one
+	ErrClosed  = errors.New("client is closed")                      // Close was called
 	ErrName    = errors.New("name cannot be used")
 )
 

@@ -15,8 +15,9 @@ import (
 // concurrent use.
 //
 // The cluster does not keep old versions. If the object's data is changed or removed while the File is open, reads
-// return either data of the opened version or ErrChanged, and never data of another version. Changes to attributes and
-// the omap do not affect a File, except on an object that was last modified by a partial write such as Append.
+// return either data from the opened version or ErrChanged, never data from another version. Changes to attributes or
+// the omap do not invalidate a File, unless the object's data was last modified by a partial write such as Append,
+// which leaves no checksum to show that the data is unchanged.
 type File struct {
 	p      Pool
 	name   string
@@ -27,7 +28,7 @@ type File struct {
 
 	mu     sync.Mutex // serializes Read and Seek
 	offset int64
-	sum    *xxhash.Digest // checksum of the first summed bytes
+	sum    *xxhash.Digest // running checksum of the object's bytes in [0, summed)
 	summed int64
 
 	wholeMu sync.Mutex
@@ -46,7 +47,7 @@ func (p Pool) Open(ctx context.Context, name string) (*File, error) {
 	return f, nil
 }
 
-// open is Open without the object's name in errors.
+// open is like Open, but does not add the object's name to errors.
 func (p Pool) open(ctx context.Context, name string) (*File, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func (f *File) Read(buf []byte) (int, error) {
 	}
 	f.offset += int64(n)
 	if err == io.EOF {
-		err = nil // like os.File, report the end on the next call
+		err = nil // like os.File, return io.EOF on the next call instead
 	}
 	return n, err
 }
@@ -194,11 +195,12 @@ func (f *File) fetch(off int64, n int) ([]byte, error) {
 	return data, nil
 }
 
-// errStale is the error of a read from a File whose data no longer exists.
+// errStale is returned by reads from a File when the version that was opened no longer exists.
 var errStale = fmt.Errorf("%w: it was replaced or removed, so open it again", ErrChanged)
 
 // readUnchanged returns all data of a plain object whose version has changed since Open, provided that the data still
-// has the same checksum. The version also changes when an attribute is set, or when a large put adds its note.
+// has the same checksum. A new version does not imply new data: setting an attribute changes the version too, as does a
+// large put adding its in-progress marker.
 func (f *File) readUnchanged() ([]byte, error) {
 	h := f.h
 	if h.manifest != nil || h.sum == "" || h.size > f.p.c.maxAnswer() {

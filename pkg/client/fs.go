@@ -64,8 +64,8 @@ func (s *poolFS) resolve(name string, asFile func() error) (isDir bool, err erro
 	return false, ErrNotFound
 }
 
-// below iterates over the objects at any depth below a directory. For each one, it yields the directory's entry that
-// is, or contains, the object.
+// below iterates over the objects at any depth below dir. For each object, it yields the immediate child of dir that is
+// either the object itself or the subdirectory containing it.
 func (s *poolFS) below(dir string) iter.Seq2[dirEntry, error] {
 	prefix := dir + "/"
 	if dir == "." {

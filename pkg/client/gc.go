@@ -11,22 +11,22 @@ import (
 
 // GCOptions configures GC.
 type GCOptions struct {
-	Older  time.Duration // skip puts that were active within this duration; 0 skips none
+	Older  time.Duration // skip puts that were active more recently than this; 0 skips none
 	DryRun bool          // only count what would be removed
 	Prefix string        // only consider objects whose names start with this prefix
 }
 
 // GCResult is the result of GC.
 type GCResult struct {
-	Generations int    `json:"generations"` // number of puts whose chunks belong to no object
-	Pieces      int    `json:"pieces"`      // number of those chunks
-	Bytes       uint64 `json:"bytes"`       // total size of those chunks
-	Notes       int    `json:"notes"`       // number of notes left by unfinished puts
+	Generations int    `json:"generations"` // number of puts that left orphaned chunks
+	Pieces      int    `json:"pieces"`      // number of orphaned chunks
+	Bytes       uint64 `json:"bytes"`       // total size of the orphaned chunks
+	Notes       int    `json:"notes"`       // number of in-progress markers left by unfinished puts
 	Young       int    `json:"young"`       // number of puts skipped because they may still be running
 }
 
-// generation identifies the chunks of one put. If gen is empty, it identifies an object's empty (possibly void) record
-// instead.
+// generation identifies the set of chunks written by one put. If gen is empty, it instead identifies a zero-length
+// object record, which may be a placeholder left by a put (kindVoid).
 type generation struct {
 	ns, object, gen string
 }
@@ -38,8 +38,9 @@ type pieceStats struct {
 	last   time.Time // when the newest chunk was stored
 }
 
-// GC removes the notes and chunks that interrupted puts have left behind, in all of the pool's namespaces. It removes a
-// put's note before its chunks, so a put that is in fact still running fails instead of succeeding with chunks missing.
+// GC removes the in-progress markers (notes) and chunks that interrupted puts have left behind, in all of the pool's
+// namespaces. It removes a put's note before its chunks, so a put that is in fact still running fails instead of
+// succeeding with chunks missing.
 func (p Pool) GC(ctx context.Context, opt GCOptions) (GCResult, error) {
 	g := &sweep{p: p, opt: opt, gens: map[generation]*pieceStats{}, toRemove: map[generation]bool{}}
 	err := g.listPieces(ctx)
@@ -57,12 +58,13 @@ type sweep struct {
 	p        Pool
 	opt      GCOptions
 	gens     map[generation]*pieceStats
-	voids    []generation        // empty records, which may be void
+	voids    []generation        // zero-length records, which may be placeholders (kindVoid)
 	toRemove map[generation]bool // generations whose chunks will be removed
 	result   GCResult
 }
 
-// listPieces lists all generations and all empty records.
+// listPieces scans the pool, grouping chunks by the put that wrote them (their generation) and collecting zero-length
+// records.
 func (g *sweep) listPieces(ctx context.Context) error {
 	for page, err := range g.p.listPages(ctx, &wire.List{All: true}, "") {
 		if err != nil {
@@ -95,7 +97,7 @@ func pieceOf(o wire.Listed) (generation, bool) {
 	return generation{p.Namespace, p.Object, p.Generation}, ok
 }
 
-// checkAll checks every generation and every empty record.
+// checkAll decides, for every generation and every zero-length record, whether it is garbage.
 func (g *sweep) checkAll(ctx context.Context) error {
 	for gen, f := range g.gens {
 		if err := g.check(ctx, gen, f); err != nil {
@@ -110,9 +112,9 @@ func (g *sweep) checkAll(ctx context.Context) error {
 	return nil
 }
 
-// check decides whether to keep a generation. A generation is kept if the object's manifest names it, or if the object
-// still has the put's note and the put may still be running. For an empty record, check applies the same test to the
-// notes of puts that have stored no chunks.
+// check decides whether to keep a generation, the chunks written by one put. They are kept if the object's manifest
+// refers to them, or if the object still has the put's in-progress marker (note) and the put may still be running. For
+// a zero-length record, check likewise keeps or removes the notes of puts that have stored no chunks.
 func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error {
 	p := g.p
 	p.ns = gen.ns

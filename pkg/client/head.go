@@ -12,7 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// PieceSize is the chunk size for striping, which applies to objects larger than this. The last chunk may be smaller.
+// PieceSize is the chunk size for striping. Objects larger than this are split into chunks of this size, except that
+// the last chunk may be smaller.
 const PieceSize = 4 << 20
 
 // The attributes that the library sets on an object. docs/reference/striping.md specifies them for other clients.
@@ -21,7 +22,9 @@ const (
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
 	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
-	attrNote     = "zeph.put."     // a put's note is named attrNote + generation; its value is the start time
+	// Prefix of a put's in-progress marker (note). The generation completes the name, and the value is the put's start
+	// time.
+	attrNote = "zeph.put."
 )
 
 const (
@@ -64,7 +67,7 @@ func parseManifest(b []byte) (*manifest, error) {
 	return m, nil
 }
 
-// pieces returns the namespace that holds the chunks of p's objects.
+// pieces returns a Pool handle for the namespace that holds the chunks of p's objects.
 func (p Pool) pieces() Pool {
 	p.ns = strings.TrimSuffix(wire.PiecesNamespace+"/"+p.ns, "/")
 	return p
@@ -96,8 +99,8 @@ func (h *head) attrMap() map[string][]byte {
 	return attrs
 }
 
-// readHead reads an object's record. The steps in more are sent in the same request, so all results come from one
-// version. The reply starts with the attribute list, followed by the results of those steps.
+// readHead reads an object's record. The extra steps passed as more are sent in the same request, so all results come
+// from one version. The reply starts with the attribute list, followed by the results of the extra steps.
 func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, answer, error) {
 	reply, a, err := p.read(ctx, name, all(append([]steps{step(wire.StepListXattrs)}, more...)...))
 	if errors.Is(err, ErrNotFound) {

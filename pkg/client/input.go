@@ -30,7 +30,7 @@ func fill(ctx context.Context, r io.Reader, buf []byte) (int, error) {
 	select {
 	case res := <-done:
 		if res.panicked != nil {
-			panic(res.panicked) // on the caller's goroutine, where the caller can recover
+			panic(res.panicked) // re-panic on the caller's goroutine, so that the caller can recover
 		}
 		return res.n, res.err
 	case <-ctx.Done():
@@ -47,8 +47,9 @@ func neverBlocks(r io.Reader) bool {
 	return false
 }
 
-// fillBlocking is like fill, but only checks ctx between reads. It cannot use io.ReadFull, which reports a short input
-// as io.ErrUnexpectedEOF: readers return that same error for truncated input, which must not be stored.
+// fillBlocking is like fill, but only checks ctx between reads. It cannot use io.ReadFull, which returns
+// io.ErrUnexpectedEOF when the input simply ends before buf is full. That would be indistinguishable from r returning
+// the same error for truncated input, which must not be stored.
 func fillBlocking(ctx context.Context, r io.Reader, buf []byte) (n int, err error) {
 	for n < len(buf) && err == nil {
 		if ctx.Err() != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // findAuth returns the keys that the client authenticates with. If there are none, the client connects unauthenticated,
-// and missing lists the places that were searched.
+// and the result named missing lists the paths that were searched.
 func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.NoKeyError, err error) {
 	if a := withClusterKey(keys); a != nil {
 		return a, nil, nil
@@ -50,8 +50,7 @@ func (e *keyError) Error() string { return fmt.Sprintf("%v (%v)", e.refusal, e.m
 
 func (e *keyError) Unwrap() []error { return []error{e.refusal, e.missing} }
 
-// explainRefusal annotates an authentication error with the places that the client searched for its key, if it found no
-// key.
+// explainRefusal adds the keyring paths that were searched to an authentication error, if the client found no key.
 func (c *Client) explainRefusal(err error) error {
 	refused := (*wire.Error)(nil)
 	if c.noKey == nil || !errors.As(err, &refused) || !refused.Keys {

@@ -35,7 +35,8 @@ type ListOptions struct {
 // therefore resume a listing at any later time by setting After to the last name it saw.
 //
 // An object that the OSD lists as empty may in fact be striped, or be a placeholder for a put in progress. List
-// therefore reads the attributes of each such object, several at a time. Sum is only set for striped and empty objects.
+// therefore reads the attributes of each such object, several at a time. Because it reads no attributes for other
+// objects, Info.Sum is set only for striped and empty objects.
 func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces, Omap: opt.OmapBytes}
@@ -95,7 +96,7 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter
 	}
 }
 
-// cursorAfter returns the position after an object, or the start of the pool if the name is empty.
+// cursorAfter returns the listing cursor that follows the named object, or the start of the pool if name is empty.
 func (p Pool) cursorAfter(ctx context.Context, namespace, name string) (wire.Cursor, error) {
 	m, err := p.c.Map(ctx, MapOptions{})
 	if err != nil {
@@ -139,7 +140,7 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 		}
 		ok := team.start(func(ctx context.Context) error {
 			h, _, err := in.readHead(ctx, o.Name)
-			if errors.Is(err, ErrDamaged) { // older OSDs do not mark corrupt records
+			if errors.Is(err, ErrDamaged) { // older OSDs do not flag corrupt records in a listing
 				infos[i] = listedInfo{Info{Name: o.Name}, in.wrap("list", o.Name, err)}
 				return nil
 			}

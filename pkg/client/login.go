@@ -18,8 +18,8 @@ type Login struct {
 	Token string                  // OIDC token; if empty, the user approves the login on the issuer's web page
 	Show  func(page, code string) // displays the issuer's URL and the code to enter; may be nil if Token is set
 
-	// Key is the key from the previous login. Reusing the key lets processes that already use its keyring file keep
-	// working under the new login. If it is zero, a new key is generated.
+	// Key is the key from the previous login. Reusing it lets processes that have already loaded the keyring file keep
+	// working after the new login. If Key is zero, a new key is generated.
 	Key auth.Key
 }
 
@@ -60,7 +60,8 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}()
 
 	ask := &wire.TicketAsk{Token: l.Token, Begin: l.Token == ""}
-	every := wire.Millis(5000) // the default of RFC 8628; older monitors send the interval only when it changes
+	// Poll interval, initially RFC 8628's default, because older monitors send the interval only when it changes.
+	every := wire.Millis(5000)
 	for {
 		w.Post(ticketRequest{ask, cmp.Or(cfg.Timeout, 30*time.Second)})
 		var a ticketAnswer
@@ -92,10 +93,10 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}
 }
 
-// ticketCore is the core of a client that only logs in. It tries each monitor in turn until one replies.
+// ticketCore is the state machine of a client that only logs in. It tries each monitor in turn until one replies.
 type ticketCore struct {
 	mons  []core.Dest
-	calls uint64 // number of calls so far; used as the token, and to pick the next monitor
+	calls uint64 // number of calls so far; serves as the call's token and selects the next monitor
 	ask   *wire.TicketAsk
 	until time.Duration // when to give up
 }
@@ -112,7 +113,8 @@ type ticketAnswer struct {
 }
 
 const (
-	ticketTimeout = 12 * time.Second       // per monitor; allows for the monitor waiting on the token's issuer
+	// Timeout per monitor. It is long because the monitor may have to contact the OIDC issuer.
+	ticketTimeout = 12 * time.Second
 	ticketPause   = 300 * time.Millisecond // delay before trying the next monitor
 )
 

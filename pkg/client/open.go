@@ -23,8 +23,8 @@ type OpenOptions struct {
 	// ClusterFile is the path of the cluster file. By default Open tries $ZEPH_CLUSTER, ./zeph.yaml, the running lab's
 	// file and InstalledClusterFile, in that order.
 	ClusterFile string
-	// Keyring is the path of a keyring file or a directory of them. By default Open tries $ZEPH_KEYRING, the keyrings
-	// next to the cluster file, and the keyring of a login, in that order.
+	// Keyring is the path of a keyring file or a directory of keyring files. By default Open tries $ZEPH_KEYRING, the
+	// keyrings next to the cluster file, and the keyring saved by a previous login, in that order.
 	Keyring string
 	KeyFile string // optional file with just the client's key; overrides the key in the keyring
 
@@ -152,7 +152,8 @@ func SelectedClusterFile() string {
 		return path
 	}
 	const here = "zeph.yaml"
-	if _, err := os.Lstat(here); err == nil { // a dangling link is an error, not a reason to use another cluster
+	// Use Lstat so that a dangling symlink causes an error instead of a fallback to another cluster.
+	if _, err := os.Lstat(here); err == nil {
 		return here
 	}
 	return ""
@@ -176,8 +177,8 @@ func (o *OpenOptions) Entity() string {
 	return "client." + strings.TrimPrefix(cmp.Or(o.Name, "admin"), "client.")
 }
 
-// WantsKey reports whether err means that a request was rejected because the client is not authenticated, or that its
-// key was not found.
+// WantsKey reports whether err means that the client is missing credentials: either a request was rejected as
+// unauthenticated, or the client's key was not found.
 func WantsKey(err error) bool {
 	refused := (*wire.Error)(nil)
 	return errors.As(err, &refused) && refused.Keys || errors.As(err, new(*world.NoKeyError))

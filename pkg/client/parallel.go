@@ -43,7 +43,7 @@ func (t *team) wait() error {
 	return err
 }
 
-// inOrder fetches n parts concurrently and passes them to use sequentially, in order.
+// inOrder fetches n parts concurrently and calls the use function on each one sequentially, in index order.
 func inOrder(ctx context.Context, n uint64, parallel int, fetch func(context.Context, uint64) (answer, error), use func(answer) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -120,7 +120,7 @@ func (a answer) last() []byte {
 	return a.parts[len(a.parts)-1]
 }
 
-// free returns the buffer to the pool for reuse. Calling it is optional, but saves time if the parts are large.
+// free releases the buffer for reuse. Calling it is optional, but avoids allocations when the results are large.
 func (a answer) free() { buffers.Put(a.memory) }
 
 // read sends a read-only request for an object.
@@ -180,7 +180,7 @@ func setXattr(name string, value []byte) steps { return withName(wire.StepSetXat
 func isXattr(name string, value []byte) steps  { return withName(wire.StepIsXattr, name, value) }
 func writeFull(data []byte) steps              { return one(wire.Step{Op: wire.StepWriteFull}, data) }
 
-// countXattrs returns a condition on the number of attributes whose names start with prefix.
+// countXattrs returns a step that fails unless the object has exactly n attributes whose names start with prefix.
 func countXattrs(prefix string, n int) steps {
 	return one(wire.Step{Op: wire.StepCountXattrs, Name: prefix, Length: uint64(n)}, nil)
 }

@@ -25,7 +25,7 @@ type PutOptions struct {
 
 	omap *omapPage // if not nil, replaces the omap
 
-	plainSize int // if larger than a chunk, data up to this size stays unstriped; set by Copy
+	plainSize int // data up to this size stays unstriped, even if it is larger than a chunk; set by Copy
 }
 
 // Info describes an object.
@@ -42,14 +42,15 @@ type Info struct {
 }
 
 // Put stores the contents of r as an object. If the object exists, Put replaces its data and keeps its attributes and
-// omap. In a pool of size 1, an unconditional Put first removes an object whose record is corrupt.
+// omap. If the existing object's record is corrupt and the pool has size 1, so that no replica can repair it, an
+// unconditional Put removes the object first.
 //
 // Put is atomic at any size: readers see either the old data or the new data, even if this process crashes. Large
 // objects are streamed, with only a few chunks in memory at a time.
 //
 // Put stops when ctx is done, even if r is blocked. In that case one call to r.Read may still be in progress after Put
-// has returned; close r to end it. A large Put that fails removes its chunks before it returns. If the deadline of ctx
-// has passed, Put waits at most a second for that removal, which then continues in the background.
+// has returned; close r to unblock it. A large Put that fails removes its chunks before it returns. If ctx's deadline
+// has passed, Put waits at most one second for that removal, which then continues in the background.
 //
 // OSDs of releases 0.1 and 0.2 do not return the modification time, so Put reads it in an extra request. If that fails,
 // or if the object has already changed again, Info.Modified comes from this machine's clock.
@@ -57,8 +58,8 @@ type Info struct {
 // A large Put starts by adding an in-progress marker (a note) to the object, which changes the object's version. A
 // concurrent large Put with IfVersion may therefore fail with ErrMismatch.
 //
-// A Put without conditions or attributes may be overwritten by a concurrent large Put before anyone can read it. In
-// that case Put returns a version, possibly zero, that never satisfies IfVersion.
+// A Put without conditions or attributes may be superseded by a concurrent large Put before any reader sees its data.
+// In that case Put succeeds, but returns a version (possibly zero) that never satisfies IfVersion.
 func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions) (Info, error) {
 	if err := errors.Join(checkName(name), opt.check()); err != nil {
 		return Info{}, p.wrap("put", name, err)
@@ -72,12 +73,13 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 	case len(first.bytes) <= limit:
 		info, err = p.putPlain(ctx, name, first, opt)
 	case limit > p.c.piece:
-		err = ErrChanged // the source has grown
+		err = ErrChanged // the source of the Copy has grown since its size was read
 	default:
 		info, err = p.putStriped(ctx, name, first.bytes, r, opt)
 	}
 	if err != nil {
-		if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) { // a custom cause need not match ctx.Err()
+		// A custom cancellation cause does not necessarily match ctx.Err(), which callers test for.
+		if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
 			err = &canceledError{ctx.Err(), err}
 		}
 		return Info{}, p.wrap("put", name, err)
@@ -151,8 +153,8 @@ func (o *PutOptions) checkConditions(h *head) error {
 	return nil
 }
 
-// guard returns steps that fail if the object has changed in a way that matters to this put. h is the record that the
-// caller's conditions were checked against.
+// guard returns precondition steps that fail if the object has changed in a way that matters to this put. h is the
+// record that the caller's conditions were checked against.
 func (o *PutOptions) guard(h *head, r *retries) steps {
 	if o.IfVersion != nil {
 		return h.unchanged()
@@ -174,8 +176,9 @@ func sumOf(data []byte) string { return fmt.Sprintf("%016x", xxhash.Sum64(data))
 // round trip, but the data has to be resent if the OSD rejects the write.
 const blindBytes = 64 << 10
 
-// putPlain stores an unstriped object. It sends a small object optimistically, first as a new object and then as a
-// replacement for a plain one, and only reads the record if both are rejected.
+// putPlain stores an unstriped object. For a small object it optimistically skips reading the record: it first tries to
+// create the object, then tries to overwrite an existing unstriped object, and reads the record only if both writes are
+// rejected.
 func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOptions) (Info, error) {
 	defer c.free()
 	w := &plainPut{content: c, sum: sumOf(c.bytes), opt: opt}
@@ -216,7 +219,9 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 			return Info{}, err
 		}
 		if opt.overtaken(before, h) {
-			return done(&wire.WriteReply{}) // nothing was written, so any real version would refer to other content
+			// A concurrent put superseded this one and nothing was written. Return the zero version, because any real
+			// version would refer to other content.
+			return done(&wire.WriteReply{})
 		}
 		before = h
 		if err := opt.checkConditions(h); err != nil {
@@ -242,13 +247,13 @@ type plainPut struct {
 	opt PutOptions
 }
 
-// over returns the steps that replace any object that satisfies guard.
+// over returns the steps that overwrite the object, provided that the preconditions in guard hold.
 func (w *plainPut) over(guard steps, more ...steps) steps {
 	return w.request(guard, slices.Concat([]steps{setXattr(attrKind, []byte(kindPlain)), setXattr(attrSum, []byte(w.sum)), w.opt.attrs()}, more)...)
 }
 
-// overPlain returns the steps that replace a plain object. The condition comes last, so that the content is at the
-// start of the request's data, where it is aligned in memory.
+// overPlain returns the steps that overwrite an existing unstriped object. The precondition step comes last so that the
+// content is at the start of the request's payload, which keeps it aligned in memory.
 func (w *plainPut) overPlain() steps {
 	return w.request(steps{}, setXattr(attrSum, []byte(w.sum)), w.opt.attrs(), isXattr(attrKind, []byte(kindPlain)))
 }

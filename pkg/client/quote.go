@@ -50,7 +50,7 @@ func UnquoteName(shown string) string {
 	return shown
 }
 
-// unquote parses the form $'a\nb'. Text without an escape does not count as quoted.
+// unquote parses the shell quoting form $'a\nb'. A string that contains no escape sequence is not treated as quoted.
 func unquote(s string) (name string, ok bool) {
 	s, begins := strings.CutPrefix(s, "$'")
 	s, ends := strings.CutSuffix(s, "'")

@@ -8,13 +8,13 @@ import (
 // Limits of a blockCache, in blocks.
 const (
 	maxAhead  = 64 // blocks that were read ahead and have not been used yet
-	maxBlocks = 96 // all blocks; exceeded only while more than this many are being fetched
+	maxBlocks = 96 // total number of blocks; exceeded only if more fetches than this are in flight
 )
 
-// blockCache caches the blocks of an open object, and reads ahead of sequential readers. It reads as far ahead as a
-// reader has already read sequentially, so a short range wastes little and a long one soon reaches full speed.
+// blockCache caches the blocks of an open object and reads ahead for sequential readers. The read-ahead window equals
+// the amount already read sequentially, so a short read wastes little and a long one soon reaches full speed.
 type blockCache struct {
-	size      int64 // of the object, in bytes
+	size      int64 // object size in bytes
 	blockSize int64
 	fetch     func(off int64, n int) ([]byte, error)
 
@@ -24,8 +24,9 @@ type blockCache struct {
 
 // block is a range of an object that has been fetched or is being fetched.
 type block struct {
-	index  int64
-	run    int  // number of consecutive used blocks that end with this one; 0 if it has not been used yet
+	index int64
+	// length, in blocks, of the sequential read that ends at this block; 0 if the block has not been read yet
+	run    int
 	loaded bool // the fetch has succeeded
 
 	done chan struct{} // closed once data and err are set

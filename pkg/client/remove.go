@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Remove removes an object along with its attributes and omap. In a pool of size 1, this works even if its record is
-// corrupt.
+// Remove removes an object along with its attributes and omap. In a pool of size 1, where no replica can repair a
+// corrupt record, Remove also works on such an object.
 func (p Pool) Remove(ctx context.Context, name string) error {
 	for r := (retries{c: p.c}); ; {
 		h, removed, err := p.readHeadToReplace(ctx, name)
@@ -33,8 +33,8 @@ func (p Pool) Remove(ctx context.Context, name string) error {
 	}
 }
 
-// removeSteps returns the steps that remove an object but keep the notes of puts in progress, so that those puts can
-// finish. The steps fail if the notes have changed since the record was read.
+// removeSteps returns the steps that remove an object but keep the markers (notes) of large puts in progress, so that
+// those puts can finish. The steps fail if the notes have changed since the record was read.
 func (h *head) removeSteps(r *retries) steps {
 	list := []steps{h.unchanged()}
 	if r.canCountXattrs() {

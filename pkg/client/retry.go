@@ -28,8 +28,8 @@ const (
 	longestPause = 250 * time.Millisecond
 )
 
-// retry backs off and returns nil if a write failed because of a conflict. For other errors, or once time has run out,
-// it returns the error that the call should fail with.
+// retry handles the error of a failed write. After a conflict it backs off and returns nil, which tells the caller to
+// try again. For other errors, or once time has run out, it returns the error that the call should fail with.
 func (r *retries) retry(ctx context.Context, err error) error {
 	switch {
 	case r.canCountXattrs() && errors.Is(err, wire.UnknownStep) && !errors.Is(err, ErrUnknown):
@@ -62,7 +62,7 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 	}
 }
 
-// minTries is the number of attempts that a call may always make, even after running out of time.
+// minTries is the minimum number of attempts that a call makes before giving up, even if its retry time has run out.
 const minTries = 20
 
 // canCountXattrs reports whether conditions may use the "count xattrs" step. OSDs of older releases reject that step,
@@ -87,13 +87,15 @@ func (h *head) sameLayout(r *retries) steps {
 	case r.canCountXattrs():
 		return countXattrs(attrKind, 0)
 	}
-	return isVersion(h.version) // without "count xattrs", no step can check that an attribute is missing
+	// Require the exact version, because without the "count xattrs" step there is no way to check that an attribute is
+	// absent.
+	return isVersion(h.version)
 }
 
-// overtaken reports whether another large put has switched the manifest since the object was last read. If so, this put
-// can finish without writing: it is treated as having happened just before the other put, which then overwrote its
-// data. That way 100 concurrent puts do not have to switch the manifest one after another. The shortcut does not apply
-// to puts with conditions, attributes or an omap, because their order matters.
+// overtaken reports whether another large put has committed a new manifest since the object was last read. If so, this
+// put can succeed without writing: it is linearized just before the other put, which then overwrote its data. This
+// saves many concurrent puts from having to commit one after another. The shortcut does not apply to puts with
+// conditions, attributes or an omap, because their order matters.
 func (o *PutOptions) overtaken(before, now *head) bool {
 	switch {
 	case o.isConditional(), len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:

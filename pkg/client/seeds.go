@@ -15,8 +15,8 @@ import (
 // one of their addresses.
 const probeDelay = time.Second
 
-// renamed cancels a connection attempt when a different monitor is found at a known monitor's address. It identifies
-// the monitor that was found.
+// renamed is the error that cancels a connection attempt when a different monitor is found at a known monitor's
+// address. It holds the monitor that was found.
 type renamed struct{ world.ClusterMon }
 
 func (r renamed) Error() string { return "mon." + r.Name + " is now at " + r.Control }
@@ -46,8 +46,8 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	return c, err
 }
 
-// probe calls found if the monitor at m's address is none of the seeds. A monitor rejects a session that is meant for
-// another monitor, so the client needs the new name.
+// probe checks which monitor is listening at m's address, and calls found if it is not one of the seeds. The client
+// needs that monitor's name, because a monitor rejects sessions addressed to any other name.
 func probe(ctx context.Context, cfg Config, m world.ClusterMon, seeds []world.ClusterMon, found func(error)) {
 	select {
 	case <-ctx.Done():

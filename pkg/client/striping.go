@@ -20,8 +20,8 @@ type stripedPut struct {
 	p           Pool
 	name        string
 	opt         PutOptions
-	gen         string  // generation of the chunks
-	note        []byte  // value of the note
+	gen         string  // unique id of this put (its generation); part of each chunk's name
+	note        []byte  // value of the in-progress marker (note) on the object's record
 	noteVersion Version // version of the object after the note was added
 	sent        uint64  // number of chunks sent so far; any of them may have been stored
 }
@@ -29,8 +29,8 @@ type stripedPut struct {
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
 
 // putStriped stores an object in chunks. It adds an in-progress marker (a note) to the object's record and stores the
-// chunks. It then commits by switching the manifest, unless GC has removed the note in the meantime. first holds the
-// first chunk plus one more byte.
+// chunks. It then commits by writing the new manifest, unless GC has removed the note in the meantime. The argument
+// first holds the first chunk plus one more byte.
 func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Reader, opt PutOptions) (Info, error) {
 	var gen [16]byte
 	rand.Read(gen[:])
@@ -50,7 +50,8 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 	return info, err
 }
 
-// addNote adds the note to the object's record, creating a void record if there is none.
+// addNote adds the put's in-progress marker (note) to the object's record, creating a placeholder record if there is
+// none.
 func (s *stripedPut) addNote(ctx context.Context) error {
 	for r := (retries{c: s.p.c}); ; {
 		h, err := s.opt.readHead(ctx, s.p, s.name)
@@ -66,7 +67,7 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 			list = []steps{h.unchanged(), step(wire.StepCreate), setXattr(attrKind, []byte(kindVoid))}
 		case s.opt.IfVersion != nil:
 			list = []steps{h.unchanged()}
-		default: // finish checks the other conditions
+		default: // the remaining conditions are checked at commit time, in finish
 			list = []steps{step(wire.StepExists)}
 		}
 		reply, _, err := s.p.write(ctx, s.name, all(append(list, setXattr(s.noteName(), s.note))...))
@@ -108,7 +109,7 @@ func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manif
 			break
 		}
 		if len(data) < size {
-			break // the reader has returned io.EOF, and a terminal would block if it were read again
+			break // The input has reached EOF. Do not read again, because a terminal would block.
 		}
 		var err error
 		if buf, err = nextPiece(ctx, r, size, i == 0, extra); err != nil {
@@ -156,9 +157,9 @@ func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, er
 	return d.Sends == 1, nil
 }
 
-// asTimeout converts an ErrUnknown from an early step into ErrTimeout or context.Canceled for the Put as a whole. The
-// early steps, which store the note and the chunks, are invisible to readers until the manifest is switched, so it does
-// not matter whether they happened.
+// asTimeout converts ErrUnknown from a write made before the commit into ErrTimeout or context.Canceled. Those writes
+// store the in-progress marker and the chunks, which are invisible to readers until the manifest is committed, so the
+// Put as a whole is known to have had no effect.
 func asTimeout(err error) error {
 	switch {
 	case !errors.Is(err, ErrUnknown):
@@ -169,7 +170,7 @@ func asTimeout(err error) error {
 	return fmt.Errorf("%w: %s", ErrTimeout, err.Error())
 }
 
-// finish switches the manifest to the new chunks.
+// finish commits the put by writing a manifest that refers to the new chunks.
 func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 	var before *head
 	for r := (retries{c: s.p.c}); ; {
@@ -209,7 +210,8 @@ func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 	}
 }
 
-// checkFinish returns an error if the conditions no longer hold or the note is gone.
+// checkFinish returns an error if the put can no longer commit, because its preconditions no longer hold or its
+// in-progress marker (note) has been removed.
 func (s *stripedPut) checkFinish(h *head) error {
 	noted := false
 	for _, n := range h.notes {
@@ -228,8 +230,8 @@ func (s *stripedPut) checkFinish(h *head) error {
 	return nil
 }
 
-// resolve is called when the request to switch the manifest got no reply, and determines whether the switch happened.
-// If it did not, resolve removes the note, so that the request fails if it reaches an OSD later.
+// resolve determines whether the put committed when the request that writes the manifest got no reply. If it did not
+// commit, resolve removes the put's in-progress marker (note), so that the request fails if it reaches an OSD later.
 func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()
@@ -269,7 +271,7 @@ func (s *stripedPut) abandon(ctx context.Context) {
 	}
 }
 
-// overtime is how long a failed Put may wait for its cleanup after its deadline.
+// overtime is how long past its deadline a failed Put waits for cleanup to finish.
 const overtime = time.Second
 
 // removeAll removes the put's note and then its chunks.

@@ -97,7 +97,8 @@ func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 		}
 		s = all(writeFull(make([]byte, opt.Size)), step(wire.StepRemove))
 		if opt.Size == 0 {
-			s = all(step(wire.StepCreate), step(wire.StepRemove)) // works even if the cluster is full
+			// writes no data, so it works even if the cluster is full
+			s = all(step(wire.StepCreate), step(wire.StepRemove))
 		}
 	}
 	before, err := p.acting(ctx, t.Object)

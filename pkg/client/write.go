@@ -140,7 +140,8 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 			return fail(rerr)
 		}
 		if isConflict(err) && failed(reply.Results) < 0 && h.hasKind && h.kind == kindPlain {
-			return fail(err) // the library's condition held, so the failed condition was the caller's
+			// Apply's own check that the object is plain passed, so one of the caller's conditions must have failed.
+			return fail(err)
 		}
 		s, serr := w.stepsFor(h, &r)
 		if serr != nil {
@@ -159,8 +160,8 @@ func (w *Write) forgetSum() steps {
 	return steps{}
 }
 
-// stepsFor builds the request for a Write, given the object's record h. The library's own condition always comes first,
-// so the index of a failed step shows whether the library's condition or the caller's failed.
+// stepsFor builds the request for a Write, given the object's record h. The precondition that the library adds always
+// comes first, so the index of a failed step shows whether that precondition or one of the caller's failed.
 func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	parts := w.parts
 	switch {

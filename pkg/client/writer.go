@@ -24,7 +24,7 @@ type putResult struct {
 	err  error
 }
 
-// errAborted is the cause of the failure of a Writer that was aborted.
+// errAborted is the cancellation cause when a Writer is aborted.
 var errAborted = errors.New("the writer was aborted")
 
 // Create returns a Writer that creates or replaces an object atomically when it is closed. It is the streaming form of
@@ -38,7 +38,8 @@ func (p Pool) Create(ctx context.Context, name string, opt PutOptions) (*Writer,
 	if err := errors.Join(checkName(name), opt.check(), ctx.Err()); err != nil {
 		return nil, p.wrap("create", name, err)
 	}
-	opt.Xattrs = maps.Clone(opt.Xattrs) // the caller may reuse both while the Put is running
+	// Copy Xattrs and IfVersion, because the caller may modify them while the Put is running.
+	opt.Xattrs = maps.Clone(opt.Xattrs)
 	if opt.IfVersion != nil {
 		opt.IfVersion = new(*opt.IfVersion)
 	}
@@ -56,8 +57,8 @@ func (p Pool) Create(ctx context.Context, name string, opt PutOptions) (*Writer,
 	return w, nil
 }
 
-// Write appends data. It blocks while the Writer's buffers are full, and does not retain data. After Close it returns
-// fs.ErrClosed.
+// Write appends data to the object being written. It blocks while the Writer's buffers are full, and does not retain
+// the slice. After Close it returns fs.ErrClosed.
 func (w *Writer) Write(data []byte) (int, error) {
 	n, err := w.pipe.Write(data)
 	if err == nil {
@@ -95,7 +96,7 @@ func (w *Writer) Info() Info {
 
 // wait waits for the Put and returns its error.
 func (w *Writer) wait() error {
-	defer runtime.KeepAlive(w) // otherwise the garbage collector could abort the Put
+	defer runtime.KeepAlive(w) // otherwise w could be garbage collected, which aborts the Put
 	<-w.result.done
 	return w.result.err
 }

@@ -2,8 +2,9 @@ package consensus
 
 import "zeph/pkg/core"
 
-// sharedBarrier batches all waiting requests into one barrier (protocol 14.3). A request never joins a barrier that is
-// already in flight, because that barrier does not cover commands that were acknowledged after the barrier committed.
+// sharedBarrier batches all waiting requests into one Raft barrier (protocol 14.3). A request never joins a barrier
+// that is already in flight: that barrier may have committed already, and would then miss commands acknowledged between
+// its commit and the request's arrival.
 type sharedBarrier struct {
 	waiting  []core.Token // requests for the next barrier
 	underWay bool

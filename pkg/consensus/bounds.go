@@ -13,7 +13,8 @@ type bounds struct {
 	first, last, commit uint64
 }
 
-// extend adds the next entry. It returns false if index does not follow the last entry.
+// extend records that the entry at index was appended. It returns false if index does not directly follow the last
+// entry.
 func (b *bounds) extend(index uint64) bool {
 	if index == 0 || b.first > 0 && index != b.last+1 {
 		return false

@@ -20,7 +20,7 @@ const (
 	kindOrigin     = 7
 )
 
-// Limits for the parts of one request.
+// Size limits on the fields of a request.
 const (
 	maxName    = 512      // bytes of an id or an address
 	maxEntries = 1024     // entries in an append request
@@ -275,7 +275,7 @@ func decodeConfiguration(b []byte) (c raft.Configuration, err error) {
 	return c, nil
 }
 
-// answer is the union of the fields of all response types.
+// answer holds the fields of every raft RPC response type, so that one struct can represent any response.
 type answer struct {
 	head      raft.RPCHeader // set by the transport, because raft omits it from some responses
 	term      uint64

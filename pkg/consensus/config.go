@@ -28,7 +28,9 @@ type Config struct {
 	Heartbeat time.Duration // a follower starts an election after this long without a leader; default 500ms
 	Election  time.Duration // election timeout; default 1s
 	Lease     time.Duration // a leader steps down after this long without replies from a majority; default 500ms
-	HangAfter time.Duration // a member goes silent while a disk write has run longer than this; default 500ms
+	// A member stops communicating with its peers while a disk write has been blocked for longer than this; default
+	// 500ms.
+	HangAfter time.Duration
 	ExitAfter time.Duration // Run returns if a disk write takes longer than this; default 5s
 
 	SnapshotAfter uint64        // number of entries between snapshots; default 2048
@@ -55,8 +57,8 @@ func (c *Config) setDefaults() {
 	c.Keep = cmp.Or(c.Keep, 2048)
 	c.SnapshotEvery = cmp.Or(c.SnapshotEvery, 10*time.Second)
 
-	// Keep the number of uncommitted entries well below the number that members retain after a snapshot, because raft
-	// cannot repair a log whose uncommitted tail is longer than that.
+	// Keep the number of uncommitted entries well below Keep, the number of entries retained after a snapshot, because
+	// raft cannot repair a log whose uncommitted tail is longer than Keep.
 	most := max(1, int(c.Keep/4))
 	c.Pending = min(cmp.Or(c.Pending, most), most)
 
@@ -98,8 +100,8 @@ func (c *Config) raft() *raft.Config {
 	return r
 }
 
-// timeouts returns the RPC timeouts. A lost heartbeat must not cost the leader its lease, and an append may have to
-// wait for a disk that is slow but not hung.
+// timeouts returns the RPC timeouts. They are chosen so that one lost heartbeat does not cost the leader its lease, and
+// so that an append can wait for a disk that is slow but not hung.
 //
 // With the defaults, a heartbeat is sent every 200 ms. After 500 ms of silence a follower starts an election and a
 // leader without a majority steps down. TCP retransmits a lost packet after 200 ms, so one lost packet causes 400 ms of

@@ -122,7 +122,8 @@ func requestScrubs(ctx context.Context, a *app.App, c app.Commander, verb string
 }
 
 func requestScrub(ctx context.Context, a *app.App, c app.Commander, verb string, p *status.PG) error {
-	if !slices.Contains(strings.Split(p.State, "+"), "active") { // the request would wait until it times out
+	// A scrub request for an inactive PG would block until it times out.
+	if !slices.Contains(strings.Split(p.State, "+"), "active") {
 		return fmt.Errorf("pg %s is %s", p.PG, p.State)
 	}
 	ctx, cancel := a.WithTimeout(ctx)

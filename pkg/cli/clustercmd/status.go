@@ -73,8 +73,8 @@ func flagsWithoutCheck(s *status.Status) []string {
 	})
 }
 
-// showVerdict interprets the status: a headline, whether the data is safe, whether clients are served, and what happens
-// next.
+// showVerdict prints the plain-language summary of the status: a headline, whether the data is safe, whether clients
+// are being served, and what happens next.
 func showVerdict(w *bufio.Writer, v view.Verdict) {
 	fmt.Fprintln(w, withDetail(v.Headline, v.Detail))
 	for _, a := range []struct {
@@ -146,8 +146,8 @@ func monsText(m *status.Mons) string {
 	return text
 }
 
-// osdsCount summarizes the OSDs. If a limit prevents down OSDs from being marked out, it names that limit once, or not
-// at all if said (the output so far) already mentions it.
+// osdsCount summarizes the OSD counts and the state of down OSDs. The reason why down OSDs are not being marked out is
+// given only once, and is omitted if said, the text printed so far, already contains it.
 func osdsCount(o *status.OSDCounts, said string) string {
 	text := fmt.Sprintf("%d up, %d in", o.Up, o.In)
 	if o.Total != o.Up {

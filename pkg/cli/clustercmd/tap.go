@@ -62,7 +62,7 @@ contents are never shown.`
 	cmd.Flags().StringSliceVar(&f.types, "type", nil, "show only messages of this `TYPE`, such as write; may be repeated")
 	cmd.Flags().StringVar(&f.pg, "pg", "", "show only messages about this `PG`, such as 1.3")
 	cmd.Flags().StringVar(&f.object, "object", "", "show only messages about this object: `POOL/NAME`, or just NAME for any pool")
-	// Fails only for an unknown flag.
+	// Registration fails only for an unknown flag, so the error can be ignored.
 	_ = cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp))
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 		if strings.HasPrefix(begin, "m") {
@@ -120,7 +120,7 @@ func (f *tapFlags) parse(cmd *cobra.Command, daemon string) (*tap, error) {
 	return t, nil
 }
 
-// tap shows the messages of a daemon.
+// tap captures and prints the messages that one daemon sends and receives.
 type tap struct {
 	a       *app.App
 	cluster *client.Client
@@ -128,9 +128,10 @@ type tap struct {
 	isOSD   bool
 	osd     osdmap.OSDID
 	pg      osdmap.PGID // from --pg or --object; zero matches any
-	asked   client.Args // filters, and the number of the next message
+	// arguments of the poll request: the filters, and the sequence number of the next message to fetch
+	asked client.Args
 
-	inBucket bool // the command line names a bucket, so each message is labeled with its OSD
+	inBucket bool // whether the user tapped a CRUSH bucket, in which case each message is labeled with its OSD
 }
 
 // perOSD expands a tap on a CRUSH bucket into one tap for each OSD in that bucket that is up.
@@ -152,7 +153,8 @@ func (t *tap) perOSD(cmd *cobra.Command) ([]*tap, error) {
 	return taps, err
 }
 
-// find resolves POOL/NAME, and warns if the daemon is an OSD that does not serve the PG.
+// find resolves the POOL/NAME given with --object to a PG, and warns if the tapped daemon is an OSD that does not serve
+// that PG.
 func (t *tap) find(ctx context.Context, object string) error {
 	m, err := t.cluster.Map(ctx, client.MapOptions{})
 	if err != nil {
@@ -219,7 +221,7 @@ func runTaps(ctx context.Context, taps []*tap) error {
 	}
 }
 
-// tapped is the daemon's reply, a messenger.Tapped.
+// tapped is the daemon's reply to a poll. It mirrors messenger.Tapped.
 type tapped struct {
 	Next     uint64       `json:"next"`
 	Lost     uint64       `json:"lost"`
@@ -274,7 +276,7 @@ func (l *tappedLine) WriteText(w *bufio.Writer) {
 	if l.Dir == "sent" {
 		way = "to"
 	}
-	peer, _, _ := strings.Cut(l.Peer, "/") // without the gid
+	peer, _, _ := strings.Cut(l.Peer, "/") // strip the gid from the peer's name
 	object := client.QuoteName(l.Object)
 	if l.Namespace != "" {
 		object += " in namespace " + client.QuoteName(l.Namespace)

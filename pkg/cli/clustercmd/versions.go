@@ -46,7 +46,7 @@ func AskVersions(ctx context.Context, c app.Commander) (*RunningVersions, error)
 	}
 	all := &RunningVersions{Versions: []RunningVersion{}}
 	add := func(kind, name, software string) {
-		software, _, _ = strings.Cut(software, ",") // the rest describes the machine
+		software, _, _ = strings.Cut(software, ",") // the text after the comma describes the machine, not the version
 		for i := range all.Versions {
 			if v := &all.Versions[i]; v.Kind == kind && v.Software == software {
 				v.Daemons = append(v.Daemons, name)

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// decimal wraps an integer flag so that leading zeros do not mean octal. Without it, pflag reads 010 as 8 and rejects
-// 08. Other bases still work with a prefix such as 0x.
+// decimal wraps an integer flag so that leading zeros do not mean octal. Without the wrapper, pflag reads "010" as 8
+// and rejects "08". Other bases still work with a prefix such as 0x.
 type decimal struct{ pflag.Value }
 
 // Set strips leading zeros and parses the number.

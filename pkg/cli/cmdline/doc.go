@@ -1,6 +1,7 @@
 // Package cmdline implements the conventions that all zeph commands share for command groups, arguments, flags and
 // errors.
 //
-// A usage error (Usagef) means that nothing was done, and exits with code 2. Any error can carry advice (WithAdvice),
-// which is printed on its own line. The suggestion for a mistyped command is never a destructive one (Effect).
+// A usage error (see Usagef) means that the command did nothing; zeph then exits with code 2. Any error can carry
+// advice (see WithAdvice), which is printed on its own line. A destructive command is never suggested as the correction
+// for a mistyped one (see Effect).
 package cmdline

@@ -16,7 +16,7 @@ var Looking = strings.Split("audit head,audit verify,auth get,auth get-key,cat,c
 	"balancer eval,balancer hold,balancer optimize,pool autoscale-status,"+
 	"sim scenarios,stat,version,whatif,whoami,xattr get,xattr ls", ",")
 
-// Effect classifies a command by the most damage it can do.
+// Effect classifies a command as read-only, mutating or destructive, based on the worst that it can do.
 type Effect int
 
 const (
@@ -30,7 +30,8 @@ func EffectOf(cmd *cobra.Command) Effect {
 	switch path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" "); {
 	case cmd.HasSubCommands(), cmd.Flags().Lookup("watch") != nil, slices.Contains(Looking, path):
 		return Looks
-	case cmd.Flags().Lookup("yes") != nil && path != "pool create": // there, --yes only opts into a feature
+	// For pool create, --yes confirms enabling a feature, not destroying data.
+	case cmd.Flags().Lookup("yes") != nil && path != "pool create":
 		return Destroys
 	}
 	return Changes
@@ -57,8 +58,8 @@ var queryWords = strings.Fields("cat check count describe df diff display du dum
 	"list log ls map metadata ok perf print ps query read report safe search see show stat state stats status test top tree " +
 	"usage verify version view watch what where which who why")
 
-// mayBeTypoOf reports whether word could be a misspelling of a mutating command. It returns false if word is a
-// different word altogether, or if an extra part of it resembles a query, like "get" in get-device-class.
+// mayBeTypoOf reports whether word could be a misspelling of the mutating command named change. It returns false if the
+// two are too dissimilar, or if word has an additional component that suggests a query, like "get" in get-device-class.
 func mayBeTypoOf(word, change string) bool {
 	if word = strings.ToLower(word); word == "" || word[0] != change[0] || len(word) > len(change)+1 {
 		return false

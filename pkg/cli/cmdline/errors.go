@@ -24,7 +24,7 @@ type ExitError int
 
 func (e ExitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
-// usageError is an error in the command line. Nothing was done.
+// usageError reports an invalid command line. The command has had no effect.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }

@@ -58,7 +58,8 @@ func FlagError(cmd *cobra.Command, err error) error {
 	return usage
 }
 
-// expectedOf describes the valid values for each pflag type. pflag's own errors would quote Go's parser instead.
+// expectedOf maps each pflag type to a description of its valid values. It is used in place of pflag's own errors,
+// which expose raw Go parser messages.
 var expectedOf = map[string]string{
 	"int": "a number", "int32": "a number", "uint64": "a number", "float64": "a number",
 	"bool": "true or false", "duration": "a duration, such as 300ms or 5s",

@@ -39,7 +39,8 @@ Anything that the text format cannot express produces a warning; JSON and binary
 	return cmd
 }
 
-// convertCommand returns the compile or decompile command, which differ only in the default of --to.
+// convertCommand returns either the compile or the decompile command. The two differ only in form, the default value of
+// --to.
 func convertCommand(a *app.App, form string) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{

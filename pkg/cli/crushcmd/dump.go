@@ -37,7 +37,9 @@ func crushDumpCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			origin := originOf(m)
-			if epoch > 0 { // crush set would reject a file whose origin is not the current map
+			// For a dump of a specific epoch, omit the fingerprint, because "crush set" rejects a file whose
+			// fingerprint does not match the current map.
+			if epoch > 0 {
 				origin = fmt.Sprintf("crush map of epoch %d", epoch)
 			}
 			src, err := encode(a, m.Crush(), "the cluster's map", form)
@@ -67,7 +69,7 @@ example to roll back to it; "zeph map log" lists the epochs.`
 	return cmd
 }
 
-// originOf returns a comment that identifies the CRUSH map from which a file was dumped.
+// originOf returns the comment written into a CRUSH map dump to record the map's fingerprint and epoch.
 func originOf(m *osdmap.Map) string {
 	return fmt.Sprintf("made from crush map %s of epoch %d", m.Crush().Fingerprint(), m.Epoch())
 }
@@ -79,7 +81,7 @@ var originPattern = regexp.MustCompile(`made from crush map ([0-9a-f]{16}) of ep
 func parseOrigin(src []byte) (fingerprint string, epoch osdmap.Epoch) {
 	text, err := mapfile.Text(src)
 	if err != nil {
-		return "", 0 // a binary map
+		return "", 0 // a binary map records no origin
 	}
 	found := originPattern.FindSubmatch(text)
 	if found == nil {

@@ -60,8 +60,8 @@ func weightAndLocation(cmd *cobra.Command, args []string) (app.Arguments, error)
 	return where, nil
 }
 
-// crushCreateOrMoveCommand chooses between "crush add" and "crush move" itself, so it works with monitors of any
-// release.
+// crushCreateOrMoveCommand returns "zeph crush create-or-move". The choice between "crush add" and "crush move" is made
+// on the client, so the command works with monitors of any release.
 func crushCreateOrMoveCommand(a *app.App) *cobra.Command {
 	return itemCommand(a, cmdline.Verb("create-or-move OSD WEIGHT TYPE=NAME...", "Add an OSD with the given weight or, if it exists, move it and keep its weight",
 		cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {

@@ -95,7 +95,7 @@ type pgMapping struct {
 	Acting osdsAndPrimary `json:"acting"`
 }
 
-// osdsAndPrimary prints a set of OSDs as text.
+// osdsAndPrimary is a set of OSDs and its primary, with a String method for text output.
 type osdsAndPrimary why.OSDSet
 
 func newPGMapping(pg osdmap.PGID, m placement.Mapping) pgMapping {

@@ -50,7 +50,7 @@ type newCrush struct {
 	encoded []byte
 
 	base  string       // fingerprint of the map that the file was dumped from; empty if unknown
-	epoch osdmap.Epoch // the epoch of that dump
+	epoch osdmap.Epoch // osdmap epoch at which the file was dumped
 }
 
 func readNewCrush(a *app.App, path string) (*newCrush, error) {
@@ -62,7 +62,8 @@ func readNewCrush(a *app.App, path string) (*newCrush, error) {
 	if err != nil {
 		return nil, mapinput.AdviseIfMixedUp(src, mapinput.OSDMapKeys, mapinput.CrushKeys, "this looks like an osdmap; to get the CRUSH map: zeph crush dump --to text", err)
 	}
-	n := &newCrush{path: path, m: m.RebuildShadows()} // shadow trees may be stale after editing
+	// the per-device-class shadow trees may be stale if the file was edited
+	n := &newCrush{path: path, m: m.RebuildShadows()}
 	n.base, n.epoch = parseOrigin(src)
 	if n.encoded, err = n.m.MarshalBinary(); err != nil {
 		return nil, localfile.Error(path, err)
@@ -118,7 +119,8 @@ func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Command
 	if err := cmdline.RequireYes(cmd, yes, "the cluster's crush map would be replaced"); err != nil {
 		return err
 	}
-	ctx, cancel := a.WithTimeout(cmd.Context()) // the preview used up part of the first timeout
+	// Start a new timeout, because the preview has consumed part of the original one.
+	ctx, cancel := a.WithTimeout(cmd.Context())
 	defer cancel()
 	raw, text, err := c.MonCommand(ctx, "crush set", command)
 	if err != nil {

@@ -64,7 +64,7 @@ type treeNode struct {
 	Class      string         `json:"device_class,omitempty"`
 	Depth      int            `json:"depth"` // 0 for a root
 	Weight     float64        `json:"crush_weight"`
-	Share      float64        `json:"share_percent"` // share of the root's data
+	Share      float64        `json:"share_percent"` // percentage of the root bucket's data that this item receives
 	WeightSets []setWeight    `json:"weight_sets,omitempty"`
 	Children   []crush.ItemID `json:"children,omitempty"`
 }

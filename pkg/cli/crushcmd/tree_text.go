@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// WriteText prints the tree as Ceph does, with a column for the share between the weights and the names.
+// WriteText prints the tree as Ceph does, but adds a column for each item's share of the data between the weight and
+// name columns.
 func (t *tree) WriteText(w *bufio.Writer) {
 	var tab render.Table
 	tab.Column("ID", false)

@@ -44,7 +44,7 @@ slot is shown as 2147483647, or as null in JSON. As in crushtool, an OSD's expec
 mappings depends only on its reweight; for shares by CRUSH weight, use "zeph crush tree".`,
 		Example: "  zeph crush test -i map.txt --rule 0 --num-rep 3 --show-statistics\n" +
 			"  zeph crush test -i map.txt --num-rep 3 --weight 3 0 --weight 17 0.5 --show-utilization",
-		Args: cobra.ArbitraryArgs, // see deviceWeights
+		Args: cobra.ArbitraryArgs, // deviceWeights consumes the positional arguments as --weight values
 		RunE: func(cmd *cobra.Command, args []string) error { return try(a, cmd, f, args) },
 	}
 	mapinput.AddInputFlag(cmd, &f.input)
@@ -95,7 +95,8 @@ func (s *tryShow) addFlags(cmd *cobra.Command) {
 	}
 }
 
-// counts reports whether to print the number of mappings of each size. The utilization flags imply it.
+// counts reports whether to print the number of mappings for each result size. This is enabled by the statistics flag
+// or by either utilization flag.
 func (s *tryShow) counts() bool { return s.statistics || s.utilization || s.utilizationAll }
 
 func try(a *app.App, cmd *cobra.Command, f *tryFlags, args []string) error {
@@ -176,8 +177,8 @@ func (f *tryFlags) plan(m *crush.Map, given func(flag string) bool) (*tryPlan, e
 	return p, nil
 }
 
-// rulesBetween returns the rules with ids in [first, last], including unused ids. If bounded is false, the range
-// extends to the map's highest id instead.
+// rulesBetween returns an entry for each rule id in [first, last], including ids that have no rule, but stops at the
+// map's highest rule id. If bounded is false, last is ignored.
 func rulesBetween(m *crush.Map, first, last int, bounded bool) []tryRule {
 	end := -1
 	if n := len(m.Rules); n > 0 {
@@ -204,15 +205,16 @@ type deviceWeight struct {
 	weight crush.Weight
 }
 
-// deviceWeights parses the values of --weight. In crushtool's syntax, "--weight 3 0.5", the flag parser takes only 3 as
-// the value and leaves 0.5 among the arguments. Since the command has no other arguments, values without a weight are
-// paired with the arguments in order. "--weight 3=0.5" gives both in one value.
+// deviceWeights parses the values of --weight. Given crushtool's syntax, "--weight 3 0.5", pflag takes only the device
+// (3) as the flag's value and leaves the weight (0.5) as a positional argument. The command has no other positional
+// arguments, so devices that have no weight are paired with these arguments in order. The form "--weight 3=0.5" gives
+// the device and the weight in one value.
 func deviceWeights(values, args []string) ([]deviceWeight, error) {
 	var all []deviceWeight
 	for _, value := range values {
 		device, weight, both := strings.Cut(value, "=")
 		if _, err := cmdline.OSDNumber(device); err != nil && crushWeight(weight) != nil {
-			device, both = value, false // a bucket with its type, as in host=h1
+			device, both = value, false // The value is TYPE=NAME, as in host=h1, rather than DEVICE=WEIGHT.
 		}
 		if !both {
 			if len(args) == 0 {

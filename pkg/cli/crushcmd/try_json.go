@@ -25,7 +25,7 @@ type tryJSON struct {
 	maps separator
 }
 
-// separator counts list elements and yields the text that precedes each one.
+// separator tracks the position in a JSON list so that a comma is written before every element except the first.
 type separator int
 
 func (s *separator) next() string {

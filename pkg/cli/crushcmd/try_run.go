@@ -20,7 +20,7 @@ type tryPlan struct {
 	minX, maxX int64
 	pool       int64 // -1 for no pool
 	weightSet  int64
-	reweight   []crush.Weight // by device
+	reweight   []crush.Weight // indexed by device id
 	show       tryShow
 }
 
@@ -31,7 +31,7 @@ type tryRule struct {
 	minRep, maxRep int
 }
 
-// tryPrinter prints results as they are found.
+// tryPrinter prints the results of "zeph crush test" as they are computed.
 type tryPrinter interface {
 	begin()
 	rule(r *tryRule)
@@ -41,12 +41,12 @@ type tryPrinter interface {
 	end()
 }
 
-// tally counts the mappings of a run.
+// tally holds the mapping statistics for one rule at one replica count.
 type tally struct {
 	inputs   int64
 	sizes    []int64   // number of mappings, by result size
-	stored   []int64   // by device, the number of mappings that include it
-	expected []float32 // by device, the value of stored under a perfect distribution
+	stored   []int64   // number of mappings that include each device, indexed by device id
+	expected []float32 // what each element of stored would be under a perfect distribution
 }
 
 func runTry(ctx context.Context, a *app.App, m *crush.Map, plan *tryPlan) error {
@@ -141,7 +141,7 @@ func (t *tryRunner) newTally(r *tryRule, copies int) *tally {
 		stored:   make([]int64, len(t.plan.reweight)),
 		expected: make([]float32, len(t.plan.reweight)),
 	}
-	// crushtool computes with float32, which is visible in the last digits.
+	// Compute with float32, as crushtool does, so that the last digits of the output match.
 	items := float32(int64(min(copies, mostItems(t.m, r.rule))) * all.inputs)
 	total := float32(t.plan.totalWeight())
 	for i, w := range t.plan.reweight {
@@ -153,7 +153,7 @@ func (t *tryRunner) newTally(r *tryRule, copies int) *tally {
 func (t *tally) add(items []crush.ItemID) {
 	t.sizes[len(items)]++
 	for _, id := range items {
-		if id.IsDevice() { // some rules choose buckets
+		if id.IsDevice() { // a rule may select buckets instead of devices
 			t.stored[id]++
 		}
 	}
@@ -181,10 +181,10 @@ func (p *tryPlan) totalWeight() int64 {
 	return sum
 }
 
-// mostItems returns crushtool's estimate of the maximum number of items that a rule can select. For each type that the
-// rule chooses, the limit is the smaller of the number requested and the number of buckets of that type, including
-// shadows. The estimate is the lowest of these limits. If two steps choose the same type, its buckets count twice and
-// the last step determines the number requested. The number of devices is not a limit.
+// mostItems returns crushtool's estimate of the maximum number of items that a rule can select. Each bucket type that
+// the rule chooses imposes a limit: the smaller of the count that the step requests and the number of buckets of that
+// type, including shadow buckets. The estimate is the lowest of these limits. If two steps choose the same type, that
+// type's buckets are counted twice and the later step's count is used. The number of devices imposes no limit.
 func mostItems(m *crush.Map, rule *crush.Rule) int {
 	most := max(bucketSlots(m), m.MaxDevices())
 	asked := make(map[crush.TypeID]int)
@@ -210,7 +210,8 @@ func mostItems(m *crush.Map, rule *crush.Rule) int {
 	return most
 }
 
-// bucketSlots returns the size of crushtool's bucket table, which starts at 8 and doubles.
+// bucketSlots returns the size that crushtool's bucket table would have for m. The table starts with 8 slots and
+// doubles as needed.
 func bucketSlots(m *crush.Map) int {
 	if len(m.Buckets) == 0 {
 		return 0

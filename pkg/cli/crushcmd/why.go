@@ -51,7 +51,7 @@ func crushWhyCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// whyResult prints an explanation as text.
+// whyResult wraps a placement explanation so that it can be printed as text.
 type whyResult why.Explanation
 
 func (r *whyResult) WriteText(w *bufio.Writer) {
@@ -96,8 +96,8 @@ func moreText(w *bufio.Writer, hidden int) {
 	}
 }
 
-// attempts splits the events of a step into attempts. Each attempt ends with the outcome for an item and includes the
-// search for a device below that item.
+// attempts splits the events of a rule step into one group per attempt to choose an item. A group ends when the item is
+// accepted or rejected, and includes the descent to a device below that item.
 func attempts(events []why.RuleEvent) [][]why.RuleEvent {
 	var parts [][]why.RuleEvent
 	start := 0
@@ -126,7 +126,7 @@ func writeEvent(w *bufio.Writer, e why.RuleEvent) {
 	fmt.Fprintf(w, "%s%s %s: %s %d\n", indent, e.Item, e.Outcome, what, *e.Position+1)
 }
 
-// drawsText formats the straws, longest first.
+// drawsText formats the straw lengths drawn by a bucket's items, longest first.
 func drawsText(draws []why.Straw) string {
 	const show = 6
 	sorted := slices.SortedStableFunc(slices.Values(draws), func(a, b why.Straw) int {

@@ -23,7 +23,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// exitVoid is the exit code for an inconclusive run, in which too little happened.
+// exitVoid is the exit code for a chaos run that exercised the cluster too little to be conclusive.
 const exitVoid = 5
 
 const targetUsage = "`TARGET` to run on: lab (processes), netns (processes in network namespaces) or compose (containers)"
@@ -211,16 +211,17 @@ func chaosListCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// runnable lists the built-in scenarios and the parts of each that a target does not support.
+// runnable lists the built-in scenarios and, for each one, the steps and faults that the target does not support.
 type runnable struct {
 	Target    string        `json:"target"`
 	Scenarios []runnableOne `json:"scenarios"`
 }
 
 type runnableOne struct {
-	Name    string   `json:"name"`
-	About   string   `json:"about"`
-	Lacks   []string `json:"lacks,omitempty"`   // unsupported steps; the target rejects the scenario
+	Name  string `json:"name"`
+	About string `json:"about"`
+	// steps that the target does not support; if there are any, it rejects the scenario
+	Lacks   []string `json:"lacks,omitempty"`
 	Without []string `json:"without,omitempty"` // random faults that the target skips
 }
 

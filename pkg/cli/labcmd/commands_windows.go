@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// Commands returns stubs for the commands that start daemons or inspect their directories.
+// Commands returns stubs in place of the commands that start daemons or inspect daemon directories, because the daemons
+// do not run on Windows.
 func Commands(*app.App) []*cobra.Command {
 	return []*cobra.Command{missing("lab"), missing("s3"), missing("chaos"), missing("learn"), missing("serve")}
 }

@@ -47,7 +47,7 @@ func labCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// labFlags selects a lab.
+// labFlags holds the flags that select which lab a command operates on.
 type labFlags struct {
 	app *app.App
 	dir string
@@ -143,7 +143,9 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 			if !opts.Foreground {
 				return errors.Join(err, printAddresses(a, opts.Dir))
 			}
-			a.Warn("%v", err) // a container restarts with the same command line
+			// Only warn in foreground mode, because a restarted container reruns its original command line and must
+			// still start.
+			a.Warn("%v", err)
 		}
 		if err := checkPageFlags(cmd, opts.PageAt, noPage); err != nil {
 			return err
@@ -309,7 +311,7 @@ func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
 	return cmd
 }
 
-// labDaemonCommand returns a command that calls do for each named daemon of a lab.
+// labDaemonCommand returns a command that calls the function do for each lab daemon named in its arguments.
 func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name daemonNames, do func(*lab.Lab, context.Context, string) error) *cobra.Command {
 	what := strings.Fields(use)[1]
 	cmd := cmdline.Verb(use+"...", short, cmdline.AtLeastOneArg(what), func(cmd *cobra.Command, args []string) error {
@@ -340,7 +342,7 @@ func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name dae
 	return cmd
 }
 
-// complete returns the names of the daemons of the given kind that start with begin.
+// complete returns shell completions: the names of the daemons of the given kind that have the prefix begin.
 func (f *labFlags) complete(kind, begin string) []string {
 	l, err := f.open()
 	if err != nil {
@@ -415,7 +417,7 @@ func (l *labList) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// portsText joins addresses, abbreviating those on the same host as the first to just their port.
+// portsText joins addresses for display. An address on the same host as the first one is shortened to its port.
 func portsText(addrs []string) string {
 	if len(addrs) == 0 {
 		return "-"

@@ -40,8 +40,8 @@ func labReplaceCommand(a *app.App, f *labFlags) *cobra.Command {
 	return cmdline.AddYes(cmd, &yes)
 }
 
-// replaceDisks stops OSDs and starts them with empty stores. If the monitors reject the replacement, the OSDs that were
-// running start again with their data.
+// replaceDisks stops OSDs and restarts them with empty stores. If the monitors reject the replacement, the OSDs that
+// had been running are restarted with their data intact.
 func replaceDisks(cmd *cobra.Command, a *app.App, l *lab.Lab, names []string, force bool) error {
 	ctx := context.WithoutCancel(cmd.Context()) // an interrupt must not leave an OSD stopped or half erased
 	daemons, err := l.List()

@@ -26,7 +26,7 @@ func labFaultCommands(a *app.App, f *labFlags, what string, name daemonNames) []
 	}
 }
 
-// daemonText returns the noun phrase for the argument OSD or MON in help texts.
+// daemonText returns the phrase that help text uses for the placeholder OSD or MON, such as "a monitor".
 func daemonText(what string) string {
 	if what == "MON" {
 		return "a monitor"

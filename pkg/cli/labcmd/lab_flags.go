@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// visitFlagsOfNewLab calls visit for each flag of zeph lab up that applies only to a new lab. line is the flag with its
-// value, as flagsOfNewLab records it.
+// visitFlagsOfNewLab calls visit for each flag of "zeph lab up" that applies only when a lab is created. visit also
+// receives the flag and its value as one line, in the format that flagsOfNewLab returns.
 func visitFlagsOfNewLab(cmd *cobra.Command, visit func(f *pflag.Flag, line string)) {
 	always := []string{"help", flagNoPage, flagPageListen, flagS3, flagS3Listen, flagForeground, flagRemove}
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
@@ -24,14 +24,15 @@ func visitFlagsOfNewLab(cmd *cobra.Command, visit func(f *pflag.Flag, line strin
 	})
 }
 
-// flagsOfNewLab returns the flags that shape a new lab, including their defaults, one per line.
+// flagsOfNewLab returns the flags that apply only when a lab is created, with their explicit or default values, one per
+// line.
 func flagsOfNewLab(cmd *cobra.Command) (text string) {
 	visitFlagsOfNewLab(cmd, func(_ *pflag.Flag, line string) { text += line })
 	return text
 }
 
-// refuseFlagsOfNewLab rejects flags that apply only to a new lab if dir already holds one, because they would have no
-// effect. A flag may repeat the value that the lab was created with.
+// refuseFlagsOfNewLab rejects creation-only flags if dir already holds a lab, because they would have no effect. A flag
+// is accepted if its value matches the one that the lab was created with.
 func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
 	l, err := lab.Open(dir)
 	if err != nil {

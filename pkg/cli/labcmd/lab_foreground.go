@@ -41,7 +41,7 @@ func checkAddress(cmd *cobra.Command, flag, value, example string) error {
 	return nil
 }
 
-// runAsInit reruns this command in a child process while acting as its init process.
+// runAsInit re-executes this command in a child process, while the current process acts as init.
 func runAsInit(a *app.App) error {
 	a.CleansUp.Store(true)
 	code, err := lab.RunAsInit()
@@ -51,7 +51,8 @@ func runAsInit(a *app.App) error {
 	return err
 }
 
-// upLab starts a lab and, with -o, prints its description. Text output shows only the progress.
+// upLab starts a lab. With JSON or YAML output it then prints a description of the lab; with text output it shows only
+// the startup progress.
 func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
 	up, err := lab.Up(ctx, opts)
 	if running := (*lab.RunningError)(nil); errors.As(err, &running) && !opts.Foreground {
@@ -85,8 +86,8 @@ func reportRunning(a *app.App, opts lab.Options, running *lab.RunningError) erro
 	return printLab(a, l)
 }
 
-// listensAt reports whether the server at a URL was started with the address HOST:PORT. Port 0 matches any port, and a
-// wildcard host matches any host.
+// listensAt reports whether the host and port of url match the requested listen address addr (HOST:PORT). Port 0
+// matches any port, and a wildcard host matches any host.
 func listensAt(url, addr string) bool {
 	host, port, err := net.SplitHostPort(strings.TrimPrefix(url, "http://"))
 	wantHost, wantPort, _ := net.SplitHostPort(addr)
@@ -94,7 +95,8 @@ func listensAt(url, addr string) bool {
 	return err == nil && (anyHost || host == wantHost) && (wantPort == "0" || port == wantPort)
 }
 
-// printAddresses describes the lab in dir if it is running, to accompany an error in text output.
+// printAddresses prints the addresses of the lab in dir as context for an error message. It does nothing unless the lab
+// is running and the output format is text.
 func printAddresses(a *app.App, dir string) error {
 	l, err := lab.Open(dir)
 	if err != nil || a.Output != render.FormatTable {
@@ -107,8 +109,8 @@ func printAddresses(a *app.App, dir string) error {
 	return a.Print(list)
 }
 
-// upUntilSignal starts a lab, supervises it and prints the cluster log until a signal arrives, and then stops it. A
-// second signal kills the daemons immediately.
+// upUntilSignal starts a lab, supervises it and prints the cluster log. The first signal stops the lab gracefully; a
+// second one kills the daemons immediately.
 func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove bool) error {
 	ctx, hurry, stop := twoSignals(ctx)
 	defer stop()
@@ -150,7 +152,7 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 func twoSignals(ctx context.Context) (first, second context.Context, stop func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	// Otherwise a closed stdout would kill us and orphan the daemons.
+	// Catch SIGPIPE, so that writing to a closed stdout does not kill this process and orphan the daemons.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	if !signal.Ignored(syscall.SIGHUP) { // respect nohup
 		signal.Notify(signals, syscall.SIGHUP)

@@ -47,7 +47,7 @@ func (f *labFlags) osdNames(cmd *cobra.Command, l *lab.Lab, word string) ([]stri
 		}
 	}
 	if len(wanted) == 0 {
-		return all, err // the command reports why it does not apply
+		return all, err // The command applies to none of the OSDs. Return them all so that it can report why.
 	}
 	return wanted, nil
 }
@@ -102,7 +102,7 @@ func (f *labFlags) osdsInBucket(cmd *cobra.Command, l *lab.Lab, word string) ([]
 	return osds, nil
 }
 
-// crushMapWait limits the wait for the lab's monitors, which may be partitioned.
+// crushMapWait is the timeout for fetching the CRUSH map from the lab's monitors, which may be partitioned.
 const crushMapWait = 5 * time.Second
 
 // crushMap returns the lab's CRUSH map, or nil if the monitors have no quorum.

@@ -137,7 +137,7 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 // checkAnswer grades an answer and prints the result. If the answer is a directory, it also saves the result there.
 func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.Options) error {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // see simulate
+		debug.SetGCPercent(400) // simulations have a small heap but produce a lot of garbage
 	}
 	bar := learnProgress(a)
 	o.Progress = bar.set
@@ -222,7 +222,7 @@ func asInvalid(err error) error {
 	return err
 }
 
-// runsBar is a terminal progress bar that counts finished runs.
+// runsBar is a terminal progress bar that counts the simulation runs completed during grading.
 type runsBar struct {
 	a   *app.App
 	bar *pb.ProgressBar

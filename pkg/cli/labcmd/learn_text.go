@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/learn"
 )
 
-// courseList lists the labs for students.
+// courseList lists the course's student exercises, which are called labs.
 type courseList []courseLine
 
 type courseLine struct {
@@ -51,7 +51,8 @@ func (l courseList) WriteText(w *bufio.Writer) {
 	}
 }
 
-// gradeResult is a grade. Its JSON form is a list with one object per claim.
+// gradeResult is the outcome of grading an answer. Its JSON form is a list with one object for each claim that was
+// checked.
 type gradeResult struct {
 	*learn.Grade
 	saved bool // whether the result and the run's narrative were saved in the answer's directory
@@ -81,7 +82,8 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 		if len(c.Seeds) > 0 && c.Runs > 1 {
 			fmt.Fprintf(w, "      It fails in %d of %d runs, for example with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
 		}
-		if len(c.Seeds) == 0 || c.Seeds[0] != told { // otherwise this run was already shown above
+		// Do not repeat the narrative of a run that was printed for an earlier claim.
+		if len(c.Seeds) == 0 || c.Seeds[0] != told {
 			for _, m := range c.Story {
 				fmt.Fprintf(w, "      %6.2f s  %s\n", m.At().Seconds(), m.Text)
 			}

@@ -60,7 +60,7 @@ func serveCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` to listen on; port 0 picks a free port")
 	cmd.Flags().StringVar(&act, "act", "", "`ACTIONS` that the web UI allows: none, operator (such as marking OSDs out) or faults (also inject faults into a lab) (default faults for a lab, otherwise none)")
-	// Fails only for an unknown flag.
+	// Registration fails only for an unknown flag, so the error can be ignored.
 	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }

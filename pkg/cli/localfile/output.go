@@ -23,7 +23,7 @@ func WriteSecret(path string, content []byte) error {
 		if !f.Replaces() {
 			return nil
 		}
-		f.old = nil // otherwise Finish would restore the old mode
+		f.old = nil // prevents Finish from restoring the old file's mode
 		return f.Chmod(0o600)
 	})
 }
@@ -71,7 +71,8 @@ func Create(path string) (*Output, error) {
 	case old != nil && old.IsDir():
 		return nil, syscall.EISDIR
 	case open && old.Mode().IsRegular():
-		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0) // append, to preserve what other programs have written
+		// Append, so that output already written to this descriptor by other processes is preserved.
+		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0)
 		return &Output{File: f}, err
 	case open, old != nil && !old.Mode().IsRegular():
 		f, err := os.OpenFile(at, os.O_WRONLY, 0)
@@ -85,15 +86,16 @@ func Create(path string) (*Output, error) {
 	return &Output{File: f, path: at, old: old}, err
 }
 
-// besideName returns a temporary file name in the same directory as path. It is derived from the base name, truncated
-// if necessary.
+// besideName returns a temporary file name in the same directory as path. The name is derived from path's base name,
+// truncated if necessary.
 func besideName(path string) string {
 	dir, name := filepath.Split(path)
 	name = strings.ToValidUTF8(name[:min(len(name), 80)], "")
 	return filepath.Join(dir, "."+name+"."+rand.Text()[:10]+".tmp")
 }
 
-// Replaces reports whether Finish will replace a file, as opposed to writing directly.
+// Replaces reports whether the output goes to a temporary file that Finish renames into place, rather than directly to
+// the destination.
 func (o *Output) Replaces() bool { return o.path != "" }
 
 // Finish closes the file, copies the old file's mode and owner, and replaces the old file.
@@ -151,7 +153,7 @@ func FollowLinks(path string) (at string, info fs.FileInfo, open bool, err error
 			return "", nil, false, syscall.ENOTDIR
 		case info.Mode()&fs.ModeSymlink == 0:
 			return at, info, false, nil
-		case strings.HasPrefix(dir, "/proc/"): // such a link's target may not be a path, as in pipe:[123]
+		case strings.HasPrefix(dir, "/proc/"): // a link in /proc may point to a non-path such as pipe:[123]
 			info, err = os.Stat(at)
 			return at, info, true, err
 		}

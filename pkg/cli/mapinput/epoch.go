@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MapAt returns the osdmap of an epoch. Epoch 0 stands for the newest.
+// MapAt returns the osdmap at the given epoch, or the latest osdmap if epoch is 0.
 func MapAt(ctx context.Context, c app.Commander, epoch osdmap.Epoch) (*osdmap.Map, error) {
 	if epoch == 0 {
 		return c.Map(ctx)
@@ -19,7 +19,7 @@ func MapAt(ctx context.Context, c app.Commander, epoch osdmap.Epoch) (*osdmap.Ma
 	return m, AdviseOnEpochs(err)
 }
 
-// AdviseOnEpochs adds advice to the error for a map that the monitors do not have.
+// AdviseOnEpochs adds advice to err if it reports that the monitors do not have the requested map epoch.
 func AdviseOnEpochs(err error) error {
 	if !errors.Is(err, wire.NotFound) {
 		return err

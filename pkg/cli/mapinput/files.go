@@ -37,7 +37,7 @@ func ParseCrush(a *app.App, path string, src []byte) (*crush.Map, error) {
 	return m, nil
 }
 
-// AdviseIfMixedUp adds advice to an error if the file's keys show that it holds an osdmap where a CRUSH map was
+// AdviseIfMixedUp adds advice to err if the JSON keys in src show that it holds an osdmap where a CRUSH map was
 // expected, or vice versa.
 func AdviseIfMixedUp(src []byte, other, wanted []string, advice string, err error) error {
 	if holdsKeys(src, other...) && !holdsKeys(src, wanted...) {
@@ -56,7 +56,7 @@ func holdsKeys(src []byte, keys ...string) bool {
 	return found
 }
 
-// Keys that distinguish the two kinds of map from other JSON.
+// Top-level JSON keys that identify a document as an osdmap or as a CRUSH map.
 var (
 	OSDMapKeys = []string{"osds", "pools"}
 	CrushKeys  = []string{"buckets", "rules"}

@@ -24,11 +24,11 @@ import (
 type Flags struct {
 	osdmap, crush string
 	markUpIn      bool
-	source        string // not a []byte, so that Flags stays comparable
+	source        string // contents of the osdmap file; a string rather than a []byte so that Flags stays comparable
 }
 
-// warnIfUnrelated warns if the two maps appear to come from different clusters, that is, if more than a quarter of the
-// OSDs marked in are missing from the hierarchy.
+// warnIfUnrelated warns if the osdmap and its CRUSH map appear to come from different clusters, that is, if more than a
+// quarter of the OSDs marked in are missing from the CRUSH hierarchy.
 func warnIfUnrelated(a *app.App, m *osdmap.Map) {
 	in, missing := 0, 0
 	held := m.Crush().Holds()
@@ -52,7 +52,7 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.markUpIn, "mark-up-in", false, "assume that all OSDs are up and in")
 }
 
-// Given reports whether the user selected a file, so that no cluster is needed.
+// Given reports whether the user passed --osdmap or --crush, in which case no cluster is needed.
 func (f *Flags) Given(cmd *cobra.Command) bool {
 	return cmd.Flags().Changed("osdmap") || cmd.Flags().Changed("crush")
 }
@@ -106,7 +106,7 @@ func readMapFiles(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error)
 }
 
 // refuseEmpty rejects an empty flag value, which usually comes from an unset shell variable. Without this check the
-// command would silently fall back to the cluster or to no file.
+// command would silently behave as if no file had been given, for example by using the cluster's maps.
 func refuseEmpty(cmd *cobra.Command, flag string) error {
 	if f := cmd.Flags().Lookup(flag); f.Changed && f.Value.String() == "" {
 		return cmdline.Usagef(cmd, "--%s is empty", flag)
@@ -174,7 +174,8 @@ func AddInputFlag(cmd *cobra.Command, path *string) {
 	cmd.Flags().StringVarP(path, "input", "i", "", "CRUSH map `FILE`: text, JSON or binary; - is stdin (default the cluster's map)")
 }
 
-// CompletePoolsOf completes the cluster's pool names, unless the flags select map files.
+// CompletePoolsOf returns a shell completion function that offers the cluster's pool names, unless the flags select map
+// files.
 func CompletePoolsOf(a *app.App, maps *Flags) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 		if maps.Given(cmd) {

@@ -77,10 +77,10 @@ type benchResult struct {
 	Write   *benchSide `json:"write,omitempty"`
 	Read    *benchSide `json:"read,omitempty"`
 	Failed  int        `json:"failed"`
-	Errors  []string   `json:"errors,omitempty"` // the first five
+	Errors  []string   `json:"errors,omitempty"` // the first five error messages
 }
 
-// benchSide summarizes either the writes or the reads.
+// benchSide holds the statistics for one type of operation, either reads or writes.
 type benchSide struct {
 	Ops        uint64  `json:"ops"`
 	PerSecond  float64 `json:"ops_per_second"`

@@ -40,8 +40,8 @@ func newBench(p client.Pool, size int, f *benchFlags) *bench {
 	return b
 }
 
-// run creates the objects if the benchmark reads, and then measures for the given duration. Operations still in flight
-// at the deadline are completed and counted.
+// run runs the benchmark for the configured duration. If the workload includes reads, it creates the objects first.
+// Operations still in flight at the deadline are completed and counted.
 func (b *bench) run(ctx context.Context) error {
 	if b.f.reads > 0 {
 		if err := b.fill(ctx); err != nil {
@@ -86,7 +86,7 @@ func (b *bench) write(ctx context.Context) error {
 		opt.IfExists = true // skip Put's initial attempt to create the object
 	}
 	_, err := b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), opt)
-	if opt.IfExists && errors.Is(err, client.ErrNotFound) { // another thread is still creating it
+	if opt.IfExists && errors.Is(err, client.ErrNotFound) { // another thread has not finished creating this object
 		_, err = b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), client.PutOptions{})
 	}
 	return err
@@ -98,7 +98,7 @@ func (b *bench) clear(ctx context.Context) {
 		return
 	}
 	loadgen.Each(ctx, b.f.threads, min(int(b.next.Load()), b.count), func(ctx context.Context, i int) error {
-		b.p.Remove(ctx, b.object(int64(i))) // best effort: leftovers are recognizable by name
+		b.p.Remove(ctx, b.object(int64(i))) // best effort: leftover objects can be identified by their name prefix
 		return nil
 	})
 }

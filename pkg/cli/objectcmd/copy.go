@@ -96,8 +96,8 @@ func (o *objects) copyOne(cmd *cobra.Command, dest *objects, from, to target) er
 // undoTimeout limits the time spent removing an unfinished copy.
 const undoTimeout = 10 * time.Second
 
-// copyObject copies one object. If only part of a large omap was copied, it removes the copy, which would otherwise
-// look complete.
+// copyObject copies one object. If the copy fails partway through a large omap, it removes the destination object,
+// which would otherwise look complete.
 func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *progress) (client.Info, error) {
 	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.add})
 	if err == nil || info.Version == (client.Version{}) || src == dst && name == toName {
@@ -138,13 +138,14 @@ type treeCopy struct {
 
 // copyResult is the result of cp -r.
 type copyResult struct {
-	Source   string        `json:"source"`
-	Target   string        `json:"target"`
-	Objects  int           `json:"objects"` // number of objects copied
-	Bytes    uint64        `json:"bytes"`
-	Failed   int           `json:"failed"`
-	Failures []copyFailure `json:"failures,omitempty"` // the first maxFailures; stderr has all
-	Complete bool          `json:"complete"`           // whether every object was copied
+	Source  string `json:"source"`
+	Target  string `json:"target"`
+	Objects int    `json:"objects"` // number of objects copied
+	Bytes   uint64 `json:"bytes"`
+	Failed  int    `json:"failed"`
+	// the first maxFailures failures; all of them are printed to stderr
+	Failures []copyFailure `json:"failures,omitempty"`
+	Complete bool          `json:"complete"` // whether every object was copied
 	Seconds  float64       `json:"seconds"`
 }
 
@@ -179,7 +180,9 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
 		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
-			if err != nil && info.Name == "" { // if Name is set, only that object is corrupt, and its copy will fail
+			// An error with Name set means that only this object is corrupt, so the listing continues and only this
+			// object's copy fails.
+			if err != nil && info.Name == "" {
 				listErr = err
 			} else if listed++; !yield(info) {
 				return
@@ -239,7 +242,9 @@ func (t *treeCopy) copyListed(ctx context.Context, object client.Info) (_ client
 			return client.Info{}, err
 		}
 	}
-	if src == dst && strings.HasPrefix(toName, t.from.name) { // with the prefix a/, a/a/x would become a/x
+	// Check for a destination inside the source prefix, which could overwrite a source object: with the prefix a/,
+	// a/a/x would be copied to a/x.
+	if src == dst && strings.HasPrefix(toName, t.from.name) {
 		return client.Info{}, fmt.Errorf("copy %s: its copy %s would be among the objects that are being copied",
 			target{t.from.pool, object.Name}.shown(), client.QuoteName(toName))
 	}

@@ -84,7 +84,7 @@ func (u *usage) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// count computes the usage of each directory under a target and of the target as a whole, and adds it to all.
+// count computes the usage of the target t and of each directory under it, and appends the results to all.
 func (o *objects) count(ctx context.Context, c *client.Client, t target, depth int, all *usage) error {
 	p, err := o.pool(ctx, c, t.pool)
 	if err != nil {
@@ -123,7 +123,7 @@ func (f *folderUse) add(size uint64) {
 // folders counts objects per directory, down to a given depth.
 type folders struct {
 	base  int // length of the common prefix, which is not split into levels
-	depth int // number of levels
+	depth int // number of directory levels to count
 	most  int // maximum number of directories
 	used  map[string]*folderUse
 }

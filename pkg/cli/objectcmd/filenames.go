@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// refusal is an object that cannot be written as a file under a directory.
+// refusal records an object that cannot be downloaded into the destination directory, and the reason.
 type refusal struct {
 	name string
 	err  error
@@ -35,7 +35,7 @@ func filesFor(objects []client.Info, prefix string) (files []file, refused []ref
 	slices.SortFunc(files, func(a, b file) int {
 		return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(len(a.name), len(b.name)), cmp.Compare(a.name, b.name))
 	})
-	below := make(map[string]string) // by directory, the name of an object stored under it
+	below := make(map[string]string) // maps each directory to the name of one object stored under it
 	taken := files[:0]
 	for _, f := range files {
 		if n := len(taken); n > 0 && taken[n-1].path == f.path {

@@ -49,7 +49,7 @@ type transfer struct {
 	bytes   atomic.Uint64
 }
 
-// add counts the outcome of one file. It returns an error if the command must stop.
+// add records the outcome of transferring one file. It returns an error if the command must stop.
 func (t *transfer) add(info client.Info, err error) error {
 	if err == nil {
 		t.objects.Add(1)
@@ -66,15 +66,15 @@ func (t *transfer) end(verb string, res *folderResult) error {
 	return errors.Join(t.a.PrintSummary(res.summary(verb)), t.failures.end())
 }
 
-// file is a file under a directory.
+// file pairs a local file with its object in a directory upload or download.
 type file struct {
 	path string // the source of an upload, or a download's destination relative to the directory
 	name string // name of the object
 	size int64
 }
 
-// walk lists the regular files under a directory. It skips everything else, because a link could lead anywhere.
-// Unreadable files and directories are recorded as failures.
+// walk lists the regular files under a directory. It skips all other file types, including symbolic links, which could
+// point outside the directory. Unreadable files and directories are recorded as failures.
 func walk(root, prefix string, fails *failures) (files []file, skipped []string, err error) {
 	top := root + string(filepath.Separator) // follow root itself if it is a symbolic link
 	err = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
@@ -100,7 +100,7 @@ func walk(root, prefix string, fails *failures) (files []file, skipped []string,
 		}
 		info, err := d.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // removed in the meantime
+			return nil // the file was removed during the walk
 		}
 		if err != nil {
 			return fails.add(localfile.Error(client.QuoteName(path), localfile.Cause(err)))
@@ -167,7 +167,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var found []client.Info
 		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
-			if err != nil && !isCorrupt(info, err) { // a corrupt object fails on its own, without stopping the rest
+			if err != nil && !isCorrupt(info, err) { // a corrupt object does not abort the other downloads
 				return err
 			}
 			found = append(found, info)

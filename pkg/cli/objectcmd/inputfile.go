@@ -20,11 +20,12 @@ type input struct {
 	size int64 // in bytes; -1 if unknown
 
 	file *os.File    // nil unless it is a regular file
-	was  fs.FileInfo // the regular file's state when it was opened
-	now  fs.FileInfo // its state at EOF; nil until then
+	was  fs.FileInfo // file info at the time the file was opened
+	now  fs.FileInfo // file info at EOF; nil until EOF is reached
 }
 
-// openInput opens a file, or stdin for "-". Stdin may never reach EOF, so reading it is canceled with ctx.
+// openInput opens a file, or stdin for "-". Stdin may never reach EOF, so reads from it are aborted when ctx is
+// canceled.
 func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 	if path == "-" {
 		r, w := io.Pipe()
@@ -82,8 +83,8 @@ func warnIfChanged(a *app.App, in *input, bar *progress) {
 	a.Warn("%s %s while it was read", client.QuoteName(in.path), how)
 }
 
-// hasNoName reports whether path cannot be used to name an object, because it is stdin or a descriptor opened by the
-// shell, such as /dev/fd/0.
+// hasNoName reports whether no object name can be derived from path, because path is stdin or a descriptor opened by
+// the shell, such as /dev/fd/0.
 func hasNoName(path string) bool {
 	if path == "-" {
 		return true

@@ -286,7 +286,8 @@ A put stores a large object in chunks, which become the object only in its last 
 interrupted put leaves chunks that belong to no object. gc removes them from all namespaces of the
 pool. If such a put is in fact still in progress, it fails with an error and the object is left
 unchanged.`
-	_ = cmd.Flags().MarkHidden("namespace") // gc covers all namespaces; fails only for an unknown flag
+	// Hide --namespace because gc covers all namespaces. MarkHidden fails only for an unknown flag.
+	_ = cmd.Flags().MarkHidden("namespace")
 	cmd.Flags().DurationVar(&opt.Older, "older", time.Hour, "skip puts that were active within this `duration`, since they may still be in progress")
 	cmd.Flags().BoolVar(&opt.DryRun, "dry-run", false, "only print what would be removed")
 	return cmd

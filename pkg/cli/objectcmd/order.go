@@ -33,7 +33,8 @@ func hintAtOrder(a *app.App, cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// looksSwapped reports whether a command probably failed with err because first is the file and second is the object.
+// looksSwapped reports whether err was probably caused by swapped arguments, that is, first names the local file and
+// second names the object.
 func looksSwapped(cmd *cobra.Command, a *app.App, first, second string, err error) bool {
 	uploads, pool := cmd.Name() != "get", parseTarget(second).pool
 	switch {
@@ -54,7 +55,8 @@ func isLocal(path string) bool {
 	return err == nil || path == "-"
 }
 
-// mayBeTarget reports whether an argument could start with a pool's name, unlike /tmp/a or ./a.
+// mayBeTarget reports whether arg could be POOL/NAME. Paths such as /tmp/a or ./a cannot be, because they do not start
+// with a pool name.
 func mayBeTarget(arg string) bool {
 	return !slices.Contains([]string{"", ".", "..", "-"}, parseTarget(arg).pool)
 }
@@ -69,7 +71,7 @@ func poolExists(ctx context.Context, a *app.App, name string) bool {
 	return err == nil
 }
 
-// flagWords returns the words that set a flag to its current value.
+// flagWords returns the command-line arguments that would set a flag to its current value.
 func flagWords(f *pflag.Flag) (words []string) {
 	values := []string{f.Value.String()}
 	if list, ok := f.Value.(pflag.SliceValue); ok {
@@ -90,7 +92,7 @@ func flagWords(f *pflag.Flag) (words []string) {
 	return words
 }
 
-// hintAtTransfer makes cp suggest put or get if it fails because one of its arguments is a local file.
+// hintAtTransfer wraps the cp command so that it suggests put or get when it fails because an argument is a local file.
 func hintAtTransfer(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

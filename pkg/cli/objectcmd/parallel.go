@@ -19,8 +19,9 @@ import (
 // failures collects the errors of a command that works on many objects or files. It prints each error as it occurs and
 // lets the command continue.
 type failures struct {
-	a   *app.App
-	of  int       // number of objects or files, or 0 if unknown; if 1, the error is returned, not printed
+	a *app.App
+	// total number of objects or files, or 0 if unknown; with exactly one, its error is returned instead of printed
+	of  int
 	bar *progress // the progress bar on the terminal; may be nil
 
 	mu      sync.Mutex
@@ -32,7 +33,7 @@ type failures struct {
 // maxSilent is the number of consecutive timeouts after which a command gives up.
 const maxSilent = 16
 
-// add counts the outcome of one object or file. It returns an error if the command must stop.
+// add records the outcome of processing one object or file. It returns an error if the command must stop.
 func (f *failures) add(err error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -84,7 +85,7 @@ func (f *failures) end() error {
 // stopError marks an error that aborts the command, because every other object would fail the same way.
 type stopError struct{ error }
 
-// each calls do for each target in turn, continuing after errors.
+// each calls the function do for each target in turn, continuing after errors.
 func (o *objects) each(ctx context.Context, c *client.Client, targets []target, do func(client.Pool, target) error) error {
 	fails := &failures{a: o.a, of: len(targets)}
 	for _, t := range targets {

@@ -55,7 +55,7 @@ func newProgress(a *app.App, what, line string, total int64) *progress {
 	return p
 }
 
-// add counts bytes. It is safe for concurrent use.
+// add advances the progress by n bytes. It is safe for concurrent use.
 func (p *progress) add(n int) {
 	p.bytes.Add(int64(n))
 	if p.bar != nil {

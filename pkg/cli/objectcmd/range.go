@@ -108,8 +108,7 @@ must not be striped, which means that it was stored with at most 4 MiB.`
 	return cmd
 }
 
-// adviseOnParts suggests a next step when a partial write fails because the object is striped or would become too
-// large.
+// adviseOnParts adds advice to err if a partial write failed because the object is striped or would become too large.
 func adviseOnParts(err error, t target) error {
 	if errors.Is(err, client.ErrStriped) {
 		return cmdline.WithAdvice(err, "it is larger than 4 MiB and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", t.shown(), t.shown())

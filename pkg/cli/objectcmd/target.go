@@ -31,7 +31,7 @@ func parseTarget(s string) target {
 // objectTarget parses a target that must name an object.
 func objectTarget(cmd *cobra.Command, s string) (target, error) { return parseTarget(s).named(cmd) }
 
-// named returns the target, or an error if it does not name an object.
+// named returns t, or a usage error if t has no pool or no object name.
 func (t target) named(cmd *cobra.Command) (target, error) {
 	if t.pool == "" || t.name == "" {
 		return t, cmdline.WithAdvice(cmdline.Usagef(cmd, "%q: the object name is missing", strings.TrimSuffix(t.String(), "/")), "expected POOL/NAME, such as demo/cat.jpg")
@@ -39,8 +39,8 @@ func (t target) named(cmd *cobra.Command) (target, error) {
 	return t, nil
 }
 
-// wantsName reports whether the target is just a pool or ends in a slash, in which case the object is named after its
-// source.
+// wantsName reports whether the target is just a pool or ends in a slash, in which case the object's name is taken from
+// the source's base name.
 func (t target) wantsName() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
 
 // namedAfter appends the base name of source to the target if wantsName is true.
@@ -88,14 +88,14 @@ func (o *objects) pool(ctx context.Context, c *client.Client, name string) (clie
 	return p.Namespace(client.UnquoteName(o.namespace))
 }
 
-// withClient connects to the cluster, calls work, and disconnects. --timeout applies to each operation, not to work as
-// a whole.
+// withClient connects to the cluster, calls work, and disconnects. --timeout applies to each operation, not to the
+// whole call of the work function.
 func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *client.Client) error) error {
 	c, err := a.Open(cmd.Context(), a)
 	if err != nil {
 		return err
 	}
-	a.CleansUp.Store(true) // unfinished puts are undone, and incomplete files are removed
+	a.CleansUp.Store(true) // On interrupt, allow time to undo unfinished puts and remove incomplete files.
 	return errors.Join(withLibraryAdvice(work(cmd.Context(), c)), c.Close())
 }
 

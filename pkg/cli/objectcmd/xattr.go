@@ -86,7 +86,7 @@ func xattrCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// raw writes a value verbatim. On a terminal it escapes the value and adds a newline.
+// raw writes a value to stdout verbatim. If stdout is a terminal, it instead escapes the value and adds a newline.
 func raw(a *app.App, v []byte) error {
 	if render.IsTerminal(a.Stdout) {
 		v = append([]byte(render.Plain(string(v))), '\n')

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Plain escapes unprintable characters other than newlines, using Go syntax. Names are untrusted and may contain
-// anything, and must not be able to control the terminal.
+// Plain escapes unprintable characters other than newlines, using Go syntax. This prevents untrusted text, such as
+// object names, from injecting terminal control sequences.
 func Plain(s string) string {
 	if utf8.ValidString(s) && strings.IndexFunc(s, hidden) < 0 {
 		return s
@@ -48,7 +48,8 @@ func (w PlainWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// IsTerminal reports whether w is a terminal. The null device is a character device, too, but not a terminal.
+// IsTerminal reports whether w is a terminal. It returns false for the null device, even though that is also a
+// character device.
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	if !ok {

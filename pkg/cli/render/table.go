@@ -10,7 +10,7 @@ import (
 // Table aligns columns two spaces apart, as Ceph does, with numbers right-aligned and headers left-aligned.
 type Table struct {
 	heads []string
-	left  []bool // by column, whether it is left-aligned
+	left  []bool // whether each column is left-aligned
 	rows  [][]string
 }
 
@@ -48,12 +48,13 @@ func (t *Table) Write(w *bufio.Writer) {
 		}
 		w.WriteString(strings.TrimRight(line.String(), " "))
 		last := row[len(row)-1]
-		w.WriteString(last[len(strings.TrimRight(last, " ")):]) // trailing spaces are part of a name
+		// Preserve trailing spaces in the last cell, because they may be part of a name.
+		w.WriteString(last[len(strings.TrimRight(last, " ")):])
 		w.WriteByte('\n')
 	}
 }
 
-// Columns returns an empty table. Columns are right-aligned unless the header ends in "<".
+// Columns returns an empty table with the given headers. A column is right-aligned unless its header ends in "<".
 func Columns(heads ...string) *Table {
 	t := &Table{}
 	for _, head := range heads {
@@ -63,7 +64,7 @@ func Columns(heads ...string) *Table {
 	return t
 }
 
-// Drop removes a column if every cell in it equals cell, which saves space on a narrow terminal.
+// Drop removes the column with the header head if all of its values equal cell, which saves space on a narrow terminal.
 func (t *Table) Drop(head, cell string) {
 	i := slices.Index(t.heads, head)
 	if i < 0 || slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != cell }) {

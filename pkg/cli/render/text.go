@@ -49,7 +49,7 @@ func CountOf(n uint64, one, many string) string {
 	return Count(n) + " " + many
 }
 
-// Moment formats a time in the local zone; 0 means never.
+// Moment formats a timestamp in the local time zone, or returns "never" for 0.
 func Moment(ms osdmap.UnixMilli) string {
 	if ms == 0 {
 		return "never"

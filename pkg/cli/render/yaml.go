@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// writeYAML converts a result's JSON form, so that both formats have the same keys in the same order. It quotes any
-// string that a YAML parser might read as something else, such as the number 1e3 or the boolean no. Quoted strings use
-// JSON syntax, which is valid YAML and escapes control characters.
+// writeYAML writes a result as YAML by converting its JSON form, so that both formats have the same keys in the same
+// order. It quotes any string that a YAML parser might read as another type, such as "1e3" (a number) or "no" (a
+// boolean). Quoted strings use JSON syntax, which is valid YAML and escapes control characters.
 func writeYAML(w *bufio.Writer, r Result) error {
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -77,7 +77,7 @@ func (y *yamlWriter) inside(depth int, lead string, open json.Delim) error {
 			if err != nil {
 				return err
 			}
-			next = yamlString(key.(string)) + ":" // in an object, every other token is a key
+			next = yamlString(key.(string)) + ":" // object keys are always strings, so the type assertion is safe
 		}
 		if err := y.value(depth, next); err != nil {
 			return err

@@ -15,7 +15,8 @@ type simPage struct {
 	frames []view.Frame
 }
 
-// recorder returns a function that collects the run's frames, or nil if --page is not set.
+// recorder returns a function that collects the simulation's frames (cluster snapshots for the web UI), or nil if
+// --page is not set.
 func (p *simPage) recorder() func(*view.Frame) {
 	if p.file == "" {
 		return nil
@@ -23,14 +24,14 @@ func (p *simPage) recorder() func(*view.Frame) {
 	return func(f *view.Frame) { p.frames = append(p.frames, *f) }
 }
 
-// writeSimPage writes the web page. It opens with the first violation, if any, followed by what the scenario says to
-// watch for.
+// writeSimPage writes the web page for --page. The page starts with the first violation, if any, followed by the
+// scenario's notes on what to watch for.
 func writeSimPage(a *app.App, p *simPage, r *simResult, scenario string) error {
 	if p.file == "" {
 		return nil
 	}
 	about := page.About{Name: fmt.Sprintf("simulator, seed %d", r.Seed), Title: r.Scenario.About}
-	if scenario != "" && scenario != "-" { // stdin has already been consumed
+	if scenario != "" && scenario != "-" { // a scenario from stdin cannot be read a second time
 		lesson, err := readLesson(a, scenario)
 		if err != nil {
 			return err

@@ -28,7 +28,7 @@ func (p *simPlan) add(flags *pflag.FlagSet) {
 	flags.StringVar(&p.ops, "ops", "", "`LIST` of client operations with their times, such as w0/17@3.2s, or none (default random)")
 }
 
-// apply sets the run's options.
+// apply copies the values of the plan flags into o.
 func (p *simPlan) apply(o *sim.Options) (err error) {
 	o.Luck, o.Objects = p.luck, p.objects
 	if o.Steps, err = parsePlan(p.steps, parseStep); err != nil {
@@ -69,7 +69,7 @@ func parsePlan[T any](text string, parse func(string) (T, error)) ([]T, error) {
 	return all, nil
 }
 
-// replay appends the flags that are set to a command line.
+// replay appends the plan flags that are set to the command line being built in b.
 func (p *simPlan) replay(b *strings.Builder) {
 	if p.luck != 0 {
 		fmt.Fprintf(b, " --luck %d", p.luck)

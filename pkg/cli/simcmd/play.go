@@ -44,7 +44,7 @@ Each browser tab gets its own cluster. "Copy as scenario" exports your actions a
 	return cmd
 }
 
-// readLesson reads a scenario with its explanation.
+// readLesson reads a scenario together with its explanatory text.
 func readLesson(a *app.App, name string) (*scenario.Lesson, error) {
 	file, text, err := ScenarioText(a, name)
 	if err != nil {
@@ -53,7 +53,7 @@ func readLesson(a *app.App, name string) (*scenario.Lesson, error) {
 	return scenario.ParseLesson(file, text)
 }
 
-// simPlay serves the web UI. first is the lesson to open with; if it is nil, the web UI chooses.
+// simPlay serves the simulator's web UI. first is the lesson shown initially; if it is nil, the web UI picks one.
 func simPlay(a *app.App, cmd *cobra.Command, listen string, first *scenario.Lesson) error {
 	at, err := app.ListenHTTP(cmd, listen)
 	if err != nil {

@@ -117,7 +117,7 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	if ctx.Err() == nil {
 		out.Last = out.First + uint64(out.Runs) - 1
 	}
-	if o.Scenario == nil { // a scenario need not reach all rare states
+	if o.Scenario == nil { // Only searches without a scenario are expected to reach all rare states.
 		out.Missed = sim.NotReached(out.reached)
 	}
 	slices.SortFunc(out.Bad, func(a, b badRun) int { return cmp.Compare(a.Seed, b.Seed) })
@@ -133,8 +133,8 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	return nil
 }
 
-// rerunWithStory replays a failing run to collect the full details. If the replay passes, the original result is kept
-// and a violation is added for the nondeterminism, because the same seed must always produce the same run.
+// rerunWithStory replays a failing run to collect the full details. The same seed must always produce the same run, so
+// if the replay passes, it returns the original result with an added violation that reports the nondeterminism.
 func rerunWithStory(o sim.Options, first simResult) simResult {
 	o.Quiet = false
 	r := simulate(o, nil)
@@ -160,7 +160,7 @@ func (s *searchResult) progress() string {
 	return text
 }
 
-// complaint returns the first violation on one line.
+// complaint returns a one-line summary of the run's panic or first violation.
 func (r *simResult) complaint() string {
 	if r.Panic != "" {
 		line, _, _ := strings.Cut(r.Panic, "\n")

@@ -43,7 +43,7 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// simShrink shrinks a run. After an interrupt it prints the smallest run so far.
+// simShrink minimizes a failing simulation. If interrupted, it prints the smallest failing run found so far.
 func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs int) error {
 	began := time.Now()
 	show := statusLine(a)
@@ -97,7 +97,7 @@ func statusLine(a *app.App) func(string) {
 	return func(line string) { fmt.Fprintf(out, "\r\x1b[K%s", line) }
 }
 
-// shrinkResult is the smallest run that was found.
+// shrinkResult describes the smallest failing run that shrinking found.
 type shrinkResult struct {
 	Seed    uint64        `json:"seed"`
 	What    string        `json:"what"`

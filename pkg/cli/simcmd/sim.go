@@ -18,7 +18,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// simFlags describes a simulated run. Parameters that no flag sets come from the scenario or the seed.
+// simFlags holds the flags that describe a simulation run. Parameters that are not set by a flag come from the scenario
+// or are derived from the seed.
 type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int
@@ -187,7 +188,7 @@ func simRun(a *app.App, o sim.Options, f *simFlags, trace *simTrace, page *simPa
 	return nil
 }
 
-// lastShown is how many events are printed before a violation.
+// lastShown is the number of events leading up to a violation that are printed.
 const lastShown = 40
 
 // simResult is the result of a run, including the simulation speed.
@@ -209,7 +210,8 @@ func simulate(o sim.Options, record func(*view.Frame)) (r simResult) {
 	running := sim.NewRunning(o)
 	running.Record(record)
 	if running.Scenario().OSDs < 100 && os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // a small cluster has a small heap but produces a lot of garbage
+		// Collect less often, because a small cluster has a small heap but produces a lot of garbage.
+		debug.SetGCPercent(400)
 	}
 	defer func() {
 		if e := recover(); e != nil {

@@ -60,7 +60,7 @@ func (t *simTrace) check() error {
 	return nil
 }
 
-// begin sets up a run to record its events. The returned function finishes the files.
+// begin configures o to record the run's events. The returned function completes and closes the output files.
 func (t *simTrace) begin(o *sim.Options) (end func() error, err error) {
 	o.Detail = t.detail
 	var to []io.Writer

@@ -69,7 +69,7 @@ func (e Edit) withReview() Edit {
 	return e
 }
 
-// fullOSD is an OSD that would receive more data than it can accept.
+// fullOSD is an OSD that the data movement would fill beyond backfillfull_ratio.
 type fullOSD struct {
 	OSD  osdmap.OSDID   `json:"osd"`
 	Used status.Decimal `json:"used_share"`
@@ -101,12 +101,13 @@ func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placem
 
 // recovery estimates how long a cluster needs to move data.
 type recovery struct {
-	ETASeconds int64     `json:"eta_seconds"`               // until all data has moved; -1 if unknown
-	Rate       uint64    `json:"recovery_bytes_per_second"` // as measured by the monitors; 0 without enough samples
-	Now        bool      `json:"recovery_now"`              // whether Rate comes from a recovery in progress
-	LeftBytes  uint64    `json:"left_bytes"`                // backlog that must be moved first
-	HeldBy     []string  `json:"held_by"`                   // cluster flags that block the movement
-	TooFull    []fullOSD `json:"too_full"`                  // OSDs without enough space for the data they would get
+	ETASeconds int64 `json:"eta_seconds"` // time until all data has moved; -1 if unknown
+	// recovery rate measured by the monitors; 0 if there are too few samples
+	Rate      uint64    `json:"recovery_bytes_per_second"`
+	Now       bool      `json:"recovery_now"` // whether Rate comes from a recovery in progress
+	LeftBytes uint64    `json:"left_bytes"`   // backlog that must be moved first
+	HeldBy    []string  `json:"held_by"`      // cluster flags that block the movement
+	TooFull   []fullOSD `json:"too_full"`     // OSDs without enough space for the data they would get
 }
 
 // newRecovery asks the cluster for its recovery rate and estimates the time needed to move an additional amount of
@@ -119,7 +120,7 @@ func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint
 	r := &recovery{ETASeconds: -1, HeldBy: []string{}}
 	for _, mv := range st.Moving {
 		r.LeftBytes += mv.LeftBytes
-		if mv.ETASeconds >= 0 { // otherwise the rate is not reliable yet
+		if mv.ETASeconds >= 0 { // a negative ETA means that the measured rate is not reliable yet
 			r.Rate += mv.Rate
 			r.Now = true
 		}
@@ -137,7 +138,7 @@ func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint
 	return r, nil
 }
 
-// describe returns the estimate and its basis as text.
+// describe formats the time estimate and what it is based on.
 func (r *recovery) describe() string {
 	switch {
 	case len(r.HeldBy) > 0:

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// DrainObstacle explains why the other OSDs could not take over the data of the given ones, and what to do about it.
-// why is "" if they could.
+// DrainObstacle explains why the remaining OSDs could not take over the data of the given OSDs, and suggests a next
+// step. It returns an empty reason if nothing prevents the drain.
 func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []osdmap.OSDID) (why, next string, err error) {
 	edit := WordsEdit(append([]string{"osd", "drain"}, app.Numbers(osds)...)...)
 	sizes, err := pgsizes.Averages(ctx, c)
@@ -36,9 +36,9 @@ func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []o
 		}
 		short, least := 0, int(pool.Size)
 		for _, at := range after.Pool(pool.ID) {
-			// Use the raw mapping, which includes OSDs that are down, because they delay the drain but do not prevent
-			// it. CRUSH still picks from a bucket in which every item has weight 0, so the drained OSDs must be
-			// excluded here.
+			// Use the raw mapping, which includes down OSDs, because a down OSD only delays the drain. The drained OSDs
+			// must be excluded explicitly, because CRUSH still picks an item from a bucket whose items all have weight
+			// 0.
 			n := len(slices.DeleteFunc(slices.Clone(at.Raw), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD || slices.Contains(osds, id) }))
 			if n < int(pool.Size) {
 				short, least = short+1, min(least, n)
@@ -57,7 +57,7 @@ func DrainObstacle(ctx context.Context, c app.Commander, m *osdmap.Map, osds []o
 	return "", "", nil
 }
 
-// reaches reports whether a rule takes a bucket that contains one of the OSDs.
+// reaches reports whether a "take" step of the rule starts at a bucket that contains one of the OSDs.
 func reaches(m *crush.Map, rule *crush.Rule, osds []osdmap.OSDID) bool {
 	isOne := func(id crush.ItemID) bool { return slices.Contains(osds, osdmap.OSDID(id)) }
 	return slices.ContainsFunc(rule.Steps, func(s crush.Step) bool {

@@ -27,12 +27,13 @@ type Edit struct {
 	Apply func(*osdmap.Map) (*osdmap.Map, error)
 	Still bool // set if the edit moves no data and needs no preview
 
-	// Staged marks a change that the monitors apply in steps, and may reject for reasons that the map does not show.
-	// The monitors are asked to validate it before the preview, and a dry run also prints their description of it.
+	// Staged marks a change that the monitors apply in several steps and may reject for reasons not visible in the
+	// osdmap. The monitors are asked to validate such a change before the preview, and a dry run also prints their
+	// description of the change.
 	Staged bool
 }
 
-// PlanEdit returns the edit that a plan describes.
+// PlanEdit returns the edit described by plan, a semicolon-separated list of changes such as "osd out 3".
 func PlanEdit(plan string) Edit {
 	return Edit{Text: plan, Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.Imagine(m, plan) }}
 }
@@ -43,7 +44,7 @@ func WordsEdit(words ...string) Edit {
 	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.ImagineEdit(m, words) }}
 }
 
-// NoMove returns an edit that changes no mapping.
+// NoMove returns an edit that leaves all PG mappings unchanged and therefore moves no data.
 func NoMove(words ...string) Edit {
 	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return m, nil }, Still: true}
 }
@@ -84,7 +85,8 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 	})
 }
 
-// check asks the monitors whether they would accept a command, and returns their description of it.
+// check sends a command to the monitors as a dry run to learn whether they would accept it, and returns their
+// description of its effect.
 func check(ctx context.Context, c app.Commander, name string, args app.Arguments) (string, error) {
 	_, text, err := c.MonCommand(ctx, name, maps.Clone(args).With("dry_run", "true").Given())
 	if err != nil && strings.Contains(err.Error(), `unknown argument "dry_run"`) { // older monitors have no dry run
@@ -112,7 +114,7 @@ func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args 
 	return a.Print(r)
 }
 
-// manyPGs is the number of PGs above which a preview uses average sizes.
+// manyPGs is the PG count above which a preview uses average PG sizes instead of fetching the size of each PG.
 const manyPGs = 4096
 
 // summarize computes the data movement that an edit would cause on the cluster.
@@ -196,8 +198,8 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	s.risks(w)
 }
 
-// removed returns the total size of the replicas that are removed without replacement. PGs for which CRUSH finds too
-// few OSDs keep their replicas.
+// removed returns the total size of the replicas that would be removed without replacement. It excludes PGs for which
+// CRUSH finds too few OSDs, because those PGs keep their existing replicas.
 func (s moveSummary) removed() uint64 {
 	sum := uint64(0)
 	for _, f := range s.Flows {

@@ -56,7 +56,8 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 	return cmd
 }
 
-// planOf assembles the plan that the user typed, quoted or not, and translates any changes written in Ceph syntax.
+// planOf joins the arguments into one plan, whether or not the user quoted it as a single argument, and translates any
+// changes written in Ceph syntax.
 func planOf(args []string, translate func([]string) []string) string {
 	edits := strings.Split(strings.Join(args, " "), ";")
 	for i, edit := range edits {
@@ -168,7 +169,7 @@ func (r *result) risks(w *bufio.Writer) {
 		}
 		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
 	}
-	// An OSD with zero weight is being drained or was removed from the CRUSH map.
+	// Do not warn about OSDs with zero weight: they are being drained or were removed from the CRUSH map.
 	lost := slices.DeleteFunc(slices.Clone(r.Unreached), func(id osdmap.OSDID) bool { return !hasWeight(r.imagined.Crush(), id) })
 	if len(lost) > 0 {
 		fmt.Fprintf(w, "WARNING: no rule can choose %v: it is not below a bucket that a rule takes, has zero weight, or has a different device class\n", lost)
