@@ -1,5 +1,5 @@
-// Package compat handles peers of older releases for monitors and OSDs: it remembers the clients that a feature would
-// exclude, and rejects peers once the cluster requires a feature that they do not have (protocol 20).
+// Package compat helps monitors and OSDs deal with peers that run an older release. It tracks the clients that enabling
+// a feature would exclude, and rejects peers that do not support a feature that the cluster requires (protocol 20).
 package compat
 
 import (

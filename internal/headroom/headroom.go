@@ -1,5 +1,5 @@
-// Package headroom computes how much more an OSD's store accepts from clients and from recovery (protocol 7.4). OSDs
-// enforce these limits, and monitors use the same arithmetic to report them. All sizes are in bytes.
+// Package headroom computes how many more bytes an OSD accepts from client writes and from recovery (protocol 7.4).
+// OSDs enforce these limits, and monitors use the same calculation to report them. All sizes are in bytes.
 //
 //	0 ─────── recovery stops ─────── urgent recovery stops ─────── full ─────── the store's own limit
 //	          90% or earlier         92.5%                         95%          97%

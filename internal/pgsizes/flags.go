@@ -1,4 +1,4 @@
-// Package pgsizes tells commands how much data each PG holds: from flags, from dumps, or from a running cluster.
+// Package pgsizes determines how much data each PG holds, using command-line flags, PG dumps or a running cluster.
 package pgsizes
 
 import (

@@ -1,5 +1,5 @@
-// Package script reads and plays test scripts. A script is a file in testdata that reads as a lesson: it explains a
-// behavior and demonstrates it with commands and their results.
+// Package script parses and runs test scripts. A script is a file in testdata that explains a behavior in prose, and
+// demonstrates it with commands and their expected results.
 //
 //	A write is acknowledged when all copies have stored it.
 //

@@ -1,5 +1,5 @@
-// Package yamlfile parses configuration files in YAML. It accepts the encodings that editors and shells write, and
-// rejects what the YAML library would drop: additional documents, repeated keys and unknown tags.
+// Package yamlfile parses YAML configuration files. It accepts the text encodings that editors and shells produce, and
+// rejects input that the YAML library would silently ignore: additional documents, duplicate keys and unknown tags.
 package yamlfile
 
 import (

@@ -1,5 +1,5 @@
-// Package faults executes the steps and random faults of a scenario on real processes. pkg/scenario has their
-// catalogue; stepFuncs and randomKinds map its entries to actions.
+// Package faults executes a scenario's steps and random faults on real processes. Package scenario lists the available
+// steps and faults, and the tables stepFuncs and randomKinds map each one to the function that executes it.
 //
 //	Breaker   runs the fault phase, undoes all faults, and can lose an OSD permanently
 //	stepper   executes the scenario's steps

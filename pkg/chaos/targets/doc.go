@@ -1,5 +1,6 @@
-// Package targets creates and breaks the clusters of real processes that chaos runs use. A Target starts the cluster of
-// a scenario, and injects a Fault into one daemon or undoes it. It does not decide which faults to inject, or when.
+// Package targets starts the clusters of real processes that chaos runs use, and injects faults into them. A Target
+// starts a scenario's cluster, and injects a Fault into one daemon or undoes it. The caller decides which faults to
+// inject, and when.
 //
 //	lab       local processes on loopback
 //	netns     the same, each in a network namespace
