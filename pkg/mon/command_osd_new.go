@@ -71,7 +71,8 @@ func (d *draft) osdWithStore(store osdmap.UUID) (osdmap.OSDID, bool) {
 		if e.Name != reservedFor || e.Value != store.String() {
 			continue
 		}
-		// A leader of an older release leaves the reservation in place when the OSD boots.
+		// Check that the OSD has never booted, because a leader running an older release does not remove the
+		// reservation when the OSD boots.
 		id, _ := osdNamed(e.Who)
 		if o, exists := d.m.OSD(id); exists && o.UpFrom == 0 {
 			return id, true

@@ -246,8 +246,8 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}.withPool(d, p)
 }
 
-// setPool sets one property of a pool. If confirmed is true, it accepts a read lease that is too long for the heartbeat
-// grace period.
+// setPool sets one property of a pool. A read lease that is too long for the heartbeat grace period is rejected unless
+// confirmed is true.
 func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error {
 	number := func() (uint32, error) {
 		n, err := strconv.ParseUint(value, 10, 32)
@@ -266,7 +266,7 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 			return fmt.Errorf("it has the nosizechange flag")
 		}
 		if p.Size = n; p.MinSize > n || p.MinSize < n-n/2 {
-			p.MinSize = n - n/2 // the default for that size
+			p.MinSize = n - n/2 // reset min_size to the default for the new size
 		}
 		return nil
 	case "min_size":

@@ -43,7 +43,8 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editPool(p)
 }
 
-// entitiesFor returns the entities that would lose some access if the pool called name were renamed to other.
+// entitiesFor returns the entities whose caps would grant less access if a pool were renamed. name is the pool's
+// current name, and other is its new name.
 func (s *State) entitiesFor(name, other string) []string {
 	if s.auth == nil {
 		return nil

@@ -80,8 +80,8 @@ func parseUpmaps(text string, kind balance.Kind) ([]balance.Move, error) {
 	return moves, nil
 }
 
-// setUpmaps validates moves and adds them to the draft. Setting a primary opts the cluster into a feature. In that case
-// optIn is the notice from view.require, to be included in the reply.
+// setUpmaps validates upmap changes and adds them to the draft. Overriding a PG's primary requires an opt-in cluster
+// feature; if this call enables the feature, optIn is the notice from view.require to include in the reply.
 func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (optIn string, _ error) {
 	t := d.tableFrom(v.Mappings.Table)
 	check := balance.NewChecker(t)

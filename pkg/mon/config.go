@@ -14,17 +14,19 @@ import (
 type Config struct {
 	Name string      // such as a
 	FSID osdmap.UUID // cluster id
-	Seed uint64      // random; also the gid of the monitor's own commands
-	Mons []Mon       // from the cluster file; superseded by the state once the cluster exists
+	Seed uint64      // random seed; also used as the gid of commands that the monitor itself sends
+	Mons []Mon       // from the cluster file; once the cluster exists, the replicated list is used
 
 	Settings []wire.Setting // initial global settings of a new cluster
 	Software string         // binary name and version, shown to users
 
-	Store   osdmap.UUID // id of the data directory; if zero, the monitor never enrolls itself
-	Auth    *Auth       // nil if this monitor has no keys
-	Archive bool        // emit Archive effects
-	Logins  bool        // emit CheckLogin effects; if false, logins are rejected
-	Joins   bool        // set for a new data directory in an existing cluster; replaces any monitor of this name
+	// id of the data directory; if zero, the monitor never adds or updates its own entry in the monitor list
+	Store   osdmap.UUID
+	Auth    *Auth // nil if this monitor has no keys
+	Archive bool  // emit Archive effects
+	Logins  bool  // emit CheckLogin effects; if false, logins are rejected
+	// The monitor has a new data directory and joins an existing cluster, replacing any monitor with the same name.
+	Joins bool
 }
 
 // Validate checks the configuration and returns all errors found.

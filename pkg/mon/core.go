@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Core is a monitor's state machine. It holds the replicated state and serves maps. All other requests go to the
-// leader: Core passes them to its lead field if this monitor is the leader, and forwards them otherwise.
+// Core is a monitor's state machine. It holds the replicated state and serves maps. All other requests are handled by
+// the leader: locally, through the lead field, if this monitor is the leader, and by forwarding otherwise.
 type Core struct {
 	cfg    Config
 	entity wire.Entity
@@ -33,7 +33,7 @@ type Core struct {
 	mapServer   mapsync.Server
 	oldServer   mapsync.Server // serves maps to clients that cannot decode the newest one
 	served      compat.Clients
-	demanded    *core.Demand // last Demand emitted, or nil
+	demanded    *core.Demand // last authentication requirements sent to the runtime, or nil
 	nextRecord  uint64       // number of the next record to archive
 	pinged      []*pingedMon // the other monitors, sorted by name
 
@@ -49,7 +49,7 @@ type Core struct {
 	term      uint64      // the current leader's term
 	leader    wire.Entity // zero if unknown
 	hadLeader bool        // a leader has been known since startup
-	lead      *leader     // nil unless this monitor leads
+	lead      *leader     // nil unless this monitor is the leader
 }
 
 // New returns the core of a monitor.
@@ -153,7 +153,7 @@ func (c *Core) armTick() {
 func (c *Core) fired(key any) {
 	switch key := key.(type) {
 	case tickKey:
-		if c.now.After(c.tickAt) { // otherwise the timer was superseded by an earlier tick
+		if c.now.After(c.tickAt) { // ignore a stale timer, since timers cannot be cancelled
 			c.armTick()
 			c.tick()
 		}
@@ -224,7 +224,7 @@ func (c *Core) publishLines(old *State) {
 		c.nextLine = c.st.lines.end()
 		return
 	}
-	if c.st.demandsClients() { // subscribers are not authenticated, so publish nothing
+	if c.st.demandsClients() { // subscribers cannot authenticate, so withhold the log if clients must authenticate
 		c.nextLine = c.st.lines.end()
 	}
 	c.nextLine = max(c.nextLine, c.st.lines.start)

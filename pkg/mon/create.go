@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// createCluster is the intent for a cluster's first entry, which holds the fsid, the monitors, the settings, and a
-// CRUSH map with a root and a rule but no OSDs.
+// createCluster is the intent that builds the first entry of a new cluster's replicated log. The entry holds the fsid,
+// the monitors, the settings, and a CRUSH map with a root and a rule but no OSDs.
 type createCluster struct{}
 
 func (*createCluster) absorb(_ *leader, other intent) bool {

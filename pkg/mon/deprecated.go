@@ -1,6 +1,6 @@
 package mon
 
-// Length is the 0.1 name of Duration.
+// Length is the name that Duration had in release 0.1.
 //
 // Deprecated: use Duration.
 const Length = Duration

@@ -23,8 +23,8 @@
 // The leader proposes the draft as one entry of the replicated log. The entry records the state version that it was
 // based on. If the state has changed since, Apply ignores the entry and the intents are planned again in a new draft.
 //
-// A request is executed at most once, because its reply is stored in the entry, so a retry gets the same reply from any
-// leader (14.2). Rejections and query results are sent only after a Barrier. A deposed leader cannot complete a
+// A request is executed at most once: its reply is stored in the log entry, so any leader can return the same reply to
+// a retry (14.2). Rejections and query results are sent only after a Barrier. A deposed leader cannot complete a
 // barrier, so it cannot send a stale reply (14.3).
 //
 // # Soft state

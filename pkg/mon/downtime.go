@@ -12,8 +12,8 @@ import (
 // where the previous one stopped. It uses this monitor's monotonic clock and is unaffected by later wall clock jumps.
 type downTimes map[osdmap.OSDID]soft.DownTime
 
-// update brings the down times in line with the map in st, which is the state that follows old. fromDisk indicates that
-// st may predate this monitor's startup.
+// update synchronizes the down times with the map in st after the state has changed from old to st. fromDisk indicates
+// that st may have been committed before this monitor started.
 func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	if st.m == nil || st.m == old.m && !fromDisk {
 		return
@@ -32,10 +32,10 @@ func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	}
 }
 
-// downSince returns the DownTime of an OSD that was marked down in epoch e. It adds two durations: from that epoch to
-// the last log entry, according to their timestamps, and, if fromDisk is set, from that entry to now, according to the
-// wall clock. A leader writes an entry at least once per ticketPeriod, so a longer gap means that there was no leader
-// and does not count toward auto-out.
+// downSince returns the DownTime of an OSD that was marked down in epoch e. The down time is the interval between the
+// timestamps of epoch e and the last log entry, plus, if fromDisk is set, the wall clock time since that entry. A
+// leader writes an entry at least once per ticketPeriod, so if the entry is older than that, there was no leader, and
+// the second interval does not count toward marking the OSD out.
 func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
 	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
 	if e == 0 { // the OSD has never been up

@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// draft is the next entry under construction: the changes that intents add on top of the latest state. The draft's map
-// includes these changes, so later intents in the same draft build on them.
+// draft is the next replicated log entry while it is being built. It collects the changes that intents make on top of
+// the latest state. The draft's map includes these changes, so each intent sees the changes of earlier ones.
 type draft struct {
 	st      *State
 	time    osdmap.UnixMilli
 	c       *osdmap.Change
 	m       *osdmap.Map // the state's map with c applied
-	changed bool        // c contains changes
+	changed bool        // whether c contains any changes
 	create  *create
 	config  []configEdit
 	mons    []monEdit

@@ -37,7 +37,7 @@ type Enrolled struct{}
 const (
 	leaderWait = 3 * time.Second  // time to wait for an election before asking other monitors
 	askPause   = 3 * time.Second  // delay after a rejected command
-	joinWait   = 10 * time.Second // time for an election and for the leader to notice a dead monitor
+	joinWait   = 10 * time.Second // time allowed for an election and for the leader to detect a dead monitor
 	moveWait   = 30 * time.Second // time for monitors that have moved to update their entries
 )
 
@@ -51,8 +51,8 @@ func (e *enrolment) ownMember() core.Member {
 }
 
 // monmapMayBeOld reports whether the replicated monitor list may be older than the cluster file, because monitors have
-// moved and not yet updated their entries. A stale list is not sent to peers, because they would replace working
-// addresses with outdated ones.
+// changed address and not yet updated their entries. A stale list must not be sent to peers, which would replace their
+// working addresses with outdated ones.
 func (e *enrolment) monmapMayBeOld() bool {
 	if e.c.cfg.Store.IsZero() || e.c.now.After(e.since+moveWait) {
 		return false
@@ -116,7 +116,7 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 		return
 	}
 	store, none := me.Store.String(), Mon{}.Store.String()
-	listed := status.Mon{Store: none} // also covers a half-finished removal or addition
+	listed := status.Mon{Store: none} // default if this name is not listed, as after an interrupted removal or addition
 	if i := slices.IndexFunc(mons.Mons, func(m status.Mon) bool { return m.Name == me.Name }); i >= 0 {
 		listed = mons.Mons[i]
 	}

@@ -20,7 +20,7 @@ type entry struct {
 	Lines   []wire.LogLine   `cbor:"8,keyasint,omitempty"`
 	Answers []answer         `cbor:"9,keyasint,omitempty"`
 	Auth    *authEdit        `cbor:"10,keyasint,omitempty"` // set only if all monitors support it; see beginAuth
-	Records [][]byte         `cbor:"11,keyasint,omitempty"` // replaces Lines if there is an auth database
+	Records [][]byte         `cbor:"11,keyasint,omitempty"` // used instead of Lines if there is an auth database
 }
 
 // create is the part of the first entry that initializes the cluster.

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// reportLifetime is how long a failure report stays valid without being repeated.
+// reportLifetime is how long a failure report stays valid unless the reporter sends it again.
 const reportLifetime = 10 * time.Second
 
 // failure handles a failure report or its withdrawal. Neither changes the map directly, so it replies immediately. The
@@ -42,12 +42,13 @@ func (l *leader) markReportedDown(v *soft.View) {
 // reportCheck evaluates all failure reports to decide which OSDs are unreachable.
 type reportCheck struct {
 	*soft.View
-	confirmed []osdmap.OSDID // confirmed unreachable; their own reports are ignored
+	confirmed []osdmap.OSDID // OSDs confirmed as unreachable; reports sent by them are ignored
 }
 
-// findUnreachable confirms the OSDs that have been reported from enough failure domains. A confirmed OSD no longer
-// counts as a possible reporter, so each confirmation can lower the number of reporters required for the remaining
-// OSDs. In a cluster of three hosts, this lets the last surviving host get the other two marked down.
+// findUnreachable confirms an OSD as unreachable if it has been reported from enough failure domains. A confirmed OSD
+// no longer counts as a possible reporter, so each confirmation can lower the number of reporters required for the
+// remaining OSDs. In a cluster of three hosts, reports from the last surviving host are therefore enough to mark the
+// OSDs on the other two hosts down.
 //
 // If two OSDs report each other, the one with more reports against it is confirmed first, which voids its own reports.
 // This isolates an OSD whose own link is broken, since it reports all of its peers and they all report it. Ties go to

@@ -40,7 +40,8 @@ func required(m *osdmap.Map, config []configEdit) osdmap.Features {
 	}
 	for _, e := range config {
 		if e.Who == featureTarget {
-			bit, _ := strconv.ParseUint(e.Value, 16, 64) // use the bit, because this release may not know the name
+			// decode the feature's bit rather than its name, which this release may not know
+			bit, _ := strconv.ParseUint(e.Value, 16, 64)
 			all |= osdmap.Features(bit)
 		}
 	}
@@ -131,7 +132,8 @@ func checkDaemons(daemons []soft.Peer, f osdmap.Features) error {
 
 // describePeer returns a peer's name, followed by its software and other notes in parentheses.
 func describePeer(p soft.Peer, notes ...string) string {
-	if software, _, _ := strings.Cut(p.Software, ","); software != "" { // the rest describes the machine
+	// drop the machine description that follows the comma
+	if software, _, _ := strings.Cut(p.Software, ","); software != "" {
 		notes = append([]string{software}, notes...)
 	}
 	if len(notes) == 0 {
@@ -170,8 +172,9 @@ func enableFeature(v *view, d *draft, a args) (outcome, error) {
 }
 
 // rejectOld rejects a request whose sender is missing a feature that the cluster requires, and reports whether it did.
-// No barrier is needed, because features are never removed. Requests for maps and tickets are allowed, because older
-// releases would silently retry them instead of showing the error; see getMaps.
+// No barrier is needed: required features are never removed, so even a stale state cannot cause a wrong rejection.
+// Requests for maps and tickets are allowed, because older releases would silently retry them instead of showing the
+// error; see getMaps.
 func (c *Core) rejectOld(a asker, body any) bool {
 	switch body.(type) {
 	case *wire.GetMaps, *wire.TicketAsk:

@@ -15,7 +15,7 @@ import (
 type fullness struct {
 	set, clear osdmap.Flags
 	pools      []osdmap.Pool // pools whose flags must change, with the new flags
-	countOmap  []osdmap.Pool // pools whose quota starts to count omaps
+	countOmap  []osdmap.Pool // pools whose byte quota will now include omap data
 	why        string
 }
 
@@ -95,8 +95,8 @@ func wrongFullness(v *soft.View) *fullness {
 	return f
 }
 
-// addPool adds a pool to the change if its full flag does not match its quota usage, and returns a description for the
-// log. It does the same if the pool's quota can start to count omaps, and otherwise returns "".
+// addPool adds a pool to the change if its full flag does not match its quota usage, or if omap data can now be counted
+// against its quota. It returns a description for the cluster log, or "" if the pool needs no change.
 func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	q, has := pool.Quota, pool.Flags&osdmap.PoolFullQuota != 0
 	if q == (osdmap.Quota{}) && !has {

@@ -14,13 +14,14 @@ const (
 	proofUnknown = "unknown key" // the sender's key does not belong to the entity
 )
 
-// identity is the authenticated identity of a request's sender. Its caps come from the state, not from a ticket.
+// identity is the authenticated identity of a request's sender. Its caps come from the replicated auth database, not
+// from a ticket.
 type identity struct {
 	proof string
 	login string     // the person or role that logged in
 	until uint32     // ticket time at which the login expires; 0 for never
 	ended bool       // the login has expired
-	mon   *caps.Caps // mon and osd are never nil
+	mon   *caps.Caps // monitor and OSD caps; neither mon nor osd is ever nil
 	osd   *caps.Caps
 }
 

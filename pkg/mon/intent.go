@@ -38,7 +38,7 @@ const (
 	urgent                  // as soon as the core has drained its pending events
 )
 
-// leaderKey is the key of a timer that belongs to one term.
+// timer kind: "gather" or "joins" closes a batching window; "again" triggers a retry
 type leaderKey struct {
 	term uint64
 	what string // "gather" or "joins" when a batching window closes; "again" to retry

@@ -49,8 +49,8 @@ func (j *joins) due() time.Duration {
 	return min(at+joinQuiet, j.since+joinLimit)
 }
 
-// join proposes the boot of an OSD that no PG is waiting for. If other OSDs are joining, the boot is held so that it
-// can be batched with theirs.
+// join proposes a non-urgent OSD boot, meaning that no PG needs the OSD. If other OSDs are joining, the boot is delayed
+// so that it can be batched with their boots.
 func (l *leader) join(b *boot) {
 	j := &l.joins
 	if j.note(b.ask.OSD, l.c.now.Mono) == 0 {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leader is the part of a monitor that runs only while it leads. It plans changes based on requests and its view of the
-// cluster, and proposes them to the replicated log. It starts from the replicated state alone, and its soft state is
-// discarded at the end of the term (protocol 15.5).
+// leader is the part of a monitor that runs only while the monitor is the leader. It plans changes based on requests
+// and its view of the cluster, and proposes them to the replicated log. It starts from the replicated state alone, and
+// its soft state is discarded at the end of the term (protocol 15.5).
 type leader struct {
 	c     *Core
 	term  uint64
@@ -52,7 +52,7 @@ type leader struct {
 
 	watchedSecond time.Duration // time of the last health comparison, in whole seconds
 	nextPeriod    time.Duration // when the next period of ticket time starts
-	silentStayUp  string        // why silent OSDs are being left up; empty if none are
+	silentStayUp  string        // why unresponsive OSDs are not being marked down; empty if there are none
 }
 
 func newLeader(c *Core, term uint64) *leader {
@@ -110,7 +110,7 @@ func (l *leader) end() {
 }
 
 // ask authorizes and executes a request to the leader. If authorization fails, it checks again after a barrier, because
-// this monitor may not have applied the latest entries yet.
+// this monitor may not have applied the latest changes to the auth database yet.
 func (l *leader) ask(a asker, typ wire.Type, body any) {
 	_, isCommand := body.(*wire.Command)
 	if isOld := isCommand && !l.ready && l.c.cfg.Auth != nil; !isOld && l.c.st.admit(&a, typ, body) == nil {
@@ -213,7 +213,7 @@ func (l *leader) tick() {
 		return
 	}
 	l.membership.retryRemovals()
-	v := l.view() // stays valid, because intents change nothing until they are applied
+	v := l.view() // the view stays valid below, because queued intents do not change the state until they are applied
 	l.markReportedDown(v)
 	l.markSilentDown(v)
 	l.markOut(v)
@@ -239,14 +239,15 @@ func (l *leader) afterPause(passed time.Duration) {
 	}
 }
 
-// question is a request whose reply must wait until this monitor has confirmed that it still leads (protocol 14.3).
+// question is a request whose reply must wait until this monitor has confirmed that it is still the leader (protocol
+// 14.3).
 type question struct {
 	asker
 	answer func() // sends the reply or fails the request
 }
 
-// afterBarrier calls answer once a barrier confirms that this monitor still leads. If the barrier fails, so does the
-// request.
+// afterBarrier calls answer once a barrier confirms that this monitor is still the leader. If the barrier fails, the
+// request fails too.
 func (l *leader) afterBarrier(a asker, answer func()) {
 	l.questions = append(l.questions, question{a, answer})
 	l.answerQuestions()
@@ -258,7 +259,8 @@ func (l *leader) refuse(a asker, err *wire.Error) {
 	l.afterBarrier(a, func() { l.c.fail(a, err) })
 }
 
-// answerQuestions issues one barrier for all waiting questions, and then answers them.
+// answerQuestions issues a single barrier for all requests waiting in l.questions, and replies to them when it
+// completes.
 func (l *leader) answerQuestions() {
 	if l.barrierUnderWay || len(l.questions) == 0 || !l.ready {
 		return

@@ -129,8 +129,8 @@ func valuesOf(claims []wire.Claim, name string) []string {
 	return nil
 }
 
-// personIn returns the name of the token's user or role, as shown in tickets and the cluster log: the subject, followed
-// by a recognizable email address or user name in parentheses.
+// personIn returns the name of the token's user or role, as shown in tickets and the cluster log: the "sub" claim,
+// followed in parentheses by the email address or user name, which is easier for people to recognize.
 func personIn(claims []wire.Claim) string {
 	name := strings.Join(valuesOf(claims, "sub"), " ")
 	known := valuesOf(claims, "email")

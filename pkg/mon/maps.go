@@ -32,18 +32,22 @@ func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, 
 	switch {
 	case rejection == nil:
 		return c.mapServer.Answer(keptMaps{st}, ask)
-	case a.entity.Kind() == wire.Client: // lets the client find the primaries, which reject its operations
+	// serve a minimal map, so that the client reaches a primary and gets the rejection from there
+	case a.entity.Kind() == wire.Client:
 		return c.oldServer.Answer(plainMaps{st, st.Epoch()}, ask)
-	case !ask.Whole && ask.After > 0: // the OSD concludes that it is up to date, and its Boot is rejected
+	// send no maps, so that the OSD believes it is up to date and sends a Boot, which is then rejected
+	case !ask.Whole && ask.After > 0:
 		return &wire.GetMapsReply{Oldest: min(st.Oldest(), ask.After), Newest: ask.After}, nil, nil
-	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch(): // a new OSD stores this map, so it must be real
+	// a new OSD persists this map, so it must be a real map and not a stripped one
+	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch():
 		return new(mapsync.Server).Answer(plainMaps{st, st.base.Epoch()}, ask)
 	}
-	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text) // release 0.2 logs this code
+	// use NoAccess because release 0.2 logs errors with this code
+	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text)
 }
 
 // plainMaps is a mapsync.Source that serves maps up to a given epoch, stripped of all fields that belong to optional
-// features. It claims that all changes were trimmed, so that the receiver fetches full maps.
+// features. It claims that all incremental changes were trimmed, so that the receiver fetches full maps.
 type plainMaps struct {
 	st     *State
 	newest osdmap.Epoch

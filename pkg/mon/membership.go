@@ -16,10 +16,10 @@ import (
 // these operations itself, outside of drafts, so the commands wait here rather than in the intent queue.
 type membership struct {
 	c    *Core
-	lead *leader // records the result in the state
+	lead *leader // commits the updated monitor list to the replicated state
 
 	changes  map[wire.Asker][]asker // callers waiting for a membership change, by request
-	removals []monRemoval           // to be retried
+	removals []monRemoval           // monitor removals waiting to be retried
 }
 
 // end fails the pending removals when the term ends.

@@ -15,7 +15,7 @@ type pingedMon struct {
 	name       string
 	answeredAt time.Duration // time of the last reply, or of the first ping if there was none
 	rtt        time.Duration // round-trip time of the last ping; 0 until the first reply
-	key        []byte        // prefix of its cluster key; empty if it has none
+	key        []byte        // prefix of the other monitor's cluster key; empty if it has none
 }
 
 // pingMons pings all other monitors, and forgets those that have been removed.

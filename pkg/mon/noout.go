@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The noout flags of single OSDs and buckets are replicated as settings for the pseudo-daemon noOutTarget, each named
-// after its CRUSH item. Monitors of an older release therefore preserve them, and clients never see them in a map.
+// Per-OSD and per-bucket noout flags are replicated as settings for the pseudo-daemon noOutTarget, each named after its
+// CRUSH item. Monitors of an older release therefore preserve the flags, and clients never see them in a map.
 
 const noOutTarget = "noout"
 
@@ -43,8 +43,9 @@ func osdSetGroup(v *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	// An older leader would ignore the flag. A monitor that is down cannot be checked, but must not prevent the
-	// maintenance of its own host; the health check OSD_FLAGS names it if it returns with an older release.
+	// Check that the monitors support the flag, because a leader running an older release would ignore it. A monitor
+	// that is down is skipped, so that it does not block maintenance of its own host. If it comes back with an older
+	// release, the OSD_FLAGS health check reports it.
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
 		if !p.Known && p.Age <= soft.ContactLifetime {
 			return outcome{}, wire.Busy.Errorf("waiting for a report from %s", p.Name)

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// This file builds the errors for an OSD id that is taken. The usual cause is a copied command line, so the messages
-// must never advise discarding the data or the key of an OSD that is up.
+// This file builds the errors for an OSD id that is already in use. The usual cause is a command line copied from
+// another OSD, so the messages must never advise discarding the data or the key of an OSD that is up.
 
 // runsAt describes where an OSD is running: its CRUSH location and its public address.
 func (d *draft) runsAt(id osdmap.OSDID) string {
@@ -35,7 +35,8 @@ func (d *draft) adviseFreeID() string {
 	return fmt.Sprintf("the next free id is %d: to add an OSD, start it with --id %[1]d and an empty data directory", int32(d.freeID()))
 }
 
-// adviseReplace tells the operator of an empty store how to get an id, if an OSD that is down has the requested one.
+// adviseReplace returns advice for an operator who starts an OSD on an empty store with an id that belongs to an OSD
+// that is down. The advice explains how to obtain a usable id.
 func (d *draft) adviseReplace(id osdmap.OSDID) string {
 	if !d.m.Exists(id) {
 		return "otherwise, " + d.adviseFreeID()

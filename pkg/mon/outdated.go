@@ -7,8 +7,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// noteOutdated records that an OSD has a newer map than the log has ever committed. Call it only after a barrier;
-// otherwise this monitor may simply be behind in applying entries.
+// noteOutdated records that an OSD has a newer map than any committed to the replicated log, which means that the
+// monitors' state is outdated. Call it only after a barrier; otherwise this monitor may simply be behind in applying
+// entries.
 func (l *leader) noteOutdated(id osdmap.OSDID, epoch osdmap.Epoch) {
 	if !l.view().IsOutdated() {
 		l.c.log(core.Error, "the monitors have an old state", "epoch", l.c.st.Epoch(), "osd", id, "has", epoch)
@@ -27,7 +28,8 @@ func (l *leader) checkMapEpoch(id osdmap.OSDID, epoch osdmap.Epoch) {
 	}
 }
 
-// bootWithNewerMap handles, after a barrier, the boot of an OSD that seemed to have a newer map.
+// bootWithNewerMap handles a boot request from an OSD whose map appeared to be newer than the monitors' map. It runs
+// after a barrier, when the epochs can be compared reliably.
 func (l *leader) bootWithNewerMap(a asker, ask *wire.Boot) {
 	if ask.Epoch > l.c.st.Epoch() {
 		l.noteOutdated(ask.OSD, ask.Epoch)

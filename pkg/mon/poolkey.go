@@ -15,8 +15,8 @@ import (
 )
 
 // A pool key encrypts the secrets that a gateway stores in a pool, so that clients with read-only caps cannot use them.
-// It is derived from the cluster key and also recorded in the auth database. Either a monitor's keyring or a backup is
-// therefore enough to recover it. Decision 0015 has the design.
+// It is derived from the cluster key and also recorded in the auth database, so it can be recovered from either a
+// monitor's keyring or a backup. See decision 0015 for the design.
 
 // poolKeysCommand is the command that returns the keys of a pool.
 const poolKeysCommand = "auth pool-keys"
@@ -109,7 +109,7 @@ func notePoolKeys(l *leader, a args, answer any) {
 type recordPoolKey struct{ key poolKey }
 
 func (*recordPoolKey) absorb(*leader, intent) bool { return false }
-func (*recordPoolKey) cancel(*leader, *wire.Error) {} // the next request for the key retries
+func (*recordPoolKey) cancel(*leader, *wire.Error) {} // a no-op: the next request for the key records it again
 
 func (r *recordPoolKey) plan(_ *leader, d *draft) verdict {
 	known := func(k poolKey) bool { return k.Name == r.key.Name && bytes.Equal(k.Key, r.key.Key) }

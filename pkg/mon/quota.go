@@ -7,8 +7,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// omapQuotaKey is a setting of the pseudo-daemon "pool.ID" that records the byte quota for which omaps count. It holds
-// the number rather than a flag, because a monitor of an older release may set another quota without updating it.
+// omapQuotaKey names a setting of the pseudo-daemon "pool.ID". Omap data counts against the pool's byte quota only if
+// this setting equals that quota. It stores the quota rather than a flag, because a monitor of an older release may
+// change the quota without updating the setting.
 const omapQuotaKey = "quota_with_omap"
 
 // omapQuotas returns the value of omapQuotaKey for each pool that has one.

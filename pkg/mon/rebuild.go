@@ -37,7 +37,7 @@ type Rebuilt struct {
 type Found struct {
 	Source  string       `json:"source"`
 	OSD     osdmap.OSDID `json:"osd"`               // NoOSD if unknown
-	Epoch   osdmap.Epoch `json:"epoch"`             // epoch of its newest readable map; 0 if none
+	Epoch   osdmap.Epoch `json:"epoch"`             // epoch of the source's newest readable map; 0 if none
 	Problem string       `json:"problem,omitempty"` // why the source was wholly or partly ignored
 }
 

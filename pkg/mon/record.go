@@ -13,10 +13,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In a cluster with an auth database, the cluster log forms a hash chain: a line's head is the SHA-256 of the previous
-// head and the line's JSON record. The record is encoded once, by the leader that proposes it, so all monitors hash the
-// same bytes even if they run different releases. A record repeats the head and time of its predecessor, so that the
-// first record of a file can be verified without the preceding file.
+// In a cluster with an auth database, the cluster log forms a hash chain. Each line has a hash, called its head, which
+// is the SHA-256 of the previous head and the line's JSON record. The record is encoded once, by the leader that
+// proposes it, so all monitors hash the same bytes even if they run different releases. A record repeats the head and
+// time of its predecessor, so that the first record of a file can be verified without the preceding file.
 
 // Archive is an effect carrying new cluster log records, to be written to files that outlive the monitor's state. After
 // a restart it repeats the records that are still in the state. Monitors emit it only if Config.Archive is set.
@@ -48,8 +48,8 @@ func ParseRecord(line []byte) (Record, error) {
 	return Record{Seq: l.Seq, Time: l.TimeMS, Head: head, JSON: record}, nil
 }
 
-// Follows reports whether the record extends the hash chain whose last head is before. For a cluster's first record,
-// before is empty.
+// Follows reports whether the record directly follows the record whose hash (head) is given by the before argument. For
+// a cluster's first record, that hash is empty.
 func (r *Record) Follows(before []byte) bool { return bytes.Equal(r.Head, chainHead(before, r.JSON)) }
 
 // recordOf encodes the hash chain record for l, whose sequence number and time must be set. before is the preceding
@@ -130,7 +130,7 @@ func (s *State) trimLines() {
 	s.records = s.records.from(s.lines.start)
 }
 
-// restoreRecords appends the records of a snapshot. head is the first record's head.
+// restoreRecords appends the cluster log records from a snapshot. head is the chain hash of the first record.
 func (s *State) restoreRecords(head []byte, records [][]byte) error {
 	for i, record := range records {
 		var r status.LogLine

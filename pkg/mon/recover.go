@@ -8,16 +8,16 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// recoveryGap is the amount by which a recovery advances epochs and versions. The lost monitors may have committed more
-// than was recovered, and OSDs or clients may have seen it. Because they never accept an older map or monitor list, the
-// recovered versions must be higher than any that they may hold.
+// recoveryGap is the amount by which disaster recovery advances epochs and versions. The lost monitors may have
+// committed more than was recovered, and OSDs or clients may have seen those commits. OSDs and clients never accept an
+// older map or monitor list, so the recovered versions must be higher than any that they may hold.
 const recoveryGap = 1000
 
 // Recovery describes how a cluster continues after losing most or all of its monitors: with a single monitor,
 // permanently excluding the others.
 type Recovery struct {
-	Mon     Mon              // the monitor to continue with, which may be new
-	Without []string         // ids of the other members; see MemberID
+	Mon     Mon              // the sole remaining monitor, which may be a new one
+	Without []string         // member ids of the monitors to exclude; see MemberID
 	Time    osdmap.UnixMilli // the current time
 	OSDs    *Rebuilt         // maps and settings from OSDs; if nil, the monitor's own are used
 	Backup  *State           // if not nil, replaces the monitor's own state
@@ -54,8 +54,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	if next.auth != nil {
 		next.version += recoveryGap // OSDs may have seen newer ticket versions
 	}
-	// A backup's maps may be stale, in which case OSDs hold later epochs. Advancing the epochs would keep the monitors
-	// from detecting this, so epochs are left unchanged when a backup is the only source.
+	// A backup's maps may be stale, in which case OSDs hold later epochs. The monitors detect this by comparing epochs,
+	// and advancing the epoch would hide it, so the epoch is left unchanged when a backup is the only source.
 	if r.Backup == nil || r.OSDs != nil {
 		if err := next.skipTo(above + recoveryGap); err != nil {
 			return nil, err
@@ -68,8 +68,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	return &next, nil
 }
 
-// skipTo appends empty changes up to the given epoch. OSDs apply them one by one, which leaves no gap in their past
-// intervals (protocol 3.4).
+// skipTo advances the map to the given epoch by appending one empty change per epoch. OSDs apply these changes one by
+// one, which leaves no gap in their past intervals (protocol 3.4).
 func (s *State) skipTo(to osdmap.Epoch) error {
 	for s.m != nil && s.m.Epoch() < to {
 		c := s.m.Next(s.time)
@@ -109,6 +109,6 @@ func (s *State) useSettings(o *Rebuilt) {
 	s.configVersion = o.settings.Version + 1
 }
 
-// Excludes reports whether a recovery has permanently excluded a member. Excluded members could otherwise form a second
-// cluster.
+// Excludes reports whether disaster recovery has permanently excluded a monitor, given its member id. Without the
+// exclusion, lost monitors that come back could form a second cluster.
 func (s *State) Excludes(member string) bool { return slices.Contains(s.excluded, member) }

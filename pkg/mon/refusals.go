@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// refusals rate-limits log lines about rejected requests. In each period, an authenticated sender gets a few lines per
-// reason. All senders without a known key share one allowance, because they can make up names and keys. A final line
-// counts the suppressed requests, and the next period is then longer, so that a client that retries forever cannot
-// flood the log.
+// refusals rate-limits log lines about rejected requests. In each period, an authenticated sender may cause a few lines
+// per rejection reason. All senders without a known key share one limit, because they can make up names and keys. If
+// requests were suppressed, a summary line gives their number and the next period is longer, so that a client that
+// retries forever cannot flood the log.
 type refusals map[string]*refusal
 
 type refusal struct {
@@ -24,12 +24,13 @@ type refusal struct {
 }
 
 const (
-	refusalPeriod = 10 * time.Second // first period; doubles up to maxPeriod
+	refusalPeriod = 10 * time.Second // length of the first rate-limiting period; doubles up to maxPeriod
 	maxPeriod     = 10 * time.Minute
 	refusalLines  = 5 // lines per period, including the summary
 )
 
-// add rate-limits a line that stands for count rejected requests, and returns the lines to log, if any.
+// add applies the rate limit to a log line that represents count rejected requests, and returns the lines to log, if
+// any.
 func (r refusals) add(now time.Duration, line wire.LogLine, count uint64) []wire.LogLine {
 	key := line.Who + "\n" + line.Login + "\n" + line.Text
 	if line.Proof == proofNone || line.Proof == proofUnknown {

@@ -27,7 +27,8 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 		case !a.isTrue("yes"):
 			return "", fmt.Errorf("the store of %v would be given up permanently; to confirm, add --yes", id)
 		case v.Map.IsUp(id):
-			return "", wire.Busy.Errorf("%v has only just gone down", id) // the PG states still count on it
+			// the reported PG states still assume that the OSD is up
+			return "", wire.Busy.Errorf("%v has only just gone down", id)
 		case risk != nil && !o.Store.IsZero() && !a.isTrue("force"):
 			return "", risk.Code.Errorf("replacing %v could lose data: %s; keep its disk until that is resolved, or accept the loss with --force", id, risk.Text)
 		}
@@ -124,8 +125,9 @@ func risksOfLoss(v *soft.View) (risks []pgRisk) {
 			case p.PGStat.Damaged > 0:
 				why = "some of its remaining replicas are corrupt"
 			case has("recovering", "recovery_wait") && (p.Uncounted || v.OSD(p.Primary).Lacks != 0):
-				// An object counts as unfound only after recovery has tried it. Uncounted shows that the primary is
-				// missing objects, but not every older release reports it.
+				// An object is reported as unfound only after recovery has tried to fetch it, so a primary that is
+				// still missing objects is a risk too. Uncounted indicates such a primary, but some older releases do
+				// not set it, so a primary running an older release is also treated as a risk.
 				why = "its primary has not recovered every object yet"
 			}
 			if why != "" {

@@ -49,7 +49,7 @@ func (c *Core) drop(a asker) {
 }
 
 // received handles a message from another daemon or a client. Map requests are served locally; everything else goes to
-// the leader, and is forwarded if this monitor does not lead.
+// the leader, and is forwarded if this monitor is not the leader.
 func (c *Core) received(ev core.Received) {
 	a := asker{req: ev.Request, entity: ev.From.Entity, key: wire.Asker{GID: ev.From.GID, Request: ev.ID}, lacks: ev.Lacks}
 	if ev.Who != nil {
@@ -62,7 +62,7 @@ func (c *Core) received(ev core.Received) {
 	switch body := ev.Body.(type) {
 	case *wire.GetMaps:
 		if c.st.admit(&a, ev.Type, body) != nil {
-			c.askLeader(a, ev.Type, body) // this monitor may not have the newest caps
+			c.askLeader(a, ev.Type, body) // let the leader decide, because this monitor's copy of the caps may be stale
 			return
 		}
 		c.getMaps(a, body)
@@ -91,7 +91,7 @@ func (c *Core) received(ev core.Received) {
 	}
 }
 
-// askLeader handles a request if this monitor leads, and forwards it otherwise.
+// askLeader handles a request locally if this monitor is the leader, and forwards it to the leader otherwise.
 func (c *Core) askLeader(a asker, typ wire.Type, body any) {
 	if c.lead != nil {
 		c.lead.ask(a, typ, body)
@@ -257,7 +257,8 @@ func hasMon(mons []Mon, name string) bool {
 // reportToLeader tells the leader that this monitor is alive and which other monitors it can reach.
 func (c *Core) reportToLeader() {
 	to, ok := c.monitor(c.leader)
-	// A joining monitor does not report, because the lost monitor that it replaces would then appear to be alive.
+	// A joining monitor does not report to the leader. It has the same name as the lost monitor that it replaces, so a
+	// report would make the lost monitor appear to be alive.
 	if !ok || c.leader == c.entity || c.cfg.Joins && !c.enrolment.ownMember().Voter {
 		return
 	}

@@ -93,8 +93,8 @@ func (*resize) plan(l *leader, d *draft) verdict {
 	return done
 }
 
-// dropMovedUpmaps removes the upmaps of the PGs whose CRUSH input changes, because those upmaps were corrections to the
-// old mapping.
+// dropMovedUpmaps removes the upmaps of the PGs whose placement seed differs between the before and after versions of a
+// pool, because those upmaps were corrections to the old CRUSH mapping.
 func dropMovedUpmaps(c *osdmap.Change, m *osdmap.Map, before, after *osdmap.Pool) {
 	moves := func(pg osdmap.PGID) bool {
 		return pg.Pool == before.ID && placement.Seed(before, pg) != placement.Seed(after, pg)

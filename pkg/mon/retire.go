@@ -7,13 +7,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// retiredTarget is the pseudo-daemon whose settings are named after the stores that must not boot again.
+// retiredTarget is the pseudo-daemon whose settings record retired stores, which must not boot again. Each setting is
+// named after a store's UUID.
 const retiredTarget = "retired"
 
-// osdRetire is like osdPurge, but also bars the OSDs' stores from booting. A store that has only been purged adds
-// itself to the cluster again, so a removed host would attract data after its next reboot.
+// osdRetire is like osdPurge, but also bars the OSDs' stores from booting. An OSD that has only been purged rejoins the
+// cluster when it restarts, so a removed host would receive data again after its next reboot.
 func osdRetire(v *view, d *draft, a args) (outcome, error) {
-	ids, _ := a.osds(d.m) // osdPurge reports the error
+	ids, _ := a.osds(d.m) // the error is ignored here because osdPurge reports it
 	for _, id := range ids {
 		if o, _ := d.m.OSD(id); !o.Store.IsZero() {
 			d.config = append(slices.Clip(d.config), configEdit{Who: retiredTarget, Name: o.Store.String(), Value: id.String()})

@@ -23,7 +23,7 @@ type Setting struct {
 	Reader  string // "mon" or "osd": the daemons that use it
 	Doc     string
 	Least   uint64   // minimum value; in milliseconds for a Duration, and in millionths for a Share
-	Words   []string // allowed values of a Word; empty allows any
+	Words   []string // allowed values if Kind is Word; empty allows any value
 }
 
 // Kind is the type of a setting's value.
@@ -199,7 +199,7 @@ const global = "global"
 // duration returns the value of a Duration setting. Overrides for the given daemons or daemon types take precedence
 // over overrides for the monitors.
 func (s *State) duration(name string, who ...string) time.Duration {
-	d, _ := parseDuration(s.value(name, append(who, "mon")...)) // checked when it was set
+	d, _ := parseDuration(s.value(name, append(who, "mon")...)) // cannot fail: the value was validated when it was set
 	return d
 }
 
@@ -240,7 +240,8 @@ func (s *State) settingsOf(kind, name string) []wire.Setting {
 func (s *State) allSettings() wire.AllSettings {
 	all := wire.AllSettings{Version: s.configVersion}
 	for _, e := range s.config {
-		if e.Who != fittedTarget { // there is one per OSD, and the leader can record them again
+		// omit the per-OSD fittedTarget entries, which are numerous and which the leader can recreate
+		if e.Who != fittedTarget {
 			all.Set = append(all.Set, wire.SetFor{Who: e.Who, Name: e.Name, Value: e.Value})
 		}
 	}

@@ -23,8 +23,8 @@ type snapshot struct {
 	MonsVersion   uint64           `cbor:"12,keyasint,omitzero"`
 	Excluded      []string         `cbor:"13,keyasint,omitempty"`
 	Auth          *authDB          `cbor:"14,keyasint,omitempty"`
-	Records       [][]byte         `cbor:"15,keyasint,omitempty"` // lines after Lines
-	Head          []byte           `cbor:"16,keyasint,omitempty"` // head of the first record
+	Records       [][]byte         `cbor:"15,keyasint,omitempty"` // hash-chained cluster log lines, which follow Lines
+	Head          []byte           `cbor:"16,keyasint,omitempty"` // chain hash of the first element of Records
 }
 
 // Encode encodes a state.

@@ -42,8 +42,9 @@ func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 	l.c.reply(a, &wire.TicketReply{Ticket: l.c.cfg.Auth.Sign(claims), Time: st.auth.Time, Daemons: st.demandsDaemons()}, nil)
 }
 
-// ticketTime is an intent that increments the ticket time. Tickets use this counter because wall clocks may be wrong:
-// each leader increments it on taking over, and then once per ticketPeriod of its monotonic clock.
+// ticketTime is an intent that increments the ticket time, a replicated counter that determines when tickets expire.
+// Tickets use this counter because wall clocks may be wrong. Each leader increments it on taking over, and then once
+// per ticketPeriod of its monotonic clock.
 type ticketTime struct{}
 
 func (*ticketTime) absorb(_ *leader, other intent) bool { _, same := other.(*ticketTime); return same }

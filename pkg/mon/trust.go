@@ -15,8 +15,8 @@ func (r *authRule) covers(token []wire.Claim) bool {
 	return !slices.ContainsFunc(r.Claims, missing)
 }
 
-// objection explains why the rule rejects a token that contains all of its claims. It returns "" if the rule admits the
-// token.
+// objection explains why the rule rejects a token even though the token has all the claims that the rule requires. It
+// returns "" if the rule accepts the token.
 func (r *authRule) objection(token []wire.Claim) string {
 	for _, c := range r.Claims {
 		if flag := unverified(token, c.Name); flag != "" {
@@ -33,9 +33,10 @@ func (r *authRule) objection(token []wire.Claim) string {
 	return ""
 }
 
-// unverified returns the name of the flag that marks a claim as unverified, or "" if there is none. OpenID Connect
-// defines email_verified and phone_number_verified, and Entra ID uses xms_edov for email addresses. Some issuers send
-// the value as a string. A missing flag does not count against the claim, because Okta omits it from most ID tokens.
+// unverified returns the name of the token's flag that marks the named claim as unverified, or "" if there is none.
+// OpenID Connect defines email_verified and phone_number_verified, and Entra ID uses xms_edov for email addresses. Some
+// issuers send the flag as a string rather than a boolean. A missing flag does not make the claim unverified, because
+// Okta omits the flag from most ID tokens.
 func unverified(token []wire.Claim, name string) string {
 	for _, c := range token {
 		isFlag := c.Name == name+"_verified" || name == "email" && c.Name == "xms_edov"

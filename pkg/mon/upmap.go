@@ -13,9 +13,9 @@ import (
 // removalsLogged is the maximum number of cluster log lines about upmap removals in one epoch.
 const removalsLogged = 8
 
-// removeBadUpmaps removes upmaps that violate their CRUSH rule or have no effect from the draft's map, so that no epoch
-// contains an invalid upmap (protocol 22.2). A new leader also reviews the map that it inherits, because monitors of
-// older releases do not remove such upmaps.
+// removeBadUpmaps edits the draft's map to remove upmaps that violate their CRUSH rule or have no effect, so that no
+// epoch contains an invalid upmap (protocol 22.2). A new leader also checks the map that it inherits, because monitors
+// of older releases do not remove such upmaps.
 func (l *leader) removeBadUpmaps(d *draft) {
 	if d.m == nil || !balance.HasUpmaps(d.m) || l.upmapsReviewed && !remaps(d.c) {
 		return
@@ -45,7 +45,8 @@ func (d *draft) tableFrom(t *placement.Table) *placement.Table {
 	}
 	t, err := t.Next(d.m)
 	if err != nil {
-		panic(fmt.Sprintf("mon: the draft of epoch %d: %v", d.m.Epoch(), err)) // osdmap has checked the CRUSH map
+		// cannot happen: osdmap has validated the CRUSH map
+		panic(fmt.Sprintf("mon: the draft of epoch %d: %v", d.m.Epoch(), err))
 	}
 	return t
 }

@@ -25,7 +25,7 @@ type view struct {
 
 // view returns the leader's current view of the cluster. Plans, health checks and queries all read it.
 func (l *leader) view() *soft.View {
-	v := l.newView() // this function is inlined, so most views stay on the stack
+	v := l.newView() // view is small enough to be inlined, so v usually stays on the caller's stack
 	return &v
 }
 

@@ -16,7 +16,8 @@ func (l *leader) watchHealth(v *soft.View) {
 	l.watchedSecond = second
 	mutes := l.c.st.mutes()
 	l.soft.ForgetMoves(v.History)
-	h := l.checker.Health(v, mutes, func(string) bool { return false }) // all clients can read the log
+	// omit object names, because all clients can read the cluster log
+	h := l.checker.Health(v, mutes, func(string) bool { return false })
 	lines, ended := l.watch.Compare(v, h, mutes)
 	for _, m := range ended {
 		l.enqueue(&endMute{muteEdit(&m.Mute), m.Why}, gathered)

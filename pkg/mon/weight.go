@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The monitors record the CRUSH weight at which each OSD last fit its capacity, to tell a disk that has changed size
-// from a weight that an operator chose. Like health mutes, the records are settings of a pseudo-daemon, which monitors
-// of older releases preserve.
+// The monitors record each OSD's CRUSH weight whenever it matches the OSD's capacity. This lets them distinguish a disk
+// that has changed size from a weight that an operator chose. The records are stored as settings of the pseudo-daemon
+// fittedTarget, so that monitors of older releases preserve them.
 
 const fittedTarget = "weight"
 
-// fitted returns the recorded weights.
+// fitted returns each OSD's CRUSH weight as recorded when it last matched the OSD's capacity.
 func (s *State) fitted() map[osdmap.OSDID]crush.Weight {
 	all := make(map[osdmap.OSDID]crush.Weight)
 	for _, e := range s.config {
@@ -30,12 +30,12 @@ func (s *State) fitted() map[osdmap.OSDID]crush.Weight {
 	return all
 }
 
-// recordFit records that a weight fits an OSD's capacity.
+// recordFit records that the CRUSH weight w matches an OSD's capacity.
 func (d *draft) recordFit(id osdmap.OSDID, w crush.Weight) {
 	d.config = append(slices.Clip(d.config), configEdit{Who: fittedTarget, Name: id.String(), Value: w.String()})
 }
 
-// hasNewFit reports whether an OSD's weight fits its capacity and is not recorded yet.
+// hasNewFit reports whether an OSD's CRUSH weight matches its capacity and has not been recorded yet.
 func hasNewFit(v *soft.View, id osdmap.OSDID) bool {
 	s, w := v.OSD(id), v.Tree.Weight(id)
 	return s.Up && w != v.Fitted[id] && soft.Fits(w, s.Beacon.Size)
@@ -50,7 +50,8 @@ func (l *leader) watchWeights(v *soft.View) {
 	}
 }
 
-// recordFits is an intent that records the weights of OSDs that were reweighted, or added by an older release.
+// recordFits is an intent that records CRUSH weights that match their OSD's capacity but are not recorded yet, because
+// the OSD was reweighted or was added by an older release.
 type recordFits struct{}
 
 func (*recordFits) absorb(_ *leader, other intent) bool { _, same := other.(*recordFits); return same }

@@ -154,7 +154,7 @@ func (a *archive) write(month string, records []mon.Record) error {
 	if err == nil && end == 0 {
 		err = durable.SyncDir(a.dir) // the file may be new
 	}
-	if err != nil { // a later sync would not report the error again, so the retry must rewrite the records
+	if err != nil { // a later fsync would not report the failure again, so the retry must rewrite the records
 		return errors.Join(err, f.Truncate(end))
 	}
 	return nil

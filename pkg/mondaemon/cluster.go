@@ -99,7 +99,8 @@ func newCluster(args []string) (*world.Cluster, error) {
 	return world.ParseCluster([]byte(lines))
 }
 
-// create writes the file if it does not exist. If the file already exists and keep is set, made is false.
+// create writes the file if it does not exist. An existing file is an error unless keep is set, in which case the file
+// is left alone and made is false.
 func create(file string, text []byte, keep bool) (made bool, err error) {
 	err = durable.Create(file, text, 0o644)
 	if errors.Is(err, fs.ErrExist) && keep {

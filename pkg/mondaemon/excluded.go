@@ -12,9 +12,9 @@ import (
 	"zeph/pkg/durable"
 )
 
-// excludedName is a marker file in the directory of a monitor that no longer belongs to the cluster, because a recovery
-// excluded it. The file contains the reason. The monitor must not start again, even if no other monitor is around to
-// reject it.
+// excludedName is the name of a marker file in the data directory of a monitor that disaster recovery has excluded from
+// the cluster. The file contains the reason. It keeps the monitor from starting again, even if no other monitor is
+// running to reject it.
 const excludedName = "excluded"
 
 // checkExcluded returns an error if the directory contains the "excluded" file.

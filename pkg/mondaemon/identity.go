@@ -26,7 +26,7 @@ import (
 //	replaces 0c4be1d2-…
 //	joins yes
 //
-// The last two lines exist only if a monitor's directory was lost and recreated.
+// The last two lines of the identity file are present only if the monitor's directory was lost and recreated.
 type identity struct {
 	fsid     osdmap.UUID
 	name     string
@@ -41,9 +41,9 @@ const (
 	identityName = "monitor"
 	format       = "1"
 
-	// formatFeatures replaces the usual format value once the cluster requires a feature; the file then also gets a
-	// "requires HEX" line. Older releases would misread the log, so they must not open it. They quote the format line
-	// in their error message.
+	// formatFeatures replaces the usual format value in the identity file once the cluster requires a feature; the file
+	// then also gets a "requires HEX" line. This keeps older releases from opening a log that they would misread. The
+	// value includes advice because those releases quote it in their error message.
 	formatFeatures = "2 (needs a newer zeph-mon)"
 )
 
@@ -140,9 +140,9 @@ func (id identity) check(dir, name string, fsid, store osdmap.UUID) error {
 	return nil
 }
 
-// renew gives the directory a new identity after the monitor has lost its previous directory, and with it the record of
-// its votes. The monitor becomes a new member that has never voted. The log adopts this identity when the monitor
-// starts.
+// renew gives the data directory a new identity after the monitor has lost its previous directory, including the record
+// of its Raft votes. The monitor becomes a new member that has never voted. The replicated log adopts this identity
+// when the monitor starts.
 func (s *settings) renew() (identity, error) {
 	id, err := readIdentity(s.Data)
 	if err != nil {

@@ -28,12 +28,12 @@ import (
 	"zeph/pkg/world"
 )
 
-// publicAddr holds the options that set a monitor's address where the cluster file cannot.
+// publicAddr holds the options that set a monitor's address when the cluster file has no correct address for it.
 type publicAddr struct {
 	addr, network string
 
-	// overrides is set if addr takes precedence over the cluster file. A value from the environment does not, because it
-	// may be meant for the host's OSDs.
+	// overrides is true if addr takes precedence over the cluster file. It is false if addr came from the environment,
+	// because that value may be intended for the OSDs on the same host.
 	overrides bool
 }
 
@@ -42,7 +42,8 @@ func (p *publicAddr) flags(f *pflag.FlagSet) {
 	f.StringVar(&p.network, "public-network", "", "use this machine's address in the `network`, such as 10.0.0.0/24, if the cluster file has no address for the monitor on this machine")
 }
 
-// complete notes where --public-addr came from, and validates it.
+// complete validates --public-addr and records whether it overrides the cluster file, which depends on where it was
+// set.
 func (p *publicAddr) complete(f *pflag.FlagSet) error {
 	p.overrides = slices.ContainsFunc(daemon.Settings(f), func(s daemon.Setting) bool {
 		return s.Name == "public-addr" && s.From != "environment"
@@ -107,8 +108,8 @@ func (s *settings) create(ctx context.Context, log *slog.Logger) error {
 	return err
 }
 
-// joinsAs returns the addresses with which a new monitor joins, and the reason why it cannot be a founding member of a
-// new cluster. The reason is empty if it may be one.
+// joinsAs returns the addresses that a new monitor will use, and the reason why it cannot be a founding member of a new
+// cluster. The reason is empty if the monitor may be a founding member.
 func (s *settings) joinsAs(file *world.Cluster) (me world.ClusterMon, why string, err error) {
 	listed, ok := file.Mon(s.name)
 	hasAddr := s.public.addr != "" || s.public.network != ""
@@ -141,8 +142,8 @@ func (s *settings) joinsAs(file *world.Cluster) (me world.ClusterMon, why string
 	return me, why, nil
 }
 
-// join creates the directory of a monitor that will add itself to the cluster. Nothing is created until the cluster has
-// responded and the monitor looks acceptable.
+// join creates the data directory of a monitor that will add itself to an existing cluster. Nothing is created until
+// the cluster has responded and the preliminary checks on the new monitor have passed.
 func (s *settings) join(ctx context.Context, file *world.Cluster, me world.ClusterMon, log *slog.Logger) error {
 	if err := s.TryListen(s.Endpoints(listenerNames, func(name string) string { return endpointsOf(&me)[name] })); err != nil {
 		return err
@@ -183,8 +184,8 @@ func (s *settings) join(ctx context.Context, file *world.Cluster, me world.Clust
 	return identity{fsid: file.FSID, name: s.name, store: me.Store, joins: true}.write(s.Data)
 }
 
-// joined returns this monitor's entry in the list that join has saved, and the whole list. Both are nil if the
-// directory was created in another way.
+// joined returns this monitor's entry in the monitor list that the join method saved in the data directory, and the
+// whole list. Both are nil if the directory was not created by join.
 func (s *settings) joined() (*world.ClusterMon, *world.Cluster) {
 	saved, err := world.ReadCluster(filepath.Join(s.Data, daemon.MonmapName))
 	if err != nil {
@@ -196,8 +197,8 @@ func (s *settings) joined() (*world.ClusterMon, *world.Cluster) {
 	return nil, nil
 }
 
-// Timeouts of the attempts to get the list of monitors. A joining monitor logs a warning after each attempt. The first
-// is short, because a client reports a rejected handshake only when it times out.
+// Timeouts for fetching the monitor list. A joining monitor logs a warning after each failed attempt. The first timeout
+// is short so that a rejected handshake, which the client reports only on timeout, is logged promptly.
 const (
 	firstAskTimeout = 3 * time.Second
 	askTimeout      = 20 * time.Second
@@ -241,8 +242,9 @@ func (s *settings) askMonitors(ctx context.Context, cluster *world.Cluster, time
 	}
 	defer c.Close()
 	if cluster.Keys.Path == "" {
-		// If authentication is optional, the cluster serves this keyless client but would reject a keyless monitor.
-		// "auth ls" detects that case, because it fails with a different error in a cluster without keys.
+		// If client authentication is optional, a cluster with keys serves this keyless client but would still reject a
+		// keyless monitor. Probe with "auth ls": it succeeds or returns NoAccess if the cluster has keys, and fails
+		// with a different error if it has none.
 		if _, err := c.MonCommand(ctx, "auth ls", nil); err == nil || errors.Is(err, wire.NoAccess) {
 			return nil, wire.NoAccess.Errorf("the cluster has keys")
 		}

@@ -68,7 +68,8 @@ func (s *settings) findKeyring() (string, *auth.Keyring, error) {
 		if err := ring.Check(auth.MonName); err != nil {
 			return "", nil, fmt.Errorf("keyring of the monitors: %s: %w", from, err)
 		}
-		if e, ok := ring.Entry(auth.MonName); ok && !e.Signer.IsZero() { // otherwise it is a client's keyring
+		// a keyring without a signing key belongs to a client
+		if e, ok := ring.Entry(auth.MonName); ok && !e.Signer.IsZero() {
 			return from, ring, nil
 		}
 	}

@@ -81,12 +81,12 @@ func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
 	return id, id.write(s.Data)
 }
 
-// makeLog creates the log. An existing log is left alone, because either an earlier mkfs was interrupted before it
-// wrote the identity, or the log contains a vote that must not be forgotten.
+// makeLog creates the replicated log. An existing log is left alone, because either an earlier mkfs was interrupted
+// before it wrote the identity file, or the log contains a Raft vote that must not be forgotten.
 func makeLog(dir string, id identity, first []core.Member, make makeFunc) error {
 	err := make(dir, id.name, id.store.String(), first)
 	if errors.Is(err, fs.ErrExist) && len(first) > 0 {
-		return nil // opening the log checks that it belongs to this monitor
+		return nil // the log's owner is verified later, when the log is opened
 	}
 	return err
 }

@@ -195,9 +195,9 @@ func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths [
 	return mon.Rebuild(cluster.FSID, sources)
 }
 
-// identity returns the directory's identity. If the state comes from OSDs or a backup, it creates the directory if
-// necessary. Although the votes cast under the cluster file's store id are lost, the new directory may reuse that id,
-// because every member that knows about those votes is permanently excluded.
+// identity returns the data directory's identity. If the state comes from OSDs or a backup, it creates the directory if
+// necessary. The new directory may reuse the store id from the cluster file even though the Raft votes cast under that
+// id are lost, because recovery permanently excludes every member that knows about those votes.
 func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identity, error) {
 	id, err := readIdentity(r.Data)
 	if err == nil {

@@ -33,7 +33,7 @@ func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) b
 	case slices.ContainsFunc(faults, func(f status.Check) bool { return f.Severity == status.Err && !f.Muted }):
 		h.Status = status.Err
 	case len(h.Waiting) > 0:
-		h.Status = status.Unknown // there may be worse problems
+		h.Status = status.Unknown // OSDs that have not reported yet may have worse problems
 	case slices.ContainsFunc(faults, func(f status.Check) bool { return !f.Muted }):
 		h.Status = status.Warn
 	}

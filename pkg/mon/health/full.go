@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// fullCheck fills in c with the OSDs at the given fullness level. The how argument describes that level for the
-// message. The OSDs in also are included even if their usage is below that level.
+// fullCheck completes the health check c by listing the OSDs at the given fullness level. The how argument describes
+// that level in the message. OSDs passed in the also argument are listed even if their usage is below that level.
 func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
@@ -47,13 +47,15 @@ func checkFull(v *soft.View) *status.Check {
 		Why: "writes that need space are rejected across the whole cluster until space is freed"})
 }
 
-// checkBackfillFull also lists the OSDs in blocking, which hold back a PG although they may be below the ratio.
+// checkBackfillFull finds OSDs that are too full for backfill. It also lists the OSDs passed in blocking, on which a PG
+// is waiting for space, even if their usage is below the backfillfull ratio.
 func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
 	return fullCheck(v, blocking, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
 		Why: "recovery and backfill to these OSDs are paused; once an OSD is full, all writes that need space are rejected"})
 }
 
-// checkNearFull depends only on the ratios, so an alert on it keeps firing while the OSD also holds back a PG.
+// checkNearFull finds OSDs that are nearly full. It depends only on the fullness ratios, so an alert on OSD_NEARFULL
+// keeps firing even if checkBackfillFull also lists the OSD for blocking a PG.
 func checkNearFull(v *soft.View) *status.Check {
 	return fullCheck(v, nil, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
 		Why: "once any OSD is full, all writes that need space are rejected"})
@@ -90,7 +92,8 @@ func blockingOSDs(v *soft.View, pgs []pgWithState) []osdmap.OSDID {
 	return slices.Compact(ids)
 }
 
-// tooFullCheck fills in c with the PGs whose work, recovery or backfill, is waiting for space.
+// tooFullCheck completes the health check c by listing the PGs that are waiting for disk space. work selects the
+// blocked activity, either "recovery" or "backfill".
 func tooFullCheck(v *soft.View, pgs []pgWithState, work string, c status.Check) *status.Check {
 	var waiting []pgWithState
 	var d details

@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// loopbackAdvice returns the advice for OSDs that advertise a loopback address while the monitors do not, or "" if
-// there are none. Such a cluster works on one machine, so this is not a check of its own, but the likely cause once
-// something cannot reach an OSD. Only the OSDs that match are considered.
+// loopbackAdvice returns advice for OSDs that advertise a loopback address while the monitors do not, or "" if there
+// are no such OSDs. This setup works on a single machine, so it is not a health check in itself; it is only suggested
+// as the likely cause when an OSD is unreachable. Only addresses for which match returns true are considered.
 func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) string {
 	if !slices.ContainsFunc(v.Monmap, func(m wire.MonInfo) bool { return !osdmap.IsLoopback(m.Control) }) {
 		return ""
@@ -37,8 +37,8 @@ func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) st
 	return "other machines cannot reach the loopback address of " + status.OSDNames(ids) + ": set " + setting + ", and restart"
 }
 
-// peersAdvice returns the advice for OSDs that cannot reach each other: to fix loopback addresses if there are any, and
-// otherwise the given advice.
+// peersAdvice returns advice for OSDs that cannot reach each other. It suggests fixing loopback addresses if any OSD
+// advertises one, and falls back to the otherwise argument.
 func peersAdvice(v *soft.View, otherwise string) string {
 	return cmp.Or(loopbackAdvice(v, func(osdmap.OSDID, osdmap.Addr) bool { return true }), otherwise)
 }

@@ -64,8 +64,8 @@ type EndedMute struct {
 // problem muted, and gives a new leader time to rediscover it.
 const forgiveness = 10 * time.Second
 
-// endMutes returns the mutes that have expired, or whose problem has cleared or become worse. A problem only counts as
-// worse if it was worse in two consecutive seconds. Call it only once all OSDs have reported.
+// endMutes returns the mutes that have expired, or whose problem has cleared or become worse. A problem counts as worse
+// only if two consecutive once-per-second comparisons find it worse. Call endMutes only after all OSDs have reported.
 func (w *Watch) endMutes(now core.Time, mutes []Mute, faults map[string]status.Check) (ended []EndedMute) {
 	for _, m := range mutes {
 		c, found := faults[m.Code]

@@ -13,7 +13,7 @@ import (
 func checkPoolFull(v *soft.View) *status.Check {
 	c := &status.Check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are rejected"}
 	var first osdmap.Pool
-	var stored uint64 // bytes in the first pool
+	var stored uint64 // bytes stored in the first full pool found
 	var d details
 	for p := range v.Map.Pools() {
 		if p.Flags&(osdmap.PoolFullQuota|osdmap.PoolFull) == 0 {
@@ -36,7 +36,7 @@ func checkPoolFull(v *soft.View) *status.Check {
 	return c
 }
 
-// checkPoolNearFull finds pools that are close to their quota, or would be if that quota counted their omaps.
+// checkPoolNearFull finds pools that are close to their quota, or would be if omap data counted against the quota.
 func checkPoolNearFull(v *soft.View) *status.Check {
 	c := &status.Check{Code: "POOL_NEAR_FULL", Severity: status.Warn, Why: "writes to a pool are rejected once it reaches its quota"}
 	isNear := func(used, limit uint64) bool {
@@ -77,7 +77,8 @@ func poolUseText(p *osdmap.Pool, u *soft.Use) string {
 		p.Name, units.SizeText(u.Stored()), units.CountText(int(u.Objects), "object")+status.WithChunks, quotaText(&p.Quota))
 }
 
-// raiseQuota returns a command that doubles a pool's quota, repeatedly if necessary to exceed the stored bytes.
+// raiseQuota returns a command that raises a pool's quota. The new limit is the old one, doubled as many times as
+// needed to exceed the stored bytes.
 func raiseQuota(p *osdmap.Pool, stored uint64) string {
 	raise := "zeph pool quota " + shellWord(p.Name)
 	if p.Quota.MaxBytes > 0 {

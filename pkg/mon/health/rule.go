@@ -48,7 +48,8 @@ func shortPoolAdvice(m *osdmap.Map, c *soft.ShortPool) []string {
 	return next
 }
 
-// checkTooFewDomains finds pools whose rule has no room for all replicas, even on the OSDs that are out.
+// checkTooFewDomains finds pools whose CRUSH rule has too few failure domains to place all replicas, even counting OSDs
+// that are out.
 func checkTooFewDomains(v *soft.View) *status.Check {
 	pools := v.Mappings.ShortPools()
 	if len(pools) == 0 {
@@ -88,8 +89,8 @@ func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
 	return fmt.Sprintf("%s; %s, %s", shortPoolText(m, &c), advice[0], advice[len(advice)-1])
 }
 
-// checkUnmapped finds PGs that are not mapped as their rule requires, although the hierarchy has room for them. (Ceph
-// merely shows these PGs as remapped or undersized indefinitely.)
+// checkUnmapped finds PGs that are not mapped as their CRUSH rule requires, although the hierarchy has enough failure
+// domains. (Ceph merely shows these PGs as remapped or undersized indefinitely.)
 func checkUnmapped(v *soft.View) *status.Check {
 	misfits := v.Mappings.Misfits()
 	if len(misfits) == 0 {

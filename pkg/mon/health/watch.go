@@ -15,7 +15,7 @@ import (
 // Watch tracks health from one second to the next. It detects when problems are raised and cleared, for the cluster
 // log, and when mutes expire. A problem seen only once is ignored. The zero value is ready to use.
 type Watch struct {
-	started   bool                     // previous and logged are set
+	started   bool                     // whether previous and logged have been initialized
 	previous  map[string]status.Check  // problems seen in the last comparison, by code
 	logged    map[string]string        // summaries of the problems logged as raised, by code
 	mutedGone map[string]time.Duration // when each muted problem cleared, by code

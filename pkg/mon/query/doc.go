@@ -1,5 +1,6 @@
 // Package query implements the monitors' read-only commands. Each is a function from a soft.View, or just a map, to a
-// type in package status. Package mon parses the arguments, authorizes the sender and confirms that it still leads.
+// type in package status. Package mon parses the arguments, authorizes the sender and confirms that the monitor is
+// still the leader.
 //
 //	cluster.go  status, df, flag ls, heartbeat matrix, mon ls
 //	osd.go      osd ls, osd tree, osd df

@@ -98,8 +98,8 @@ func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
 	return &status.MonOkToStop{OK: why == "", Mon: name, Why: why}
 }
 
-// stopTurnLifetime is how long a monitor's permission to stop keeps other monitors from getting the same permission. It
-// is long enough for the leader to notice that the monitor has stopped.
+// stopTurnLifetime is how long, after one monitor is told that it can safely stop, other monitors are told that they
+// cannot. It is long enough for the leader to notice that the first monitor has stopped.
 const stopTurnLifetime = 2 * soft.ContactLifetime
 
 // whyNeeded explains why a monitor should not stop now. It returns "" if all other monitors are responding and none of

@@ -20,8 +20,8 @@ type DownTime struct {
 	Counted time.Duration
 }
 
-// UntilOut returns the time left until an OSD is marked out automatically. If the OSD will not be marked out, held
-// gives the reason, which is "out" if the OSD is already out.
+// UntilOut returns the time left until an OSD is marked out automatically. If the OSD will not be marked out, the held
+// result gives the reason; it is "out" if the OSD is already out.
 func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	m := v.Map
 	o, _ := m.OSD(id)
@@ -37,7 +37,7 @@ func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	if name := NoOutOf(m, v.NoOut, id); name != "" {
 		return 0, name + " is in maintenance (noout)"
 	}
-	// A new leader first gives running OSDs time to boot.
+	// A newly elected leader waits before marking any OSD out, to give running OSDs time to boot.
 	if left = max(v.Down[id].Counted+limit, v.Since+min(limit, settleTime)) - v.Now.Mono; left > 0 {
 		return left, ""
 	}
@@ -50,7 +50,7 @@ const settleTime = 10 * time.Second
 // OutLimit describes the limit that keeps an OSD from being marked out automatically, or returns "" if there is none.
 // The before argument counts the OSDs that will be marked out ahead of this one.
 func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
-	all, automatic := uint64(0), before+1 // the count of automatic outs includes this OSD
+	all, automatic := uint64(0), before+1 // automatic counts OSDs marked out automatically, including this one
 	for _, o := range m.OSDs() {
 		all++
 		if o.OldWeight != 0 {

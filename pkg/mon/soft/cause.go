@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// cause describes why data is moving. Primaries report the epoch of the change that triggered the move, and the leader
-// looks up what that change was, so all PGs that move because of one change share a cause.
+// cause describes why data is moving. Primaries report the epoch of the map change that triggered the move, and the
+// leader looks up that change, so all PGs that move because of the same change get the same description.
 func (t *traffic) cause(h History, reported string) string {
 	epoch, ok := causeEpoch(reported)
 	if !ok {
@@ -24,8 +24,8 @@ func (t *traffic) cause(h History, reported string) string {
 	return describeEpoch(h, epoch)
 }
 
-// noteCause caches the description of a cause when it is first reported, because the underlying map change may be
-// trimmed before all the data has moved.
+// noteCause caches the description of the map change that caused a data move when a primary first reports it, because
+// the change may be trimmed from the history before all the data has moved.
 func (t *traffic) noteCause(h History, reported string) {
 	epoch, ok := causeEpoch(reported)
 	if _, known := t.causes[epoch]; !ok || known {
@@ -101,7 +101,7 @@ func describeChange(c *osdmap.Change) string {
 	return strings.Join(words, ", ")
 }
 
-// ForgetMoves drops the causes that no PG refers to any more.
+// ForgetMoves drops the cached causes of data movement that no PG refers to any more.
 func (s *State) ForgetMoves(h History) {
 	t := s.traffic
 	if len(t.movedByCause)+len(t.causes) < 100 {

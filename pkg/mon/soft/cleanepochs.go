@@ -7,7 +7,7 @@ import "zeph/pkg/osdmap"
 type cleanEpochs struct {
 	count      map[osdmap.Epoch]int
 	total      int          // number of PGs
-	lowerBound osdmap.Epoch // no PG has a lower epoch
+	lowerBound osdmap.Epoch // no PG has a lower last_epoch_clean
 }
 
 // replace updates the counts when a PG's status changes from old to next. old is nil for a new PG, and next is nil for

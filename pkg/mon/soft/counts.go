@@ -64,7 +64,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		r.Down = append(r.Down, g)
 	}
 	out := v.foreseeLimits(r.Down)
-	if len(out) == 0 { // none will be marked out automatically, so assume that an operator does it
+	if len(out) == 0 { // if no OSD will be marked out automatically, assume that an operator marks the down OSDs out
 		for _, g := range r.Down {
 			if g.In {
 				out = append(out, g.OSD)

@@ -19,7 +19,7 @@ type CutOff struct {
 	OSD   osdmap.OSDID
 	GID   wire.GID
 	Since time.Duration // when the OSD became unreachable
-	At    time.Duration // when the report last arrived
+	At    time.Duration // when the client last sent this report
 }
 
 const (

@@ -1,4 +1,4 @@
-// Package soft holds the leading monitor's soft state and the read-only view of the cluster that is built from it.
+// Package soft holds the monitor leader's soft state and the read-only view of the cluster that is built from it.
 //
 //	beacons, reports ──▶ State ──┐
 //	                             ├──▶ View ──▶ the leader's plans, health checks, queries

@@ -16,7 +16,7 @@ type Report struct {
 	Reason     wire.Reason
 	Class      wire.Class    // the traffic class that is blocked, if Reason is wire.Blocked
 	Since      time.Duration // when the other OSD became unreachable
-	RepeatedAt time.Duration // when the report last arrived
+	RepeatedAt time.Duration // when the reporter last sent this report
 }
 
 // Failure stores a failure report, or removes a withdrawn one. It returns true if a report was stored.

@@ -46,8 +46,8 @@ func (v *View) Daemons(m *osdmap.Map) []Peer {
 	return list
 }
 
-// OldClients returns the recently served clients that are missing a client feature, sorted by name. It covers clients
-// that any daemon has served within the given duration. own lists the clients that the leader has served itself.
+// OldClients returns the clients that are missing a client feature and that any daemon has served within the given
+// duration, sorted by name. The own argument lists the clients that the leader has served itself.
 func (v *View) OldClients(own []wire.OldClient, within time.Duration) []Peer {
 	var list []Peer
 	add := func(reports []wire.OldClient, at time.Duration) {

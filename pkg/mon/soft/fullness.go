@@ -39,8 +39,8 @@ func (v *View) Fullness(s *OSD) Fullness {
 	return NotFull
 }
 
-// TooFullFor returns the OSDs on which a PG's recovery or backfill is waiting for space. Releases 0.1 and 0.2 do not
-// report them, so for such a primary they are inferred from the usage of the OSDs in the up set.
+// TooFullFor returns the OSDs on which a PG's recovery or backfill is waiting for space. A primary running release 0.1
+// or 0.2 does not report these OSDs, so they are then inferred from the disk usage of the up set.
 func (v *View) TooFullFor(pg osdmap.PGID) []osdmap.OSDID {
 	p := v.PGs[pg]
 	switch {
@@ -76,7 +76,7 @@ type Use struct {
 	Degraded, Misplaced, Unfound, Damaged uint64
 	Known                                 bool // all PGs of the pool have been reported
 
-	OmapBytes uint64 // length of the omaps' keys and values, which Bytes does not include
+	OmapBytes uint64 // total size of omap keys and values; not included in Bytes
 	OmapKnown bool   // the omaps of all PGs have been counted
 }
 

@@ -16,8 +16,8 @@ type Heartbeat struct {
 	ReportedAt time.Duration // when the report arrived
 }
 
-// HeartbeatLifetime is how long a heartbeat stays valid. An OSD with many peers reports only some of them in each
-// beacon.
+// HeartbeatLifetime is how long a reported heartbeat result stays valid. It spans many beacons, because an OSD with
+// many peers reports on only some of them in each beacon.
 const HeartbeatLifetime = 2 * time.Minute
 
 // storeHeartbeats stores an OSD's reports about its pings.

@@ -10,7 +10,7 @@ type Mappings struct {
 	Table *placement.Table // for the newest map examined; nil before the first
 
 	firstEpoch    osdmap.Epoch                 // the first map that was examined
-	intervalStart map[osdmap.PGID]osdmap.Epoch // a value of firstEpoch means firstEpoch or earlier
+	intervalStart map[osdmap.PGID]osdmap.Epoch // if the value is firstEpoch, the interval may have started earlier
 
 	shortages shortages // cached for the map in Table
 }
@@ -19,7 +19,7 @@ type Mappings struct {
 func (p *Mappings) Reset(m *osdmap.Map) {
 	t, err := placement.NewTable(m)
 	if err != nil {
-		panic("mon: mappings: " + err.Error()) // osdmap has checked the CRUSH map
+		panic("mon: mappings: " + err.Error()) // cannot happen: osdmap has validated the CRUSH map
 	}
 	p.Table, p.firstEpoch, p.intervalStart = t, m.Epoch(), make(map[osdmap.PGID]osdmap.Epoch)
 	p.shortages = shortages{}
@@ -74,6 +74,6 @@ func (p *Mappings) IsCurrentInterval(pg osdmap.PGID, e osdmap.Epoch) bool {
 	return ok && (e == start || start == p.firstEpoch && e <= start)
 }
 
-// IntervalStart returns the epoch in which the current interval of a PG started, or the first epoch examined if that is
-// later.
+// IntervalStart returns the epoch in which a PG's current interval started. If the interval predates the first map that
+// p examined, it returns that map's epoch.
 func (p *Mappings) IntervalStart(pg osdmap.PGID) osdmap.Epoch { return p.intervalStart[pg] }

@@ -64,7 +64,7 @@ type average struct {
 
 const (
 	averagePause = 3   // longest gap, in seconds, that is not a pause; OSDs report about once a second
-	averageSpan  = 600 // after this many seconds, older amounts get half the weight
+	averageSpan  = 600 // seconds of activity after which the accumulated history is halved in weight
 
 	averageLeast = 16 << 10 // smaller amounts are ignored, because tiny recoveries are not limited by throughput
 )

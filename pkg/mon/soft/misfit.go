@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// Misfit is a pool in which some PGs are not mapped as its rule requires, although the CRUSH hierarchy has room for all
-// replicas. If the hierarchy has no room, the pool is a ShortPool instead.
+// Misfit is a pool in which some PGs are not mapped as its CRUSH rule requires, although the hierarchy has enough
+// failure domains for all replicas. A pool with too few failure domains is a ShortPool instead.
 type Misfit struct {
 	Pool   osdmap.Pool
 	PGs    []osdmap.PGID
@@ -24,8 +24,8 @@ type Remedy uint8
 // The remedies.
 const (
 	MarkIn      Remedy = iota // mark OSDs in
-	RemoveUpmap               // remove the upmap of the first PG
-	MoreTries                 // let CRUSH try more often
+	RemoveUpmap               // remove the upmap of the first PG in Misfit.PGs
+	MoreTries                 // raise the number of CRUSH retries
 	EditCrush                 // change the hierarchy or the rule
 )
 
@@ -72,7 +72,7 @@ func explainMisfit(t *placement.Table, pool *osdmap.Pool, rule *placement.Constr
 	return f
 }
 
-// reached returns the OSDs that the rule leads to and that match.
+// reached returns the OSDs that the CRUSH rule can reach and for which match returns true.
 func reached(m *osdmap.Map, rule *placement.Constraints, match func(osdmap.OSDID) bool) []osdmap.OSDID {
 	var ids []osdmap.OSDID
 	for id := range m.OSDs() {
@@ -83,7 +83,7 @@ func reached(m *osdmap.Map, rule *placement.Constraints, match func(osdmap.OSDID
 	return ids
 }
 
-// Drained returns the OSDs that a pool's rule could choose if they had a CRUSH weight.
+// Drained returns the OSDs that a pool's rule could choose if their CRUSH weight were not zero.
 func Drained(m *osdmap.Map, pool *osdmap.Pool) []osdmap.OSDID {
 	rule := placement.NewConstraints(m, pool)
 	return reached(m, rule, func(id osdmap.OSDID) bool {

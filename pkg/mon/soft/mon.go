@@ -56,7 +56,7 @@ func (v *View) MonHeartbeats() []status.MonHeartbeat {
 		if m.Name != v.Self.Name {
 			s := v.Mons[m.Name]
 			if s == nil || !v.MonResponds(m.Name) {
-				continue // this monitor has not reported recently
+				continue // monitor m has not reported recently
 			}
 			reports, at = s.Heartbeats, s.LastContact
 		}

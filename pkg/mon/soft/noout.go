@@ -27,7 +27,8 @@ func (v *View) FlagGroups() []status.FlagGroup {
 	return groups
 }
 
-// groupItem returns the CRUSH item with a name. The name is looked up first, because a bucket may be named by a number.
+// groupItem returns the CRUSH item with the given name. It tries a lookup by name before parsing an OSD id, because a
+// bucket's name may be numeric.
 func groupItem(m *crush.Map, name string) (crush.ItemID, bool) {
 	if item, ok := m.ItemNamed(name); ok {
 		return item, true
@@ -36,7 +37,8 @@ func groupItem(m *crush.Map, name string) (crush.ItemID, bool) {
 	return item, err == nil
 }
 
-// NoOutOf returns the first of names that is the given OSD or a bucket above it, or "" if there is none.
+// NoOutOf returns the entry of names (the CRUSH items with a noout flag) that applies to an OSD: the first one that is
+// the OSD itself or one of its ancestor buckets. It returns "" if there is none.
 func NoOutOf(m *osdmap.Map, names []string, id osdmap.OSDID) string {
 	for _, name := range names {
 		if item, ok := groupItem(m.Crush(), name); ok && slices.Contains(m.Crush().DevicesBelow(item), crush.ItemID(id)) {

@@ -22,13 +22,13 @@ type OSD struct {
 
 	Lacks osdmap.Features // features that the leader supports and this OSD does not, as of its last beacon
 
-	Up          bool            // as in the newest map
+	Up          bool            // whether the OSD is up in the newest map
 	UpAt        time.Duration   // when it came up, as far as this leader knows
 	WhyDown     string          // why it went down
 	WhyNotOut   string          // why it will not be marked out automatically; empty if it will be
 	BootWaits   string          // why it is running but not asking to be marked up
 	BootWaitsAt time.Duration   // when it last sent BootWaits
-	Reason      wire.Reason     // why it was reported; 0 if it shut down or was marked down by hand
+	Reason      wire.Reason     // reason in the failure reports; 0 if the OSD shut down or was marked down manually
 	Flaps       []time.Duration // times at which it came up after being wrongly marked down
 }
 
@@ -66,7 +66,8 @@ func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
 
 // runChanged handles an OSD that went up or down. It drops what was known about the previous incarnation.
 func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
-	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) { // refused connections are no flap
+	// refused connections mean that the OSD really was down, so its return is not a flap
+	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) {
 		s.Flaps = slices.DeleteFunc(s.Flaps, func(at time.Duration) bool { return now.After(at + flapWindow) })
 		s.Flaps = append(s.Flaps, now.Mono)
 	}
@@ -85,8 +86,8 @@ func (s *OSD) BootWaitReason(now time.Duration) string {
 	return s.BootWaits
 }
 
-// MayBePaused reports whether a down OSD may still have a process: it was marked down for being silent, or an earlier
-// leader marked it down and the reason is unknown.
+// MayBePaused reports whether the process of a down OSD may be paused or hung rather than dead. This is the case if the
+// OSD was marked down for being unresponsive, or if an earlier leader marked it down and the reason is unknown.
 func (v *View) MayBePaused(id osdmap.OSDID) bool {
 	o, _ := v.Map.OSD(id)
 	if o.Up || o.Goodbye || o.Destroyed || o.UpFrom == 0 {

@@ -11,8 +11,9 @@ import (
 // has ever committed. Either the monitors' data directories were restored from a backup, or the monitors with the newer
 // entries were lost.
 //
-// The next map issued by these monitors would reuse an epoch, and OSDs that hold the original map could not detect
-// that. The monitors therefore freeze the map until their state has been recovered from the OSDs.
+// The next map issued by monitors with a rolled-back state would reuse an epoch number, and OSDs that hold the original
+// map for that epoch could not detect the conflict. The monitors therefore freeze the map until their state has been
+// recovered from the OSDs.
 type Outdated struct {
 	OSD   osdmap.OSDID
 	Epoch osdmap.Epoch  // epoch of the OSD's newest map

@@ -16,8 +16,8 @@ type PG struct {
 	GID     wire.GID      // the primary's incarnation
 	Since   time.Duration // when it entered its current state
 
-	// splitAt is nonzero while the counts are estimates from a PG split. Reports from before this epoch describe the
-	// whole parent PG.
+	// splitAt is the epoch of a PG split while the PG's counts are only estimates derived from that split, and 0
+	// otherwise. Reports from before this epoch describe the whole parent PG.
 	splitAt osdmap.Epoch
 
 	switchover switchover

@@ -2,9 +2,9 @@ package soft
 
 import "zeph/pkg/osdmap"
 
-// Releases 0.1 and 0.2 did not count omaps against a pool's byte quota. So that an upgrade cannot suddenly make a pool
-// full, a quota from those releases includes omaps only once it is set again, or once the pool is well below it even
-// with its omaps (protocol 7.9).
+// Releases 0.1 and 0.2 did not count omap data against a pool's byte quota. To keep an upgrade from suddenly making a
+// pool full, a quota set by those releases includes omap data only after an operator sets the quota again, or once the
+// pool's usage including omap data is well below the quota (protocol 7.9).
 
 // QuotaCountsOmap reports whether omaps count against a pool's byte quota.
 func (v *View) QuotaCountsOmap(pool *osdmap.Pool) bool {
@@ -19,13 +19,15 @@ func (v *View) QuotaBytes(pool *osdmap.Pool, u *Use) uint64 {
 	return u.Bytes
 }
 
-// OmapWouldFill reports whether a quota ignores omaps that would bring the pool to 90% of it or more.
+// OmapWouldFill reports whether a pool's quota excludes omap data, and including that data would bring the usage to at
+// least 90% of the quota.
 func (v *View) OmapWouldFill(pool *osdmap.Pool, u *Use) bool {
 	limit := pool.Quota.MaxBytes
 	return limit > 0 && !v.QuotaCountsOmap(pool) && u.OmapBytes > 0 && u.Stored() >= limit-limit/10
 }
 
-// QuotaMayCountOmap reports whether a quota still ignores omaps, and can safely start to count them.
+// QuotaMayCountOmap reports whether a pool's quota still excludes omap data, and can start to include it without making
+// the pool nearly full.
 func (v *View) QuotaMayCountOmap(pool *osdmap.Pool, u *Use) bool {
 	return pool.Quota.MaxBytes > 0 && !v.QuotaCountsOmap(pool) && u.OmapKnown && !v.OmapWouldFill(pool, u)
 }

@@ -25,8 +25,9 @@ type Step struct {
 // split. One unit of work takes about a microsecond.
 const maxSplitWork = 20_000
 
-// splitWork estimates the cost of splitting a replica. The store counts every object and writes the child's half of the
-// recent request results. Writing a result takes about four times as long as counting an object.
+// splitWork estimates the cost of splitting a PG replica, in units of counting one object. A split counts every object
+// and rewrites the half of the recent request results that belongs to the child PG. Writing a result costs about four
+// units, so each stored result adds two units on average.
 func splitWork(objects, writes uint64) uint64 {
 	const maxResults = 10_000 // protocol 9.1
 	return objects + 2*min(writes, maxResults)
@@ -77,9 +78,9 @@ func (v *View) isActive(pg osdmap.PGID) bool {
 // nextPGNum returns how far pg_num can rise in one step: at most to the next power of two, so that no PG splits twice.
 //
 // Child PGs start on their parents' OSDs, so the step stops when one of those OSDs reaches mon_max_pg_per_osd.
-// Splitting resumes once raising pgp_num has spread the children out. If pgp_num has already caught up, the limit is
-// relaxed slightly. This is necessary because the operator's command only checked the average PG count, and CRUSH
-// always leaves some OSDs above the average.
+// Splitting resumes once raising pgp_num has spread the children out. If pgp_num has already caught up with pg_num, the
+// limit is relaxed slightly. Otherwise the resize could stall, because the command that requested it only checked the
+// average PG count per OSD, and CRUSH always leaves some OSDs above the average.
 func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
 	goal := min(pool.TargetPGNum(), 1<<bits.Len32(pool.PGNum))
 	if goal == pool.PGNum {
@@ -168,7 +169,8 @@ func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64)
 		} else {
 			trial.PGPNum--
 		}
-		// The PG at the boundary gets a different CRUSH input, as do all PGs that were split from it.
+		// Changing pgp_num by one changes the placement seed of the PG at the pgp_num boundary, and of all PGs that
+		// were split from that PG.
 		first := min(reached, trial.PGPNum)
 		for seed := first; seed < pool.PGNum; seed += 1 << bits.Len32(first) {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}
@@ -240,7 +242,8 @@ func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 				&part.Objects, &part.Bytes, &part.OmapBytes, &part.Degraded, &part.Misplaced,
 				&part.Unfound, &part.Damaged, &part.ToRecover,
 			} {
-				*n = (*n + uint64(i)) / uint64(len(children)+1) // the parts add up to the whole
+				// adding i spreads the remainder, so the shares sum to the original count
+				*n = (*n + uint64(i)) / uint64(len(children)+1)
 			}
 			pg := osdmap.PGID(part.PG)
 			s.cleanEpochs.replace(s.PGs[pg], &part)

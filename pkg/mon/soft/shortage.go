@@ -13,7 +13,7 @@ import (
 type ShortPool struct {
 	Pool  osdmap.Pool
 	Found int    // number of OSDs that the rule finds
-	Cause string // why it finds no more
+	Cause string // why the rule cannot find more OSDs
 }
 
 // FindShortPool reports whether a pool has fewer failure domains than replicas. It returns false if the cluster has no
@@ -54,10 +54,11 @@ func (p *Mappings) ShortPools() []ShortPool {
 	return p.examineRules().pools
 }
 
-// Misfits returns the other pools in which some PGs are not mapped as the rule requires.
+// Misfits returns the pools that have enough failure domains, but in which some PGs are not mapped as the CRUSH rule
+// requires.
 func (p *Mappings) Misfits() []Misfit { return p.examineRules().misfits }
 
-// examineRules finds the pools whose rule is not satisfied, unless they are known.
+// examineRules finds the pools whose CRUSH rule is not satisfied. The result is cached for the current map.
 func (p *Mappings) examineRules() *shortages {
 	known, m := &p.shortages, p.Table.Map()
 	if known.hasPools {

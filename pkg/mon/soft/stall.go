@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// Stall explains why recovery or backfill is not progressing. The zero value means that nothing holds it back.
+// Stall explains why recovery or backfill is not progressing. The zero value means that it is not stalled.
 type Stall struct {
 	Why  string // a clause, such as "osd.3 is too full"
 	Next string // what the operator should do
@@ -30,7 +30,8 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	flag := func(name string) Stall {
 		return Stall{"the flag " + name + " is set", "unset the flag to let the data move: zeph flag unset " + name}
 	}
-	mapAge := time.Duration(v.Now.Wall-v.Map.Modified()) * time.Millisecond // a new map may have just unset a flag
+	// right after a map change, recovery may not have resumed yet, because the change may have just cleared a flag
+	mapAge := time.Duration(v.Now.Wall-v.Map.Modified()) * time.Millisecond
 	switch idle := min(v.Now.Mono-max(v.traffic.progressAt, p.Since), mapAge); {
 	case hasAny(state, "recovery_toofull", "backfill_toofull"):
 		return SpaceStall(v.TooFullFor(pg))
@@ -69,15 +70,15 @@ func MakeSpaceOn(id osdmap.OSDID) string {
 	return fmt.Sprintf("make space on %v: add OSDs, delete data, or lower its weight with zeph osd reweight", id)
 }
 
-// isStranded reports whether a PG's missing or misplaced replicas have no OSD to be copied to or from, so that no
-// estimate of the time left can include them.
+// isStranded reports whether a PG's missing or misplaced replicas have no source or target OSD for recovery. Such
+// replicas cannot be included in an ETA.
 func isStranded(state string) bool {
 	return hasAny(state, "down", "incomplete", "stale") || hasAny(state, "undersized", "remapped") &&
 		!hasAny(state, "recovering", "recovery_wait", "backfilling", "backfill_wait", "peering", "activating")
 }
 
-// noteStalls withdraws the estimate of a data movement that cannot finish, and records the reason. pgs lists the PGs
-// that the movement affects. If none of them can move, the rate is 0, whatever the average of the last seconds is.
+// noteStalls clears the ETA of a data movement that cannot finish, and records the reason. pgs lists the PGs that the
+// movement affects. If none of them can make progress, the rate is set to 0, regardless of the recent average.
 func (v *View) noteStalls(mv *status.Moving, pgs []osdmap.PGID) {
 	slices.SortFunc(pgs, osdmap.PGID.Compare)
 	moves := false

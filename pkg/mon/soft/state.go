@@ -16,7 +16,7 @@ type Facts struct {
 	OSDs     map[osdmap.OSDID]*OSD // all OSDs of the newest map
 	PGs      map[osdmap.PGID]*PG   // PGs that a primary has reported
 	Mons     map[string]*Mon       // other monitors that this leader has heard from, by name
-	CutOffs  []CutOff              // client reports, in arrival order
+	CutOffs  []CutOff              // client reports of unreachable OSDs, in arrival order
 	Outdated Outdated
 	StopTurn StopTurn
 

@@ -11,13 +11,13 @@ import (
 // switchoverGrace is how long a PG may peer after a planned change before it counts as unavailable (protocol 15.12).
 const switchoverGrace = 5 * time.Second
 
-// switchover tracks a PG from the last interval in which it served with full redundancy until it serves again. The zero
-// value means that there is no such interval, or that the PG has reported a problem since.
+// switchover tracks a PG from the last interval in which it served I/O with full redundancy until it serves I/O again.
+// The zero value means that there is no such interval, or that the PG has reported a problem since that interval.
 type switchover struct {
-	interval osdmap.Epoch   // first epoch of that interval
+	interval osdmap.Epoch   // first epoch of the last interval served with full redundancy
 	acting   []osdmap.OSDID // its acting set
 	ended    bool           // a newer interval has started
-	since    time.Duration  // when the interval ended; until then, when it was first reported
+	since    time.Duration  // when the interval ended, or, if it has not ended, when it was first reported
 }
 
 // after returns the switchover updated with a new report of the PG.
@@ -38,7 +38,8 @@ func (s switchover) after(p *PG, now time.Duration) switchover {
 // isPeering reports whether a state is one that every PG passes through at the start of an interval.
 func isPeering(state string) bool { return hasAny(state, "peering", "activating") }
 
-// NoteSwitchovers starts the grace period of each PG whose serving interval has ended. Call it after Update.
+// NoteSwitchovers starts the switchoverGrace period for each PG whose last fully redundant interval has ended. Call it
+// after Update.
 func (s *State) NoteSwitchovers(mappings *Mappings, now time.Duration) {
 	for pg, p := range s.PGs {
 		if sw := &p.switchover; !sw.ended && !mappings.IsCurrentInterval(pg, sw.interval) {

@@ -83,7 +83,7 @@ func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
 	}
 	cause := n.Cause
 	if cause == "" {
-		cause = old.Cause // the data has just finished moving
+		cause = old.Cause // the move has just finished, so only the previous report has its cause
 	}
 	cause = t.cause(h, cause)
 	if pushed > 0 || n.ToRecover > 0 {

@@ -9,7 +9,7 @@ import (
 type Tree struct {
 	m       *crush.Map
 	parents map[crush.ItemID]crush.ItemID // first non-shadow bucket that contains each item
-	weights map[crush.ItemID]crush.Weight // weight of each item in that bucket
+	weights map[crush.ItemID]crush.Weight // weight of each item in its parent bucket
 }
 
 // Of returns the tree for m, reusing t if it already describes m. t may be nil.
@@ -32,7 +32,7 @@ func (t *Tree) Of(m *crush.Map) *Tree {
 	return t
 }
 
-// Contains reports whether an OSD is in a bucket.
+// Contains reports whether an OSD is in any CRUSH bucket.
 func (t *Tree) Contains(id osdmap.OSDID) bool { _, ok := t.parents[crush.ItemID(id)]; return ok }
 
 // Weight returns the CRUSH weight of an OSD, or 0 if it is in no bucket.

@@ -25,18 +25,18 @@ type View struct {
 	Settings      Settings
 	Autoscale     map[osdmap.PoolID]string // pg_autoscale_mode of each pool, omitting pools where it is off
 	NoOut         []string                 // names of the OSDs and buckets that have their own noout flag
-	OmapQuotas    map[osdmap.PoolID]uint64 // the byte quota of each pool for which omaps count; see QuotaCountsOmap
+	OmapQuotas    map[osdmap.PoolID]uint64 // per pool, the byte quota that includes omap data; see QuotaCountsOmap
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64
 	Members       []core.Member                 // members of the replicated log
 	Down          map[osdmap.OSDID]DownTime     // every OSD that is down
-	Fitted        map[osdmap.OSDID]crush.Weight // the CRUSH weight at which each OSD last fit its capacity
+	Fitted        map[osdmap.OSDID]crush.Weight // each OSD's CRUSH weight when it last matched the OSD's capacity
 
 	Facts
 }
 
-// Self describes the leading monitor itself.
+// Self describes the monitor that is the leader.
 type Self struct {
 	Name       string          // such as a
 	Software   string          // binary name and version

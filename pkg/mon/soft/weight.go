@@ -8,7 +8,7 @@ import (
 // WeightOf returns the CRUSH weight for a capacity in bytes: 1 per TiB, and never 0.
 func WeightOf(size uint64) crush.Weight { return crush.Weight(min(max(size>>24, 1), 1<<31)) }
 
-// Fits reports whether a CRUSH weight is within a tenth of the weight for a capacity.
+// Fits reports whether a CRUSH weight matches a capacity in bytes, meaning that it is within 10% of WeightOf(size).
 func Fits(w crush.Weight, size uint64) bool {
 	return w > 0 && size > 0 && isNear(uint64(w), uint64(WeightOf(size)), 10)
 }
@@ -16,15 +16,16 @@ func Fits(w crush.Weight, size uint64) bool {
 // isNear reports whether the larger of two weights exceeds the smaller by at most 1/n, or by a rounding error.
 func isNear(a, b, n uint64) bool { return max(a, b)-min(a, b) <= max(1, min(a, b)/n) }
 
-// Resized is an OSD whose capacity has changed since its CRUSH weight last fit.
+// Resized is an OSD whose capacity has changed since its CRUSH weight last matched that capacity.
 type Resized struct {
 	OSD    osdmap.OSDID
 	Weight crush.Weight
 	Size   uint64 // current capacity, in bytes
 }
 
-// ResizedOSDs returns the OSDs whose weight once fit their capacity, and now differs from it by more than a fifth.
-// Other weights were chosen by an operator (docs/decisions/0025-weights-and-loopback.md).
+// ResizedOSDs returns the OSDs whose CRUSH weight once matched their capacity, but now differs from it by more than
+// 20%. A weight that never matched is assumed to be an operator's choice and is ignored
+// (docs/decisions/0025-weights-and-loopback.md).
 //
 // A store's capacity also falls when something else fills its file system, such as other OSDs. If all OSDs
 // have shrunk, their weights still spread the data properly, so they are not returned.
@@ -35,7 +36,8 @@ func (v *View) ResizedOSDs() []Resized {
 	}
 	var all, resized []Resized
 	for _, id := range v.SortedOSDs() {
-		// A store that has no space left reports its used space as its size.
+		// Skip stores that have no space left: they report their used space as their size, which is not their true
+		// capacity.
 		if s, w := v.OSDs[id], v.Fitted[id]; s.Up && w > 0 && w == v.Tree.Weight(id) && s.Beacon.Size > s.Beacon.Used {
 			all = append(all, Resized{id, w, s.Beacon.Size})
 		}

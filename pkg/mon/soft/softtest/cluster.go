@@ -33,7 +33,7 @@ type Cluster struct {
 	// The reports that the daemons send. Deleting a daemon's entry silences it.
 	Beacons map[osdmap.OSDID]*wire.Beacon
 	PGs     []wire.PGStat           // indexed by seed; each is reported by its acting primary
-	Follows map[string]*wire.Follow // Clock is the difference from the leader's clock
+	Follows map[string]*wire.Follow // follower reports; Clock holds an offset from the leader's clock
 
 	mappings soft.Mappings
 	down     map[osdmap.OSDID]soft.DownTime
