@@ -294,7 +294,10 @@ func (w *world) settle() {
 	for again := true; again; {
 		again = false
 		for _, o := range w.osds {
-			for len(o.queue) > 0 && !o.paused {
+			for n := 0; len(o.queue) > 0 && !o.paused; n++ {
+				if n > 10_000 {
+					w.t.Fatal("an OSD keeps generating events for itself")
+				}
 				ev := o.queue[0]
 				o.queue = o.queue[1:]
 				w.step(o, ev)
