@@ -112,6 +112,8 @@ func headline(s *status.Status) Verdict {
 		return Verdict{Level: Unknown, Headline: "A new leader is collecting reports"}
 	case len(s.Health.Checks) > 0 && s.Health.Checks[0].Muted:
 		return mutedHeadline(s)
+	case pgsWith(&s.PGs, "remapped") > 0: // the data has been copied, but the acting set has yet to change
+		return Verdict{Level: Busy, Headline: "Data is being moved", Detail: "PGs are switching to their new OSDs"}
 	}
 	return Verdict{Level: Good, Headline: "All is well"}
 }
