@@ -208,8 +208,8 @@ func (s *Session) readHello() (hello, error) {
 	}
 }
 
-// answerCommand replies to a command on a connection that no other goroutine writes to. Until the peer has accepted the
-// reply, the watchdog sees an incomplete frame.
+// answerCommand replies to a ZMTP command on a connection that no other goroutine writes to. While the write is
+// blocked, the watchdog sees a frame in progress, so it can detect a peer that has stopped reading.
 func (f *frameReader) answerCommand(command []byte) error {
 	answer, err := commandReply(command)
 	if err != nil {

@@ -6,13 +6,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. Any key
-// holder can claim to be a given daemon, and only the core verifies that claim against the entity's real key. Peers
-// with different keys therefore count as different incarnations.
+// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. Anyone with a
+// key can claim to be a given daemon, and the messenger does not verify that claim; only the daemon's core compares the
+// key with the entity's real key. Peers with different keys therefore count as different incarnations.
 type inbound struct {
-	mu     sync.Mutex
-	by     map[inboundKey]*Session
-	proven map[inboundKey]int          // number of authenticated sessions, by inboundKey with proof zeroed
+	mu sync.Mutex
+	by map[inboundKey]*Session
+	// number of authenticated sessions per peer and class; the proof field of the map key is always zero
+	proven map[inboundKey]int
 	byID   map[wire.SessionID]*Session // control-class sessions, used to identify the senders of reports
 }
 

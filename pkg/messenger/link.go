@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Link keeps one session of a class open with a peer, and opens a new one whenever that session closes. Messages are
-// queued while the link is connecting, and fail with ErrDown between connection attempts. With Config.Lazy, a link
-// reconnects only when there is a message to send.
+// Link maintains one session with a peer for one traffic class, and opens a new session whenever the current one
+// closes. Messages are queued while the link is connecting, and fail with ErrDown between connection attempts. With
+// Config.Lazy, a link reconnects only when there is a message to send.
 type Link struct {
 	m     *Messenger
 	to    Peer

@@ -25,26 +25,26 @@ type Message struct {
 	Body []byte // one CBOR map
 	Bulk []byte // raw bytes after the body; large payloads are not copied
 
-	// Expect is, for a request, the maximum number of bulk bytes in the reply.
+	// Expect is the maximum size, in bytes, of the reply's bulk data. It applies only to requests.
 	Expect int
 
 	// Fill pads a message without Bulk to this many bytes, using zeros. The size is capped at wire.FullPacket and at
 	// the peer's message size limit. 0 means no padding.
 	Fill int
 
-	// Patience is, for a request with a timeout, the maximum total time to wait while the peer keeps reporting that the
-	// request is in progress.
+	// Patience is the maximum total time to wait for a reply while the peer keeps reporting that the request is in
+	// progress. It applies only to requests that have a timeout.
 	Patience time.Duration
 
-	// Turn batches the messages that a goroutine sends in a row. The message is written no later than the next call to
-	// Turn.Write. If Turn is nil, the message is written immediately.
+	// Turn batches the messages that a goroutine sends consecutively. The message is written no later than the next
+	// call to Turn.Write. If Turn is nil, the message is written immediately.
 	Turn *Turn
 
 	Reserved bool   // the message may use the part of the queue that is reserved for replies
 	Free     func() // optional; called when Body and Bulk are no longer needed
 
 	session  *Session
-	counted  int // bytes of credit and budget that Release returns
+	counted  int // bytes charged to flow control and the memory budget; refunded by Release
 	budget   *budget
 	own      []byte // buffer for a small message; reused along with the Message struct
 	mem      *slab  // buffer for a larger message
@@ -83,7 +83,8 @@ func (m *Message) Retain() *Message {
 	return m
 }
 
-// Release drops a reference to the message. The last call frees its memory for reuse and returns the sender's credit.
+// Release drops a reference to the message. The last call frees the message's memory for reuse and returns its
+// flow-control credit to the sender.
 func (m *Message) Release() {
 	switch n := m.refs.Add(-1); {
 	case n > 0:
@@ -117,12 +118,12 @@ func (m *Message) Release() {
 	}
 }
 
-// TakeBulk returns the bulk, and transfers ownership of its buffer to the caller. The caller may pass the buffer to
-// buffers.Put after its last use. Afterwards m.Bulk is nil, but the message still counts against its sender's credit
-// until Release. The caller must be the message's only holder.
+// TakeBulk returns the message's bulk data and transfers ownership of the buffer to the caller, who may pass it to
+// buffers.Put when done with it. TakeBulk sets m.Bulk to nil, but the message still counts against its sender's
+// flow-control credit until Release. The caller must hold the only reference to the message.
 func (m *Message) TakeBulk() []byte {
 	bulk := m.long
-	if bulk == nil { // the buffer also holds the header and body, or belongs to the Message struct
+	if bulk == nil { // the bulk data has no buffer of its own to hand over, so copy it
 		bulk = bytes.Clone(m.Bulk)
 	}
 	m.Bulk, m.long = nil, nil

@@ -15,7 +15,7 @@ func (s *Session) pad(w *outgoing) int {
 	return n
 }
 
-// Gauge is a Conn that can report how many written bytes have reached the peer's machine.
+// Gauge is implemented by a Conn that can report how many written bytes the remote host has not yet acknowledged.
 type Gauge interface {
 	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet. The lost
 	// result is true if the kernel has retransmitted some of them and still received no acknowledgement.
@@ -25,7 +25,7 @@ type Gauge interface {
 // Transit describes a session's transfer progress in both directions.
 type Transit struct {
 	Open  bool
-	Moved uint64 // bytes received from the peer, plus sent bytes that its machine has acknowledged
+	Moved uint64 // bytes received from the peer, plus sent bytes that the remote host has acknowledged
 	Lost  bool   // sent bytes remain unacknowledged despite retransmissions
 }
 

@@ -12,25 +12,26 @@ import (
 // at any time, from several goroutines.
 type Party struct {
 	Key auth.Key // the key of this process's entity
-	// For clients: Config.GID must be auth.GID(Key.Public(), Salt), so that no other key can use the gid.
+	// Salt is an input to a client's gid: Config.GID must equal auth.GID(Key.Public(), Salt), so that the holder of
+	// another key cannot claim the gid.
 	Salt    []byte
 	Cluster []auth.ClusterPublic // the cluster's public keys, which verify tickets
 
-	// Ticket returns the ticket to present to a peer. It is called before dialling, when it may block, and before
-	// replying to a hello, when the context is already cancelled and it must return its cached ticket. If Ticket is
-	// nil, no ticket is presented.
+	// Ticket returns the ticket to present to a peer. It is called in two situations. Before dialling, it may block.
+	// Before replying to a hello, it receives an already cancelled context and must return its cached ticket. If Ticket
+	// is nil, no ticket is presented.
 	Ticket func(context.Context, wire.Entity) ([]byte, error)
 
-	// Insist reports whether a peer that this side dials must authenticate. The entity is zero if any entity is
-	// acceptable. If Insist is nil, no peer has to authenticate.
+	// Insist reports whether a peer that this side dials must authenticate. Its argument is zero if the dial does not
+	// target a specific entity. If Insist is nil, no dialled peer has to authenticate.
 	Insist func(wire.Entity) bool
 
 	// Demand reports whether peers of the given kind must authenticate to open a session of the given class. If Demand
 	// is nil, no peer has to authenticate.
 	Demand func(wire.Kind, wire.Class) bool
 
-	// Starting reports whether the authentication policy is still unknown. Until it is known, peers that Demand rejects
-	// are asked to retry. If Starting is nil, the policy is always known.
+	// Starting reports whether the authentication policy is still unknown. While it returns true, peers that would be
+	// rejected because of Demand are told to retry instead. If Starting is nil, the policy is always known.
 	Starting func() bool
 }
 

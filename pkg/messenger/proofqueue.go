@@ -20,8 +20,8 @@ type proofQueue struct {
 
 func newProofQueue() *proofQueue { return &proofQueue{free: max(1, runtime.GOMAXPROCS(0)/2)} }
 
-// begin waits until the caller may compute a handshake, or fails once the timeout (patience) has expired. The caller
-// must call end when it has finished.
+// begin waits until the caller may compute a handshake, or fails after the timeout given by patience. If begin
+// succeeds, the caller must call end when it has finished.
 func (q *proofQueue) begin(patience time.Duration) error {
 	q.mu.Lock()
 	if q.free > 0 {

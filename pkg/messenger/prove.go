@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The bulk data of the hello and the welcome carries the two messages of a mutual authentication handshake; see package
-// auth. A hello can be recorded and replayed, so until the dialler has sent a sealed confirm, the accepting side sends
-// nothing but the welcome, delivers nothing, and does not replace an earlier session.
+// The hello and welcome messages carry a two-message mutual authentication handshake in their bulk data; see package
+// auth. An attacker can replay a recorded hello, so the accepting side waits for the dialler's encrypted confirm
+// message. Until then it sends nothing but the welcome, delivers no messages, and does not replace an earlier session.
 //
 //	hello    message 1: key, salt, ticket
 //	welcome  message 2: key, ticket, digest of the welcome
@@ -62,8 +62,8 @@ func (s *Session) greet(h *wire.Header, body []byte, proof *wire.HelloProof) (gr
 	return greeted, s.writeHello(message, greeting)
 }
 
-// checkAnswer verifies the credential of the peer that this side dialled, and sends the confirm. It returns an error if
-// the peer is required to authenticate and has not.
+// checkAnswer verifies the credential of the peer that this side dialled, and sends the handshake's confirm message. It
+// returns an error if the peer is required to authenticate and has not.
 func (s *Session) checkAnswer(greeted auth.Handshake, a hello, to Peer, t *terms) error {
 	party := s.m.cfg.Auth
 	if party == nil {
@@ -113,8 +113,8 @@ func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.W
 	return who, nil
 }
 
-// confirm sends a sealed frame. Only this session's keys can seal it, so the frame proves to the peer that this side
-// holds its private key.
+// confirm sends the handshake's final message, an encrypted frame. Producing it requires this session's keys, so it
+// proves to the peer that this side holds its private key.
 func (s *Session) confirm(channel *auth.Channel) error {
 	h := wire.Header{Type: wire.TypeHello}
 	s.sender.fillHeader(&h, confirmCounter, time.Now(), 0, 0)
@@ -130,9 +130,9 @@ type meeting struct {
 	ticket []byte // this side's ticket
 }
 
-// meet reads message 1 from a hello and checks the peer's claims, which are authenticated only once the confirm
-// arrives. It returns nil if the peer sent no message 1, and an error if the peer is required to authenticate and does
-// not.
+// meet reads handshake message 1 from a hello and checks the peer's claims, which are not authenticated until the
+// peer's confirm message arrives. It returns nil if the hello has no handshake message, and an error if the peer is
+// required to authenticate but does not attempt to.
 func (s *Session) meet(a hello, t *terms) (*meeting, error) {
 	party := s.m.cfg.Auth
 	if party == nil {
@@ -175,7 +175,7 @@ func (s *Session) readGreeting(a hello, t *terms) (auth.Handshake, error) {
 	return met, nil
 }
 
-// answerGreeting sends the welcome, which carries handshake message 2, and waits for the confirm.
+// answerGreeting sends the welcome, which carries handshake message 2, and waits for the dialler's confirm message.
 func (s *Session) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcome, t *terms) error {
 	proof := wire.WelcomeProof{Ticket: met.ticket}
 	if t.sealed = s.m.mustSeal(t.peer, s.class); t.sealed {
@@ -216,8 +216,8 @@ func (s *Session) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcome, 
 	return nil
 }
 
-// mustSeal reports whether a session with an authenticated peer is sealed. The control class always is, because it
-// carries keys and tokens. Other classes are sealed if the peer was required to authenticate.
+// mustSeal reports whether a session with an authenticated peer must be encrypted. Control-class sessions always are,
+// because they carry keys and tokens. Other sessions are encrypted if the peer was required to authenticate.
 func (m *Messenger) mustSeal(p Peer, c wire.Class) bool {
 	return c == wire.Control || m.demands(p, c)
 }
@@ -227,8 +227,8 @@ func (m *Messenger) demands(p Peer, c wire.Class) bool {
 	return party != nil && party.Demand != nil && party.Demand(p.Entity.Kind(), c)
 }
 
-// checkDemand returns an error if a dialling peer is required to authenticate and has not. Monitors know the keys of
-// all entities, but other daemons accept a key only together with a ticket.
+// checkDemand returns an error if a dialling peer is required to authenticate and has not. A key alone is enough for a
+// monitor, which knows every entity's key. Other daemons also require a ticket that vouches for the key.
 func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	isProven := who != nil && (who.Claims.Entity != "" || m.cfg.Entity.Kind() == wire.Mon)
 	switch {
@@ -242,9 +242,9 @@ func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	return wire.WantsKey(p.Entity)
 }
 
-// Recheck closes the sessions whose peers are unauthenticated but are now required to authenticate. Party.Demand
-// decides this for inbound sessions, and Party.Insist for outbound ones. It also closes the sessions that must now be
-// sealed. Call it whenever the policy behind Demand or Insist changes.
+// Recheck closes the sessions whose peers are unauthenticated but are now required to authenticate, according to
+// Party.Demand for inbound sessions and Party.Insist for outbound ones. It also closes unencrypted sessions that now
+// require encryption. Call it whenever the policy behind Demand or Insist changes.
 func (m *Messenger) Recheck() {
 	for c := range wire.NumClasses {
 		for _, s := range m.watchdog.sessions(c) {

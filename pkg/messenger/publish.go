@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// publisher sends hints to the subscribers of their type. It never blocks: a slow subscriber loses its oldest hints
-// instead.
+// publisher sends each hint (a best-effort notification) to the peers that subscribe to its message type. It never
+// blocks: if a subscriber is slow, its oldest queued hints are dropped.
 type publisher struct {
 	m *Messenger
 
@@ -108,7 +108,7 @@ func (p *publisher) stop() {
 	p.stopped = true
 }
 
-// subscriber is one connection of a publisher.
+// subscriber is the publisher's state for one subscribing peer's connection.
 type subscriber struct {
 	conn        Conn
 	limit       int

@@ -22,7 +22,7 @@ type reporter struct {
 
 	mu      sync.Mutex
 	conn    Conn
-	ended   bool // run has returned and will not free any more reports
+	ended   bool // the run goroutine has exited, so it will not free any newly queued reports
 	queue   []outgoing
 	queued  int
 	pong    []byte // unsent reply to a PING
@@ -207,7 +207,7 @@ func (r *reporter) write(c Conn) error {
 		frames = r.frame(frames, &w, s)
 	}
 	if err := r.writeAll(c, frames); err != nil {
-		r.countDropped(len(q)) // some of them may have arrived
+		r.countDropped(len(q)) // count all as dropped, although some may have been delivered
 		return err
 	}
 	return nil
@@ -266,7 +266,7 @@ func (r *reporter) progress() (in, out progress) {
 	return progress{}, progress{r.item, r.written}
 }
 
-// puller is a connection on which reports arrive.
+// puller is the receiving (PULL) end of a connection that carries reports.
 type puller struct {
 	m    *Messenger
 	in   frameReader
@@ -294,9 +294,9 @@ func (m *Messenger) servePusher(st *stranger) {
 	}
 }
 
-// deliver passes a report to the handler, and returns false if it dropped the report instead. A report is dropped if
-// its sender has no session. It is also dropped if the sender's session is authenticated, because reports are
-// unauthenticated and third parties can see the session id.
+// deliver passes a report to the handler, or drops it and returns false. A report is dropped if its sender has no open
+// control session. It is also dropped if that session is authenticated, because a report is identified only by the
+// session id, which an eavesdropper could copy to forge one.
 func (p *puller) deliver(b []byte) bool {
 	h, err := wire.ParseHeader(b, len(b))
 	s := p.m.inbound.reporting(h.Session)

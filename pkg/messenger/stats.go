@@ -27,8 +27,8 @@ type ClassStats struct {
 	Traffic
 	Sessions  uint64 `json:"sessions"`     // sessions opened so far
 	Resets    uint64 `json:"resets"`       // sessions closed so far
-	Held      int64  `json:"held_bytes"`   // received and not released yet, except replies
-	HeldLimit int64  `json:"held_limit"`   // applies to clients and to daemons separately
+	Held      int64  `json:"held_bytes"`   // bytes received and not yet released, excluding replies
+	HeldLimit int64  `json:"held_limit"`   // limit on held bytes; applies separately to clients and daemons
 	Queued    int64  `json:"queued_bytes"` // waiting to be written
 	Limit     int64  `json:"queued_limit"`
 }
@@ -66,10 +66,10 @@ type LinkStats struct {
 	Held      int64         `json:"held_bytes"`    // received and not released yet
 	Credit    int64         `json:"credit_bytes"`  // bytes that may be sent now
 	Calls     int           `json:"calls"`         // outstanding calls
-	RoundTrip time.Duration `json:"round_trip_ns"` // moving average
+	RoundTrip time.Duration `json:"round_trip_ns"` // moving average of the round-trip time
 }
 
-// totals holds the counters that are updated directly, and the sums over closed sessions.
+// totals holds the messenger-wide counters, including the accumulated statistics of closed sessions.
 type totals struct {
 	refused, droppedReports atomic.Uint64
 	class                   [wire.NumClasses]classTotals

@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// strangers are the connections to an endpoint whose peers have not sent a hello yet. Their number is
-// limited.
+// strangers is the bounded set of an endpoint's accepted connections whose peers have not sent a hello yet.
 //
-// When the limit is reached, the oldest silent connection is closed, or failing that, the oldest one whose handshake
-// has taken too long. If neither exists, the next connection waits for a free slot, and further connections wait in the
-// listen backlog. This way a peer that has started its handshake can finish it even when too many peers connect at
-// once.
+// When the set is full, the oldest connection that has sent nothing is closed, or failing that, the oldest connection
+// whose handshake has taken too long. If neither exists, the next connection waits for a free slot, and further
+// connections wait in the listen backlog. This lets a peer that has started its handshake finish it even during a
+// connection storm.
 type strangers struct {
 	limits *Limits
 
@@ -47,8 +46,9 @@ type peeker interface {
 // cost both sides more than waiting.
 const maxHelloTimes = 5
 
-// minSilence is how long a connection may be silent before it can be evicted to make room for another. The peer sees
-// the connection complete slightly later than this side does, and then needs time to send its first byte.
+// minSilence is how long a new connection may send nothing before it can be evicted to make room for another. This
+// grace period is needed because the peer sees the connection complete slightly later than this side does, and then
+// needs time to send its first byte.
 const minSilence = 250 * time.Millisecond
 
 func newStrangers(l *Limits) *strangers {
@@ -166,8 +166,8 @@ func (st *stranger) expire() {
 	}
 }
 
-// promote removes the connection from the set of strangers once its peer has identified itself. It returns false if the
-// connection has already been closed or removed.
+// promote removes the connection from the set of those awaiting a hello, once its peer has identified itself. It
+// returns false if the connection has already been closed or removed.
 func (st *stranger) promote() bool {
 	st.set.mu.Lock()
 	defer st.set.mu.Unlock()

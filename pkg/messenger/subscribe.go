@@ -19,7 +19,7 @@ type Subscription struct {
 	peers        []Peer // candidate publishers, any of which can be used
 	to           Peer   // the current or most recent publisher
 	types        []wire.Type
-	topics       []byte // encoded subscription frames for types
+	topics       []byte // pre-encoded subscription frames for the subscribed message types
 	ctx          context.Context
 	cancel       context.CancelFunc
 	counter      uint64      // counter of the last hint
@@ -149,7 +149,8 @@ func (s *Subscription) deliver(b []byte) error {
 		return wire.BadSession.Errorf("hint %d after %d", h.Counter, s.counter)
 	}
 	s.counter = h.Counter
-	if !slices.Contains(s.types, h.Type) || s.m.cfg.Handler == nil { // hints are not authenticated, so drop other types
+	// Hints are not authenticated, so drop any message whose type was not subscribed to.
+	if !slices.Contains(s.types, h.Type) || s.m.cfg.Handler == nil {
 		return nil
 	}
 	s.m.cfg.Handler(s.m.messageOutsideSession(&h, b, nil, Hints))
@@ -162,8 +163,8 @@ func allowedOutsideSession(t wire.Type) bool {
 	return t.Known() && t != wire.TypeHello && t != wire.TypeCredit
 }
 
-// messageOutsideSession builds a Message from a received hint or report, which needs no credit. s is the sender's
-// session, or nil for a hint.
+// messageOutsideSession builds a Message from a received hint or report, neither of which is subject to flow control.
+// The argument s is the sender's session, or nil for a hint.
 func (m *Messenger) messageOutsideSession(h *wire.Header, b []byte, s *Session, endpoint string) *Message {
 	msg := messages.Get().(*Message)
 	msg.Header, msg.session = *h, s

@@ -10,15 +10,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Tap captures a process's most recent messages while a client is watching. Otherwise it costs one atomic load per
-// message. The messengers of a process may share one Tap.
+// Tap captures a process's most recent messages while a client is watching. When no client is watching, it costs only
+// one atomic load per message. The messengers of a process may share one Tap.
 type Tap struct {
 	wanted atomic.Bool // a client has read the tap recently
 
 	mu    sync.Mutex
 	until time.Time // when capturing stops, unless another Read extends it
-	kept  []seen    // message n is at n % maxKept
-	count uint64    // messages kept so far; their numbers start at 1
+	kept  []seen    // ring buffer of captured messages; message n is at index n % maxKept
+	count uint64    // number of messages captured so far; message numbers start at 1
 	since uint64    // value of count when kept was allocated; older messages are gone
 	asked map[exchange]question
 }
@@ -36,7 +36,7 @@ const (
 	TapCommand = "tap"
 )
 
-// seen is a message that was sent or received.
+// seen is the tap's record of a message that was sent or received.
 type seen struct {
 	at       time.Time
 	dir      direction
@@ -66,7 +66,7 @@ type TapFilter struct {
 	Types  []wire.Type
 	PG     osdmap.PGID
 	HasPG  bool          // whether to filter by PG
-	Pool   osdmap.PoolID // the PG's pool
+	Pool   osdmap.PoolID // filter by the pool of the message's PG
 	Object string
 }
 
@@ -102,7 +102,7 @@ func (t *Tap) take(from uint64, f *TapFilter) ([]seen, *Tapped) {
 	t.until = time.Now().Add(tapLife)
 	t.wanted.Store(true)
 	a := &Tapped{Next: t.count + 1, Messages: []WireLine{}}
-	if from == 0 || from > a.Next { // a new client, or one that was reading the tap of an earlier process
+	if from == 0 || from > a.Next { // a new client, or one whose position dates from before this process restarted
 		return nil, a
 	}
 	if oldest := a.Next - min(t.count-t.since, maxKept); from < oldest {
@@ -123,7 +123,7 @@ func (t *Tap) take(from uint64, f *TapFilter) ([]seen, *Tapped) {
 
 // longestLine returns an upper bound, in bytes, on the message's size when encoded as a JSON line.
 func (v *seen) longestLine() int {
-	const escaped = 6 // bytes for a character such as \u0001
+	const escaped = 6 // worst-case JSON size of one input byte, as in \u0001
 	return 1024 + escaped*(len(v.subject.Object)+len(v.subject.Namespace))
 }
 
@@ -134,7 +134,8 @@ func (t *Tap) add(v *seen) {
 	matched := t.match(v)
 	switch {
 	case !t.wanted.Load() || v.subject.Command == TapCommand:
-	// This is probably the reply to the first Read.
+	// Skip a command reply whose request was not captured: it probably answers the tap command that started the
+	// capture.
 	case !matched && (v.header.Type == wire.TypeCommand || v.header.Type == wire.TypeForward):
 	case v.at.After(t.until):
 		t.wanted.Store(false)

@@ -23,14 +23,14 @@ var patternNames = [...]string{"DEALER", "ROUTER", "SUB", "PUB", "PUSH", "PULL"}
 // String returns the socket type as ZMTP spells it.
 func (p Pattern) String() string { return patternNames[p] }
 
-// Transport creates the connections that sessions use. A connection is a stream of bytes in each direction. Its
-// handshake agrees on ZMTP 3.0 with mechanism NULL, and after that it carries ZMTP frames.
+// Transport creates the connections that sessions use. A connection is a bidirectional byte stream. Its handshake
+// negotiates ZMTP 3.0 with the NULL security mechanism, after which it carries ZMTP frames.
 type Transport interface {
-	// Name returns the transport's name in configurations: "zmq" or "inproc".
+	// Name returns the name that selects the transport in a configuration: "zmq" or "inproc".
 	Name() string
 
-	// Listen opens an endpoint. If the endpoint has port 0 or an empty path, Listen chooses one: see
-	// Listener.Endpoint.
+	// Listen opens an endpoint. If the endpoint has port 0 or an empty path, Listen picks a free port or path, which
+	// Listener.Endpoint reports.
 	Listen(endpoint string, p Pattern) (Listener, error)
 
 	// Dial connects to an endpoint. It does no handshake: see Conn.Handshake.
@@ -51,9 +51,9 @@ type Listener interface {
 
 // Conn is one connection.
 type Conn interface {
-	// Handshake exchanges greeting and READY with the peer, checks every byte that the peer sends, and returns by the
-	// deadline. It is called once, before any other method. The peer controls how long the handshake takes, so the
-	// accept loop must not call it.
+	// Handshake exchanges the ZMTP greeting and READY command with the peer, validates every byte that the peer sends,
+	// and returns by the deadline. It is called once, before any other method. A slow peer can drag out the handshake,
+	// so it must not be called from the accept loop.
 	Handshake(deadline time.Time) error
 
 	// Read reads what the peer sent after the handshake. Only one goroutine may read.
@@ -61,7 +61,7 @@ type Conn interface {
 
 	// Writev writes a prefix of bufs, in order, and returns the number of bytes written. When no bytes can be written,
 	// it returns 0, or blocks if wait is set. It returns as soon as some bytes are written, and never waits to write
-	// them all. Only one goroutine may write at a time. Writev changes neither the outer slice nor the bytes.
+	// them all. Only one goroutine may write at a time. Writev does not modify bufs or the bytes that it refers to.
 	Writev(bufs [][]byte, wait bool) (int, error)
 
 	// Close closes the connection. Read and Writev calls in progress return an error. Close may be called more than

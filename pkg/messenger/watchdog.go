@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// watchdog closes connections whose peers hang. Deadlines on the connections would do the same, but setting
-// one for each message costs too much.
+// watchdog closes connections whose peers have stalled. I/O deadlines would achieve the same, but setting one for each
+// message is too expensive.
 type watchdog struct {
 	mu      sync.Mutex
 	all     map[watchedConn]*stalls
@@ -32,7 +32,7 @@ type stalls struct{ in, out, credit stall }
 type stall struct {
 	progress
 	since time.Time
-	begun time.Time // when the item was first seen
+	begun time.Time // when the current frame or batch was first observed
 }
 
 // minProgress is the number of bytes that a peer must transfer within Limits.Stall to stay connected.
@@ -49,11 +49,11 @@ func (w *stall) observe(p progress, now time.Time) {
 	w.progress, w.since = p, now
 }
 
-// stalledFor returns how long the current item has gone without advancing by minProgress bytes.
+// stalledFor returns how long the current frame or batch has gone without advancing by minProgress bytes.
 func (w *stall) stalledFor(now time.Time) time.Duration { return now.Sub(w.since) }
 
-// runningFor returns the time since the current item started, regardless of its transfer rate. It returns 0 if that
-// time is shorter than limit.
+// runningFor returns how long the current frame or batch has been in transfer, regardless of its transfer rate. It
+// returns 0 if that time is shorter than limit.
 func (w *stall) runningFor(now time.Time, limit time.Duration) time.Duration {
 	if d := now.Sub(w.begun); w.item != 0 && d >= limit {
 		return d
@@ -136,7 +136,7 @@ func (w *watchdog) startEviction(class wire.Class, shortest time.Duration, block
 	return worst
 }
 
-// observeSessions updates the stalls of the sessions of a class. mu is held.
+// observeSessions updates the stall timers of all sessions in a class. The caller must hold mu.
 func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 	for c, st := range w.all {
 		if s, ok := c.(*Session); ok && s.class == class {
@@ -149,7 +149,7 @@ func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 }
 
 // mostBlocked returns the session in the class with the largest product of blocked time and blocked bytes, or nil if
-// that session's blocked time is below the given minimum. mu is held.
+// that session has been blocked for less than shortest. The caller must hold mu.
 func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked blockedFunc, now time.Time) *Session {
 	var worst *Session
 	var longest time.Duration
@@ -194,14 +194,16 @@ func (m *Messenger) runWatchdog() {
 			idle = idle && queued == 0
 		}
 		if pause = every; idle {
-			long := 4 * every // a second by default; package daemon's periodic work is also aligned to whole seconds
+			// By default this wakes on whole seconds, like package daemon's periodic work, so that the wakeups
+			// coincide.
+			long := 4 * every
 			pause = now.Truncate(long).Add(long).Sub(now)
 		}
 	}
 }
 
-// addPause discounts a period in which this process was not running from all stall timers, so that the pause does not
-// count against the peers.
+// addPause credits all stall timers with a period during which this process was not running, so that peers are not
+// blamed for the pause.
 func (w *watchdog) addPause(lost time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -212,8 +214,8 @@ func (w *watchdog) addPause(lost time.Duration) {
 	}
 }
 
-// restartOutput restarts the stall timer for a connection's output, because the peer has a legitimate reason not to
-// read.
+// restartOutput restarts the stall timer for a connection's output. It is called when the peer reports that its receive
+// memory is full, which is a legitimate reason not to read.
 func (w *watchdog) restartOutput(c watchedConn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -244,7 +246,7 @@ func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedC
 // minBlocked returns how long a session must be blocked before it can be evicted to free memory for other sessions.
 func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 500*time.Millisecond) }
 
-// evictSlowest closes the session that is holding up the largest share of the budget that s is waiting for.
+// evictSlowest closes the slow session that ties up the largest share of the memory budget that s is waiting for.
 func (m *Messenger) evictSlowest(s *Session) {
 	m.evict(s.class, m.minBlocked(), func(x *Session, st *stalls, now time.Time) (time.Duration, int) {
 		d, _ := x.blockedOutput(st, now)

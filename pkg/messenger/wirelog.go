@@ -84,7 +84,7 @@ type WireLine struct {
 	Took   int64  `json:"took_us,omitempty"` // for a reply: microseconds since the request, or 0 if it was not seen
 }
 
-// log passes a session's message to the wire log and to the tap. body is not encrypted.
+// log passes a session's message to the wire log and to the tap. The body argument is the plaintext body.
 func (s *Session) log(d direction, h *wire.Header, body []byte) {
 	if s.m.isWatched() {
 		s.m.watch(d, s.peer, s.class.String(), h, body)

@@ -2,8 +2,9 @@ package messenger
 
 import "time"
 
-// maxInline is the largest number of outstanding calls for which a sender still writes to the socket itself. With more
-// calls, it is faster to leave the writing to the flusher, which combines several messages into one system call.
+// maxInline is the largest number of outstanding calls for which the sending goroutine writes to the socket itself.
+// With more calls, it is faster to leave the writing to the session's flusher goroutine, which combines several
+// messages into one system call.
 const maxInline = 2
 
 // isQuiet reports whether the session has so few outstanding calls that the sender should do the write itself.
@@ -36,9 +37,9 @@ func (s *Session) unlockAndCall() {
 	}
 }
 
-// startWriting decides which goroutine writes the ready batch. It returns a batch if the caller is to write it. It
-// returns nil if there is nothing to write, if another goroutine is already writing, or if the flusher takes over. mu
-// is held.
+// startWriting decides which goroutine writes the ready batch. It returns the batch if the caller should write it. It
+// returns nil if there is nothing to write, if another goroutine is already writing, or if the flusher goroutine takes
+// over. The caller must hold mu.
 func (s *Session) startWriting(inline bool) *batch {
 	if s.writing || s.state != open || s.ready.empty() || s.corked && !s.ready.isWorthSending() {
 		return nil
@@ -51,8 +52,7 @@ func (s *Session) startWriting(inline bool) *batch {
 	return nil
 }
 
-// takeReady swaps out the ready batch for an empty one and returns it. mu is held, and the caller holds the write
-// token.
+// takeReady returns the ready batch and replaces it with an empty one. The caller must hold mu and the write token.
 func (s *Session) takeReady() *batch {
 	b := s.ready
 	s.ready, s.spare = s.spare, nil
@@ -82,8 +82,8 @@ func (s *Session) write(b *batch, wait bool) {
 	}
 }
 
-// afterWrite updates the counters after n bytes have been written. The settled argument is how many of those bytes had
-// been counted as queued. It returns the next batch to write, or nil if the write token was released.
+// afterWrite updates the counters after n bytes have been written, of which settled bytes had been included in the
+// session's queued total. It returns the next batch to write, or nil if the write token was released.
 func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,7 +91,7 @@ func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	switch {
 	case s.state == ended && b.empty():
 		return nil
-	case s.state == ended: // the next attempt to write fails, and releases the batch
+	case s.state == ended: // the next write attempt will fail and release the batch
 		return b
 	}
 	s.addQueued(-settled)
@@ -160,8 +160,8 @@ func (s *Session) runFlusher() {
 	}
 }
 
-// acceptToken returns the batch that was passed with the token, or the ready batch if none was passed. It returns nil
-// if the session has closed.
+// acceptToken runs when the flusher goroutine receives the write token. It returns the batch that was passed with the
+// token, or the ready batch if none was passed. It returns nil if the session has closed.
 func (s *Session) acceptToken(b *batch) *batch {
 	s.mu.Lock()
 	hasEnded := s.state == ended

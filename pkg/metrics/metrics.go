@@ -34,8 +34,8 @@ func Handler(state func(context.Context) State) http.Handler {
 	})
 }
 
-// inTime returns a context that expires shortly before Prometheus's scrape timeout, so that Prometheus still gets a
-// response, with zeph_up 0.
+// inTime returns a context that expires shortly before Prometheus's scrape timeout, so that even if the cluster does
+// not reply, Prometheus gets a response with zeph_up set to 0.
 func inTime(r *http.Request) (context.Context, context.CancelFunc) {
 	seconds, err := strconv.ParseFloat(r.Header.Get("X-Prometheus-Scrape-Timeout-Seconds"), 64)
 	if err != nil || !(seconds > 0 && seconds < 3600) {

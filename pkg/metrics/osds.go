@@ -48,8 +48,8 @@ func (out output) osds(l *status.OSDDF) {
 	}
 }
 
-// osdStats holds the fields of the "osd stats" reply that are exported as metrics. Older releases do not send the last
-// field.
+// osdStats holds the fields of the "osd stats" reply that are exported as metrics. OSDs running older releases omit the
+// struct's last field.
 type osdStats struct {
 	Ops     uint64  `json:"ops"`
 	Done    uint64  `json:"ops_done"`
@@ -60,7 +60,7 @@ type osdStats struct {
 	Served  *served `json:"served"`
 }
 
-// served holds the client operations that an OSD has served, with a histogram of their durations.
+// served holds statistics on the client operations that an OSD has served: byte counts and a latency histogram.
 type served struct {
 	Read    uint64   `json:"read_bytes"`
 	Written uint64   `json:"written_bytes"`

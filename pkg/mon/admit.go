@@ -20,7 +20,7 @@ import (
 //	OSD requests                  unless daemons must authenticate       the identity of that OSD
 //	ticket                        never                                  the entity's key, or a login
 //
-// A cap such as allow command "osd out" grants a single command.
+// A cap of the form `allow command "osd out"` grants a single command.
 func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	if s.auth == nil {
 		return nil // auth commands fail later, with errNoAuth
@@ -30,7 +30,7 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	var what string
 	switch body := body.(type) {
 	case *wire.TicketAsk:
-		return nil // any peer with a key may request a ticket; see ticket
+		return nil // any peer with a key may request a ticket; the ticket handler does its own checks
 	case *wire.Command:
 		need, what = commandNeeds(body), body.Name
 	case *wire.GetMaps, *wire.CutOff:
@@ -115,8 +115,8 @@ func commandNeeds(cmd *wire.Command) caps.Perm {
 	return caps.Write
 }
 
-// profileAllows reports whether a caps profile permits a request: the OSD profile may read, and the bootstrap profile
-// may create OSDs.
+// profileAllows reports whether a profile in the caps permits a request: the OSD profile grants read access, and the
+// bootstrap profile grants OSD creation.
 func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 	if c.HasProfile(caps.ProfileOSD) && need == caps.Read {
 		return true
@@ -138,7 +138,8 @@ func (c *Core) wantsProvenMons() bool {
 	return c.st.auth != nil || c.cfg.Auth != nil && c.st.version == 0
 }
 
-// demand emits a core.Demand, which tells the runtime which peers must authenticate, whenever that requirement changes.
+// demand emits a core.Demand whenever the set of peers that must authenticate changes, so that the runtime can enforce
+// the new requirement.
 func (c *Core) demand() {
 	if c.cfg.Auth == nil || c.st.version == 0 {
 		return // the cluster's auth settings are not known yet

@@ -35,7 +35,8 @@ func (a *audit) noteRefused(now time.Duration, line wire.LogLine, count uint64) 
 	a.lines = append(a.lines, a.refusals.add(now, line, count)...)
 }
 
-// noteUsed records that an entity is in use. The auth database tracks this with a resolution of one hour.
+// noteUsed queues an update of an entity's last-used time, which the auth database tracks with a resolution of one
+// hour.
 func (a *audit) noteUsed(db *authDB, now osdmap.UnixMilli, name string) {
 	if e := db.entity(name); e != nil && e.Used < hourOf(now) && !slices.Contains(a.used, name) {
 		a.used = append(a.used, name)
@@ -127,7 +128,7 @@ func (l *leader) refused(a *asker, err *wire.Error) {
 	}
 }
 
-// writeNotes enqueues the pending audit records.
+// writeNotes enqueues the pending audit log lines and last-used times to be proposed.
 func (l *leader) writeNotes() {
 	lines, used := l.audit.take(l.c.now.Mono)
 	if len(lines) > 0 {
@@ -138,7 +139,7 @@ func (l *leader) writeNotes() {
 	}
 }
 
-// entityUses is an intent that updates the last-used time of entities.
+// entityUses is an intent (a queued state change) that updates the last-used time of entities.
 type entityUses struct {
 	names []string
 	hour  osdmap.UnixMilli

@@ -20,7 +20,8 @@ type Auth struct {
 	Sign    func(*wire.Claims) []byte // issues a ticket; must be deterministic
 	First   []AuthEntity              // initial entities for a new auth database
 
-	// Derive returns a secret that depends only on the cluster key and the purpose. If it is nil, pools have no keys.
+	// Derive returns a secret that depends only on the cluster key and the purpose. If Derive is nil, pools have no
+	// keys.
 	Derive func(purpose string) []byte
 }
 
@@ -44,7 +45,7 @@ type authDB struct {
 // authEntity is an entity's record in the auth database.
 type authEntity struct {
 	Name string `cbor:"1,keyasint"`
-	// The full key as text; empty if the monitors do not store it.
+	// Secret is the entity's full key in text form, or empty if the monitors do not store it.
 	Secret  string           `cbor:"2,keyasint,omitempty"`
 	Public  wire.PublicKey   `cbor:"3,keyasint,omitzero"`  // zero for a login-only entity
 	Mon     string           `cbor:"4,keyasint,omitempty"` // caps
@@ -69,7 +70,7 @@ type authRule struct {
 type authChange struct {
 	Name    string `cbor:"1,keyasint"`
 	Version uint64 `cbor:"2,keyasint"` // tickets with a lower version are invalid
-	Time    uint32 `cbor:"3,keyasint"` // ticket time of the change
+	Time    uint32 `cbor:"3,keyasint"` // when the change was made, in ticket time (see ticketLife)
 }
 
 // authEdit is a change to the auth database. The first edit creates the database.
@@ -95,7 +96,7 @@ type entityUse struct {
 
 // Ticket time is the clock by which tickets expire. It counts the ten-minute periods during which the cluster had a
 // leader.
-const ticketLife = 72 // ticket lifetime, in ticket time
+const ticketLife = 72 // in ticket periods: 12 hours
 
 func compareEntity(e authEntity, name string) int { return cmp.Compare(e.Name, name) }
 
@@ -110,8 +111,8 @@ func (db *authDB) entity(name string) *authEntity {
 	return nil
 }
 
-// edited returns a copy of the database with e applied. version and now are the state's version and timestamp once the
-// log entry containing e has been applied.
+// edited returns a copy of the database with e applied. The version and now arguments are the state's version and
+// timestamp after the log entry containing e has been applied.
 func (db *authDB) edited(e *authEdit, version uint64, now osdmap.UnixMilli) *authDB {
 	next := &authDB{Version: version}
 	if db != nil {

@@ -14,8 +14,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// beginAuth is an intent that adds an auth database to a cluster created without one. It requires every monitor to have
-// the cluster key, because a monitor of an older release would silently drop the database from its state.
+// beginAuth is an intent (a queued state change) that adds an auth database to a cluster created without one. It waits
+// for every monitor to report the cluster key, because a monitor that does not may be running an older release, which
+// would silently drop the database from its state.
 type beginAuth struct{}
 
 func (*beginAuth) absorb(_ *leader, other intent) bool { _, same := other.(*beginAuth); return same }
@@ -30,7 +31,7 @@ func (*beginAuth) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// beginAuthWhenReady creates the auth database once every monitor has reported the cluster key.
+// beginAuthWhenReady creates the auth database once every monitor has reported that it has the cluster key.
 func (l *leader) beginAuthWhenReady() {
 	if l.c.cfg.Auth != nil && l.c.st.auth == nil && len(l.c.monsWithoutKey()) == 0 {
 		l.enqueue(&beginAuth{}, urgent)

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// markOut marks out the OSDs that have been down for mon_osd_down_out_interval, unless a limit prevents it (protocol
-// 14.8).
+// markOut marks out the OSDs that have been down for mon_osd_down_out_interval, unless a safeguard against automatic
+// mark-out applies (protocol 14.8).
 func (l *leader) markOut(v *soft.View) {
 	for _, id := range v.SortedOSDs() {
 		s := v.OSDs[id]
@@ -29,8 +29,8 @@ func (l *leader) markOut(v *soft.View) {
 	}
 }
 
-// autoOut is an intent that marks an OSD out automatically. The map remembers the OSD's weight and restores it on the
-// next boot.
+// autoOut is an intent (a queued state change) that marks a down OSD out automatically. The osdmap records the OSD's
+// previous weight, which is restored when the OSD next boots.
 type autoOut struct {
 	osd osdmap.OSDID
 }

@@ -48,8 +48,8 @@ func (s *State) withAutoscaleModes(pools []status.Pool) *status.Pools {
 	return &status.Pools{Pools: pools}
 }
 
-// setAutoscaleMode sets a pool's autoscale mode. Turning it on opts the cluster into PG splitting right away, because
-// no operator will be present to confirm when the autoscaler first splits a PG.
+// setAutoscaleMode sets a pool's autoscale mode. Turning autoscaling on also enables the cluster's PG splitting feature
+// immediately, because no operator will be present to confirm that when the autoscaler first splits a PG.
 func setAutoscaleMode(v *view, d *draft, p *osdmap.Pool, mode string, a args) (outcome, error) {
 	o := outcome{text: fmt.Sprintf("pool %s has %s %s", p.Name, autoscaleKey, mode)}
 	switch mode {
@@ -73,7 +73,7 @@ func setAutoscaleMode(v *view, d *draft, p *osdmap.Pool, mode string, a args) (o
 	return o, nil
 }
 
-// autoscaler is the intent that raises the pg_num of the pools whose mode is on (protocol 22.5).
+// autoscaler is the intent (queued state change) that raises pg_num for pools with autoscaling enabled (protocol 22.5).
 type autoscaler struct {
 	next    time.Duration
 	blocked map[osdmap.PoolID]bool // pools that cannot grow and have already been logged as such
@@ -91,7 +91,7 @@ func (*autoscaler) cancel(*leader, *wire.Error)           {} // a later tick tri
 
 func (s *autoscaler) plan(l *leader, d *draft) verdict {
 	if d.changed || len(d.config) > 0 {
-		return later // the view does not reflect the draft's changes
+		return later // retry in a later draft, because the view does not reflect this draft's pending changes
 	}
 	v := l.view()
 	if !v.IsClean() {

@@ -14,7 +14,7 @@ import (
 // Backup format versions. Both have the same fields, but older releases reject format 2.
 const (
 	backupFormat         = 1
-	backupFormatFeatures = 2 // used if the state requires feature support
+	backupFormatFeatures = 2 // used if the state requires features that older releases may not support
 )
 
 // monBackup returns the monitors' replicated state, including the keys of all clients.

@@ -18,7 +18,8 @@ const (
 	// milliseconds, so planning for a large cluster is spread over several ticks.
 	planEffort = 200_000
 
-	// longestRest is the maximum delay before the balancer retries an overfull OSD that it could not move data off.
+	// longestRest is the maximum delay before the balancer retries an overfull OSD from which it was unable to move
+	// data.
 	longestRest = 10 * time.Minute
 )
 
@@ -102,9 +103,9 @@ func (b *balancer) wait(why string, until time.Duration) {
 
 func waitsForData(bytes uint64) string { return "for " + units.SizeText(bytes) + " to move" }
 
-// endsWith reports whether any OSD is full enough for balancing to resume. An OSD qualifies if its deviation exceeds
-// twice the tolerance and has grown by more than the tolerance since the last search. This keeps evenly growing pools
-// from constantly waking the balancer.
+// endsWith reports whether, given the report, the balancer should stop resting and resume work. It should if some OSD's
+// deviation exceeds twice the tolerance and has grown by more than the tolerance since the last search. This keeps
+// evenly growing pools from constantly waking the balancer.
 func (r *rest) endsWith(report *balance.Report, tolerance balance.Deviation) bool {
 	for _, o := range report.OSDs {
 		if o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance {

@@ -90,10 +90,10 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 // noteBootWaits records why a running OSD is not yet asking to be marked up. If the OSD is waiting for its previous
 // incarnation to be marked down, noteBootWaits may mark that incarnation down.
 //
-// The OSD waits like this when a store is moved to another host. If all OSDs are moved at once, no peer is left to
-// report the previous incarnations as failed, and mon_osd_min_up_ratio keeps so many OSDs from being marked down for
-// missing beacons (see soft.View.WhySilentStayUp). That limit protects healthy OSDs that cannot reach this monitor, so
-// it does not apply here: the new incarnation has just reached it.
+// An OSD waits for its previous incarnation when its store has been moved to another host. If all OSDs are moved at
+// once, no peer is left to report the previous incarnations as failed, and mon_osd_min_up_ratio prevents that many OSDs
+// from being marked down for missing beacons (see soft.View.WhySilentStayUp). That limit protects healthy OSDs that
+// cannot reach this monitor, so it does not apply here: the new incarnation has just reached the monitor.
 func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	o, ok := l.c.st.m.OSD(ask.OSD)

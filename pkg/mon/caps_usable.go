@@ -11,8 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// cephCommandNames maps the names of Ceph's commands to the monitor commands that do the same. It leaves out commands
-// whose closest match changes more, such as "osd pause" and "flag set", so that a translation grants no extra rights.
+// cephCommandNames maps Ceph command names to the equivalent monitor commands. It omits commands whose closest
+// equivalent is more powerful (for example, "flag set" can do more than Ceph's "osd pause"), so that translating a cap
+// never grants extra rights.
 var cephCommandNames = map[string]string{
 	"auth del": "auth rm", "auth list": "auth ls", "auth export": "auth get", "auth get-key": "auth get",
 	"auth print-key": "auth get", "auth print_key": "auth get", "auth get-or-create-key": "auth get-or-create",
@@ -25,12 +26,13 @@ var cephCommandNames = map[string]string{
 	"osd lspools":   "pool ls", "osd pool delete": "pool rm", "osd pool set-quota": "pool quota",
 }
 
-// isCommand is IsCommand. The commands that set caps cannot refer to it directly, because they are part of its table.
+// isCommand is set to IsCommand by init, to break an initialization cycle: IsCommand reads the command table, which
+// includes the commands that validate caps.
 var isCommand func(name string) bool
 
 func init() { isCommand = IsCommand }
 
-// commandNamed returns the monitor command that a grant means, or "" if there is none.
+// commandNamed returns the monitor command that the name in an "allow command" cap refers to, or "" if there is none.
 func commandNamed(name string) string {
 	name = strings.Join(strings.Fields(name), " ")
 	if isCommand(name) || slices.Contains([]string{wire.TypeGetMaps.String(), wire.TypeCutOff.String()}, name) {
@@ -39,15 +41,15 @@ func commandNamed(name string) string {
 	if ours, ok := cephCommandNames[name]; ok {
 		return ours
 	}
-	short := strings.TrimPrefix(name, "osd ") // Ceph has "osd pool …" and "osd crush …"
+	short := strings.TrimPrefix(name, "osd ") // Ceph prefixes its pool and crush commands with "osd"
 	if isCommand(short) && (strings.HasPrefix(short, "pool ") || strings.HasPrefix(short, "crush ")) {
 		return short
 	}
 	return ""
 }
 
-// UsableCaps checks caps that are about to be set. It translates the names of Ceph's commands, and rejects grants that
-// can never permit anything. Stored caps are not subject to it.
+// UsableCaps validates caps that are about to be set. It translates Ceph command names, and rejects grants that can
+// never permit anything. Caps that are already stored are not validated this way.
 func UsableCaps(service caps.Service, text string) (string, error) {
 	c, err := caps.Parse(service, text)
 	if err != nil {
@@ -67,7 +69,7 @@ func UsableCaps(service caps.Service, text string) (string, error) {
 	}
 	if translated := c.WithCommands(commandNamed); !slices.Equal(translated.Commands(), c.Commands()) {
 		text = translated.String()
-		_, err = caps.Parse(service, text) // the translation may be too long
+		_, err = caps.Parse(service, text) // the translated caps may exceed the length limit
 	}
 	return text, err
 }
@@ -79,8 +81,8 @@ func checkPoolOfGrant(name string) error {
 	return checkPoolName(name)
 }
 
-// usableCaps applies UsableCaps to the entity's caps. Caps that are the same as in old, which may be nil, are kept, so
-// that a script can repeat the command that once set them.
+// usableCaps applies UsableCaps to the entity's caps. Caps that are unchanged from old, which may be nil, are accepted
+// as they are, so that a script can rerun the command that originally set them.
 func (e *authEntity) usableCaps(old *authEntity) error {
 	var mon, osd error
 	if old == nil || e.Mon != old.Mon {

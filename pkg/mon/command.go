@@ -162,7 +162,8 @@ func (a args) existingOSDs(m *osdmap.Map) ([]osdmap.OSDID, error) {
 // notFound returns an error with the code NotFound.
 func notFound(format string, args ...any) error { return wire.NotFound.Errorf(format, args...) }
 
-// command handles an operator's command. A query is answered after a barrier, and a change is queued as an intent.
+// command handles an operator's command. A query is answered after a read barrier, so that the reply is never stale. A
+// mutating command is queued for the leader to propose.
 func (l *leader) command(a asker, cmd *wire.Command) {
 	c, ok := commands[cmd.Name]
 	if !ok {
@@ -197,7 +198,8 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 }
 
 // likelyCommands returns a suggestion to append to the error for an unknown command. If name starts with a known
-// command, the user probably included arguments in the name; otherwise it lists the commands with the same first word.
+// command, the suggestion names that command, because the user probably included arguments in the name. Otherwise it
+// lists the commands with the same first word.
 func likelyCommands(name string) string {
 	words := strings.Fields(name)
 	for n := len(words) - 1; n > 0; n-- {
@@ -347,7 +349,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		clean := before.empty()
 		*d = before
 		if !clean {
-			return later // the command may succeed in a draft without other changes
+			return later // the draft's other pending changes may have caused the failure, so retry in a later draft
 		}
 		for _, a := range w.askers {
 			l.refuse(a, commandError(w.cmd, err))

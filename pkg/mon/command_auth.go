@@ -139,8 +139,8 @@ func (a *asker) signature(st *State) string {
 	return a.name()
 }
 
-// authGet returns an entity with its key. It is a change rather than a query so that the cluster log records who read
-// the key.
+// authGet returns an entity together with its key. It is registered as a mutating command rather than a query so that
+// the cluster log records who read the key.
 func authGet(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
@@ -149,7 +149,7 @@ func authGet(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: "the key of " + e.Name + " was read", value: e.describe()}, nil
 }
 
-// authCreate creates an entity. If one already exists with the same caps, it keeps its key.
+// authCreate creates an entity. If the entity already exists with the same caps, its existing key is kept.
 func authCreate(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
@@ -227,8 +227,8 @@ func authRemove(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: e.Name + " was removed"}, d.editEntity(a, entityEdit{Entity: e, Remove: true})
 }
 
-// authTrust adds a login rule, which admits any token that contains all of the rule's claims. These must include the
-// issuer, the audience, and at least one claim that identifies a person or role.
+// authTrust adds a login rule, which admits any token that contains all of the rule's claims. The claims must include
+// the issuer, the audience, and at least one claim that identifies a person or role.
 func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
@@ -256,8 +256,8 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise any user of the issuer could log in")
 	}
 	slices.SortFunc(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
-	// When several rules match, the longest ttl wins, so the new rule replaces any rule with the same claims. Otherwise
-	// a ttl could never be shortened.
+	// The new rule replaces any rule with the same claims. If both were kept, the TTL could never be shortened, because
+	// the longest TTL wins when several rules match.
 	others := slices.DeleteFunc(slices.Clone(e.Trust), func(r authRule) bool { return slices.Equal(r.Claims, rule.Claims) })
 	same := func(r authRule) bool { return r.TTL == rule.TTL && slices.Equal(r.Claims, rule.Claims) }
 	if len(others) == len(e.Trust)-1 && slices.ContainsFunc(e.Trust, same) {

@@ -12,11 +12,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// cephPrefix starts the names of the queries that reply as Ceph does, such as "ceph osd tree". They serve clients that
-// cannot run package cephreply themselves.
+// cephPrefix is the name prefix of the queries that reply in Ceph's format, such as "ceph osd tree". These queries
+// serve clients that cannot use package cephreply to format the reply themselves.
 const cephPrefix = "ceph "
 
-// The queries run other commands, so listing them in the initializer of commands would be a cycle.
+// init registers the Ceph-format queries. They run other commands, so listing them in the initializer of the commands
+// table would create an initialization cycle.
 func init() {
 	for prefix, c := range cephreply.Commands {
 		if !c.Direct {
@@ -54,7 +55,7 @@ func cephQuery(v *view, a args) (any, error) {
 	return cephResult{Output: reply.Format(format)}, nil
 }
 
-// cephSource answers the queries of package cephreply from the leader's view, with the caps of the client that asked.
+// cephSource answers package cephreply's queries from the leader's view, subject to the requesting client's caps.
 type cephSource struct {
 	v    *view
 	from *asker

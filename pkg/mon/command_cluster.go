@@ -166,7 +166,7 @@ func configGet(v *view, a args) (*status.Config, error) {
 	return r, nil
 }
 
-// logLines returns the last lines of the cluster log, or the lines after a given one.
+// logLines returns the last lines of the cluster log, or the lines that follow the one given by the "after" argument.
 func logLines(v *view, a args) (any, error) {
 	lines := v.st.lines
 	if text := a.text("after"); text != "" {

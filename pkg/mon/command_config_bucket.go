@@ -9,8 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// perTarget returns the arguments of a config command once for each OSD if "who" is a CRUSH bucket, and otherwise
-// returns them unchanged. Settings are stored per OSD, so they do not apply to OSDs that join the bucket later.
+// perTarget expands a config command whose "who" argument is a CRUSH bucket into one set of arguments per OSD in the
+// bucket. For any other target it returns the arguments unchanged. Settings are stored per OSD, so they do not apply to
+// OSDs that join the bucket later.
 func (a args) perTarget(m *osdmap.Map) []args {
 	if _, err := a.settingTarget(); err == nil {
 		return []args{a}
@@ -28,7 +29,8 @@ func (a args) perTarget(m *osdmap.Map) []args {
 	return all
 }
 
-// forEachTarget extends a config command to CRUSH buckets.
+// forEachTarget wraps a config command so that it also accepts a CRUSH bucket, in which case it runs once for each OSD
+// in the bucket.
 func forEachTarget(change func(*view, *draft, args) (outcome, error)) func(*view, *draft, args) (outcome, error) {
 	return func(v *view, d *draft, a args) (outcome, error) {
 		all := outcome{unchanged: true}
@@ -45,7 +47,8 @@ func forEachTarget(change func(*view, *draft, args) (outcome, error)) func(*view
 	}
 }
 
-// configGetEach extends configGet to CRUSH buckets. A value that several OSDs share is listed once.
+// configGetEach is like configGet, but also accepts a CRUSH bucket as its target. A value that several of the bucket's
+// OSDs share is listed once.
 func configGetEach(v *view, a args) (any, error) {
 	all := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}
 	for _, one := range a.perTarget(v.Map) {

@@ -11,7 +11,8 @@ import (
 )
 
 // crushSet replaces the whole CRUSH map. The "base" argument is the fingerprint of the map that the new one was derived
-// from. If the map has changed since, the command is rejected, because it would undo that change.
+// from. If the current map no longer matches it, the command is rejected, because it would overwrite a concurrent
+// change.
 func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	text, err := a.required("map")
 	if err != nil {

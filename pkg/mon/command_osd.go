@@ -42,8 +42,8 @@ func answerAboutOSDs[T any](answer func(*soft.View, []osdmap.OSDID) T) queryFunc
 	}
 }
 
-// eachOSD calls change for each OSD named in the command's arguments. change returns what it did, or "" if the OSD is
-// already in the desired state.
+// eachOSD calls change for each OSD named in the command's arguments. The callback returns a description of what it
+// did, or "" if the OSD is already in the desired state.
 func eachOSD(d *draft, a args, already string, change func(id osdmap.OSDID, o *osdmap.OSD) (string, error)) (outcome, error) {
 	ids, err := a.existingOSDs(d.m)
 	if err != nil {
@@ -198,7 +198,7 @@ func osdDestroy(v *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// destroy forgets an OSD's store and key, but keeps its id and its place in the CRUSH map.
+// destroy marks an OSD as destroyed and lost and removes its key, but keeps its id and its position in the CRUSH map.
 func (d *draft) destroy(a args, id osdmap.OSDID) error {
 	if err := d.forgetKey(a, id); err != nil {
 		return err

@@ -9,12 +9,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// reservedFor names the OSD setting that holds the UUID given to "osd new". It exists until the OSD first boots, which
-// records the store in the map.
+// reservedFor is the name of the per-OSD setting that holds the store UUID passed to "osd new". The setting exists only
+// until the OSD's first boot, when the UUID is recorded in the osdmap.
 const reservedFor = "reserved_for_store"
 
-// osdNew creates an OSD with the given id, or with the lowest free one. A repeated command with the same store returns
-// the same id, so a caller that was interrupted does not leak one.
+// osdNew creates an OSD with the given id, or with the lowest free id. Repeating the command with the same store UUID
+// returns the same id, so a caller that retries after an interruption does not leak an id.
 func osdNew(_ *view, d *draft, a args) (outcome, error) {
 	id := d.freeID()
 	if text := a.text("id"); text != "" {

@@ -18,13 +18,14 @@ type conn struct {
 	local, remote string
 	in, out       *pipe
 
-	ours, theirs chan messenger.Pattern // for the handshake; each holds one value, so that sending does not block
-	closed       chan struct{}          // closed when this end is closed
-	peerClosed   chan struct{}          // closed when the other end is closed
+	// carry each end's socket pattern during the handshake; buffered, so that sending never blocks
+	ours, theirs chan messenger.Pattern
+	closed       chan struct{} // closed when this end is closed
+	peerClosed   chan struct{} // closed when the other end is closed
 	once         sync.Once
 }
 
-// connect creates the two ends of a connection to an endpoint. The near result is the dialling end.
+// connect creates the two ends of a connection to an endpoint: near is the dialling end, and far is the accepting end.
 func connect(endpoint string, number int, dials, listens messenger.Pattern) (near, far *conn) {
 	there, back := newPipe(), newPipe()
 	dialler := endpoint + "#" + strconv.Itoa(number)
@@ -41,7 +42,7 @@ func connect(endpoint string, number int, dials, listens messenger.Pattern) (nea
 	return near, far
 }
 
-// Handshake exchanges the patterns of the two ends, and checks that they match.
+// Handshake exchanges socket patterns with the other end, and checks that the two patterns are compatible.
 func (c *conn) Handshake(deadline time.Time) error {
 	peer, err := c.exchangePatterns(deadline)
 	if err == nil && !fits(c.pattern, peer) {
@@ -102,7 +103,7 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// Local returns the endpoint. On the side that dialled, it has a numeric suffix.
+// Local returns this end's address: the listener's endpoint, plus a connection number if this end dialled.
 func (c *conn) Local() string { return c.local }
 
 // Remote returns the other end's Local.

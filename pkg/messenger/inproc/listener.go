@@ -47,7 +47,7 @@ func (l *listener) Accept() (messenger.Conn, error) {
 	}
 }
 
-// offer passes the accepting end of a new connection to Accept.
+// offer queues far, the accepting end of a new connection, for Accept to return.
 func (l *listener) offer(ctx context.Context, near, far *conn) error {
 	if l.isClosed() {
 		return syscall.ECONNREFUSED

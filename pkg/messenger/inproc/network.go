@@ -24,7 +24,7 @@ func New() messenger.Transport {
 	return &network{listeners: make(map[string]*listener)}
 }
 
-// Name returns the transport's name in configurations.
+// Name returns the name that selects this transport in a configuration.
 func (n *network) Name() string { return "inproc" }
 
 // Listen opens an endpoint. If its name is taken, the error is syscall.EADDRINUSE.

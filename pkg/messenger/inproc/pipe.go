@@ -21,7 +21,7 @@ type pipe struct {
 	writerGone         atomic.Bool
 }
 
-// The sizes of the first and the last ring in bytes, and the growth factor from one ring to the next.
+// The sizes of the smallest and largest ring buffers in bytes, and the growth factor from one ring to the next.
 const (
 	minRing = 4 << 10
 	maxRing = 256 << 10
@@ -39,7 +39,8 @@ func (p *pipe) read(b []byte) (int, error) {
 		return 0, nil
 	}
 	for {
-		ended := p.writerGone.Load() // read this first, so that bytes written before the close are not lost
+		// load before reading the ring, so that bytes written just before the close are not lost
+		ended := p.writerGone.Load()
 		if p.readerGone.Load() {
 			return 0, net.ErrClosed
 		}
@@ -57,7 +58,8 @@ func (p *pipe) read(b []byte) (int, error) {
 // take reads from the oldest non-empty ring, discarding earlier rings that the writer has left.
 func (p *pipe) take(b []byte) int {
 	for {
-		next := p.reading.next.Load() // read this first: if it is set, nothing more is written to this ring
+		// load before reading the ring: once next is set, the ring receives no more writes
+		next := p.reading.next.Load()
 		n := p.reading.take(b)
 		if n > 0 || next == nil {
 			return n

@@ -7,7 +7,7 @@ import "sync/atomic"
 type ring struct {
 	buf     []byte // its length is a power of two
 	written atomic.Uint64
-	_       [48]byte // keeps the two counts in different cache lines
+	_       [48]byte // padding that keeps written and taken in different cache lines
 	taken   atomic.Uint64
 	// next is the ring that the writer moved on to. Once it is set, nothing more is written to this one.
 	next atomic.Pointer[ring]

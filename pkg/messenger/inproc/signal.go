@@ -11,8 +11,9 @@ type signal struct {
 
 func newSignal() signal { return signal{token: make(chan struct{}, 1)} }
 
-// wait blocks until the still callback returns false or wake is called. It may return spuriously, so the caller must
-// recheck its condition. A wake issued after the condition has changed is never missed.
+// wait blocks until wake is called, unless the still callback reports that there is no longer a need to wait. It may
+// return spuriously, so the caller must recheck its condition. A wake issued after the condition has changed is never
+// missed.
 func (s *signal) wait(still func() bool) {
 	s.waiting.Store(true)
 	if still() {
@@ -21,7 +22,7 @@ func (s *signal) wait(still func() bool) {
 	s.waiting.Store(false)
 }
 
-// wake wakes the waiting goroutine. Call it after making the change.
+// wake wakes the waiting goroutine, if any. Call it after changing the condition that the goroutine is waiting on.
 func (s *signal) wake() {
 	if s.waiting.Load() && s.waiting.CompareAndSwap(true, false) {
 		select {

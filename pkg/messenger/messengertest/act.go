@@ -53,7 +53,7 @@ var classes = []string{"control", "data", "bulk", "heartbeat"}
 
 func (n *node) useLink(c *script.Command, l *messenger.Link) error {
 	switch c.Verb {
-	case script.Link: // the link was created above
+	case script.Link: // nothing to do: the caller has already created the link
 	case script.Wake:
 		l.Wake()
 	case script.Drop:
@@ -107,7 +107,7 @@ func (n *node) message(c *script.Command, event string, id int) (*messenger.Mess
 		content.event += fmt.Sprintf(" bulk=%d", c.Bulk)
 	}
 	m.Body = n.body(c, m.Type, content)
-	if c.Size > 0 { // the length of the body depends on the length of the bulk
+	if c.Size > 0 { // the body encodes the bulk length, so compute both twice to reach the exact size
 		for range 2 {
 			content.bulk = max(0, c.Size-wire.HeaderSize-len(m.Body))
 			m.Body = n.body(c, m.Type, content)
@@ -157,7 +157,7 @@ func (n *node) addRefusal(c *script.Command, what, endpoint string, id int, err 
 	})
 }
 
-// peerName returns the name by which the script refers to the given incarnation's identity.
+// peerName returns the script's name for the peer identity (entity and gid) that the incarnation run uses.
 func (n *node) peerName(run string) string {
 	p, err := n.world.peer(run)
 	if err != nil {
@@ -166,7 +166,7 @@ func (n *node) peerName(run string) string {
 	return n.world.name(p)
 }
 
-// push sends messages over the session that the peer dialled.
+// push sends messages to a peer over the inbound session that the peer dialled.
 func (n *node) push(c *script.Command, peer string) error {
 	n.mu.Lock()
 	s := n.sessions[sessionKey{peer, c.Endpoint}]
@@ -224,7 +224,7 @@ func (n *node) addCallEnd(c *script.Command, id int, answer *messenger.Message, 
 	answer.Release()
 }
 
-// answer replies to requests that the node has kept.
+// answer replies to requests that the node received earlier and left unanswered.
 func (n *node) answer(c *script.Command) error {
 	for _, id := range c.IDs {
 		n.mu.Lock()

@@ -34,8 +34,8 @@ func closeEndsGoroutines(t *testing.T, b Backend) {
 	eventually(t, "as many goroutines as before", func() bool { return runtime.NumGoroutine() <= before })
 }
 
-// One side is closed while several goroutines send, call, publish and report. None of them blocks forever, and every
-// call has completed when Close returns.
+// closeWhileBusy closes one messenger while several goroutines send, call, publish and report. It checks that no
+// goroutine blocks forever, and that every call has completed when Close returns.
 func closeWhileBusy(t *testing.T, b Backend) {
 	for _, closing := range []string{"asker", "answerer"} {
 		t.Run(closing, func(t *testing.T) {
@@ -124,7 +124,8 @@ func everyCallEndsOnce(t *testing.T, b Backend) {
 			for i := range each {
 				p.waitUp()
 				p.callOnce(&ends[thread*each+i], i)
-				if i%20 == thread { // paced by calls, since a timer could outrun the handshake on a busy machine
+				// reset by call count: on a loaded machine, a timer could fire before each handshake completes
+				if i%20 == thread {
 					p.link().Reset(nil)
 				}
 			}

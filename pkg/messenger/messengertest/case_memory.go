@@ -24,7 +24,7 @@ func newFreeTracker(t *testing.T) *freeTracker {
 	return l
 }
 
-// Bulk is overwritten after its release, so that tests notice if it is still used.
+// A message's bulk buffer is overwritten on Release, so that tests detect any use after release.
 func releasedBulkIsPoisoned(t *testing.T, b Backend) {
 	received := make(chan *messenger.Message, 1)
 	p := b.open(t, func(m *messenger.Message) { received <- m })

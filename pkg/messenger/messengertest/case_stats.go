@@ -7,11 +7,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Each side receives exactly the bytes that the other sent. At the end nothing is queued or held.
+// Each side's statistics show that it received exactly the bytes that the other sent, and that in the end no messages
+// are queued or unreleased.
 func statsAddUp(t *testing.T, b Backend) {
 	const calls = 200
 	var limits messenger.Limits
-	limits.Class[wire.Data].Window = 64 << 10 // small enough to trigger credit messages, which are not counted
+	// small enough to trigger credit messages, which the statistics must exclude
+	limits.Class[wire.Data].Window = 64 << 10
 	p := b.openLimited(t, limits, answerAll)
 	for range calls {
 		p.call(t, p.echo(3000)).Release()

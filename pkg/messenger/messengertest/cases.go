@@ -92,7 +92,7 @@ func closeNow(t *testing.T, m *messenger.Messenger) {
 // link returns a's link to b.
 func (p *pair) link() *messenger.Link { return p.a.Link(p.toB, wire.Data) }
 
-// echo returns a request with the given number of bulk bytes. The test fails if it is not freed exactly once.
+// echo returns an Echo request with bulk bytes of payload. The test fails unless the request is freed exactly once.
 func (p *pair) echo(bulk int) *messenger.Message {
 	m := &messenger.Message{Body: wire.AppendBody(nil, &wire.Echo{}), Bulk: make([]byte, bulk)}
 	m.Type = wire.TypeEcho
@@ -100,7 +100,7 @@ func (p *pair) echo(bulk int) *messenger.Message {
 	return m
 }
 
-// call makes a call that must get a reply.
+// call sends a request and returns the reply. It fails the test if no reply arrives.
 func (p *pair) call(t *testing.T, m *messenger.Message) *messenger.Message {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), wallPatience)
@@ -112,7 +112,7 @@ func (p *pair) call(t *testing.T, m *messenger.Message) *messenger.Message {
 	return answer
 }
 
-// answerAll replies to each request with the request's own bulk.
+// answerAll replies to each request by echoing its body and bulk data.
 func answerAll(m *messenger.Message) {
 	if m.Request != 0 {
 		m.Reply(&messenger.Message{Body: m.Body, Bulk: m.Bulk, Free: m.Retain().Release})

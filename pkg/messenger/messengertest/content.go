@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// content is a self-description embedded in a test message's text, so that the receiver can verify the message.
+// content describes a test message. It is embedded in the message's text, so that the receiver can verify the message.
 type content struct {
 	event string // the event that the message causes, such as "note 7"
 	hold  bool

@@ -12,8 +12,8 @@
 // The messengers run on the wall clock, or in a synctest bubble (RunBubbles). In a bubble waiting takes no time,
 // scripts can check that nothing more happens, and a goroutine that does not exit fails the test.
 //
-// For each script, the world also checks that every message is freed once, that bulk arrives as it was sent and
-// does not change before its release, and that a closed messenger reports no more events.
+// For each script, the test world also checks that every message is freed exactly once, that bulk data arrives intact
+// and does not change until it is released, and that a closed messenger reports no more events.
 //
 // # Files
 //

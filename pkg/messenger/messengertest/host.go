@@ -13,9 +13,10 @@ type host struct {
 	network *network
 	node    string
 
-	mu      sync.Mutex
-	killed  bool
-	stalled map[string]chan struct{} // by endpoint, "" for all; closed when the stall ends
+	mu     sync.Mutex
+	killed bool
+	// keyed by endpoint name ("" means all); each channel is closed when its stall ends
+	stalled map[string]chan struct{}
 }
 
 func newHost(n *network, node string) *host {

@@ -14,15 +14,15 @@ type Keys int
 // The authentication modes.
 const (
 	NoKeys     Keys = iota
-	PlainKeys       // all peers authenticate, but only the control class is sealed
-	SealedKeys      // all peers must authenticate, so all sessions are sealed
+	PlainKeys       // all peers authenticate, but only the control class is encrypted
+	SealedKeys      // all peers must authenticate, so all sessions are encrypted
 )
 
-// signer is the cluster key of all tests.
+// signer is the cluster key that signs tickets in all tests.
 var signer = auth.NewClusterKey()
 
-// party returns the credentials and the gid for an incarnation of an entity. It returns the given gid unchanged, unless
-// the gid must be derived from a key.
+// party returns the credentials and the gid for an incarnation of an entity. With NoKeys it returns nil and the given
+// gid. Otherwise it generates a key and derives the gid from that key.
 func (k Keys) party(e wire.Entity, gid wire.GID) (*messenger.Party, wire.GID) {
 	if k == NoKeys {
 		return nil, gid

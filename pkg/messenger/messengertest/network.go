@@ -21,7 +21,7 @@ type network struct {
 	mu        sync.Mutex
 	listeners map[string]*sharedListener // by endpoint
 	conns     map[*conn]bool
-	blocked   map[[2]string]bool // by the names of the dialling and the listening node
+	blocked   map[[2]string]bool // blocked dials, keyed by {dialling node, listening node}
 	accepts   sync.WaitGroup
 }
 

@@ -27,7 +27,7 @@ type node struct {
 	holding  bool
 	held     []kept
 	requests map[int]*messenger.Message        // requests still awaiting a reply
-	sessions map[sessionKey]*messenger.Session // dialled by peers
+	sessions map[sessionKey]*messenger.Session // inbound sessions, which peers dialled
 }
 
 // kept is a message that the node has not released. Its content must not change.
@@ -112,7 +112,7 @@ func (n *node) stop() error {
 	return nil
 }
 
-// releaseAll releases all messages.
+// releaseAll releases the node's held messages and unanswered requests.
 func (n *node) releaseAll() {
 	n.release()
 	n.mu.Lock()
@@ -234,7 +234,7 @@ func (n *node) release() {
 	}
 }
 
-// ending returns the word that scripts use for an error.
+// ending returns the word by which scripts refer to the given error.
 func ending(err error) string {
 	var failed *wire.Error
 	if errors.As(err, &failed) && !errors.Is(err, messenger.ErrReset) && !errors.Is(err, messenger.ErrDown) {

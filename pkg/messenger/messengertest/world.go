@@ -23,11 +23,11 @@ type world struct {
 	clock    clock
 	gids     wire.GID
 	tracker  freeTracker
-	calls    sync.WaitGroup // outstanding calls to Link.Call
+	calls    sync.WaitGroup // outstanding Link.Call invocations
 
 	mu    sync.Mutex
 	nodes map[string]*node    // by incarnation
-	names map[identity]string // incarnations by their identity
+	names map[identity]string // maps each identity to the name of its incarnation
 	addrs map[string]map[string]string
 }
 
@@ -208,7 +208,7 @@ func (w *world) name(p messenger.Peer) string {
 func (w *world) Wait(done func() bool) bool {
 	deadline := time.NewTimer(w.clock.patience)
 	defer deadline.Stop()
-	tick := time.NewTicker(2 * time.Millisecond) // not every change of a State is logged as an event
+	tick := time.NewTicker(2 * time.Millisecond) // poll, because some State changes are not logged as events
 	defer tick.Stop()
 	for !done() {
 		select {

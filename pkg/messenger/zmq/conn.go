@@ -49,8 +49,8 @@ func (c *conn) Handshake(deadline time.Time) error {
 	return nil
 }
 
-// handshake runs zmq4's handshake through a guard. Afterwards zmq4 retains no goroutine and no reference to the
-// connection.
+// handshake runs zmq4's handshake through a guard, which validates the peer's bytes before the library sees them.
+// Afterwards zmq4 retains no goroutine and no reference to the connection.
 func (c *conn) handshake(deadline time.Time) error {
 	if deadline.IsZero() {
 		return errors.New("no deadline was given")

@@ -6,13 +6,13 @@
 //	peer ── frames ───────────────────────────▶ Conn.Read     after the handshake
 //	peer ◀─────────────────────────────────────  Conn.Writev
 //
-// The library trusts its peers. An invalid frame length, a property that exceeds its frame or an unknown socket type
-// crashes the process, and a silent peer blocks it forever, so during the handshake a guard sits between the peer and
-// the library. The guard reads the greeting and one READY, checks every byte, and passes on only what it has checked.
-// After the handshake the library is not used, and bytes go directly to and from the socket.
+// The zmq4 library trusts its peers: an invalid frame length, a property that overruns its frame or an unknown socket
+// type crashes the process, and a silent peer blocks the handshake forever. A guard therefore sits between the peer and
+// the library during the handshake. The guard reads the greeting and one READY command, and passes on only bytes that
+// it has validated. After the handshake the library is not used, and bytes go directly to and from the socket.
 //
-// The connections use ZMTP 3.0 with the NULL mechanism. The other end may be a socket of libzmq or zmq4. The identity
-// in READY must have a valid length, and is otherwise ignored.
+// The connections use ZMTP 3.0 with the NULL security mechanism. The peer may be a libzmq or zmq4 socket. The Identity
+// property of the peer's READY command must have a valid length, and is otherwise ignored.
 //
 // # Endpoints
 //

@@ -106,7 +106,7 @@ func parseFD(number string) (address, error) {
 	return address{scheme: "fd", number: int(fd)}, nil
 }
 
-// dialable returns an error for endpoints that can only be listened on.
+// dialable returns an error if the address is valid only for listening and cannot be dialled.
 func (a address) dialable() error {
 	switch {
 	case a.scheme == "fd":

@@ -6,9 +6,9 @@ import (
 	"unsafe"
 )
 
-// minRetransmits is the number of consecutive retransmission timeouts, without a new acknowledgement, at which packets
-// count as lost. The first timeouts fire 0.2, 0.6 and 1.4 s after the packet. On a link that is merely slow, the
-// timeouts are longer and acknowledgements arrive between them.
+// minRetransmits is the number of consecutive TCP retransmission timeouts, with no new acknowledgement, after which
+// packets are considered lost. The first three timeouts fire 0.2, 0.6 and 1.4 s after the packet is sent. A link that
+// is merely slow does not reach this count, because its timeouts are longer and acknowledgements arrive between them.
 const minRetransmits = 2
 
 // Unacknowledged implements messenger.Gauge. It returns zero for sockets other than TCP.

@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// guard is the connection that the library uses for the handshake. Writes pass straight through, while reads return
-// only bytes that the guard has already validated. The guard reads nothing past READY, so that Conn.Read gets
-// everything that follows.
+// guard wraps a connection to shield the zmq4 library from malformed input during the handshake. Writes pass straight
+// through, while reads return only bytes that the guard has already validated. The guard reads nothing past the peer's
+// READY command, so that Conn.Read gets everything that follows.
 type guard struct {
 	net.Conn
 	pattern messenger.Pattern // this side's socket type

@@ -40,9 +40,9 @@ func listenIPC(path string) (net.Listener, *socketFile, error) {
 	return sock, file, nil
 }
 
-// listen creates the socket file, replacing a stale one that no process listens on. It locks the directory meanwhile,
-// because otherwise two processes that start at the same time could each mistake the other's new socket for a stale
-// one.
+// listen creates the socket file, replacing a stale one that no process listens on. It holds a lock on the directory
+// while doing so, because otherwise two processes that start at the same time could each mistake the other's new socket
+// for a stale one.
 func (f *socketFile) listen() (net.Listener, error) {
 	defer lockDir(filepath.Dir(f.path))()
 	sock, err := listenUnix(f.path)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// restrictMode restricts a socket to its owner. It runs before the socket is bound. On Linux, the socket file has this
-// mode from the start. On other systems, makePrivate sets the mode afterwards.
+// restrictMode restricts a socket to its owner. It runs before the socket is bound, so on Linux the socket file is
+// created with mode 0600. On other systems, makePrivate sets the mode afterwards.
 func restrictMode(_, _ string, sock syscall.RawConn) error {
 	return sock.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 }
@@ -20,8 +20,8 @@ const (
 	lockPause = 5 * time.Millisecond
 )
 
-// lockDir locks a directory against other processes that start to listen in it, and returns a function that unlocks it.
-// The lock is only a precaution: if the directory cannot be locked within lockWait, it is used unlocked.
+// lockDir locks a directory to exclude other processes that are creating sockets in it, and returns a function that
+// unlocks it. Locking is best effort: if the lock cannot be acquired within lockWait, the caller proceeds without it.
 func lockDir(dir string) (unlock func()) {
 	f, err := os.Open(dir)
 	if err != nil {

@@ -17,7 +17,7 @@ const maxIdentity = 255
 
 var errTruncated = errors.New("a property runs past the end")
 
-// checkProperties checks all properties of a READY, and returns the socket type.
+// checkProperties validates all properties of a READY command, and returns the peer's socket type.
 func checkProperties(b []byte) (socketType string, err error) {
 	seen := make(map[string]bool)
 	for len(b) > 0 {

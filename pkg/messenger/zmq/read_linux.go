@@ -9,9 +9,9 @@ import (
 )
 
 // The Go runtime has a thread (sysmon) that watches for goroutines in long system calls. Every ordinary system call
-// wakes a sleeping sysmon, which then polls every 20 microseconds for a while. For an OSD with few concurrent requests,
-// that cost half of its CPU time. Socket reads and writes never block, so short ones can bypass the runtime with
-// RawSyscall.
+// wakes a sleeping sysmon, which then polls every 20 microseconds for a while. On an OSD with few concurrent requests,
+// this polling was measured at half of the OSD's CPU time. The sockets are non-blocking, so small reads and writes can
+// safely bypass the runtime with RawSyscall.
 
 // maxRaw is the maximum number of bytes that a raw system call transfers. Copying them takes at most a few tens of
 // microseconds, during which the thread's other goroutines and the garbage collector have to wait.

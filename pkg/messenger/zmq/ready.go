@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// maxReady is the maximum accepted size of a READY's body, in bytes. Real ones are about fifty bytes.
+// maxReady is the maximum accepted size of a READY command's body, in bytes. A typical body is about fifty bytes.
 const maxReady = 4 << 10
 
 // Flags in the first byte of a frame.
@@ -49,8 +49,8 @@ var partners = map[messenger.Pattern][]string{
 	messenger.Pull:   {"PUSH"},
 }
 
-// readCommand reads a command and returns its body. A frame is a byte of flags, a length of one or eight
-// bytes, and the body.
+// readCommand reads a ZMTP command frame and returns its body. A frame consists of a flags byte, a one- or eight-byte
+// length, and the body.
 func readCommand(r io.Reader) ([]byte, error) {
 	var head [9]byte
 	if err := readPart(r, head[:2], "head of READY"); err != nil {
@@ -82,7 +82,7 @@ func readPart(r io.Reader, p []byte, part string) error {
 	return nil
 }
 
-// checkCommand returns the data of a command, which must be READY.
+// checkCommand verifies that body is a READY command, and returns the data that follows the command name.
 func checkCommand(body []byte) ([]byte, error) {
 	if len(body) == 0 || body[0] == 0 || int(body[0]) > len(body)-1 {
 		return nil, fmt.Errorf("a command without a name (%d bytes) instead of READY", len(body))

@@ -22,23 +22,24 @@ type Settings struct {
 	KeepaliveCount    int
 
 	// Unacknowledged is how long sent data may remain unacknowledged before the connection is closed, so that the
-	// messenger can open a new one. The default is 5 s, which matches the time after which a peer that does not read is
-	// disconnected. The setting works only on Linux. There, it also closes a connection if the first keepalive probe is
-	// still unanswered when the second is due.
+	// messenger can open a new one. The default of 5 s matches the messenger's timeout for a peer that stops reading.
+	// This setting works only on Linux, where it also closes a connection if the first keepalive probe is still
+	// unanswered when the second is due.
 	Unacknowledged time.Duration
 
-	// Nagle lets the kernel hold back small writes until the peer has acknowledged the previous one. It is
-	// off by default, because the messenger combines small messages itself.
+	// Nagle enables Nagle's algorithm, which delays small writes until earlier data has been acknowledged. It is off by
+	// default, because the messenger coalesces small messages itself.
 	Nagle bool
 
-	// SendBuffer is the size of the socket's send buffer in bytes; default 256 KiB. Linux doubles it. It limits the
-	// number of bytes that can be sent in one round trip, and thus the throughput. On low-latency links, large messages
-	// transfer a third faster with the default than with the kernel's autotuning, which grows the buffer until the data
-	// no longer fits in the CPU caches (BenchmarkBuffers). On high-latency links, KernelSize is faster.
+	// SendBuffer is the size of the socket's send buffer in bytes. The default is 256 KiB, and Linux doubles the
+	// requested size. The buffer limits the bytes in flight per round trip, and thus the throughput. On low-latency
+	// links, large messages transfer a third faster with the default than with the kernel's autotuning, which grows the
+	// buffer until the data no longer fits in the CPU caches (see BenchmarkBuffers). On high-latency links, autotuning
+	// (KernelSize) is faster.
 	SendBuffer int
 
-	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize, because
-	// no fixed size was faster.
+	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize (autotuning),
+	// because no fixed size was faster in benchmarks.
 	ReceiveBuffer int
 
 	// DialTimeout limits each dial, in addition to the deadline of its context. The default of 4 s is enough for two
@@ -73,7 +74,7 @@ func checkRange[T cmp.Ordered](name string, value, least, most T) error {
 	return nil
 }
 
-// The largest values that the kernel accepts (Linux: TCP_KEEPIDLE, TCP_KEEPCNT, an int for buffers).
+// The largest values that Linux accepts for TCP_KEEPIDLE, TCP_KEEPCNT and socket buffer sizes (a C int).
 const (
 	mostKeepalive = 32767 * time.Second
 	mostProbes    = 127

@@ -22,7 +22,8 @@ func (s Settings) limitRetransmission(c *net.TCPConn) error {
 	}
 	set := func(fd uintptr) {
 		err = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, int(s.Unacknowledged/time.Millisecond))
-		// Older kernels do not have this option, and TCP_USER_TIMEOUT is enough there.
+		// Ignore the error: older kernels do not support TCP_RTO_MAX_MS, and TCP_USER_TIMEOUT alone is sufficient on
+		// them.
 		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpMaxRTO, 1000)
 	}
 	return errors.Join(raw.Control(set), err)

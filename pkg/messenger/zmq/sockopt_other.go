@@ -4,5 +4,5 @@ package zmq
 
 import "net"
 
-// limitRetransmission does nothing, because only Linux has these options.
+// limitRetransmission does nothing, because only Linux has socket options for limiting TCP retransmission.
 func (Settings) limitRetransmission(*net.TCPConn) error { return nil }

@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// Limits for a single system call. The kernel rejects a larger number of buffers, and a larger byte limit was no
-// faster.
+// Limits for a single writev call. The kernel rejects more than maxBuffers buffers, and raising maxBytes did not
+// improve throughput.
 const (
 	maxBuffers = 1024
 	maxBytes   = 1 << 20

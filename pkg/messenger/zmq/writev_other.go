@@ -4,7 +4,8 @@ package zmq
 
 import "net"
 
-// chunk is the number of bytes to write at a time, because a write blocks until there is space for all of them.
+// chunk is the maximum number of bytes per write. It is limited because a net.Conn write blocks until all of its bytes
+// fit in the socket buffer.
 const chunk = 64 << 10
 
 // writer writes through package net, which cannot write without blocking, so it writes nothing unless wait is set.

@@ -10,19 +10,19 @@ import (
 type Command struct {
 	Verb      Verb
 	Node      string // the incarnation that acts
-	Peer      string // an incarnation, such as b@2; for Start, the one to impersonate, if any
-	Endpoint  string // a class, hints or reports; for Stall, Resume and Cut, empty means all
+	Peer      string // an incarnation, such as b@2; for Start, the incarnation to impersonate, if any
+	Endpoint  string // a class name, "hints" or "reports"; for Stall, Resume and Cut, empty means all endpoints
 	IDs       []int  // message ids
 	Client    bool   // for Start: the node does not listen
 	NoHandler bool   // for Start: the node has no handler
-	Hold      bool   // Call: the reply comes later, from Answer or Fail
+	Hold      bool   // for Call: the peer defers its reply until an Answer or Fail command
 
 	Size    int           // length of each message in bytes, including its header; 0 if unspecified
-	Bulk    int           // bytes of bulk
+	Bulk    int           // size of each message's bulk data in bytes
 	Expect  int           // Call: maximum bulk bytes in the reply
 	Timeout time.Duration // Call: 0 means no timeout
-	Context time.Duration // Call: time until its context expires; 0 means no limit
-	Odd     string        // for Call: the part that the peer does not understand: type, class or field
+	Context time.Duration // for Call: time until the call's context expires; 0 means no limit
+	Odd     string        // for Call: which part of the request is unknown to the peer: "type", "class" or "field"
 	Code    wire.Code     // for Fail: the error code to reply with
 	Types   []wire.Type   // for Subscribe and Publish: the hint types
 	Limits  *Limits       // for Start: the node's limits
@@ -67,16 +67,16 @@ type Limits struct {
 	Redial time.Duration // redial: delay between attempts to connect
 	Stall  time.Duration // stall: time after which a peer that transfers no bytes is disconnected
 	Linger time.Duration // linger: how long a closing node keeps flushing its queues
-	Hints  int           // hints: bytes queued for each subscriber
+	Hints  int           // hints: maximum bytes of hints queued per subscriber
 	Class  [wire.NumClasses]ClassLimits
 }
 
 // ClassLimits are the limits of one class, in bytes.
 type ClassLimits struct {
-	Message int // message: longest message
-	Outbox  int // outbox: queued for one session
-	Reserve int // reserve: additional space in that queue, for replies
-	Window  int // window: sent by one session and not released yet
-	Receive int // receive: held for all client sessions, and separately for all daemon sessions
-	Send    int // queue: queued for all sessions
+	Message int // message: maximum message size
+	Outbox  int // outbox: maximum bytes queued for sending per session
+	Reserve int // reserve: extra space in a session's send queue, reserved for replies
+	Window  int // window: maximum bytes per session that the receiver has not yet released
+	Receive int // receive: receive memory budget; client sessions share one budget, and daemon sessions another
+	Send    int // queue: maximum bytes queued for sending across all sessions
 }

@@ -1,5 +1,5 @@
-// Package script runs short scripts that describe what messengers must do. Package messengertest runs them with
-// real messengers. A model of messengers can run them, too, if it implements World.
+// Package script runs short scripts that specify messenger behavior. Package messengertest runs the scripts against
+// real messengers. A simulated messenger can also run them by implementing World.
 //
 //	A call that is outstanding when its peer is killed fails with a reset.
 //
@@ -31,8 +31,8 @@
 //	block N M, unblock N M          let N's attempts to dial M time out, or succeed again
 //	cut N M [CLASS]                 close the connections between two nodes; both nodes keep running
 //
-// Statements that make a node N do something. size=BYTES is the length of the whole message, bulk=BYTES the length of
-// its bulk:
+// The following statements make node N perform an action. size=BYTES is the length of the whole message, and bulk=BYTES
+// is the length of its bulk data:
 //
 //	N link M [CLASS]                create a link to M
 //	N wake M [CLASS]                let the link dial immediately
@@ -71,8 +71,8 @@
 //	unreachable b [ENDPOINT]                     dialling failed
 //	some hints 1..9                              a subset of them, in order: at least one is missing, but not the last
 //
-// A script must expect every event except up and unreachable, and must list each session's events in the order in which
-// they happen. A script therefore shows everything that happens. The log also checks rules that apply to all scripts:
-// no message arrives twice, a call completes once, and no message of a session arrives before the session's up event or
-// after its reset event.
+// A script must expect every event except "up" and "unreachable", and must list each session's events in the order in
+// which they happen. A script therefore shows everything that happens. The log also checks rules that apply to all
+// scripts: no message arrives twice, each call completes only once, and no message arrives before its session's "up"
+// event or after its "reset" event.
 package script

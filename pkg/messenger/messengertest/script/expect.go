@@ -10,17 +10,17 @@ import (
 type expectation struct {
 	node   string
 	groups []group // in the order in which they must happen
-	state  string  // holds, subscribers, dropped, sent, idle, or empty for none
-	count  int     // for holds, subscribers and dropped
+	state  string  // the node state to wait for: "holds", "subscribers", "dropped", "sent" or "idle"; empty if none
+	count  int     // expected count when state is "holds", "subscribers" or "dropped"
 }
 
-// group is a set of chains that happen concurrently.
+// group is a set of event sequences (chains) that may interleave in any order.
 type group []*chain
 
 // chain is a sequence of events.
 type chain struct {
 	events  []string
-	some    bool // at least one event must be missing, but not the last
+	some    bool // expect only a subset of the events: at least one must be skipped, but the last must occur
 	skipped int  // number of missing events so far
 }
 
@@ -78,7 +78,7 @@ func (c *chain) accept(event string) bool {
 		if want == event {
 			last := i == len(c.events)-1
 			if c.skipped += i; c.some && last && c.skipped == 0 {
-				return false // at least one event must be missing
+				return false // a "some" chain must skip at least one event
 			}
 			c.events = c.events[i+1:]
 			return true

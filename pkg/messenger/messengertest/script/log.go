@@ -15,7 +15,7 @@ type Event struct {
 	Dialled  bool   // true if Node dialled, false if Peer did
 	Session  uint64 // number of the session, unique within the node; 0 outside a session
 	Kind     Kind
-	What     string // see the package comment; empty for Up, Reset and Unreachable
+	What     string // the event in script notation (see the package comment); empty for Up, Reset and Unreachable
 
 	// Deprecated: use Endpoint.
 	Place string
@@ -45,7 +45,7 @@ type Log struct {
 	streams  map[stream]*seen
 	order    []stream // in creation order, so that every run of a script examines them in the same order
 	wrong    []string
-	happened map[string]bool // events that may happen only once, by node and event
+	happened map[string]bool // set of once-only events that have already occurred, keyed by node and event
 	ending   bool
 	changed  chan struct{}
 }
@@ -86,7 +86,7 @@ func (l *Log) Add(e Event) {
 	}
 }
 
-// Errorf logs a violation of the contract that is not an event.
+// Errorf records a violation of the messenger's contract that is not tied to an event.
 func (l *Log) Errorf(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -125,8 +125,8 @@ func (l *Log) check(s *seen, e Event) {
 	l.happened[name] = true
 }
 
-// subject returns the first two words of an event, such as "call 1". Each subject may occur only once, whatever words
-// follow it.
+// subject returns the first two words of an event, such as "call 1". A node may see only one event with a given
+// subject.
 func subject(what string) string {
 	f := strings.Fields(what)
 	return strings.Join(f[:min(2, len(f))], " ")
@@ -177,7 +177,7 @@ func (l *Log) take(node string, accept func(event string) bool) bool {
 	return false
 }
 
-// Err returns the first violations of the contract, or nil.
+// Err returns an error that lists the first few contract violations, or nil if there were none.
 func (l *Log) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -13,7 +13,7 @@ type parser struct {
 	script   *Script
 	runs     map[string]int    // number of incarnations so far, by node
 	identity map[string]string // maps each incarnation to the one whose entity and gid it uses
-	limits   Limits            // for the next node
+	limits   Limits            // limits for nodes that are started from now on
 }
 
 func (p *parser) statement(line int, text string) error {
@@ -56,8 +56,8 @@ func (p *parser) run(name string) (string, error) {
 	return node + "@" + number, nil
 }
 
-// identityOf returns the incarnation whose identity the named incarnation uses. The two differ only if it was started
-// with as=.
+// identityOf returns the incarnation whose identity the named incarnation uses. That is the named incarnation itself,
+// unless it was started with the as= option.
 func (p *parser) identityOf(name string) (string, error) {
 	run, err := p.run(name)
 	if id := p.identity[run]; id != "" {
@@ -95,7 +95,7 @@ func (p *parser) expectation(words []string) (*expectation, error) {
 	return x, err
 }
 
-// ids parses 7 or 1..500.
+// ids parses a message id such as "7", or a range such as "1..500".
 func ids(text string) ([]int, error) {
 	low, high, isRange := strings.Cut(text, "..")
 	first, err := strconv.Atoi(low)
@@ -115,7 +115,7 @@ func ids(text string) ([]int, error) {
 
 const maxRange = 100_000
 
-// bytes parses 100, 4K or 16M.
+// bytes parses a size such as "100", "4K" or "16M".
 func bytes(text string) (int, error) {
 	digits, unit := text, 1
 	switch {

@@ -14,7 +14,7 @@ import (
 type form struct {
 	verb      Verb
 	verbFirst bool     // the verb comes before the node
-	args      []string // in order; the endpoint and the types may be omitted
+	args      []string // positional arguments, in order; the endpoint and the message types are optional
 	options   []string
 }
 

@@ -24,7 +24,8 @@ func (p *parser) groups(text string) ([]group, error) {
 	return groups, nil
 }
 
-// chains parses one event or a range of events. If calls fail without a reply, their events may come in any order.
+// chains parses one event or a range of events. In a range of calls that fail without a reply, the failures may occur
+// in any order.
 func (p *parser) chains(words []string) (group, error) {
 	var c chain
 	if len(words) > 0 && words[0] == "some" {

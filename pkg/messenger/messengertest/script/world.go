@@ -2,16 +2,16 @@ package script
 
 // World is the environment in which scripts run: it has nodes and connections between them.
 type World interface {
-	// Do starts a command, and does not wait for its results. The command's nodes exist. Do returns an error
-	// if the world does not support the command.
+	// Do starts a command without waiting for its results. It may assume that the nodes named in the command exist. Do
+	// returns an error if the world does not support the command.
 	Do(*Command) error
 
 	// Wait lets the world run until done returns true, or until the world's timeout expires. It returns the last result
 	// of done.
 	Wait(done func() bool) bool
 
-	// Settle lets the world run until nothing more can happen unless time advances. A world on a wall clock cannot know
-	// this, and does nothing.
+	// Settle lets the world run until nothing more can happen unless time advances. A world that runs on the wall clock
+	// cannot detect that point, so its Settle does nothing.
 	Settle()
 
 	// State returns the state of a node.
