@@ -16,8 +16,8 @@ type Span struct {
 	From, To time.Duration
 }
 
-// Picture writes an HTML page that shows the operations of each object, in a valid linearization if there is one. The
-// spans are drawn above them. The patience argument limits the time spent searching for each object's linearization.
+// Picture writes an HTML page that shows each object's operations, in a valid linearization if there is one, with the
+// spans drawn above the operations. patience is the timeout for finding each object's linearization.
 func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration) error {
 	var all []porcupine.Operation
 	var last time.Duration
@@ -35,7 +35,9 @@ func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration)
 		}
 		end := int64(op.End)
 		if op.Outcome == Unknown {
-			end = int64(last) + 1 // the checker treats it as never ending, but drawing it needs an end time
+			// The checker treats an operation with an unknown outcome as never ending, but the picture needs an end
+			// time.
+			end = int64(last) + 1
 		}
 		all = append(all, porcupine.Operation{ClientId: ids[op.Client], Input: op, Call: int64(op.Begin), Return: end})
 	}
@@ -78,7 +80,7 @@ func partition(all []porcupine.Operation) [][]porcupine.Operation {
 	return parts
 }
 
-// describe describes an operation without its times.
+// describe returns a description of the operation that omits its start and end times.
 func (o *Operation) describe() string {
 	text := o.Kind.String()
 	switch {

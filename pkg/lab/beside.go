@@ -57,8 +57,9 @@ func (d *Daemon) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// bindBeside opens a sidecar's listening socket. If the address (at) is empty, it listens on loopback, trying the
-// sidecar's previous port first, then the given port if any, and finally any free port.
+// bindBeside opens the listening socket of a sidecar (the web UI or the S3 gateway) on the address at. If at is empty,
+// it listens on loopback, trying the sidecar's previous port first, then the port argument if it is set, and finally
+// any free port.
 func (d *Daemon) bindBeside(at, port string) (*sockets, error) {
 	none := noAddresses(d.Kind)
 	if at != "" {
@@ -89,7 +90,7 @@ func (d *Daemon) url() string {
 	return "http://" + at
 }
 
-// beside returns the sidecars, whether or not they are running.
+// beside returns the sidecars (the web UI and the S3 gateway), whether or not they are running.
 func (s *state) beside() []*Daemon { return append(s.page(), s.s3()...) }
 
 // page returns a slice holding the web UI process, or an empty slice if the web UI was never started.

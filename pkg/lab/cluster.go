@@ -29,8 +29,8 @@ func (s *state) cluster() (*world.Cluster, error) {
 	return c, nil
 }
 
-// writeClusterFile writes the monitors' current addresses to the cluster file. It preserves the rest of the file if it
-// is readable, since monitors may have been added, removed or replaced after the lab was created.
+// writeClusterFile writes the monitors' current addresses to the cluster file. If the existing file is readable, its
+// other contents are preserved, because monitors may have been added, removed or replaced since the lab was created.
 func (l *Lab) writeClusterFile(s *state) error {
 	c, err := world.ReadCluster(l.ClusterFile())
 	was := ""

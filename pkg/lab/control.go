@@ -52,7 +52,7 @@ func (d *Daemon) signalAndWait(ctx context.Context, sig syscall.Signal, to State
 	return nil
 }
 
-// withRunning calls do for a daemon that is running or paused.
+// withRunning calls do for the named daemon, which must be running or paused.
 func (l *Lab) withRunning(ctx context.Context, name string, do func(*Daemon) error) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)
@@ -104,10 +104,10 @@ func (d *Daemon) awaitReady(ctx context.Context) error {
 	return d.pollReady(ctx)
 }
 
-// AddOSD creates and starts an OSD, and returns its name. A negative id selects the lowest free id. at is the CRUSH
-// location; if it is empty, the location with the fewest OSDs is used. The data directory is created without holding
-// the lab's lock, so that OSDs added in parallel also start together. If they came up one at a time, each would trigger
-// another round of peering.
+// AddOSD creates and starts an OSD, and returns its name. A negative id selects the lowest free id. The at argument is
+// the CRUSH location; if it is empty, the location with the fewest OSDs is used. The data directory is created without
+// holding the lab's lock, so that OSDs added in parallel also start together. If they came up one at a time, each would
+// trigger another round of peering.
 func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 	var s *state
 	var added *Daemon

@@ -7,15 +7,16 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// adoptFolder rebases the paths in lab.json on the directory that the file was read from. If that directory is a copy,
-// the processes, faults, ports and group ids belong to the original lab, so adoptFolder clears them.
+// adoptFolder rewrites the paths loaded from lab.json so that they point into dir, the directory that the file was read
+// from. If dir is a copy of another lab's directory, the recorded processes, faults, ports and group ids belong to the
+// original lab, so adoptFolder resets them.
 func (s *state) adoptFolder(dir string) error {
 	now, err := running.FolderIDOf(dir)
 	if err != nil {
 		return err
 	}
 	copied := s.Home != now
-	if s.Home == (running.FolderID{}) { // written by a release without directory ids
+	if s.Home == (running.FolderID{}) { // lab.json was written by an older release that did not record Home
 		copied = len(s.Daemons) > 0 && !sameFolder(filepath.Dir(s.Daemons[0].Folder), dir)
 	}
 	s.Home = now
@@ -41,8 +42,9 @@ func sameFolder(a, b string) bool {
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
-// becomeCopy turns a copied lab into an independent one. Both clusters have the same fsid, and the copy's osdmap
-// contains the original daemons' addresses, so the copy's daemons get a copy id that makes them ignore the originals.
+// becomeCopy turns a copied lab into an independent one. Both clusters have the same fsid, and the copied osdmap still
+// lists the original daemons' addresses. The copy therefore gets a new CopyID, which makes its daemons ignore the
+// original lab's daemons.
 func (s *state) becomeCopy() {
 	s.CopyID = newUUID()
 	s.Page = nil

@@ -17,7 +17,8 @@ type Cut struct {
 	Refuse    bool      `json:"refuse,omitempty"` // reset and refuse connections instead of silently dropping packets
 	Large     bool      `json:"large,omitempty"`  // drop only packets over 1,000 bytes, like an MTU mismatch
 	Port      string    `json:"port,omitempty"`   // drop only packets for this listener, such as cluster.data
-	Queue     int       `json:"queue,omitempty"`  // send packets through this netfilter queue instead (see Delay)
+	// if nonzero, send packets to this netfilter queue instead of dropping them (see Delay)
+	Queue int `json:"queue,omitempty"`
 
 	// Deprecated: use Daemon.
 	Of string `json:"-"`
@@ -59,8 +60,9 @@ func (c Cut) String() string {
 	return text
 }
 
-// Cut creates a partition, which lasts until Heal or Rejoin, even across restarts of the daemon. Without Options.Cuts
-// or Options.Netns, the cut must not set Refuse, Large, Port or Queue, or list Clients in From.
+// Cut creates a partition, which lasts until Heal or Rejoin is called, even across restarts of the daemon. If the lab
+// was created without Options.Cuts or Options.Netns, c must not set Refuse, Large, Port or Queue, and c.From must not
+// include Clients.
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
 	c = c.upgraded()
 	return l.update(ctx, func(s *state) error {
@@ -125,7 +127,7 @@ func (l *Lab) Heal(ctx context.Context, c Cut) error {
 	})
 }
 
-// RemoveFrom returns cuts without the first one that equals c.
+// RemoveFrom returns the cuts slice with the first element that equals c removed.
 func (c Cut) RemoveFrom(cuts []Cut) []Cut {
 	c = c.upgraded()
 	for i, o := range cuts {
@@ -152,8 +154,8 @@ func (l *Lab) Rejoin(ctx context.Context, name string) error {
 	})
 }
 
-// checkCut returns an error if a cut names a node that the lab does not have. Individual clients are nodes only in a
-// lab with its own network.
+// checkCut returns an error if a cut names a daemon or client that the lab does not have. A cut may name an individual
+// client only if the lab uses network namespaces.
 func (s *state) checkCut(c Cut) error {
 	for i, name := range append([]string{c.Daemon}, c.From...) {
 		if name == Clients && (i > 0 || s.Netns) || s.Netns && strings.HasPrefix(name, clientPrefix) {
@@ -166,7 +168,7 @@ func (s *state) checkCut(c Cut) error {
 	return nil
 }
 
-// applyCuts enforces the lab's current cuts, and no others.
+// applyCuts installs the rules for the cuts in s, replacing all previously installed rules.
 func (l *Lab) applyCuts(s *state) error {
 	if !s.supportsCuts() {
 		return l.writeGates(s)
@@ -231,8 +233,8 @@ func (s *state) filterRules() []string {
 		opens := fmt.Sprintf("-p tcp -m owner --gid-owner %d -m conntrack --ctdir ORIGINAL", s.group(d))
 		mark = append(mark, fmt.Sprint(opens, " -j CONNMARK --set-mark ", s.group(d)))
 		if d.Detour > 0 {
-			// Connections opened before the redirection was installed bypass the proxy, so reset them and let the
-			// daemon reconnect.
+			// Connections opened before the daemon was redirected to the proxy bypass it, so reset them to make the
+			// daemon reconnect through the proxy.
 			cuts.Add(Cut{Refuse: true}, []string{opens + " ! --ctstate DNAT"})
 		}
 	}
@@ -240,7 +242,7 @@ func (s *state) filterRules() []string {
 		cuts.Add(c, s.narrowMatch(c, s.matchCut(c)))
 	}
 	if len(cuts.refuse) > 0 {
-		// The RST packets that refuse a connection also match its cut, and must be let through.
+		// The RST packets sent to refuse a connection would themselves match the cut's rules, so exempt them.
 		cuts.drop = append(cuts.drop, "-p tcp --tcp-flags RST RST -j RETURN")
 	}
 	return append(mark, cuts.All()...)
@@ -280,7 +282,8 @@ func (s *state) matchCut(c Cut) []string {
 	return rules
 }
 
-// matchClients returns the match expressions for packets between a daemon and clients, whose connections are unmarked.
+// matchClients returns the iptables match expressions for packets between a daemon and clients. Connections opened by
+// clients are recognized by having no connmark.
 func (s *state) matchClients(way Direction, of *Daemon) []string {
 	var rules []string
 	if way != In {
@@ -332,8 +335,8 @@ func (s *state) narrowMatch(c Cut, packets []string) []string {
 	return large
 }
 
-// matchOpened matches packets on the connections that a daemon opened. The daemon sends in the ORIGINAL direction, and
-// receives in the REPLY direction.
+// matchOpened returns an iptables match expression for packets on the connections that d opened. direction is the
+// conntrack direction: ORIGINAL for packets that d sends, REPLY for packets that it receives.
 func (s *state) matchOpened(d *Daemon, direction string) string {
 	return fmt.Sprintf("-p tcp -m connmark --mark %d -m conntrack --ctdir %s", s.group(d), direction)
 }

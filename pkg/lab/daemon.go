@@ -46,13 +46,15 @@ type Daemon struct {
 	Store     string    `json:"store,omitempty"`    // id of a monitor's store
 
 	Unmade   bool     `json:"unmade,omitempty"`   // a newly added OSD whose directory may be incomplete
-	Capacity uint64   `json:"capacity,omitempty"` // of an OSD, in bytes; 0 means the lab's default
+	Capacity uint64   `json:"capacity,omitempty"` // OSD capacity in bytes; 0 means the lab's default
 	Env      []string `json:"env,omitempty"`      // additional environment variables
 	Twin     *Daemon  `json:"twin,omitempty"`     // a second OSD running from a copy of the directory, if any
-	Detour   int      `json:"detour,omitempty"`   // port of the proxy that duplicates its messages (see Repeat), or 0
+	// Detour is the port of the proxy that duplicates this daemon's messages (see Repeat), or 0 if there is none.
+	Detour int `json:"detour,omitempty"`
 
-	Strace      int    `json:"strace,omitempty"`       // pid of the strace that hangs or slows its disk, or 0
-	StraceBegan string `json:"strace_began,omitempty"` // that strace's start time, like Began
+	// pid of the strace process that hangs or slows the daemon's disk, or 0
+	Strace      int    `json:"strace,omitempty"`
+	StraceBegan string `json:"strace_began,omitempty"` // start time of the strace process, to detect a reused pid
 	Slow        bool   `json:"slow,omitempty"`         // whether strace slows the disk rather than hanging it
 
 	Faults []string `json:"faults,omitempty"` // active faults, such as "disk hangs" or "cut off"
@@ -98,7 +100,7 @@ func (s *state) faults(d *Daemon) []string {
 	return all
 }
 
-// ID returns the name without its kind, such as "a" or "3".
+// ID returns the daemon's name without the type prefix, such as "a" for mon.a or "3" for osd.3.
 func (d *Daemon) ID() string { return strings.TrimPrefix(d.Name, string(d.Kind)+".") }
 
 // Log returns the path of the file that receives the daemon's stderr.

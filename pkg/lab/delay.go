@@ -18,14 +18,14 @@ func CanDelay() error {
 	return q.Close()
 }
 
-// Delay adds latency to the packets that match c instead of dropping them, until Heal is called. The queue lives in
-// this process, so packets pass without delay once the process exits.
+// Delay adds latency to the packets that match c instead of dropping them, until Heal is called. The calling process
+// services the netfilter queue that holds the packets, so the delay ends when that process exits.
 func (l *Lab) Delay(ctx context.Context, c Cut, by time.Duration) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenQueue(namespace, by) })
 }
 
-// Throttle limits the packets that match c to a combined rate in bytes per second, until Heal is called. A sender that
-// exceeds the rate has to wait. As with Delay, the queue lives in this process.
+// Throttle limits the packets that match c to a combined rate in bytes per second, until Heal is called. Packets that
+// exceed the rate are queued. The calling process services the queue, so throttling ends when that process exits.
 func (l *Lab) Throttle(ctx context.Context, c Cut, rate int) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenThrottle(namespace, rate) })
 }

@@ -10,7 +10,7 @@ import (
 // originalDst is the value of SO_ORIGINAL_DST in linux/netfilter_ipv4.h.
 const originalDst = 80
 
-// originalDestination returns a connection's destination address from before the packet filter redirected it.
+// originalDestination returns the address that a connection was destined for before the packet filter redirected it.
 func originalDestination(c *net.TCPConn) (string, error) {
 	raw, err := c.SyscallConn()
 	if err != nil {

@@ -8,8 +8,8 @@
 //	DIR/osd.0/      the same for an OSD
 //
 // The lab opens each listening socket itself and passes the descriptor to the daemon, so two daemons never race for a
-// port. A restarted monitor gets its old ports if they are free, because the cluster file lists them. An OSD gets new
-// ports and announces them.
+// port. A restarted monitor gets its old ports if they are free, because the cluster file lists them. A restarted OSD
+// gets new ports and reports them to the monitors.
 //
 // Daemons run in their own sessions and outlive the process that started them. The lab identifies a process by its pid,
 // start time and working directory, so it never signals an unrelated process that has reused the pid.

@@ -35,12 +35,12 @@ func CanCut(host string) error {
 }
 
 // Filter is an iptables chain that one of the built-in chains jumps to for TCP packets. Its rules outlive this process,
-// so each carries a comment that names its owner. That makes it possible to find and remove the rules of a lab that no
-// longer exists.
+// so each rule carries an iptables comment that names its owner. The comment makes it possible to find and remove the
+// rules of a lab that no longer exists.
 type Filter struct {
 	Hook  string // the built-in chain that jumps to this one
-	Owner string // the comment, such as "zeph lab DIR"
-	Table string // table of both chains; empty means filter
+	Owner string // iptables comment that identifies the owner, such as "zeph lab DIR"
+	Table string // iptables table that holds Hook and this chain; empty means "filter"
 }
 
 const chainPrefix = "ZEPH-"
@@ -107,8 +107,9 @@ func (r *CutRules) Add(c Cut, packets []string) {
 	}
 }
 
-// All returns the rules in evaluation order. Drops come before rejects, because a packet in a silent partition must not
-// get a response. Queues come last, because a packet that leaves a queue skips the remaining rules.
+// All returns the rules in evaluation order. DROP rules come before REJECT rules, because a packet that a partition
+// drops silently must not trigger a reset. Queue rules come last, because a packet released from a queue skips the
+// remaining rules.
 func (r *CutRules) All() []string { return slices.Concat(r.drop, r.refuse, r.queue) }
 
 // removeStaleRules removes rules left behind by labs that have no running daemon.
@@ -134,7 +135,8 @@ func removeStaleRules() error {
 	return nil
 }
 
-// ports matches packets from ("s") or to ("d") the ports that a daemon listens on.
+// ports returns an iptables match expression for the ports that a daemon listens on. end is "s" to match them as source
+// ports, or "d" to match them as destination ports.
 func ports(end string, d *Daemon) string {
 	var list []string
 	for _, a := range d.Addresses {

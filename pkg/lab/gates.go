@@ -11,10 +11,11 @@ import (
 
 // In a lab without a packet filter, the daemons enforce partitions themselves; see package cutgate.
 
-// gateFile returns the path of a daemon's rules.
+// gateFile returns the path of the file that holds the partition rules that a daemon enforces itself.
 func (l *Lab) gateFile(d *Daemon) string { return filepath.Join(l.dir, "cuts", d.Name) }
 
-// gateEnv returns the environment that makes a daemon follow its rules.
+// gateEnv returns the environment variable that points a daemon to its partition rules file. It returns nil if the lab
+// uses a packet filter instead.
 func (l *Lab) gateEnv(s *state, d *Daemon) []string {
 	if s.supportsCuts() {
 		return nil
@@ -35,7 +36,7 @@ func (l *Lab) checkGates(s *state, c Cut) error {
 	return nil
 }
 
-// writeGates replaces each daemon's rules with the rules for the lab's current cuts.
+// writeGates rewrites each daemon's partition rules file to match the lab's current cuts.
 func (l *Lab) writeGates(s *state) error {
 	var err error
 	for _, d := range s.Daemons {
@@ -44,7 +45,7 @@ func (l *Lab) writeGates(s *state) error {
 	return err
 }
 
-// gateRules returns a daemon's rules.
+// gateRules returns the partition rules that d must enforce: the peer ports to block in each direction.
 func (s *state) gateRules(d *Daemon) cutgate.Rules {
 	var r cutgate.Rules
 	block := func(port int, out, in bool) {

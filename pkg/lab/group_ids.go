@@ -6,8 +6,9 @@ import (
 	"syscall"
 )
 
-// Each daemon that can be partitioned runs with its own group id. The daemons all share one address and one user, so
-// the group is the only way for the packet filter to tell them apart. The ids are outside the range of named groups.
+// Each daemon that can be partitioned runs with its own Unix group id. The daemons all share one IP address and one
+// user, so the group id is the only way for the packet filter to tell them apart. The ids lie outside the range used
+// for named groups.
 
 const (
 	firstGroup = 20_000 // all ids are below 65536, the limit in containers
@@ -31,7 +32,7 @@ func (s *state) group(d *Daemon) int {
 	return s.Groups
 }
 
-// credential returns the ids that a daemon runs with, or nil to inherit this process's.
+// credential returns the user and group ids to run a daemon with, or nil if it inherits them from this process.
 func (s *state) credential(d *Daemon) *syscall.Credential {
 	if s.Groups == 0 {
 		return nil

@@ -27,8 +27,8 @@ func CanHang() error {
 // Hang makes a daemon's disk hang until Unhang, blocking all writes and syncs on its data files. The process keeps
 // running, and its connections and log keep working.
 //
-// strace blocks each thread that makes such a system call, as a hung disk would. If strace dies, the kernel releases
-// them.
+// The hang is implemented with strace, which blocks each thread that writes or syncs a data file, as a hung disk would.
+// If strace dies, the kernel resumes the blocked threads.
 func (l *Lab) Hang(ctx context.Context, name string) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -92,8 +92,8 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	return nil
 }
 
-// Unhang releases a daemon's disk. If the daemon tried to exit while the disk was hung, as monitors do after a while,
-// it exits now.
+// Unhang undoes Hang or Slow. If the daemon tried to exit while its disk was hung, as a monitor does after a while, the
+// exit now completes.
 func (l *Lab) Unhang(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if !d.isDiskHeld() {
@@ -112,7 +112,7 @@ type Hold struct {
 const (
 	hangTime   = time.Hour // longer than any test
 	writeCalls = "fsync,fdatasync,pwrite64,pwritev2,ftruncate"
-	syncCalls  = "fdatasync,pwritev2" // an OSD's journal writes and syncs with one call
+	syncCalls  = "fdatasync,pwritev2" // an OSD's journal uses a single pwritev2 call to both write and sync
 )
 
 // HangFiles blocks a process's writes to the given files until Release is called. messages is the path of the file that
@@ -128,7 +128,7 @@ func SlowFiles(ctx context.Context, pid int, files []string, messages string, by
 	if len(journal) > 0 { // each commit syncs the journal once
 		return startHold(ctx, pid, journal, messages, os.DevNull, syncCalls, delayOption(by))
 	}
-	// Bbolt syncs twice per commit.
+	// bbolt syncs twice per commit, so delay each sync by half of the requested latency.
 	return startHold(ctx, pid, files, messages, os.DevNull, syncCalls, delayOption(by/2))
 }
 
@@ -165,7 +165,8 @@ func startHold(ctx context.Context, pid int, files []string, messages, callsFile
 	for {
 		text, _ := os.ReadFile(messages)
 		now, _ := running.FindProcess(pid)
-		// strace briefly stops the process when it attaches.
+		// strace briefly stops the process when it attaches, so also wait for the process to return to its previous
+		// state.
 		if bytes.Contains(text, []byte("attached")) && now.Stopped == before.Stopped {
 			return h, nil
 		}
@@ -229,8 +230,8 @@ func (d *Daemon) isDiskHeld() bool { return d.diskHold().Holds() }
 func (d *Daemon) releaseDisk(ctx context.Context) error {
 	var err error
 	if p, ok := running.FindProcess(d.Pid); ok && p.Exiting {
-		// SIGTERM would deadlock: strace would wait for the process to exit, and the process for strace to release its
-		// thread.
+		// Use SIGKILL, because SIGTERM would deadlock: strace would wait for the daemon to exit, while the daemon waits
+		// for strace to release its blocked thread.
 		err = kill(d.diskHold().process())
 		d.awaitExit(ctx, exitTimeout)
 	} else {

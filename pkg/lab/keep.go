@@ -70,7 +70,7 @@ func (k *keeper) check(ctx context.Context) error {
 	return nil
 }
 
-// processes returns the daemons and the sidecars.
+// processes returns the daemons and the sidecars (the web UI and the S3 gateway).
 func (s *state) processes() []*Daemon { return slices.Concat(s.Daemons, s.beside()) }
 
 // endedByItself reports whether the process has exited without being stopped by a Lab method.

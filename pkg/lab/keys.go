@@ -12,8 +12,8 @@ import (
 )
 
 // writeKeys generates a new lab's keys and writes them next to the cluster file and into the OSDs' directories. The
-// monitors know these OSDs' keys from the start, so the OSDs need not register them. If an earlier Up was interrupted,
-// writeKeys fills in the missing files.
+// monitors' initial keyring includes the OSDs' keys, so the OSDs need not register them. If an earlier Up was
+// interrupted, writeKeys creates only the missing files.
 func (u *startup) writeKeys() error {
 	if !u.s.Keys || u.s.Complete {
 		return nil
@@ -59,7 +59,7 @@ func (u *startup) newKeyring() *auth.Keyring {
 	return ring
 }
 
-// removeKeys removes the keys of a cluster that has never been healthy.
+// removeKeys removes the keyring files next to the cluster file. It is used to clean up after a new lab fails to start.
 func (l *Lab) removeKeys() error {
 	var err error
 	for _, name := range world.KeyNames {

@@ -61,8 +61,8 @@ func (l *Lab) Down(ctx context.Context) error {
 				err = errors.Join(err, d.releaseDisk(ctx))
 			}
 		}
-		// Stop the S3 gateway before the OSDs, because it may still be writing, and the OSDs before the monitors, so
-		// that they can report their shutdown.
+		// Stop the S3 gateway before the OSDs, because the gateway may still be writing. Stop the OSDs before the
+		// monitors, so that the OSDs can report their shutdown.
 		var osds, mons []*Daemon
 		for _, d := range s.running() {
 			if d.Kind == OSD {
@@ -79,7 +79,7 @@ func (l *Lab) Down(ctx context.Context) error {
 	return running.Unregister(l.dir)
 }
 
-// Mend undoes all faults on running daemons: partitions, hung disks, pauses and twins.
+// Mend undoes all faults on running daemons: partitions, hung disks, pauses and duplicate OSD instances (see Twin).
 func (l *Lab) Mend(ctx context.Context) error {
 	return l.update(ctx, func(s *state) error {
 		s.clearRules()

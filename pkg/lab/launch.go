@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/durable"
 )
 
-// flags returns the daemon flags that mkfs and run share.
+// flags returns the flags that are common to a daemon's mkfs and run subcommands.
 func (l *Lab) flags(s *state, d *Daemon) []string {
 	common := []string{"--data", d.Folder, "--cluster", l.ClusterFile()}
 	if s.CopyID != "" {
@@ -76,8 +76,9 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	return nil
 }
 
-// openBlank opens a daemon's stdout file and erases the "ready" of the previous incarnation. It overwrites the file
-// rather than truncating it, so that the daemon can report "ready" even on a full disk.
+// openBlank opens a daemon's stdout file and erases the "ready" line that the previous incarnation wrote. It overwrites
+// the file rather than truncating it, which keeps its blocks allocated so that the daemon can report "ready" even on a
+// full disk.
 func openBlank(name string) (*os.File, error) {
 	if err := diskspace.Overwrite(name, paddedToFile(nil, name), 0o666); err != nil {
 		return os.Create(name)

@@ -23,13 +23,13 @@ import (
 //	                     ├── router ──┤
 //	client.0 10.77.1.0 ──┘            └── osd.1 10.77.2.1
 //
-// A namespace outlives its processes, so a restarted daemon remains partitioned.
+// A namespace outlives the processes in it, so a partitioned daemon is still partitioned after a restart.
 
 const (
 	router  = "router"
 	gateway = "10.77.255.1" // the router's address on every link
 
-	// Clients stands for all clients as the other side of a cut.
+	// Clients is a name that stands for all clients in Cut.From.
 	Clients = "clients"
 	// In a lab with its own network, individual clients are named clientPrefix followed by a number from 0 to 255.
 	clientPrefix  = "client."
@@ -152,7 +152,8 @@ func (l *Lab) removeNetwork() error {
 	found, err := filepath.Glob(filepath.Join(namespaces, l.namespace("*")))
 	for _, path := range found {
 		e := run("", "ip", "netns", "del", filepath.Base(path))
-		if _, there := os.Stat(path); there == nil { // otherwise another process removed it first
+		// ignore the error if another process already removed the namespace
+		if _, there := os.Stat(path); there == nil {
 			err = errors.Join(err, e)
 		}
 	}

@@ -12,11 +12,13 @@ import (
 	"zeph/pkg/core"
 )
 
-// removed returns the monitors that must not start because a monitor recovery excluded them. Each is mapped to the
-// monitor on which the recovery ran. "zeph-mon recover" leaves a file in that monitor's directory that lists each
-// former member as name/store. If two removed monitors started, they could form a quorum and thus a second cluster.
+// removed returns the monitors that must not start because "zeph-mon recover" excluded them from the cluster. It maps
+// each one's name to the name of the monitor on which the recovery ran. The recovery leaves a file in the recovered
+// monitor's directory that lists each former member as "name/store id". If two removed monitors started, they could
+// form a quorum and thus a second cluster.
 func (s *state) removed() map[string]string {
-	without := make(map[string]string) // maps name/store to the recovered monitor
+	// maps a former member's "name/store id" to the monitor on which the recovery ran
+	without := make(map[string]string)
 	for _, m := range s.daemonsOf(Mon) {
 		text, err := os.ReadFile(filepath.Join(m.Folder, "removed"))
 		if err != nil {
@@ -46,7 +48,8 @@ func (d *Daemon) store() string {
 	return d.Store
 }
 
-// NotMemberError means that a monitor must not start from its old directory.
+// NotMemberError means that a monitor recovery removed a monitor from the cluster, so it must not start from its old
+// directory.
 type NotMemberError struct{ Mon, Recovered string }
 
 func (e *NotMemberError) Error() string {
@@ -63,8 +66,8 @@ func (u *startup) startableOSDs() []*Daemon {
 	return slices.DeleteFunc(u.s.daemonsOf(OSD), func(d *Daemon) bool { return u.lost[d.Name] })
 }
 
-// findMissingFolders finds the daemons of an established lab whose directories are missing. The other daemons start
-// without them.
+// findMissingFolders records the daemons whose directories are missing from a lab that has completed its setup. Up
+// starts the remaining daemons without them.
 func (u *startup) findMissingFolders() {
 	u.lost = make(map[string]bool)
 	removed := u.s.removed()

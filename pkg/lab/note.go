@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/durable"
 )
 
-// noteFile returns the path of the file that holds Options.Note. It is not part of lab.json, in which older releases
-// reject unknown keys.
+// noteFile returns the path of the file that holds Options.Note. The note is not stored in lab.json because older
+// releases reject unknown keys in that file.
 func (l *Lab) noteFile() string { return filepath.Join(l.dir, "lab.note") }
 
 // Note returns the Options.Note with which the lab was created, or "" if there is none.

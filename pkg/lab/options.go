@@ -25,8 +25,8 @@ type Options struct {
 
 	Auth bool // require authentication from clients and daemons
 	Cuts bool // enforce partitions with a packet filter; requires root and iptables (see CanCut)
-	// Netns allows partitions and gives each daemon its own network namespace and address. It also requires the ip
-	// command (see CanNetns).
+	// Netns allows network partitions and gives each daemon its own network namespace and address. It requires root,
+	// iptables and the ip command (see CanNetns).
 	Netns bool
 
 	Pool    Pool          // the first pool; default: a pool named demo
@@ -34,7 +34,7 @@ type Options struct {
 	Config  []Setting     // cluster settings, applied before the pool is created
 	Timeout time.Duration // timeout for the whole startup; default 60s
 	Page    bool          // also start the web UI (zeph serve)
-	PageAt  string        // HOST:PORT of the web UI; default: a loopback port, reused if still free
+	PageAt  string        // HOST:PORT of the web UI; default: its previous loopback port if still free, or a new one
 
 	S3   bool   // also start the S3 gateway; implied if the lab had one before
 	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
@@ -51,7 +51,7 @@ type Options struct {
 	// Deprecated: use Progress.
 	Talk io.Writer
 
-	connect dialer // default: dial; tests without a real cluster replace it
+	connect dialer // connects to the monitors; nil selects the real client, and tests substitute a fake
 }
 
 // Pool describes a pool. Zero values select the defaults.

@@ -51,7 +51,7 @@ func (l *Lab) HasPage(pid int) bool {
 // printPage starts the web UI if it was requested and prints its URL. Failure is not fatal, since the cluster works
 // without it.
 func (u *startup) printPage(ctx context.Context) {
-	// Stop the old web UI first, which is still running if only the daemons were killed.
+	// First stop the previous web UI process, which is still running if only the daemons were killed.
 	if err := terminate(ctx, withProcess(u.s.page()), time.Second); err != nil {
 		u.print("%-11s %v", "page", err)
 	}

@@ -8,8 +8,8 @@ type Partition struct {
 	Cuts []Cut
 }
 
-// Partitions groups cuts by their far side, and ignores delays. A daemon that is cut off from everyone forms a
-// partition of its own.
+// Partitions groups cuts that have the same peers (Cut.From), and ignores delays. A daemon that is isolated from all
+// other nodes forms a partition of its own.
 func Partitions(cuts []Cut) []Partition {
 	var all []Partition
 	for _, c := range cuts {

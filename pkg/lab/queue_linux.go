@@ -33,12 +33,12 @@ type packet struct {
 // Constants from linux/netfilter/nfnetlink_queue.h.
 const (
 	netfilter     = 12     // the netlink family
-	queueMessages = 3 << 8 // the subsystem, in a message's type
+	queueMessages = 3 << 8 // netfilter subsystem id, in the high byte of the message type
 	msgPacket     = 0      // from the kernel: a packet has arrived
 	msgConfig     = 2
 	msgUpTo       = 3 // a verdict on all packets up to an id
 
-	attrPacket  = 1 // starts with the packet's id
+	attrPacket  = 1 // attribute whose value starts with the packet's id
 	attrVerdict = 2
 	attrSize    = 13 // original size of a packet that was copied only in part
 
@@ -51,7 +51,7 @@ const (
 	commandBind = 1
 	onlyMeta    = 1 // do not copy the packet's content
 	someBytes   = 2 // copy a prefix, so that the message also reports the packet's size
-	wholeGSO    = 4 // do not split large packets
+	wholeGSO    = 4 // copy mode that includes the packet's first bytes, so that its size is reported too
 	accept      = 1
 
 	maxQueued = 1 << 16
@@ -170,7 +170,7 @@ func attribute(kind int, value []byte) []byte {
 func (q *Queue) receive() {
 	defer close(q.due)
 	buffer := make([]byte, 1<<16)
-	var last time.Time // when the throttled link will have sent everything so far
+	var last time.Time // when the throttled link will finish sending all packets queued so far
 	for {
 		n, err := q.sock.Read(buffer)
 		if errors.Is(err, syscall.ENOBUFS) {

@@ -12,8 +12,9 @@ import (
 	"sync"
 )
 
-// Repeater is a proxy that duplicates some of a daemon's messages. TCP never does that, but an attacker between two
-// machines might. The proxy dies with this process, after which Mend lets the daemon connect directly again.
+// Repeater is a proxy that duplicates some of a daemon's messages. TCP never duplicates data, but a man-in-the-middle
+// attacker might. The proxy stops when this process exits; Mend then removes the redirection so that the daemon
+// connects directly again.
 type Repeater struct {
 	share    int // average number of duplicated messages per million
 	listener net.Listener
@@ -35,9 +36,9 @@ func (r *Repeater) Repeated() int {
 // CanRepeat returns nil if this machine can duplicate messages, and otherwise an error that explains why not.
 func CanRepeat() error { return CanCut("") }
 
-// Repeat redirects a daemon's outgoing connections to a proxy, until RemoveProxy. The proxy duplicates about share
-// messages per million. Existing connections are reset on their next packet. The lab must have been created with
-// Options.Cuts.
+// Repeat redirects a daemon's outgoing connections to a proxy, until RemoveProxy is called. share is the average number
+// of messages per million that the proxy duplicates. Existing connections are reset on their next packet. The lab must
+// have been created with Options.Cuts.
 func (l *Lab) Repeat(ctx context.Context, name string, share int) (*Repeater, error) {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -72,7 +73,8 @@ func (l *Lab) detours() Filter {
 	return Filter{Hook: "OUTPUT", Owner: ownerPrefix + l.dir, Table: "nat"}
 }
 
-// applyDetours makes the packet filter redirect each detoured daemon's connections to its proxy port.
+// applyDetours installs packet filter rules that redirect the connections of each daemon with a Detour port to the
+// proxy on that port.
 func (l *Lab) applyDetours(s *state) error {
 	var rules []string
 	for _, d := range s.Daemons {
@@ -147,8 +149,8 @@ func (r *Repeater) recordError(err error) {
 	}
 }
 
-// The parts of ZMTP (rfc.zeromq.org, 23) that the proxy needs: a greeting, then frames, one or more of which form a
-// message.
+// Constants of ZMTP, the ZeroMQ wire protocol (rfc.zeromq.org, RFC 23). A connection starts with a greeting, followed
+// by messages of one or more frames each.
 const (
 	greeting     = 64
 	frameMore    = 1 // frame flags

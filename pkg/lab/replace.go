@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Replace gives a stopped OSD an empty disk. The monitors accept the OSD only after the old disk has been given up
-// (zeph osd replace).
+// Replace gives a stopped OSD an empty disk. The monitors let the OSD rejoin only after "zeph osd replace" has declared
+// its old disk lost.
 func (l *Lab) Replace(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)

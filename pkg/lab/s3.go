@@ -17,9 +17,10 @@ const s3Kind Kind = "s3"
 const (
 	s3Program = "zeph-s3" // a separate binary, because it has many dependencies
 	s3Pool    = "s3"      // where zeph-s3 keeps the buckets
-	s3Bucket  = "demo"    // created at first start, unless the environment names buckets or NoPool is set
-	s3Port    = "9000"    // as with other development S3 servers; the lab picks another if it is taken
-	s3PGs     = 32        // number of placement groups in s3Pool
+	// bucket created at first start, unless NoPool is set or an environment variable lists buckets
+	s3Bucket = "demo"
+	s3Port   = "9000" // conventional port of development S3 servers; the lab picks another if it is taken
+	s3PGs    = 32     // number of placement groups in s3Pool
 )
 
 // s3Server is the S3 gateway process.
@@ -58,7 +59,7 @@ func (l *Lab) S3() *S3 {
 func (d *s3Server) describe() *S3 {
 	s3 := &S3{Endpoint: d.url()}
 	if out, _ := os.ReadFile(d.stdout()); bytes.HasPrefix(out, []byte("s3 https:")) {
-		// The environment supplied a certificate.
+		// The gateway serves TLS because its environment variables supplied a certificate.
 		s3.Endpoint = strings.Replace(s3.Endpoint, "http:", "https:", 1)
 	}
 	keys := "AWS_SHARED_CREDENTIALS_FILE=" + s3KeysFile(d.Folder)
@@ -132,8 +133,8 @@ func (d *s3Server) awaitS3(ctx context.Context) error {
 // wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
 func (u *startup) wantsS3() bool { return u.opts.S3 || u.s.S3 != nil }
 
-// createS3Pool creates the gateway's pool if it is missing. Otherwise zeph-s3 would create a pool that assumes three
-// hosts.
+// createS3Pool creates the gateway's pool if it is missing. Otherwise zeph-s3 would create the pool itself, with
+// settings that assume at least three hosts.
 func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 	if !u.wantsS3() {
 		return nil
@@ -143,16 +144,17 @@ func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 	return u.makePool(ctx, conn, &Pool{Name: s3Pool, Size: size, MinSize: size/2 + 1, PGs: s3PGs})
 }
 
-// printS3 starts the S3 gateway if it is wanted and prints its address. It returns an error only if the caller
-// explicitly asked for the gateway, since a lab that merely had one before also works without it.
+// printS3 starts the S3 gateway if wantsS3 is true, and prints its address. A failure to start is returned as an error
+// only if the caller explicitly asked for the gateway, because a lab that is merely restarting its earlier gateway is
+// usable without it.
 func (u *startup) printS3(ctx context.Context) error {
 	if !u.wantsS3() {
 		return nil
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx)
-	// If there is a health warning, it may be the cause. Do not fail in that case, so that the daemons stay up and the
-	// user can fix the problem.
+	// If the cluster has a health warning, that problem may be why the gateway failed to start. Do not return an error
+	// in that case, so that the daemons stay up and the user can fix the problem.
 	if err != nil && u.opts.S3 && !u.warned {
 		return fmt.Errorf("s3: %w", err)
 	}
@@ -169,7 +171,7 @@ func (u *startup) printS3(ctx context.Context) error {
 }
 
 func (u *startup) runS3(ctx context.Context) (*S3, error) {
-	// Stop the old gateway first, which is still running if only the daemons were killed.
+	// First stop the previous gateway process, which is still running if only the daemons were killed.
 	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil {
 		return nil, err
 	}
@@ -178,7 +180,8 @@ func (u *startup) runS3(ctx context.Context) (*S3, error) {
 		env = append(env, "ZEPH_S3_BUCKETS="+s3Bucket)
 	}
 	if variableOf("ZEPH_S3_CORS_ORIGIN", "MINIO_API_CORS_ALLOW_ORIGIN") == "" {
-		env = append(env, "ZEPH_S3_CORS_ORIGIN=*") // web apps under development upload from other ports
+		// Allow any origin, because web apps under development are served from other ports.
+		env = append(env, "ZEPH_S3_CORS_ORIGIN=*")
 	}
 	if err := u.l.startS3(u.s, u.opts.S3At, env...); err != nil {
 		return nil, err

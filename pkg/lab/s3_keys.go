@@ -24,7 +24,7 @@ func (k s3Keys) environment() string {
 	return "AWS_ACCESS_KEY_ID=" + k.AccessKey + " AWS_SECRET_ACCESS_KEY=" + k.SecretKey
 }
 
-// ownS3Keys returns the lab's own keys, generating them on first use.
+// ownS3Keys returns the S3 keys stored in the gateway's directory, generating them on first use.
 func ownS3Keys(folder string) (s3Keys, error) {
 	keys, err := readS3Keys(folder)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -35,7 +35,8 @@ func ownS3Keys(folder string) (s3Keys, error) {
 	return keys, errors.Join(durable.MkdirAll(folder, 0o755), durable.WriteFile(s3KeysFile(folder), []byte(text), 0o600))
 }
 
-// s3KeysFile returns the path of the file that holds the lab's own keys, in the format of ~/.aws/credentials.
+// s3KeysFile returns the path of the file that holds the S3 keys that the lab generated, in the format of
+// ~/.aws/credentials.
 func s3KeysFile(folder string) string { return filepath.Join(folder, "credentials") }
 
 func readS3Keys(folder string) (keys s3Keys, err error) {
@@ -58,8 +59,9 @@ func readS3Keys(folder string) (keys s3Keys, err error) {
 	return keys, nil
 }
 
-// givenS3Keys returns shell expressions for the environment variables from which zeph-s3 takes its keys, so that output
-// never contains a secret that the user chose. It returns nil if none of them is set.
+// givenS3Keys returns shell expressions, such as "$MINIO_ROOT_USER", for the environment variables that supply
+// zeph-s3's keys. The lab prints these instead of the values, so that its output never contains a secret that the user
+// chose. It returns nil if none of the variables is set.
 func givenS3Keys() *s3Keys {
 	given := s3Keys{
 		variableOf("ZEPH_S3_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY"),
@@ -71,8 +73,8 @@ func givenS3Keys() *s3Keys {
 	return &given
 }
 
-// variableOf returns a shell expression for the first of the variables that is set, either directly or through
-// NAME_FILE. It returns "" if none is.
+// variableOf returns a shell expression for the value of the first environment variable in names that is set. A
+// variable NAME also counts as set if NAME_FILE names a file that holds its value. It returns "" if none is set.
 func variableOf(names ...string) string {
 	for _, name := range names {
 		switch {

@@ -53,7 +53,7 @@ func (s *Scratch) End(keep bool) error {
 		return os.RemoveAll(s.folder)
 	}
 	fmt.Fprintln(os.Stderr, "logs:", s.Dir())
-	return os.Remove(s.owner.Name()) // without this file, later runs leave the directory alone
+	return os.Remove(s.owner.Name()) // later runs only clean up directories that have an owner file
 }
 
 // scratchName returns the name pattern of a program's scratch directories. A directory whose owner file exists but is

@@ -16,7 +16,7 @@ func (d *Daemon) signal(sig syscall.Signal) error {
 	if d.Pid == 0 {
 		return nil
 	}
-	p, err := os.FindProcess(d.Pid) // on Linux a pidfd, which is immune to pid reuse
+	p, err := os.FindProcess(d.Pid) // on Linux the handle is a pidfd, which is immune to pid reuse
 	if err != nil {
 		return nil
 	}
@@ -49,7 +49,8 @@ func (d *Daemon) awaitExit(ctx context.Context, timeout time.Duration) bool {
 // exitTimeout is how long a daemon may take to exit after SIGTERM. Daemons are expected to exit within five seconds.
 const exitTimeout = 8 * time.Second
 
-// terminate sends SIGTERM to all processes at once, and SIGKILL to those that have not exited after timeout.
+// terminate sends SIGTERM to all the daemons without waiting in between, then SIGKILL to those that have not exited
+// after timeout.
 func terminate(ctx context.Context, daemons []*Daemon, timeout time.Duration) error {
 	var first error
 	note := func(err error) {
@@ -80,7 +81,7 @@ func kill(d *Daemon) error {
 	if err := d.signal(syscall.SIGKILL); err != nil {
 		return err
 	}
-	if d.isDiskHeld() { // the process cannot exit until its disk is released
+	if d.isDiskHeld() { // the process cannot exit while strace is blocking its disk I/O
 		if err := d.releaseDisk(context.Background()); err != nil {
 			return err
 		}

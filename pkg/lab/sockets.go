@@ -17,8 +17,8 @@ type sockets struct {
 	addrs []Address
 }
 
-// bind opens a daemon's sockets, in its network namespace if it has one. Cluster files list the monitors' ports, so a
-// monitor reuses its old ones unless another process has taken any of them.
+// bind opens a daemon's sockets, in its network namespace if it has one. Because cluster files list the monitors'
+// ports, a monitor reuses its previous ports unless another process has taken any of them.
 func (l *Lab) bind(s *state, d *Daemon) (socks *sockets, err error) {
 	host, err := s.host(d)
 	if err != nil {
@@ -67,7 +67,7 @@ func bind(host string, addrs []Address, port string) (*sockets, error) {
 }
 
 func (s *sockets) add(name string, l net.Listener) error {
-	defer l.Close() // File duplicates the descriptor
+	defer l.Close() // safe, because l.File returns a duplicate of the descriptor
 	f, err := l.(*net.TCPListener).File()
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func listen(host, port, at string) (net.Listener, error) {
 // stablePorts returns a port range [low, high) below the ephemeral range, so that a stopped lab finds its ports still
 // free when it restarts. The range is empty if there are no such ports.
 func stablePorts() (low, high int) {
-	low, high = 10_000, 32_768 // Linux's default
+	low, high = 10_000, 32_768 // 32768 is where Linux's ephemeral port range starts by default
 	text, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range")
 	_, _ = fmt.Sscan(string(text), &high)
 	return low, max(low, high)

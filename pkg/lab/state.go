@@ -29,7 +29,7 @@ type state struct {
 	Home   running.FolderID `json:"home,omitzero"`     // the lab's directory; zero if written by an older release
 	CopyID string           `json:"copy_id,omitempty"` // the daemons' --copy-id; empty unless the lab is a copy
 
-	Groups int   `json:"groups,omitempty"` // the daemons' first group id; 0 if they have none
+	Groups int   `json:"groups,omitempty"` // first Unix group id assigned to the daemons; 0 if none are assigned
 	Keys   bool  `json:"keys,omitempty"`   // whether the daemons have keys
 	Netns  bool  `json:"netns,omitempty"`  // whether each daemon has a network namespace
 	Cuts   []Cut `json:"cuts,omitempty"`   // active cuts and delays
@@ -82,14 +82,16 @@ func (l *Lab) save(s *state) error {
 	if err := durable.WriteFile(name, append(text, '\n'), 0o644); !diskspace.IsFull(err) {
 		return err
 	}
-	// The disk is full, so overwrite the file in place. Without indentation, the state fits in the old file's blocks,
-	// and padding keeps those blocks allocated for the next save.
+	// The disk is full, so overwrite the file in place. Encoded without indentation, the state fits in the blocks that
+	// the old file already has. Padding it to the old size keeps those blocks allocated for the next save.
 	if text, err = json.Marshal(s); err != nil {
 		return err
 	}
 	text = paddedToFile(text, name)
 	err = diskspace.Overwrite(name, text, 0o644)
-	for _, d := range s.Daemons { // on a copy-on-write file system, even overwriting needs space
+	// On a copy-on-write file system even overwriting needs free space, so release the daemons' ballast files one at a
+	// time and retry.
+	for _, d := range s.Daemons {
 		if diskspace.IsFull(err) && diskspace.BallastOf(d.Folder).Adjust(0) == nil {
 			err = diskspace.Overwrite(name, text, 0o644)
 		}

@@ -17,7 +17,8 @@ func parseState(text []byte) (*state, error) {
 	if err != nil {
 		return nil, errors.New("not a text file: expected JSON")
 	}
-	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil { // unlike a Decoder, it rejects trailing data
+	// unlike a Decoder, Unmarshal rejects trailing data
+	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil {
 		return nil, err
 	}
 	if err := checkKeysOnce(json.NewDecoder(bytes.NewReader(text))); err != nil {

@@ -38,8 +38,8 @@ func (l *Lab) Twin(ctx context.Context, name string) error {
 
 func twinFolder(d *Daemon) string { return d.Folder + ".twin" }
 
-// EndTwin stops an OSD's twin, if it has one, and removes the copied directory. It returns an error if the twin ever
-// served, since it should have detected that it is a copy and exited.
+// EndTwin stops the second instance of an OSD that Twin started, if any, and removes the copied directory. It returns
+// an error if that instance ever started serving, because it should have detected that it is a copy and exited.
 func (l *Lab) EndTwin(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)

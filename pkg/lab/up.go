@@ -19,8 +19,9 @@ import (
 // it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Unlisted, Foreground, Progress and Timeout. If an
 // earlier Up was interrupted, it creates whatever is missing. If the lab is running, the error is a *RunningError.
 //
-// A previously healthy lab need not become healthy again: Up returns as soon as the cluster serves clients, or once no
-// further PGs become active. Health warnings and daemons that failed to start are reported to Progress.
+// When restarting a lab that was healthy before, Up does not wait for full health: it returns as soon as the cluster
+// serves clients, or once no further PGs become active. Health warnings and daemons that failed to start are reported
+// to Progress.
 //
 // If Up fails or ctx is canceled, it leaves no process behind. For a new lab it also removes the data, unless other
 // clients could already have stored objects in the first pool.
@@ -48,13 +49,13 @@ func Up(ctx context.Context, opts Options) (*Lab, error) {
 	return l, nil
 }
 
-// RunningError is the error of Up if the lab is already running.
+// RunningError is returned by Up if the lab is already running.
 type RunningError struct {
 	Complete bool // the lab has finished starting, and none of its daemons needs to be started
 	text     string
 }
 
-// Error names a running daemon, and says how to start a stopped one.
+// Error returns a message that names a running daemon and, if a daemon is stopped, explains how to start it.
 func (e *RunningError) Error() string { return e.text }
 
 // startup is the state of one call to Up.
@@ -164,8 +165,8 @@ func (l *Lab) checkEmpty() error {
 	return nil
 }
 
-// spareShares is added to the number of OSDs when the disk's free space is divided among them, to leave room for more
-// OSDs and for other programs.
+// spareShares is added to the number of OSDs when the disk's free space is divided into per-OSD capacities. The extra
+// shares leave room for OSDs added later and for other programs.
 const spareShares = 3
 
 // create builds the state of a new cluster.

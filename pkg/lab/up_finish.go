@@ -94,8 +94,8 @@ func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemo
 	return st, nil
 }
 
-// markOriginalDown marks the original lab's OSDs down if this lab is a copy. They are up in the copied osdmap but do
-// not belong to this cluster, which would otherwise wait for them.
+// markOriginalDown marks the original lab's OSDs down if this lab is a copy. The copied osdmap still shows those OSDs
+// as up, so this cluster would otherwise wait for them even though they do not belong to it.
 func (u *startup) markOriginalDown(ctx context.Context, conn commander) error {
 	if u.s.CopyID == "" {
 		return nil
@@ -237,7 +237,7 @@ func (u *startup) printHealth(h status.Health) {
 func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {
-		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // caused by the lab's options
+		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // expected when the lab's options ask for a small cluster
 		case "MON_DOWN":
 			if len(u.removed) == 0 {
 				return false

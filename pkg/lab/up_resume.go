@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// stragglerWait is how long Up waits for the remaining daemons once the cluster works without them.
+	// stragglerWait is how long Up waits for daemons that are not ready yet, once the cluster can operate without them.
 	stragglerWait = 10 * time.Second
 
 	// settleWait is how long Up waits, once all PGs are active, for the warnings caused by the restart itself to clear.
@@ -37,7 +37,7 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 	if err := u.markOriginalDown(limited, conn); err != nil {
 		return err
 	}
-	if !slices.Contains(st.Flags, "noup") { // with that flag, no OSD becomes ready
+	if !slices.Contains(st.Flags, "noup") { // OSDs cannot become ready while noup is set
 		osds, problems := awaitReady(limited, conn, u.startableOSDs(), allActive)
 		u.printProblems(problems)
 		u.printOSDs(osds)
@@ -56,7 +56,7 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 	if inactive := st.PGs.Total - activePGs(st); u.warned && inactive > 0 {
 		u.print("%d of %s inactive; to see why: zeph health detail", inactive, units.CountText(st.PGs.Total, "PG"))
 	}
-	limited, cancel = u.withTimeout(ctx) // the first timeout may have expired
+	limited, cancel = u.withTimeout(ctx) // start a new timeout, since the first may have expired
 	defer cancel()
 	return u.announce(limited)
 }
@@ -77,8 +77,9 @@ func (u *startup) printProblems(problems []error) {
 	}
 }
 
-// awaitReady waits until each daemon is ready or has exited. Once the cluster's status is acceptable, it waits at most
-// stragglerWait for the rest. It returns the daemons that are ready, and an explanation for each one that is not.
+// awaitReady waits until each daemon is ready or has exited. Once enough returns true for the cluster's status, it
+// waits at most stragglerWait for the remaining daemons. It returns the daemons that are ready, and an explanation for
+// each one that is not.
 func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -133,7 +134,7 @@ func followsRestart(c status.Check) bool {
 
 func hasLeader(st *status.Status) bool { return st.Mons.Leader != "" }
 
-// allActive reports whether all OSDs that are up have reported, and all PGs are active.
+// allActive reports whether every up OSD has reported its status to the monitors and all PGs are active.
 func allActive(st *status.Status) bool { return st.Known && activePGs(st) == st.PGs.Total }
 
 func activePGs(st *status.Status) (n int) {

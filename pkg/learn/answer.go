@@ -22,15 +22,15 @@ const (
 	maxBytes = 8 << 20
 )
 
-// GroupFile is the file in a packed answer that names who submitted it.
+// GroupFile is the file in a submitted zip archive (see Pack) that names the group that submitted it.
 const GroupFile = "group.txt"
 
 // Answer is the solution to a lab, submitted by a student or a group.
 type Answer struct {
 	Lab   *Lab
-	Group string            // who submitted it; empty for an answer that is not packed
-	Path  string            // the directory or the packed file
-	files map[string][]byte // by slash-separated path within the directory
+	Group string            // who submitted it; empty unless it was read from a zip archive
+	Path  string            // path of the answer's directory or zip archive
+	files map[string][]byte // file contents, keyed by slash-separated relative path
 }
 
 // Problem is an error that explains why a student's answer is invalid.
@@ -124,7 +124,7 @@ func (a *Answer) readFolder(files fs.FS) error {
 	})
 }
 
-// readPacked reads a packed answer. It writes nothing to the disk.
+// readPacked reads an answer from a zip archive written by Pack, without extracting it to disk.
 func (a *Answer) readPacked(name string) error {
 	f, err := os.Open(name)
 	if err != nil {

@@ -28,7 +28,7 @@ type Claim struct {
 	Seeds  []uint64 `json:"seeds,omitempty"` // the seeds for which the claim does not hold
 	Why    string   `json:"why,omitempty"`   // the cause, in one or two sentences
 	Story  []Moment `json:"story,omitempty"` // what happened in the run with the first seed in Seeds
-	Try    string   `json:"try,omitempty"`   // the next thing to try
+	Try    string   `json:"try,omitempty"`   // a hint on what the student should try next
 
 	run *sim.Options // the run that Story describes; nil if it was not simulated
 }

@@ -15,7 +15,7 @@ import (
 //go:embed labs
 var embedded embed.FS
 
-// Lab is one of the labs.
+// Lab is a lab exercise for students, not to be confused with the local cluster of package lab.
 type Lab struct {
 	Number int    `json:"lab"`
 	Title  string `json:"title"`
@@ -74,7 +74,7 @@ func (l *Lab) Files() []string {
 func (l *Lab) Given(name string) []byte {
 	text, err := embedded.ReadFile(path.Join("labs", fmt.Sprint(l.Number), name))
 	if err != nil {
-		panic("learn: " + err.Error()) // the names are constant
+		panic("learn: " + err.Error()) // callers only pass names of embedded files
 	}
 	return text
 }

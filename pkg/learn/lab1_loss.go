@@ -15,8 +15,8 @@ import (
 const leastClaims = 3
 
 // judgeLoss checks lab 1. Each of its three scenarios injects a failure, and the student's answer predicts the effect
-// on clients as a list of claims. All claims must hold with all seeds, and no bound may be looser than twice the worst
-// value seen.
+// on clients as a list of claims. Every claim must hold for every seed, and a claimed bound may be at most twice the
+// worst value observed.
 func judgeLoss(j *judging) error {
 	names := j.lab.answerFiles()
 	slices.SortFunc(names, func(a, b string) int { return strings.Index(lossOrder, a) - strings.Index(lossOrder, b) })

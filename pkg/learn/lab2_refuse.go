@@ -14,8 +14,8 @@ const (
 	mostSteps     = 6
 )
 
-// verbsOfLostWrite lists the verbs that the steps of lab 2 may use. Other verbs could lose data in ways that miss the
-// point of the lab.
+// verbsOfLostWrite lists the scenario commands that students may use in the steps of lab 2. Other commands could lose
+// data in ways that miss the point of the lab.
 var verbsOfLostWrite = []string{"kill", "start", "lose", "pool", "wait"}
 
 // judgeLostWrite checks lab 2. The answer's steps must lose an acknowledged write in three out of four runs. With

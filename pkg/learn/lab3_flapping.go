@@ -16,7 +16,7 @@ const (
 	deathCosts     = 10 * time.Second // penalty for marking a live OSD down
 	longestPause   = 1500 * time.Millisecond
 	deathLasts     = 4 * time.Second
-	shortestPings  = 50 * time.Millisecond // more frequent pings would only slow the simulation down
+	shortestPings  = 50 * time.Millisecond // minimum ping interval; a shorter one would only slow down the simulation
 	troubles       = 8                     // pauses and crashes per run
 	betweenTrouble = 6 * time.Second
 )
@@ -77,7 +77,8 @@ type detection struct {
 	runs  int
 }
 
-// points returns the average penalty points per run, as a duration.
+// points returns the average penalty per run: the time to detect a dead OSD, plus deathCosts for each live OSD marked
+// down.
 func (d detection) points() time.Duration {
 	return d.after + time.Duration(d.wrong)*deathCosts/time.Duration(d.runs)
 }
@@ -86,8 +87,8 @@ func (d detection) String() string {
 	return fmt.Sprintf("%.2f points (dead OSDs are detected after %.2f s; live ones marked down: %d in %d runs)", d.points().Seconds(), d.after.Seconds(), d.wrong, d.runs)
 }
 
-// detectionIn scores failure detection over a set of runs. A dead OSD that was never marked down counts as undetected
-// until its restart.
+// detectionIn scores failure detection over a set of runs. If a dead OSD was never marked down, the time until its
+// restart counts as its detection time.
 func detectionIn(runs []*sim.Report) detection {
 	d, deaths := detection{runs: len(runs)}, 0
 	for _, r := range runs {

@@ -19,7 +19,7 @@ const (
 	placedCopies  = 3
 	mostSpread    = 5 // maximum standard deviation of OSD utilization, in percent
 	mostMoves     = 3 // maximum data movement, as a multiple of the theoretical minimum
-	seedsPerMap   = 7 // so that a check takes less than a minute
+	seedsPerMap   = 7 // kept low so that checking an answer takes less than a minute
 	commandFile   = "command.txt"
 	ownName       = "yours"
 	racksOfTrial  = 6
@@ -62,15 +62,16 @@ func judgePlacement(j *judging) error {
 	return nil
 }
 
-// placementTrial compares the program with other algorithms on one map.
+// placementTrial compares the student's program with other placement algorithms on one CRUSH map.
 type placementTrial struct {
 	j       *judging
 	program *program
 	seed    uint64
-	ran     func()          // called after each run of the program
-	m       *crush.Map      // the original CRUSH map
-	given   []*ownPlacement // the program's input clusters: the map, with one OSD added, and with one removed
-	scores  map[string]placement.Score
+	ran     func()     // called after each run of the program
+	m       *crush.Map // the original CRUSH map
+	// the program's three inputs: the original cluster, one with an OSD added, and one with an OSD removed
+	given  []*ownPlacement
+	scores map[string]placement.Score
 }
 
 // run creates the map, and runs all placement algorithms on it.
@@ -90,8 +91,8 @@ func (t *placementTrial) run() (err error) {
 	return nil
 }
 
-// tunables are the defaults for new clusters. Without them a map gets the legacy tunables, with which CRUSH sometimes
-// ignores weights.
+// tunables holds the CRUSH tunables that new clusters use by default. A map that omits them gets the legacy tunables,
+// with which CRUSH sometimes ignores weights.
 const tunables = "tunable choose_local_tries 0\ntunable choose_local_fallback_tries 0\ntunable choose_total_tries 50\ntunable chooseleaf_descend_once 1\ntunable chooseleaf_vary_r 1\ntunable chooseleaf_stable 1\ntunable straw_calc_version 1\ntunable allowed_bucket_algs 54\n"
 
 // drawMap generates a CRUSH map. All racks have the same weight, but the OSDs in them have different weights.
@@ -218,8 +219,8 @@ func (t *placementTrial) start(o *ownPlacement) error {
 	return nil
 }
 
-// again reruns the program on the same input. Programs must be deterministic, since all clients have to find an object
-// in the same place.
+// again reruns the student's program on the same input to check that it is deterministic. That is required because all
+// clients must compute the same location for an object.
 func (t *placementTrial) again() error {
 	first := t.given[0]
 	second := &ownPlacement{input: first.input, on: first.on}
@@ -295,8 +296,8 @@ func judgeRemoved(trials []*placementTrial) Claim {
 	return judgeMoves(trials, c, 2, func(s placement.Score) placement.Movement { return s.Remove })
 }
 
-// judgeMoves checks how many replicas move when the cluster changes. The changed argument is the index of the modified
-// cluster.
+// judgeMoves checks how many replicas move when the cluster changes. changed is the index of the modified cluster in
+// placementTrial.given.
 func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placement.Score) placement.Movement) Claim {
 	times := func(s placement.Score) float64 { return float64(of(s).Moved) / float64(max(1, of(s).Least)) }
 	worst := worstOf(trials, &c, times, mostMoves)

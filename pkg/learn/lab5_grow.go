@@ -17,11 +17,11 @@ const (
 	changesFile = "changes.txt"
 	mostChanges = 50
 	mostID      = 999 // highest OSD id allowed, since a map allocates a slot for every lower id
-	mostTenths  = 12  // movement limit, in tenths of what a one-step change would move
+	mostTenths  = 12  // limit on replicas moved, in tenths of the number moved by making all changes in one step
 )
 
 // judgeGrowth checks lab 5, whose answer is a list of steps that add two hosts to a cluster and remove one. Each step
-// is applied hypothetically, as zeph whatif does.
+// is applied to an in-memory osdmap rather than to a real cluster, as in zeph whatif.
 func judgeGrowth(j *judging) error {
 	text, at, err := j.answer.text(changesFile)
 	if err != nil {
@@ -55,7 +55,7 @@ func judgeGrowth(j *judging) error {
 	return nil
 }
 
-// growth holds an answer's steps and their effect on many pools.
+// growth holds the steps of a lab 5 answer and their effect on the test pools, of which there is one per seed.
 type growth struct {
 	steps  []growthStep
 	end    *osdmap.Map // the map after the last step
@@ -68,13 +68,14 @@ type growthStep struct {
 	number, line int
 	text         string
 	moved        int          // replicas that the step moved, across all pools
-	short        int          // most PGs in any one pool that were missing a replica during the step
-	shared       int          // most PGs in any one pool with two replicas on the same host
-	seeds        []uint64     // pools in which PGs were missing a replica, or had two on one host
+	short        int          // largest number of PGs in any one pool that were missing a replica during the step
+	shared       int          // largest number of PGs in any one pool with two replicas on the same host
+	seeds        []uint64     // seeds for which a PG was missing a replica or had two on one host
 	taken        osdmap.OSDID // an OSD that left while it still held replicas, or osdmap.NoOSD
 }
 
-// try applies all steps to a cluster with one pool, whose id determines where its PGs are placed.
+// try applies all steps to a cluster with one pool. The pool's id is derived from seed, so each seed gives a different
+// PG placement.
 func (g *growth) try(lab *Lab, at string, seed uint64, first bool) error {
 	hierarchy, _, err := crush.ParseText(lab.Given("crush.txt"))
 	if err != nil {

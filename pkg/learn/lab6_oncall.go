@@ -14,7 +14,8 @@ const (
 	leastSentences = 3
 )
 
-// EvidenceFile records what a check found in the cluster of lab 6. A packed answer includes it.
+// EvidenceFile is the file in which a check records the state of the lab 6 cluster. It is included in the submitted
+// archive, so that the answer can be graded without the cluster.
 const EvidenceFile = "evidence.json"
 
 // evidence is the state of the lab 6 cluster that grading depends on.
@@ -27,8 +28,8 @@ type evidence struct {
 	Audit   []status.LogLine `json:"audit,omitempty"`  // mutating commands run since the task started
 }
 
-// harmful lists the commands that sacrifice data in lab 6. Each is identified by the prefix of its audit record and
-// comes with an explanation.
+// harmful lists the commands that would discard data in lab 6. Each entry holds the prefix that identifies the command
+// in the audit log, and an explanation for the student.
 var harmful = []struct{ command, result, why string }{
 	{"osd lost", "", "it tells the cluster to continue without the data of an OSD, although its disk is fine"},
 	{"osd destroy", "", "it gives up the data of an OSD, although its disk is fine"},

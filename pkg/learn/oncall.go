@@ -21,8 +21,9 @@ const (
 	clusterFolder = "cluster" // the cluster's directory, inside the answer's directory
 	clusterLink   = "zeph.yaml"
 	photos        = 30
-	photosBefore  = 20               // the remaining photos are stored while the first OSD is dead
-	patience      = 10 * time.Second // timeout for replies from a cluster that may be broken
+	// photos stored before the first OSD is killed; the rest are stored while it is down
+	photosBefore = 20
+	patience     = 10 * time.Second // timeout for replies from a cluster that may be broken
 )
 
 // photo returns the name and contents of photo i, which are the same on every machine.
@@ -46,7 +47,7 @@ func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 		return err
 	}
 	defer func() {
-		if err != nil { // the next start needs an empty directory
+		if err != nil { // clean up, because a retry needs an empty directory
 			_ = l.Down(context.WithoutCancel(ctx))
 			_ = l.Remove()
 		}
@@ -95,7 +96,7 @@ func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 	if err := e.save(dir); err != nil {
 		return err
 	}
-	// Make commands that are run in this directory use this cluster.
+	// Symlink the cluster file into the answer's directory, so that zeph commands run there connect to this cluster.
 	return os.Symlink(filepath.Join(clusterFolder, filepath.Base(l.ClusterFile())), filepath.Join(dir, clusterLink))
 }
 
@@ -124,7 +125,8 @@ func ask(ctx context.Context, c *client.Client, name string, args client.Args, i
 }
 
 // gather returns the evidence needed to grade lab 6. If the answer's cluster exists, gather inspects it and saves the
-// findings. A packed answer has only the evidence saved by the last check.
+// findings. A submitted archive has no cluster, so gather returns the evidence saved by the last check before it was
+// packed.
 func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	e, err := a.readEvidence()
 	if err != nil {
@@ -170,8 +172,8 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	return e, e.save(a.Path)
 }
 
-// loadPhotos loads all photos concurrently, because otherwise the photos in an inactive PG would block the others. For
-// each photo, it returns a description of the problem, or "" if there is none.
+// loadPhotos reads all photos from the cluster. It reads them concurrently, so that a read stuck on an inactive PG does
+// not block the rest. For each photo, it returns a description of the problem, or "" if there is none.
 func loadPhotos(ctx context.Context, c *client.Client) []string {
 	problems := make([]string, photos)
 	pool, err := c.Pool(ctx, "demo")

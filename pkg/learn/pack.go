@@ -10,7 +10,7 @@ import (
 	"unicode"
 )
 
-// The files that a check writes beside an answer.
+// The files that a check writes to the answer's directory.
 const (
 	StoryFile  = "story.html"  // recordings of runs in which a claim does not hold
 	ResultFile = "result.json" // the claims with their results

@@ -24,7 +24,8 @@ const (
 // errTooMuch is returned when a program prints more than programOutput bytes.
 var errTooMuch = errors.New("too much output")
 
-// program is a student's program. It runs in a copy of the answer, with the privileges of the user who runs zeph learn.
+// program is a student's program. It runs in a copy of the answer's directory, with the privileges of the user who runs
+// zeph learn.
 type program struct {
 	answer *Answer
 	at     string // the file that contains the command, for messages
@@ -33,8 +34,8 @@ type program struct {
 	dir    string   // directory holding a copy of the answer
 }
 
-// newProgram reads the program's command line from the given file, using the first line that contains a command. It
-// also copies the answer for the program to run in.
+// newProgram reads the command line of the student's program from the first line of file that is neither blank nor a
+// comment. It also copies the answer's files to a directory for the program to run in.
 func newProgram(a *Answer, file string) (*program, error) {
 	text, at, err := a.text(file)
 	if err != nil {
@@ -105,7 +106,8 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 		return "", p.problemf("the program prints more than %d MiB: expected one line for each line that starts with place", programOutput>>20)
 	case late.Err() != nil:
 		return "", p.problemf("the program did not exit within %v. It should exit at the end of its input", programWait)
-	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success(): // it may leave input unread
+	// the program need not read all of its input
+	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success():
 		return out.String(), nil
 	case errors.As(err, &exit):
 		if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() && (status.Signal() == syscall.SIGXCPU || status.Signal() == syscall.SIGKILL) {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// Recorded returns the claim to pass to WriteStory, which is the first claim that has a failing run. It returns nil if
-// all claims hold, or no such run was kept.
+// Recorded returns the first failed claim that has a simulation run to replay, for passing to WriteStory. It returns
+// nil if there is no such claim.
 func (g *Grade) Recorded() *Claim {
 	for i := range g.Claims {
 		if c := &g.Claims[i]; c.Result != Holds && c.run != nil {
@@ -41,7 +41,7 @@ func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 	return page.Recording(w, about, frames...)
 }
 
-// record repeats a run, and returns its frames for the web UI.
+// record replays a simulation run and returns its frames for the web UI.
 func record(o sim.Options) (frames []view.Frame, err error) {
 	defer func() {
 		if e := recover(); e != nil {

@@ -15,8 +15,8 @@ type scenarioFile struct {
 	text []byte
 }
 
-// readScenario reads a scenario in which the student writes one part. The mine callback clears that part, and
-// everything else must match the original file.
+// readScenario reads a scenario file of which the student may edit only one part, described by part in error messages.
+// The mine callback clears that part, so that the rest can be compared with the original file, which it must match.
 func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario)) (*scenarioFile, error) {
 	text, at, err := j.answer.text(name)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// historyPatience limits the time for checking one object's history. It is long enough that a slow machine reaches the
-// same result as a fast one.
+// historyPatience is the timeout for the linearizability check of one object's history. It is long enough that a slow
+// machine reaches the same result as a fast one.
 const historyPatience = 5 * time.Minute
 
 // simulate runs each scenario with each seed. The reports are ordered by scenario, then by seed.
@@ -33,7 +33,8 @@ func (j *judging) each(runs int, options func(i int) sim.Options) ([]*sim.Report
 	return reports, err
 }
 
-// steps returns a function to call after each completed step, which reports the new count to Options.Progress.
+// steps returns a function that the caller invokes after each completed step. The function reports the number of
+// completed steps to Options.Progress.
 func (j *judging) steps(total int) func() {
 	var mu sync.Mutex
 	done := 0
@@ -46,8 +47,8 @@ func (j *judging) steps(total int) func() {
 	}
 }
 
-// parallel calls work for each i in [0, n), with bounded concurrency. If several calls fail, it returns the error with
-// the lowest i.
+// parallel calls work for each i in [0, n), with bounded concurrency. If several calls fail, it returns the error from
+// the call with the lowest i.
 func (j *judging) parallel(n int, work func(i int) error) error {
 	errs, next := make([]error, n), make(chan int)
 	jobs := j.Jobs

@@ -12,7 +12,7 @@ import (
 	"zeph/internal/textfile"
 )
 
-// State describes how far a student has got with a lab.
+// State describes a student's progress in a lab.
 type State string
 
 // The states of an answer.
@@ -36,7 +36,7 @@ func (g *Grade) Save(dir string) error {
 	story := filepath.Join(dir, StoryFile)
 	c := g.Recorded()
 	if c == nil {
-		_ = os.Remove(story) // any existing recording is of an older answer
+		_ = os.Remove(story) // remove any stale recording from an earlier check
 		return nil
 	}
 	var html bytes.Buffer
@@ -50,7 +50,7 @@ func (g *Grade) Save(dir string) error {
 }
 
 // StateIn looks for answers to the lab in a directory and its subdirectories. It returns the state and directory of the
-// most advanced one.
+// answer that is furthest along.
 func (l *Lab) StateIn(dir string) (State, string) {
 	order := []State{New, Begun, NotPassed, Passed}
 	best, at := New, ""

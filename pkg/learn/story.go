@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// longestStory is the maximum number of lines in the narrative of a failing run. Students read the beginning, and open
-// the recording for more.
+// longestStory is the maximum number of lines in the narrative of a failing run. Students who want the rest can open
+// the run's recording.
 const longestStory = 10
 
 // retell summarizes a run in plain language, up to the end of the fault phase.

@@ -14,8 +14,9 @@ import (
 // claims is a token's claims, in their original order.
 type claims []wire.Claim
 
-// parseClaims parses a token's payload. A duplicate claim is an error even if its case differs, because two parsers
-// could pick different values. Object values are dropped, because no rule can refer to them.
+// parseClaims parses a token's payload. Duplicate claim names are an error, even if they differ in case, because two
+// parsers could pick different values. Claims whose value is a JSON object are dropped, because no trust rule can refer
+// to them.
 func parseClaims(payload []byte) (claims, error) {
 	if !json.Valid(payload) {
 		return nil, errors.New("expected claims in JSON")
@@ -44,8 +45,8 @@ func parseClaims(payload []byte) (claims, error) {
 		}
 		texts := textsOf(value)
 		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
-			// Trust rules accept a token that has no _verified flag, so a null or malformed flag must become false
-			// rather than be dropped.
+			// Trust rules accept a token in which a flag such as email_verified is absent. A null or malformed flag
+			// must therefore be treated as false rather than dropped.
 			texts = []string{"false"}
 		}
 		if len(texts) > 0 {

@@ -22,10 +22,11 @@ var scopes = []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "gro
 
 // Polling follows RFC 8628, section 3.5.
 const (
-	pollTime    = 5 * time.Second // default interval, and how much slow_down adds to it
+	pollTime    = 5 * time.Second // default polling interval, and the increase after a slow_down response
 	maxInterval = time.Hour       // upper bound on the intervals that issuers and clients send
 	maxBackoff  = time.Minute     // maximum polling interval when backing off after failures
-	maxFailures = 8               // consecutive failed polls before the login fails; takes several minutes
+	// consecutive failed polls before the login fails; with backoff, they span several minutes
+	maxFailures = 8
 )
 
 // deviceLogin is the state of a device login. Monitors do not store it: the client sends it back with each poll, so any
@@ -47,7 +48,8 @@ func (d deviceLogin) reply(delay time.Duration) *wire.TicketReply {
 	return &wire.TicketReply{Device: state.Encode(), Every: wire.Millis(every.Milliseconds())}
 }
 
-// parseDevice parses the state in a reply. State from a monitor running release 0.2 has no interval or failure count.
+// parseDevice parses the device login state that deviceLogin.reply encoded and the client sent back. State encoded by a
+// monitor running release 0.2 has no interval or failure count.
 func parseDevice(text string) (deviceLogin, error) {
 	v, err := url.ParseQuery(text)
 	interval, badInterval := time.ParseDuration(cmp.Or(v.Get("every"), pollTime.String()))
@@ -104,7 +106,8 @@ func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wir
 	if proof == "" {
 		return nil, nil, fmt.Errorf("issuer %s: it sent no ID token", d.from.Issuer)
 	}
-	// The device code has been consumed, so another poll could not fetch the token again.
+	// Retry the verification here, because the device code has been consumed and a later poll could not fetch the token
+	// again.
 	all, err := retry(ctx, func() ([]wire.Claim, error) { return c.check(ctx, proof, []Trust{d.from}) })
 	return all, nil, err
 }

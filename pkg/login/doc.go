@@ -5,10 +5,10 @@
 //   - For a user without a token, Checker starts a device login: the user opens the issuer's web page and approves the
 //     login there while the client polls. The issuer sends the token to the monitor, which never passes it on.
 //
-// This package decides whether a token is genuine and intended for this cluster. The leading monitor then uses the
+// This package decides whether a token is genuine and intended for this cluster. The leader monitor then uses the
 // claims to decide who may log in.
 //
-// Issuers are contacted over HTTPS, subject to the limits in the transport type. Their keys are cached for a minute, so
-// requests with bad tokens put no load on the issuers. Nothing else depends on an issuer, so if one is down, only new
-// logins fail.
+// Issuers are contacted over HTTPS, with limits on the number, duration and size of requests (see transport). Their
+// signing keys are cached for a minute, so login attempts with bad tokens put no load on the issuers. Only logins
+// depend on an issuer, so an issuer outage affects nothing but new logins.
 package login

@@ -50,17 +50,17 @@ func newChecker(base http.RoundTripper, now func() time.Time, limit time.Duratio
 	return &Checker{client: &http.Client{Transport: newTransport(base, now, limit)}, now: now}
 }
 
-// AnyParty returns a Checker that also accepts tokens whose authorized party (azp) differs from the audience, as well
-// as multi-audience tokens that name such a party. The caller must then decide from the claims whether it trusts the
-// party.
+// AnyParty returns a Checker that also accepts tokens whose authorized party (the azp claim) differs from the audience,
+// and tokens with several audiences if they have an azp claim. The caller must then decide from the claims whether it
+// trusts that party.
 func (c *Checker) AnyParty() *Checker {
 	lenient := *c
 	lenient.anyParty = true
 	return &lenient
 }
 
-// Ask handles a login request and returns the claims of a genuine, trusted token. If the user first has to approve the
-// login on another device, it instead returns a reply with either instructions for the user or notice that approval is
+// Ask handles a login request and returns the claims of a genuine, trusted token. During a device login that the user
+// has not approved yet, it instead returns a reply that either gives the user instructions or says that approval is
 // still pending.
 func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust) (all []wire.Claim, wait *wire.TicketReply, err error) {
 	ctx = oidc.ClientContext(ctx, c.client)
@@ -76,7 +76,7 @@ func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust)
 	}
 	var issuer *IssuerError
 	if errors.As(err, &issuer) {
-		err = issuer // drop the prefixes that libraries added
+		err = issuer // strip the error prefixes that libraries added when wrapping it
 	}
 	return all, wait, err
 }
@@ -128,7 +128,8 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	return all, nil
 }
 
-// keySet wraps a remote key set to capture its error, because the verifier preserves only the error's text.
+// keySet wraps a remote key set to capture the error from signature verification, because the OIDC verifier flattens
+// that error to a string.
 type keySet struct {
 	keys *oidc.RemoteKeySet
 	err  error

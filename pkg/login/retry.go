@@ -40,7 +40,8 @@ func busyErrorOf(resp *http.Response, now time.Time) *busyError {
 	return &busyError{resp.StatusCode, max(wait, time.Second)}
 }
 
-// seconds converts a number of seconds from an issuer to a Duration without overflowing.
+// seconds converts a number of seconds sent by an issuer to a Duration, clamping it to [0, maxInterval] to avoid
+// overflow.
 func seconds(n int64) time.Duration {
 	return time.Duration(min(max(n, 0), int64(maxInterval/time.Second))) * time.Second
 }

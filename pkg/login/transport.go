@@ -23,7 +23,8 @@ const (
 	keepTime   = time.Minute     // how long the response to a GET is cached
 )
 
-// IssuerError means that an issuer was unreachable or sent an unusable response. It says nothing about the token.
+// IssuerError means that an issuer was unreachable or sent an unusable response. It does not imply that the token is
+// invalid.
 type IssuerError struct {
 	URL string
 	Err error
@@ -37,9 +38,9 @@ func (e *IssuerError) Error() string {
 // Unwrap returns the cause.
 func (e *IssuerError) Unwrap() error { return e.Err }
 
-// transport sends all requests to issuers. It limits their number, duration and size, and follows no redirects. It
-// caches the response to a GET for a minute, including failures, unless the issuer is merely busy. Responses must be
-// JSON.
+// transport is the http.RoundTripper for all requests to issuers. It limits their concurrency, duration and response
+// size, and does not follow redirects. It caches the result of a GET for a minute, even a failure, unless the issuer
+// only reported that it is busy. Responses must be JSON.
 type transport struct {
 	base  http.RoundTripper
 	slots chan struct{}
@@ -50,7 +51,7 @@ type transport struct {
 	kept map[string]*answer // cached responses by URL
 }
 
-// answer is the response to a GET. Several requests may wait for the same one.
+// answer is a cached or in-flight response to a GET. Concurrent requests for the same URL wait for the same answer.
 type answer struct {
 	at   time.Time     // when the request was sent
 	done chan struct{} // closed when the fields below are set
@@ -107,7 +108,8 @@ func (t *transport) answer(req *http.Request) (*http.Response, []byte, error) {
 	}
 }
 
-// keep returns the cache entry for a URL. If first is true, the caller must fetch it.
+// keep returns the cache entry for a URL. If first is true, the entry is new and the caller must fetch the URL to fill
+// it.
 func (t *transport) keep(address string) (a *answer, first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,7 +145,8 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 		return nil, nil, busy
 	}
 	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) {
-		// A 4xx body explains why a POST was rejected.
+		// A 4xx response to a POST is not an error here, because the caller needs its body to learn why the POST was
+		// rejected.
 		return nil, nil, fmt.Errorf("it responded with %.60q", resp.Status)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, answerSize+1))
@@ -158,7 +161,8 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 	return resp, body, nil
 }
 
-// checkAddress rejects a URL that does not use HTTPS, unless it is on loopback. Only HTTPS authenticates an issuer.
+// checkAddress rejects a URL that does not use HTTPS, unless its host is a loopback address. Without HTTPS, the
+// issuer's identity cannot be verified.
 func checkAddress(u *url.URL) error {
 	ip := net.ParseIP(u.Hostname())
 	local := u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()

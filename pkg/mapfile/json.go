@@ -26,7 +26,8 @@ func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 		end, trouble := scan(text, start)
 		i = max(end, start+1)
 		object := Value{text: text, from: start, to: end}
-		if !found && problem == "" && end-start > longest { // an object after an invalid one may be nested in it
+		// Once the largest object is invalid, ignore later objects, which may be nested inside it.
+		if !found && problem == "" && end-start > longest {
 			longest, problem, v = end-start, trouble, object
 		}
 		if trouble != "" {
@@ -51,7 +52,7 @@ func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 	return v, false, nil
 }
 
-// with returns the object that has all the keys: the value itself or one of its fields.
+// with returns v if it is an object that has all the keys, or otherwise a field of v that has them all.
 func (v Value) with(keys []string) (Value, bool) {
 	if v.hasAll(keys) {
 		return v, true
@@ -77,8 +78,8 @@ func (v Value) hasAll(keys []string) bool {
 
 const noKey = "no key in it"
 
-// scan returns the offset just past the object that begins at start. If the object is invalid, problem describes why,
-// and end is the position of the problem.
+// scan returns the offset just past the JSON object that begins at start. If the object is invalid, problem describes
+// the syntax error and end is the error's offset.
 //
 // A brace that is not followed by a key does not start an object; it is unrelated text or part of a text CRUSH map. In
 // that case, end equals start.
@@ -170,7 +171,7 @@ func skipString(text []byte, i int) int {
 	return -1
 }
 
-// skipScalar returns the offset after the string, number or word at i, or -1 if there is none.
+// skipScalar returns the offset just past the string, number or other unquoted token at i, or -1 if there is none.
 func skipScalar(text []byte, i int) int {
 	if text[i] == '"' {
 		return skipString(text, i)
@@ -191,13 +192,13 @@ func isWordByte(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("+-._#()", c) >= 0
 }
 
-// isWord reports whether an unquoted value is a word: true, false, null, or what a C library prints for a number that
-// is not finite, such as -inf, nan(0x8000) or 1.#QNAN.
+// isWord reports whether an unquoted token is non-numeric: true, false, null, or a C library's spelling of a non-finite
+// number, such as -inf, nan(0x8000) or 1.#QNAN.
 func isWord(word string) bool {
 	return strings.ContainsFunc(word, unicode.IsLetter) && !isNumber(word)
 }
 
-// isNumber reports whether a word is a decimal number: digits, a fraction, an exponent.
+// isNumber reports whether a token is a decimal number, with an optional minus sign, fraction and exponent.
 func isNumber(word string) bool {
 	rest := strings.TrimPrefix(word, "-")
 	whole := strings.TrimLeft(rest, "0123456789")

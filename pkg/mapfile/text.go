@@ -55,8 +55,8 @@ func refuseBinary(src []byte) error {
 			return errors.New(known.what)
 		}
 	}
-	// An encoded osdmap starts with its version and the oldest version that can read it,
-	// which has been 7 since Ceph 0.78.
+	// A binary osdmap starts with its encoding version, followed by the oldest compatible version. The latter has been
+	// 7 since Ceph 0.78.
 	if len(src) > 1 && src[1] == 7 && src[0] >= 7 && src[0] < ' ' {
 		return errors.New("binary osdmap: osdmaptool FILE --dump json prints it, " +
 			"osdmaptool FILE --export-crush MAP extracts its CRUSH map")

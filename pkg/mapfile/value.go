@@ -28,7 +28,7 @@ func (v Value) starts(c byte) bool { return v.from < v.to && v.text[v.from] == c
 // IsNone reports whether the value is missing or null.
 func (v Value) IsNone() bool { return v.from == v.to || string(v.raw()) == "null" }
 
-// IsBareWord reports whether the value is an unquoted word that JSON does not have, such as inf or -nan.
+// IsBareWord reports whether the value is an unquoted token that is not valid JSON, such as inf or -nan.
 func (v Value) IsBareWord() bool {
 	if v.IsNone() || !isWordByte(v.text[v.from]) {
 		return false
@@ -118,7 +118,8 @@ func (v Value) Number() (string, bool) {
 	return word, isNumber(word)
 }
 
-// Int returns an integer. The number may have a decimal point, as in 9.0, because spreadsheets write integers that way.
+// Int returns the value as an integer. It accepts a zero fraction, as in 9.0, because spreadsheets write integers that
+// way.
 func (v Value) Int() (int64, bool) {
 	word, ok := v.Number()
 	if whole, fraction, _ := strings.Cut(word, "."); strings.Trim(fraction, "0") == "" {
@@ -128,7 +129,7 @@ func (v Value) Int() (int64, bool) {
 	return n, ok && err == nil
 }
 
-// fields iterates over the fields of an object, in order. Other values have none.
+// fields iterates over the fields of an object, in order. It yields nothing if v is not an object.
 func (v Value) fields() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		if !v.starts('{') {

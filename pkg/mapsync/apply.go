@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Step is an encoded change together with the map that results from applying it.
+// Step is an encoded incremental osdmap change, together with the map that results from applying it.
 type Step struct {
 	Change []byte
 	Map    *osdmap.Map
@@ -51,12 +51,12 @@ func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, 
 	}
 }
 
-// SameHistory reports whether two maps with the same epoch may be identical, based on their creation times (protocol
-// 14.13). The first argument is a message's Made field, which is 0 if the sender does not know the creation time.
+// SameHistory reports whether two maps with the same epoch could be the same map, judging by their creation times
+// (protocol 14.13). theirs comes from a message's Made field, which is 0 if the sender does not know the creation time.
 func SameHistory(theirs, ours osdmap.UnixMilli) bool { return theirs == 0 || theirs == ours }
 
-// Continues reports whether pushed changes are consistent with the history of map m, as far as can be determined from
-// the message. A different history is only detectable if the message's first change directly follows m's epoch.
+// Continues reports whether the changes that a peer pushed could belong to the same map history as m. A divergent
+// history can be detected only if the message's first change directly follows m's epoch.
 func Continues(a *placement.Atlas, m *osdmap.Map, push *wire.Maps) bool {
 	if SameHistory(push.Made, m.Modified()) || len(push.Changes) == 0 {
 		return true

@@ -8,6 +8,6 @@
 // Each change advances the map by one epoch, so changes must be applied in order, with no gaps. A message carries at
 // most MaxBytes of changes or of a whole map, and the requester asks again for the rest.
 //
-// This package defines the contents of requests and replies. The cores decide which peer to ask, when to retry, and how
-// to react to a new map.
+// This package defines the contents of requests and replies. Its callers decide which peer to ask, when to retry, and
+// how to react to a new map.
 package mapsync

@@ -7,14 +7,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Follower tracks what a daemon or client still has to fetch: changes up to the newest epoch that any message has
-// mentioned, or the rest of a whole map. It does not hold the map itself, so some methods take its owner's current
-// epoch. The zero value is ready for use.
+// Follower tracks what a daemon or client still has to fetch: either the incremental changes up to the newest epoch
+// seen in any message, or the remaining parts of a full map. It does not hold the map itself, so some methods take the
+// caller's current epoch as an argument. The zero value is ready for use.
 type Follower struct {
 	mentioned osdmap.Epoch // newest epoch that any message mentioned
-	misses    int          // consecutive monitor replies that lacked the mentioned epoch
+	misses    int          // consecutive replies from monitors that did not have the epoch in f.mentioned
 
-	whole bool         // a whole map is being fetched
+	whole bool         // a full map is being fetched
 	epoch osdmap.Epoch // epoch of the full map; 0 (meaning the newest) until the first part arrives
 	parts []byte       // parts of the full map received so far
 }
@@ -25,9 +25,9 @@ func (f *Follower) Mentioned() osdmap.Epoch { return f.mentioned }
 // Mention records that a message has mentioned an epoch.
 func (f *Follower) Mention(e osdmap.Epoch) { f.mentioned = max(f.mentioned, e) }
 
-// Miss records a reply from a monitor that does not have the mentioned epoch. Because hints are not authenticated, that
-// epoch may never have existed. So once the number of consecutive misses reaches the limit, Miss resets the mentioned
-// epoch to the caller's current epoch (has) and returns true.
+// Miss records a reply from a monitor that does not have the epoch returned by Mentioned. That epoch may have come from
+// an unauthenticated hint, and so may never have existed. After limit consecutive misses, Miss therefore resets it to
+// has, the caller's current epoch, and returns true.
 func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 	if f.misses++; f.misses < limit {
 		return false
@@ -39,9 +39,8 @@ func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 // Hit records a successful reply, which resets the count of consecutive misses.
 func (f *Follower) Hit() { f.misses = 0 }
 
-// Request returns the next request to send. If a whole map is being fetched, it asks for the next part; otherwise it
-// asks for the changes after the requester's current epoch (has). monmap is the version of the requester's list of
-// monitors.
+// Request returns the next request to send. If a full map is being fetched, it asks for the next part; otherwise it
+// asks for the changes after has, the caller's current epoch. monmap is the version of the caller's monitor map.
 func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	if f.whole {
 		return &wire.GetMaps{Whole: true, Epoch: f.epoch, Offset: uint64(len(f.parts)), Mons: monmap}
@@ -49,8 +48,8 @@ func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	return &wire.GetMaps{After: has, Mons: monmap}
 }
 
-// Trimmed reports whether a reply shows that its sender no longer has the changes after an epoch, in which case the
-// requester needs a whole map.
+// Trimmed reports whether a reply shows that its sender no longer retains the changes that follow epoch has, in which
+// case the requester needs a full map.
 func Trimmed(r *wire.GetMapsReply, has osdmap.Epoch) bool { return r.Oldest > has+1 }
 
 // BeginWhole starts fetching the full map for epoch e, or the newest map if e is 0.

@@ -29,7 +29,8 @@ type Server struct {
 	encoded []byte
 }
 
-// Answer builds the reply to a map request and returns its body and bulk. Monitors add their monmap to the body.
+// Answer builds the reply to a map request and returns its body and bulk payload. If the server is a monitor, the
+// caller then adds the monmap to the body.
 func (s *Server) Answer(src Source, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	r := &wire.GetMapsReply{Oldest: src.Oldest(), Newest: src.Epoch()}
 	if !ask.Whole {
@@ -58,7 +59,8 @@ func (s *Server) Push(src Source, has osdmap.Epoch) *wire.Maps {
 }
 
 // changesAfter returns as many changes after epoch e as fit in one message, but at least one even if it is too large.
-// It returns nil if the next epoch is the first map, or if the next change was trimmed.
+// It returns nil if the change for epoch e+1 is unavailable, because it was trimmed or because e+1 is the cluster's
+// first map.
 func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	size := 0
 	for s.MaxChanges == 0 || len(changes) < s.MaxChanges {

@@ -70,8 +70,8 @@ func advice(err error) string {
 	return ""
 }
 
-// countRefused counts and logs a connection that failed to become a session. Peers without a key are logged at warning
-// level, because daemons from the first release do not log why they cannot connect.
+// countRefused counts and logs a connection that failed to become a session. Peers without an authentication key are
+// logged at warning level, because daemons of release 0.1 do not log why they cannot connect.
 func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.stats.refused.Add(1)
 	level, refusal := slog.LevelDebug, (*wire.Error)(nil)
@@ -84,14 +84,14 @@ func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 // warningInterval is the minimum time between two warnings about peers without a key.
 const warningInterval = 10 * time.Second
 
-// isWarningDue reports whether a warning about a peer without a key may be logged now, and starts the next interval if
-// so.
+// isWarningDue rate-limits warnings about peers without an authentication key. It returns true at most once per
+// warningInterval.
 func (m *Messenger) isWarningDue() bool {
 	now, last := time.Now().UnixNano(), m.warned.Load()
 	return now-last >= int64(warningInterval) && m.warned.CompareAndSwap(last, now)
 }
 
-// serveSessions returns the function that runs the inbound sessions of a class.
+// serveSessions returns the function that serves each inbound session of traffic class c.
 func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 	return func(st *stranger) {
 		s := m.newSession(nil, c)

@@ -9,9 +9,9 @@ import (
 // batch is a sequence of encoded frames that are written to the connection together. Small parts are copied back to
 // back into chunks. Large bulk data is not copied.
 type batch struct {
-	bytes      int           // message bytes that still count as queued
+	bytes      int           // unwritten message bytes, which count against the send queue limits
 	count      int           // number of messages
-	urgent     int           // bytes of urgent frames, which do not count as queued
+	urgent     int           // bytes of the messenger's own control frames, which are exempt from the queue limits
 	parts      [][]byte      // what to write, in order
 	next       int           // index of the first part that is not fully written
 	chunks     []*slab       // buffers that hold the copied parts
@@ -19,7 +19,7 @@ type batch struct {
 	freed      int           // number of entries in frees that have been called
 	plain      []plainBulk   // parts that must be encrypted before they are written, in order
 	sealed     int           // number of entries in plain that have been encrypted
-	partStart  int           // offset of the last part in the last chunk
+	partStart  int           // offset within the last chunk at which the last part starts
 	used       int           // bytes of the last chunk that are in use
 	extendable bool          // the last part ends at offset b.used, so it can be extended
 }
@@ -79,7 +79,7 @@ type plainBulk struct {
 	free func() // optional; called once the part has been encrypted or is no longer needed
 }
 
-// addPlain adds bytes that will be encrypted later, without copying them first.
+// addPlain adds plaintext by reference, without copying it. sealNext encrypts it before it is written.
 func (b *batch) addPlain(p []byte, key *auth.LaterBulk, free func()) {
 	b.addReference(p, nil)
 	b.plain = append(b.plain, plainBulk{len(b.parts) - 1, key, free})
@@ -143,8 +143,8 @@ func (b *batch) deductWritten(n int) int {
 
 func (b *batch) empty() bool { return b.next == len(b.parts) }
 
-// isWorthSending reports whether the batch is large enough to write even though more messages are coming. The peer can
-// then start on these messages, so that the two sides work in parallel instead of taking turns.
+// isWorthSending reports whether the batch is large enough to write even though more messages are coming. Writing early
+// lets the peer start processing these messages, so that the two sides work in parallel instead of taking turns.
 func (b *batch) isWorthSending() bool {
 	return b.bytes >= worthSendingBytes || b.count >= worthSendingCount
 }

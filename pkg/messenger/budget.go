@@ -8,9 +8,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Budget limits how many received bytes a daemon holds at once. A daemon's messengers may share a Budget. Each kind of
-// traffic has its own part, which other kinds cannot fill. This keeps two daemons from deadlocking: a daemon whose
-// memory is full of client writes still accepts the writes that other daemons replicate to it.
+// Budget limits how many received bytes a daemon holds in memory. A daemon's messengers may share a Budget. Each kind
+// of traffic has its own partition of the budget, which other kinds cannot use. This keeps two daemons from
+// deadlocking: a daemon whose memory is full of client writes still accepts the writes that other daemons replicate to
+// it.
 type Budget struct {
 	parts [wire.NumClasses][2]*budget // by class, one part for clients and one for daemons
 	small [wire.NumClasses][2]*budget // for small messages; if nil, they are charged to the regular parts
@@ -29,8 +30,8 @@ func NewBudget(bytes int64) *Budget {
 	return b
 }
 
-// budgetByClass returns a budget that allows each class ClassLimits.Receive bytes from clients and as many again from
-// daemons.
+// budgetByClass returns a budget in which each traffic class gets ClassLimits.Receive bytes for clients and the same
+// amount for daemons.
 func budgetByClass(l *Limits) *Budget {
 	b := new(Budget)
 	for c := range wire.NumClasses {
@@ -98,9 +99,9 @@ func newBudget(limit int) *budget { return &budget{limit: int64(limit)} }
 // evictInterval is how often a waiting reader calls evict.
 const evictInterval = 100 * time.Millisecond
 
-// acquire takes n bytes, waiting until they are free and all earlier requests have been granted. While it waits, it
-// calls evict periodically. It returns false if done is closed first. If nothing is held, a request of any size
-// succeeds.
+// acquire reserves n bytes, waiting until they are free and all earlier requests have been granted. While it waits, it
+// calls evict periodically. It returns false if done is closed first. If the budget is entirely unused, even a request
+// that exceeds the limit succeeds.
 func (b *budget) acquire(n int, done <-chan struct{}, evict func()) bool {
 	if b.tryAcquire(n) {
 		return true
@@ -140,7 +141,7 @@ func (b *budget) take(n int) bool {
 	}
 }
 
-// serveLine grants queued memory requests in order, while enough bytes are free. mu is held.
+// serveLine grants queued memory requests in order, as long as enough bytes are free. The caller must hold b.mu.
 func (b *budget) serveLine() {
 	for len(b.line) > 0 && b.take(b.line[0].n) {
 		close(b.line[0].granted)

@@ -19,7 +19,7 @@ type calls struct {
 	rare     bool           // the last two calls with a deadline were far apart; see rareAfter
 	expiring sync.WaitGroup // counts the calls to expire that are in progress
 
-	roundTrip time.Duration // moving average
+	roundTrip time.Duration // moving average of the calls' round-trip time
 }
 
 // call is one outstanding request.
@@ -32,9 +32,10 @@ type call struct {
 	latestDeadline time.Time
 	startedAt      time.Time // zero if this call's round trip is not measured
 	cost           int       // credit reserved for the reply, in bytes
-	sent           bool      // the request has been encoded, so its cost counts against the credit
-	expect         int       // maximum bulk bytes in the reply
-	id             uint64
+	// the request has been encoded for sending, so cost now counts against the flow control credit
+	sent   bool
+	expect int // maximum size of the reply's bulk payload, in bytes
+	id     uint64
 }
 
 // ownIDBit is set in request ids that the messenger generates, and clear in ids that callers supply.
@@ -84,9 +85,9 @@ func (s *Session) setTimer(at time.Time) {
 // rareAfter is the gap between calls beyond which a session counts as rarely used.
 const rareAfter = 250 * time.Millisecond
 
-// stopTimer stops the timer of a rarely used session once no calls remain, so that the timer does not needlessly wake
-// an idle process. In a busy session the timer seldom fires, and stopping it after each call would cost more. mu is
-// held.
+// stopTimer stops the deadline timer of a rarely used session once no calls remain, so that it does not needlessly wake
+// an idle process. A busy session leaves the timer running, because stopping it after each call would cost more than
+// letting it fire occasionally. The caller must hold s.mu.
 func (s *Session) stopTimer() {
 	if s.rare && !s.timerAt.IsZero() && s.pending.len() == 0 {
 		s.timer.Stop()
@@ -94,8 +95,8 @@ func (s *Session) stopTimer() {
 	}
 }
 
-// expire fails the calls whose deadline has passed, and sets the timer for the next deadline. One timer is enough for
-// all calls, because most calls get their reply long before their deadline and so incur no timer cost.
+// expire fails the calls whose deadline has passed, and sets the timer for the next deadline. All calls share one
+// timer, so a call that gets its reply well before its deadline, as most do, costs no timer operation.
 func (s *Session) expire() {
 	now := time.Now()
 	var late []func(*Message, error)
@@ -133,7 +134,7 @@ func (s *Session) expire() {
 	}
 }
 
-// takeCall removes an outstanding call, which the caller must complete. mu is held.
+// takeCall removes and returns an outstanding call, which the caller must then complete. s.mu must be held.
 func (s *Session) takeCall(id uint64) (call, bool) {
 	c, ok := s.pending.take(id)
 	if ok && c.sent {
@@ -244,7 +245,7 @@ func (s *Session) callAndWait(ctx context.Context, m *Message) (*Message, error)
 		if s.cancelCall(c.id) {
 			return nil, ctx.Err()
 		}
-		<-w.ch // the call has just completed, and done is about to signal
+		<-w.ch // too late to cancel: the call has completed, so wait for its done callback
 	}
 	answer, err := w.m, w.err
 	w.m, w.err = nil, nil

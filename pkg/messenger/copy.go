@@ -5,9 +5,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A cluster can be copied. The copy has the same FSID as the original, and until its daemons have started, its maps
-// still contain the original's addresses. Both clusters may run at the same time. Config.Copy is an id that only the
-// copy has, which lets the daemons of the two clusters recognize and reject each other.
+// A cluster can be cloned by copying its data. The clone has the same FSID as the original, and until its daemons have
+// started, its maps still contain the original's addresses. Both clusters may run at the same time. Config.Copy is an
+// id unique to the clone, which lets the daemons of the two clusters tell each other apart and reject each other's
+// connections.
 
 // cluster returns the cluster id to compare with a peer of the given kind. Clients know only the FSID.
 func (c *Config) cluster(peer wire.Kind) osdmap.UUID {
@@ -17,8 +18,9 @@ func (c *Config) cluster(peer wire.Kind) osdmap.UUID {
 	return c.Copy
 }
 
-// joinCopy reports whether this messenger may use a daemon with the given Config.Copy. A client sticks to one copy of a
-// cluster, determined by the first daemon that it reaches at an address from its cluster file.
+// joinCopy reports whether this messenger may talk to a daemon whose Config.Copy is id. If a cluster has been cloned, a
+// client must not mix daemons of the original and the clone. It adopts the id of the first daemon that it reaches at an
+// address from its cluster file.
 func (m *Messenger) joinCopy(id osdmap.UUID) bool {
 	if m.cfg.Entity.Kind() != wire.Client {
 		return true // daemons have already compared ids; see the cluster method

@@ -8,8 +8,9 @@ import (
 
 // grants are the flow control limits that the two sides of a session set for each other. The session's mu guards them.
 //
-// Each side's hello advertises how many bytes it is prepared to hold. Later it reports how many bytes it has processed.
-// The other side never has more than the advertised number of bytes in flight.
+// In its hello, the receiver advertises a window: the number of bytes it is willing to buffer. Later it reports how
+// many bytes it has processed. The sender never has more unprocessed bytes in flight than the window allows. This
+// applies in both directions.
 //
 // The requesting side also limits the total size of the replies that it is waiting for, so that they fit in the peer's
 // send queue. A side that respects these limits is therefore never disconnected for reading slowly.
@@ -18,12 +19,14 @@ type grants struct {
 	sentSum uint64 // bytes sent so far
 	doneSum uint64 // bytes that the peer has processed so far
 
-	replies  int // reply bytes that the peer will queue for this side; if 0 (unknown), one call at a time
+	// Replies that the peer is willing to queue for this side, in bytes. If 0 (unknown), only one call may be
+	// outstanding.
+	replies  int
 	expected int // reply bytes reserved by outstanding calls
 }
 
-// canSend reports whether there is credit for a message of n bytes whose reply costs cost bytes. One message and one
-// call are always allowed, regardless of size.
+// canSend reports whether there is enough flow control credit for an n-byte message whose reply reserves cost bytes.
+// The size limits are waived for a message if no others are in flight, and for a reply if no others are expected.
 func (g *grants) canSend(n, cost int) bool {
 	inFlight := g.sentSum - g.doneSum
 	return (inFlight == 0 || inFlight+uint64(n) <= g.window) && (cost == 0 || g.expected == 0 || g.expected+cost <= g.replies)
@@ -42,8 +45,8 @@ func (s *Session) answerCost(c *call) int {
 	return wire.HeaderSize + min(wire.ReplyAllowance, s.limits.Message) + c.expect
 }
 
-// pausedCost returns the cost of a call whose request is waiting in the paused queue. The wanted result is false if the
-// call has completed. mu is held.
+// pausedCost returns the bytes to reserve for the reply to a request that is waiting in the paused queue. wanted is
+// false if the call has already completed. The caller must hold s.mu.
 func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	if c := s.pending.get(id); c != nil {
 		return c.cost, true
@@ -51,8 +54,8 @@ func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	return 0, false
 }
 
-// markSent records that a request from the paused queue has been encoded, so its cost now counts against the credit. mu
-// is held.
+// markSent records that a request from the paused queue has been encoded for sending, so the bytes reserved for its
+// reply now count against the flow control credit. The caller must hold s.mu.
 func (s *Session) markSent(id uint64) {
 	if c := s.pending.get(id); c != nil {
 		c.sent = true
@@ -73,7 +76,8 @@ func (s *Session) applyCredit(done uint64) error {
 	return nil
 }
 
-// returnCredit adds n bytes to the total that this side has processed. It sends a Credit when enough have accumulated.
+// returnCredit adds n bytes to the total that this side has processed. Once at least creditStep bytes are unreported,
+// it sends the peer a Credit message.
 func (s *Session) returnCredit(n int) {
 	done := s.in.done.Add(uint64(n))
 	if done-s.in.reported.Load() < s.limits.creditStep() {
@@ -88,8 +92,9 @@ func (s *Session) returnCredit(n int) {
 	s.unlockAndWrite(true)
 }
 
-// creditStep returns the number of bytes that must accumulate before a Credit is sent: a quarter of the window. The
-// rest of the window must always have space for the longest message, or the peer could wait forever.
+// creditStep returns how many processed bytes must accumulate before a Credit message is sent, normally a quarter of
+// the window. It is smaller if the rest of the window could not hold a maximum-size message, because the peer could
+// then wait for credit forever.
 func (l *ClassLimits) creditStep() uint64 {
 	return uint64(max(1, min(l.Window/4, l.Window-l.Message)))
 }

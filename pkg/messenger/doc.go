@@ -10,8 +10,8 @@
 //
 // # Sessions
 //
-// A session is one connection after the hello. It carries one class of traffic between an incarnation of one entity and
-// an incarnation of another. The side that dialled sends requests, and the other side replies. Both may send one-way
+// A session is a connection that has completed the hello handshake. It carries one class of traffic between specific
+// incarnations of two entities. The side that dialled sends requests, and the other side replies. Both may send one-way
 // messages. Messages arrive in the order in which they were sent, each at most once. When a session closes, a PeerEvent
 // with Kind Reset follows its last message.
 //
@@ -21,9 +21,9 @@
 //
 // # Authentication
 //
-// With Config.Auth, the hellos authenticate both sides by their keys (protocol 18), and Session.Who returns the peer's
-// authenticated identity. Sessions that carry secrets are sealed, as are all others where authentication is required:
-// everything but the header is encrypted, and every byte is authenticated.
+// With Config.Auth, the hello handshake authenticates both sides by their keys (protocol 18), and Session.Who returns
+// the peer's authenticated identity. A session is sealed if it carries secrets or if authentication is required. In a
+// sealed session, everything but the header is encrypted and every byte is authenticated.
 //
 // # Calls
 //
@@ -55,8 +55,9 @@
 //
 // # Memory
 //
-// Bulk data is not copied. It must not change between Send and the call of Free, or between receipt and Release.
-// Received messages are in reused buffers, and their bulk is page-aligned. Small messages are copied once on each side.
+// Bulk payloads are not copied, so they must not be modified between Send and the call to Free, or between receipt and
+// Release. Received messages are stored in reused buffers, with the bulk payload page-aligned. Small messages are
+// copied once on each side.
 //
 // # Goroutines
 //

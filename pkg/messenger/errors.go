@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// The ways in which a message or call can fail. After ErrDown, ErrQueueFull and ErrTooLarge nothing was sent. After
-// ErrReset, ErrClosed and a deadline, the peer may or may not have executed the request.
+// Errors that a send or call can return. After ErrDown, ErrQueueFull or ErrTooLarge, nothing was sent. After ErrReset,
+// ErrClosed or an expired deadline, the peer may or may not have executed the request.
 var (
 	ErrDown      = errors.New("peer not connected")
 	ErrReset     = errors.New("session reset")

@@ -20,7 +20,7 @@ type frameReader struct {
 	moved  atomic.Uint64 // bytes read so far
 }
 
-// The buffer starts small, because thousands of sessions may be idle. It grows when a read fills it.
+// The read buffer starts small, because there may be thousands of idle sessions. It grows whenever a read fills it.
 const (
 	minReadBuffer = 4 * kib
 	maxReadBuffer = wire.MaxHintFrame + 8*kib // enough for the longest frame that is read into the buffer
@@ -35,8 +35,8 @@ func (f *frameReader) readMore() error {
 	return err
 }
 
-// read reads at least one byte. If begun is set, the bytes belong to a partly received frame, so the watchdog times the
-// read and EOF becomes io.ErrUnexpectedEOF.
+// read reads at least one byte. begun indicates that a frame has been partly received. In that case the watchdog
+// monitors the read for stalls, and EOF is returned as io.ErrUnexpectedEOF.
 func (f *frameReader) read(p []byte, begun bool) (int, error) {
 	if begun {
 		f.item.Store(f.frames + 1)
@@ -102,8 +102,8 @@ func (f *frameReader) readInto(fr frame, front, rest []byte) error {
 	return nil
 }
 
-// next waits for the next frame and returns it. It fails if the frame exceeds longest bytes. The bytes are valid until
-// the next method call.
+// next waits for the next frame and returns its header and data. It fails if the frame's length exceeds the longest
+// argument. The data is valid only until the next call to a frameReader method.
 func (f *frameReader) next(longest int) (fr frame, b []byte, err error) {
 	for {
 		fr, ok, err := f.peek()

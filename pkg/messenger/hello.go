@@ -19,8 +19,8 @@ type hello struct {
 	bulk    []byte // authentication handshake message; empty if there is none
 }
 
-// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the welcome. The
-// proof argument is the credential to present to the peer, or nil.
+// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the peer's Welcome
+// reply. proof is the credential to present to the peer, or nil.
 func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
 	timer := time.AfterFunc(s.m.limits.Hello, func() { s.conn.Close() })
 	defer timer.Stop()

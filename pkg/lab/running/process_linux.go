@@ -45,11 +45,11 @@ func worksIn(pid int, folder string) bool {
 }
 
 // isExiting reports whether a process has exited except for one thread, which strace is blocking to simulate a hung
-// disk. Such a process still has its files open, so its successor must wait.
+// disk. Such a process still has its files open, so the daemon cannot be restarted yet.
 //
-// state is the state of the main thread. There are two cases: the main thread is dead (Z) and another thread remains,
-// or the main thread is itself blocked (t) and is the only one left. The second case is unambiguous, because a Go
-// program that is not exiting always has several threads.
+// state is the main thread's state in /proc. A process is exiting in two cases: the main thread is a zombie (Z) and
+// another thread remains, or the main thread is itself blocked by strace (t) and is the only one left. The second case
+// is unambiguous, because a Go program that is not exiting always has several threads.
 func isExiting(pid int, state string) bool {
 	if state != "Z" && state != "t" {
 		return false
@@ -60,15 +60,16 @@ func isExiting(pid int, state string) bool {
 
 // statFields returns the fields of a stat file, starting with the third, which is the state.
 func statFields(stat []byte) []string {
-	i := bytes.LastIndexByte(stat, ')') // ends the command name, which may contain any character
+	i := bytes.LastIndexByte(stat, ')') // the last ')' ends the command name, which may itself contain parentheses
 	if i < 0 {
 		return nil
 	}
 	return strings.Fields(string(stat[i+1:]))
 }
 
-// isStopped reports whether a process was stopped by a signal, given the state of its main thread. Under strace (t),
-// individual threads may instead be stopped by a simulated disk hang.
+// isStopped reports whether a process was stopped by a signal, given the state of its main thread. State "t" (stopped
+// under strace) is ambiguous, because a simulated disk hang also stops individual threads. In that case the process
+// counts as stopped only if all its threads are.
 func isStopped(pid int, state string) bool {
 	if state != "t" {
 		return state == "T"

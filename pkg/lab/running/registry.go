@@ -88,7 +88,7 @@ func Unregister(dir string) error {
 	for _, reg := range Registries() {
 		path := filepath.Join(reg, FolderHash(dir))
 		err := os.Remove(path)
-		if _, missing := os.Lstat(path); missing == nil { // otherwise the file is gone, or never existed
+		if _, missing := os.Lstat(path); missing == nil { // ignore the error if the file does not exist
 			errs = append(errs, err)
 		}
 	}

@@ -31,8 +31,9 @@ func Names() []string {
 	return names
 }
 
-// Named creates the transport with the given name; the empty name means Default. Only transports with sockets use the
-// settings. Each inproc transport is a separate network, so messengers that need to reach each other must share one.
+// Named creates the transport with the given name; the empty name means Default. The settings apply only to
+// socket-based transports. Each inproc transport is a separate network, so messengers that need to reach each other
+// must share one.
 func Named(name string, s zmq.Settings) (messenger.Transport, error) {
 	if name == "" {
 		name = Default
