@@ -17,17 +17,18 @@ type report struct {
 	FSID string `json:"fsid"`
 
 	// The OSDs given on the command line, and what was found on each.
-	OSDs     []mon.Found    `json:"osds,omitempty"`
-	Missing  []osdmap.OSDID `json:"missing_osds,omitempty"`   // OSDs in the map that were not read
-	Found    osdmap.Epoch   `json:"found_epoch,omitempty"`    // epoch of the newest map that was found
-	Pools    []string       `json:"pools,omitempty"`          // pools in that map
-	Settings *int           `json:"settings_found,omitempty"` // nil if the OSDs' release does not store settings
+	OSDs    []mon.Found    `json:"osds,omitempty"`
+	Missing []osdmap.OSDID `json:"missing_osds,omitempty"` // OSDs in the map that were not read
+	Found   osdmap.Epoch   `json:"found_epoch,omitempty"`  // epoch of the newest map that was found
+	Pools   []string       `json:"pools,omitempty"`        // pools in that map
+	// number of settings found on the OSDs; nil if their release does not store settings
+	Settings *int `json:"settings_found,omitempty"`
 
 	Backup osdmap.Epoch `json:"backup_epoch,omitempty"` // epoch of the newest map in the backup; 0 without a backup
 
 	Recovered bool         `json:"recovered"`
 	Epoch     osdmap.Epoch `json:"epoch,omitempty"` // first epoch of the recovered monitor
-	// Former members, which must never restart from their old directories.
+	// Without lists the monitors that the recovery removed. They must never restart from their old data directories.
 	Without []string `json:"without,omitempty"`
 
 	osds bool
@@ -64,7 +65,7 @@ func (r *report) write(out io.Writer, form string) error {
 		r.writeOSDs(&b)
 	}
 	if r.log != nil {
-		_ = r.log.Report(&b) // a Builder never fails
+		_ = r.log.Report(&b) // writing to a strings.Builder cannot fail
 		fmt.Fprintf(&b, "the osdmap continues at epoch %d\n", r.Epoch)
 	}
 	_, err := io.WriteString(out, b.String())

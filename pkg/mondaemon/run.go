@@ -60,8 +60,8 @@ address, which the directory then remembers. If the cluster has keys, put zeph.m
 	return cmd
 }
 
-// run runs the monitor until ctx is done or something fails, and calls serves once it is ready. If the monitor turns
-// out to have lost its previous directory, it continues with a new identity.
+// run runs the monitor until ctx is done or an error occurs, and calls the serves callback once the monitor is ready.
+// If the data directory turns out to replace a lost one, the monitor rejoins the cluster with a new identity.
 func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Writer) error {
 	ready := sync.OnceFunc(func() {
 		fmt.Fprintf(stdout, "ready mon.%s\n", s.name)
@@ -82,8 +82,10 @@ func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Wri
 }
 
 const (
-	verifyWait = 500 * time.Millisecond // time for a new directory to find out that it replaces a lost one
-	rejoinWait = 10 * time.Second       // time for the replacement to become a member, unless there is no quorum
+	// how long a monitor with a new data directory waits to learn whether it replaces a lost one
+	verifyWait = 500 * time.Millisecond
+	// how long a replacement monitor waits to become a member before it reports ready anyway
+	rejoinWait = 10 * time.Second
 )
 
 // readyUnlessJoining calls ready for a monitor that is listening. If the monitor is not a member yet, the call is
@@ -139,13 +141,14 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	if err := cfg.Validate(); err != nil {
 		return fmt.Errorf("cluster file %s: %w", s.Cluster, err)
 	}
-	var background sync.WaitGroup // the event loop must not wait for the disk
+	var background sync.WaitGroup // tracks background work, which keeps disk I/O off the event loop
 	defer background.Wait()
 	lines := newArchive(filepath.Join(s.Data, "audit"), s.Logger(stderr).With("mon", s.name))
 	ended := make(chan struct{})
 	defer close(ended)
 	background.Go(func() { lines.run(ended) })
-	checker := login.New().AnyParty() // the trust rules check azp
+	// accept any authorized party (the azp claim), because the trust rules check it later
+	checker := login.New().AnyParty()
 	checking, stopChecking := context.WithCancel(ctx)
 	defer stopChecking()
 	file := &identityFile{dir: s.Data, id: id}
@@ -228,8 +231,8 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 	})
 }
 
-// monmapCache returns a function that caches each new monmap for this host. If the data directory is lost, the
-// replacement monitor can tell from the cache that the cluster file is outdated.
+// monmapCache returns a function that saves each new monmap in a cache on this host. If the data directory is lost, the
+// replacement monitor can tell from the cached monmap that the cluster file is outdated.
 func (s *settings) monmapCache() (func(wire.Monmap), error) {
 	file, err := s.ReadCluster()
 	var version uint64

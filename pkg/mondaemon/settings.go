@@ -47,8 +47,9 @@ func checkName(name string) error {
 	return nil
 }
 
-// mine returns this monitor's entry in the cluster file, and the whole file. For a monitor that joined the cluster on
-// its own, the entry comes from the data directory until the file lists that directory's store.
+// mine returns this monitor's entry in the cluster file, and the whole file. A monitor that joined a running cluster
+// may be missing from the file, or be listed with an old store id. In that case, the entry saved in its data directory
+// is used instead.
 func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	cluster, err := s.ReadCluster()
 	if err != nil {
@@ -56,7 +57,9 @@ func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	}
 	me, saved := s.joined()
 	if id, err := readIdentity(s.Data); me != nil && err == nil && id.store == me.Store {
-		if id.joins { // its log does not list the other monitors yet, and the file may be outdated
+		// Still joining: use the saved monitor list, because the Raft log has none yet and the cluster file may be
+		// outdated.
+		if id.joins {
 			cluster.Mons = saved.Mons
 		} else if listed, ok := cluster.Mon(s.name); !ok {
 			cluster.Mons = append(cluster.Mons, *me)

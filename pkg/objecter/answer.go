@@ -33,7 +33,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	op := c.op
 	o.noteVersion(op, ev.Body)
 	if op.ended {
-		return // the operation has already completed, so only the reply's PG version was of use
+		return // the operation has already completed, and noteVersion has recorded the reply's PG version
 	}
 	op.calledPeers = slices.DeleteFunc(op.calledPeers, func(p core.Peer) bool { return p == c.to.Peer })
 	o.settle(op, c, ev)
@@ -42,7 +42,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	}
 }
 
-// noteVersion records the PG version in a reply if it is the newest so far.
+// noteVersion records the PG version that a reply carries, if it is the newest version seen from that PG.
 func (o *Objecter) noteVersion(op *op, body any) {
 	var v wire.PGVersion
 	switch body := body.(type) {
@@ -95,8 +95,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
 	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):
-		// The outcome is unknown because an earlier attempt will never be answered. Only replies to all attempts would
-		// show whether the write was executed (protocol 9.3).
+		// An earlier attempt of this write will never get a reply. The client needs a reply to every attempt to tell
+		// whether the write was executed, so the outcome is unknown (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
 	case failed.Code == wire.Expired && op.openSends == 0:
 		o.giveUp(op, ErrTimeout)
@@ -107,8 +107,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	}
 }
 
-// continued returns a listing page, with its cursor advanced to the start of the next PG if the page is the last one in
-// its PG's span (protocol 13.5).
+// continued turns a page of a PG listing into a page of a pool listing. If the page is the last one in its PG's hash
+// range, the cursor is advanced to the start of the next PG (protocol 13.5).
 func continued(page wire.ListReply, span store.Span) *wire.ListReply {
 	if _, end := span.Bounds(); !page.More && end.Pool == span.PG.Pool {
 		page.More, page.Next = true, wire.Cursor{Hash: end.Hash}
@@ -156,9 +156,9 @@ func (op *op) stepText(i int) string {
 	return fmt.Sprintf("step %d, %v", i, s.Op)
 }
 
-// refused completes a rejected operation. An earlier, unanswered attempt may still have been executed, so the outcome
-// of a modifying operation is normally unknown in that case. The outcome is definite only if the pool was removed, or
-// if the OSD returns this error only after checking that the write is not a duplicate.
+// refused completes a rejected operation. If the operation modifies state and an earlier attempt got no reply, that
+// attempt may have been executed, so the operation fails with ErrUnknown. The exceptions are NoPool (the pool was
+// removed) and the errors that an OSD returns only after it has checked that the write is not a duplicate.
 func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
 	if op.openSends > 0 && op.kind.changes() {
 		switch failed.Code {
@@ -186,7 +186,8 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 	case op.kind.forMons():
 		if op.openSends == 0 {
 			o.lastID++
-			op.id = o.lastID // use a new id, because for a known id the monitors would repeat their reply
+			// use a new request id, because the monitors would resend their previous reply to the old one
+			op.id = o.lastID
 		}
 		o.chooseMon(op)
 		o.pause(op)
@@ -227,7 +228,7 @@ func (o *Objecter) unanswered(op *op, err error) {
 // leader.
 func (o *Objecter) chooseMon(op *op) {
 	if op.sentTo.Entity.String() == o.maps.leader && o.now.Mono-o.maps.hintedAt > oldHint {
-		o.maps.leader = "" // keep later commands from also waiting for this monitor
+		o.maps.leader = "" // forget the stale hint, so that later commands do not also try this monitor first
 	}
 	if o.maps.leader != op.leaderThen && o.maps.leader != "" {
 		op.mon, op.leaderThen = o.maps.commandMon(o), o.maps.leader

@@ -66,7 +66,7 @@ func (o *Objecter) pump() {
 		o.charge(op)
 		o.attempt(op)
 		if len(op.calledPeers) == 0 {
-			o.release(op) // the operation was not sent because it is waiting for something else
+			o.release(op) // nothing was sent, because the operation is blocked by something other than the budget
 		}
 	}
 	b.queue = nil

@@ -19,7 +19,7 @@ import (
 
 // paths tracks the connections to OSDs that are slow to reply.
 type paths struct {
-	checkedAt time.Duration // when the operations were last checked
+	checkedAt time.Duration // when checkPaths last scanned the operations for slow replies
 	to        map[core.Peer]*path
 }
 
@@ -76,7 +76,7 @@ func (o *Objecter) isUp(p core.Peer) bool {
 	return ok && osd.Up && wire.GID(osd.GID) == p.GID
 }
 
-// pingPath pings an OSD with a full packet, on the connection that operations use.
+// pingPath sends an OSD a ping that fills a full-size packet, on the same connection that operations use.
 func (o *Objecter) pingPath(to core.Dest) {
 	p := o.paths.to[to.Peer]
 	if p == nil {

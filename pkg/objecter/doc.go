@@ -31,8 +31,8 @@
 //	Err is ErrUnknown  it may have happened, or may still happen
 //	any other error    it has not happened, and will not
 //
-// Only a rejection of the latest attempt completes an operation, because an earlier attempt may have been rejected by a
-// former primary while the latest one was executed.
+// A rejection completes an operation only if it is the reply to the latest attempt. A former primary may have rejected
+// an earlier attempt even though the current primary executed the latest one.
 //
 // Concurrent operations are unordered, even on the same object. If the order matters, wait for Done before starting the
 // next operation, or put the steps in one Write.
@@ -40,8 +40,8 @@
 // # Limits
 //
 // The number and total size of in-flight operations are limited, and further operations wait in a queue. If the queue
-// is full, an operation fails immediately with core.ErrQueueFull. Operations that are waiting for the cluster use no
-// budget but count toward the queue length.
+// is full, an operation fails immediately with core.ErrQueueFull. Operations that are blocked by the cluster's state do
+// not count toward the in-flight limits, but do count toward the queue length.
 //
 // # Files
 //

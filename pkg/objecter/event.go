@@ -36,7 +36,7 @@ type Write struct {
 	Token   core.Token // unique token chosen by the caller; echoed in Done
 	Object  Object
 	Steps   []wire.Step
-	Bulk    []byte        // data of the steps, in order; the caller must not modify it afterwards
+	Bulk    []byte        // the steps' payloads, concatenated in order; the caller must not modify it afterwards
 	Timeout time.Duration // 0 selects Config.Timeout
 }
 
@@ -106,12 +106,12 @@ type LookUp struct {
 type GetMap struct {
 	Token   core.Token
 	AtLeast osdmap.Epoch
-	Fresh   bool // require a map at least as new as a monitor's when the operation started
+	Fresh   bool // require a map at least as new as the one that a monitor had when the operation started
 	Timeout time.Duration
 }
 
-// GetOldMaps requests past osdmaps from the monitors, either as changes or as a part of a full map. The Body of Done is
-// a *wire.GetMapsReply. The client's own map is unaffected.
+// GetOldMaps requests past osdmaps from the monitors, either as incremental updates or as one part of a full map. The
+// Body of Done is a *wire.GetMapsReply. The client's current map is not changed.
 type GetOldMaps struct {
 	Token   core.Token
 	Ask     wire.GetMaps
@@ -139,11 +139,11 @@ type Done struct {
 	PG    osdmap.PGID  // PG of the object, if it was determined
 	Epoch osdmap.Epoch // epoch of the client's map
 	Took  wire.Micros  // for a traced operation, the time from its last attempt to the reply
-	Sends int          // number of attempts; if it is 1, the caller may reuse the Write's Bulk
+	Sends int          // number of attempts; the caller may reuse the Write's Bulk buffer only if this is 1
 }
 
-// Waiting reports that an operation is waiting for something other than a reply. An empty Why means that the wait is
-// over.
+// Waiting reports that an operation is blocked and cannot be sent yet. An empty Why means that the operation is no
+// longer blocked.
 type Waiting struct {
 	Token core.Token
 	Why   string // such as "the cluster is paused"

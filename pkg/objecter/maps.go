@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// maps keeps the osdmap up to date. It asks one monitor and fails over to another if there is no reply. It also asks
-// OSDs that have a newer map.
+// maps keeps the client's osdmap up to date. It fetches maps from one monitor, and fails over to another if there is no
+// reply. It also fetches them from OSDs that are known to have a newer map.
 type maps struct {
 	m        *osdmap.Map // nil until the first map arrives
 	mapper   *placement.Mapper
@@ -23,8 +23,8 @@ type maps struct {
 	mappings map[osdmap.PGID]placement.Mapping // cache of PG mappings in m
 
 	follower mapsync.Follower // tracks the newest known epoch and assembles full maps
-	leader   string           // the leader named in the last hint
-	hintedAt time.Duration    // when that hint arrived
+	leader   string           // the leader monitor, according to the most recent map hint
+	hintedAt time.Duration    // when the most recent map hint arrived
 	answered wire.Entity      // the monitor that executed the last command; zero if none
 	monmap   uint64           // monmap version; 0 while the configured list is in use
 	newerOSD core.Dest        // an OSD that has a newer map than m
@@ -37,9 +37,9 @@ type maps struct {
 	askAgain    bool                  // send another request once the current call and any backoff have ended
 	pauseEnd    time.Duration         // end of the backoff after failures
 	failures    int                   // number of failed requests since the last success
-	timeouts    int                   // how many of those failures were timeouts
+	timeouts    int                   // number of requests that timed out since the last success
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
-	polls       int                   // number of periodic requests since m arrived; see pollMaps
+	polls       int                   // number of periodic map requests since the current map arrived; see pollMaps
 	confirmedAt time.Duration         // when a monitor last confirmed that m is the newest map; -1 if never
 }
 
@@ -67,10 +67,9 @@ func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 	}
 }
 
-// preferMon directs the next map request to the monitor that has just executed a command. That monitor has the
-// resulting map, which all later operations need, whereas another monitor might be unresponsive. The sender of a map
-// hint is not preferred in this way, because the leader's hint always arrives first, so all clients would end up asking
-// the leader.
+// preferMon directs the next map request to the monitor that has just executed a command, because that monitor is
+// responsive and has the resulting map, which all later operations need. Map hints do not redirect requests in this
+// way: the leader's hint always arrives first, so every client would end up fetching maps from the leader.
 func (ms *maps) preferMon(o *Objecter, mon wire.Entity) {
 	ms.answered = mon
 	if i := slices.IndexFunc(o.cfg.Mons, func(m core.Dest) bool { return m.Entity == mon }); i >= 0 && ms.call == 0 {
@@ -166,8 +165,8 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	}
 }
 
-// missed records that a monitor does not have the newest epoch that the client knows to exist. If several passes over
-// all monitors fail to find it, that epoch is forgotten and operations stop waiting for it.
+// missed records that a monitor does not have the newest epoch that the client has heard of. If no monitor has that
+// epoch after several rounds of requests, the client forgets it and operations stop waiting for it.
 func (o *Objecter) missed() {
 	if !o.maps.follower.Miss(o.epoch(), missedRounds*len(o.cfg.Mons)) {
 		return
@@ -217,7 +216,7 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 		ms.pauseEnd = o.now.Mono + min(least<<min(round-1, 10), most)
 	}
 	o.askMaps()
-	o.review() // updates the wait reasons to say that no monitor is responding
+	o.review() // update each blocked operation's reason for waiting, which may now be that no monitor responds
 }
 
 // refusedMaps fails the operations that are waiting for the first osdmap after the monitors have denied this client
@@ -254,7 +253,7 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 	return o.install(m)
 }
 
-// takeChanges applies the incremental updates that follow the client's map, in order.
+// takeChanges applies incremental updates to the client's map, in epoch order.
 func (o *Objecter) takeChanges(changes [][]byte) {
 	if o.maps.m == nil {
 		return // a full map is being fetched
@@ -328,8 +327,8 @@ func (ms *maps) nextPoll(o *Objecter) time.Duration {
 	return never
 }
 
-// pollMaps requests maps after a backoff. It also polls periodically while the oldest operation is stuck, in case a
-// hint was lost.
+// pollMaps sends a delayed map request once its backoff has expired. It also polls for maps periodically while the
+// oldest operation is stuck, in case the hint that announced a new map was lost.
 func (o *Objecter) pollMaps() {
 	ms := &o.maps
 	if ms.call != 0 || !o.now.After(ms.nextPoll(o)) {
@@ -343,8 +342,8 @@ func (o *Objecter) pollMaps() {
 	o.askMaps()
 }
 
-// pollsPerMon is how many times in a row the same monitor is polled. A monitor that is partitioned from the others
-// still replies, but does not have the newest map.
+// pollsPerMon is how many times in a row one monitor is polled for maps before the client moves on to the next. The
+// client rotates because a monitor that is partitioned from the quorum still replies, but with a stale map.
 const pollsPerMon = 3
 
 // commandMon returns the index of the monitor to try first for a command.
@@ -357,9 +356,9 @@ func (ms *maps) commandMon(o *Objecter) int {
 	return ms.mon
 }
 
-// describeSearch returns status text saying that the monitors are being asked for maps, or why none is responding. Each
-// change to the text prints a new line for the user, so it omits the monitor being asked and includes only one
-// monitor's error.
+// describeSearch returns status text that says either that the client is asking the monitors for maps, or why no
+// monitor is responding. The user sees a new line whenever the text changes, so to keep it stable, the text does not
+// name the monitor being asked and includes only one monitor's error.
 func (ms *maps) describeSearch(o *Objecter) string {
 	if ms.failures < len(o.cfg.Mons) {
 		return "asking the monitors"

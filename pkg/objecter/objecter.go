@@ -16,14 +16,14 @@ import (
 type Config struct {
 	Mons []core.Dest // at least one monitor
 	FSID osdmap.UUID // cluster id; if zero, any cluster is accepted
-	Seed uint64      // seeds the choice of the first monitor
+	Seed uint64      // random seed for choosing which monitor to contact first
 
 	Timeout time.Duration // default timeout for operations; 30 s if unset
 	Silence time.Duration // how long to wait for a reply before resending; default 5 s
 	Poll    time.Duration // interval between map polls while an operation is pending; default 1 s
 
-	// RefuseQuota fails a write with wire.Full if its pool has reached its quota and the write has not been sent yet.
-	// By default the write waits.
+	// RefuseQuota makes a write that has not been sent yet fail with wire.Full if its pool has reached its quota. By
+	// default, such a write blocks.
 	RefuseQuota bool
 
 	MaxOps   int // maximum number of operations in flight; default 1024

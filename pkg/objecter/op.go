@@ -18,7 +18,7 @@ type op struct {
 	token core.Token
 	kind  kind
 	trace uint32 // see Traced; 0 if not traced
-	what  string // operation name, for messages
+	what  string // name of the operation, used in error and status messages
 
 	pool  Pool // target pool; the id is filled in once resolved
 	obj   placement.Object
@@ -29,7 +29,7 @@ type op struct {
 	bulk  []byte
 	reply int // maximum bytes of data in the reply
 
-	byPosition bool // the listing is sent to whichever PG contains its cursor
+	byPosition bool // for ListPool: route the request to the PG that contains the cursor
 
 	begun     time.Duration
 	deadline  time.Duration
@@ -47,11 +47,12 @@ type op struct {
 	lastCall    uint64       // call number of the last attempt
 	sentTo      core.Dest
 	mon         int         // index of the monitor for a command's next attempt; -1 if not chosen yet
-	leaderThen  string      // the leader at the time the mon field was set
+	leaderThen  string      // the leader monitor at the time the mon field was set
 	calledPeers []core.Peer // OSD or monitor incarnations with an attempt in flight
 	openSends   int         // attempts that may have been executed: unanswered, or with an ambiguous reply
-	onlyPeer    core.Peer   // sole recipient of the attempts in openSends; zero if there were several
-	sends       int
+	// the peer that received all attempts counted in openSends; zero if they went to several peers
+	onlyPeer core.Peer
+	sends    int
 
 	why         string
 	whyCode     wire.Code   // error code for the wait reason in why, if there is one
@@ -79,7 +80,7 @@ const (
 	askMons
 )
 
-// changes reports whether an operation may change something, and so must not be executed twice.
+// changes reports whether an operation of this kind may modify state, and so must not be executed twice.
 func (k kind) changes() bool { return k == write || k == monCommand || k == osdCommand }
 
 // forMons reports whether an operation is executed by the monitors, in which case it needs no osdmap.
@@ -172,7 +173,9 @@ func (op *op) check() error {
 
 // expect returns the maximum size of a read's reply, in bytes.
 func expect(steps []wire.Step) int {
-	const value, page = 64 << 10, 1 << 20 // value: one attribute, one omap value or all attributes; page: an omap page
+	// Size estimates: value covers one attribute, one omap value or all attributes, and page covers one page of an
+	// omap.
+	const value, page = 64 << 10, 1 << 20
 	n := 0
 	for _, s := range steps {
 		switch {
@@ -200,7 +203,7 @@ func (op *op) grows() bool {
 		case wire.StepWrite, wire.StepWriteFull, wire.StepAppend, wire.StepSetOmap:
 			return true
 		case wire.StepCreate, wire.StepSetXattr:
-			return !removes // the removal frees more space than the attributes consume
+			return !removes // a write that also removes the object frees more space than these steps consume
 		}
 		return false
 	})

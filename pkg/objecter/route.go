@@ -16,8 +16,8 @@ import (
 type pgInterval struct {
 	placement.Interval
 
-	// gid is the primary's incarnation. The map of the last attempt may be many epochs old, so the primary may have
-	// restarted since.
+	// gid identifies the primary's incarnation. It detects a primary that has restarted since the last attempt, which
+	// may have been many epochs ago.
 	gid uint64
 }
 
@@ -115,7 +115,7 @@ func (o *Objecter) routeToOSD(id osdmap.OSDID) route {
 }
 
 // findPool returns an operation's pool. The caller must have called resolve. If the pool is not in the map, findPool
-// returns a route instead, which holds a reason to wait if a newer map may contain the pool, and an error otherwise.
+// returns a route instead: one that waits if a newer map may contain the pool, or one that holds an error otherwise.
 func (o *Objecter) findPool(op *op) (*osdmap.Pool, *route) {
 	if op.needEpoch > o.epoch() {
 		return nil, ptr(waiting("osdmap e%d is needed, the client has e%d: %s", op.needEpoch, o.epoch(), o.maps.describeSearch(o)))

@@ -107,8 +107,9 @@ func (o *Objecter) send(op *op, r route) {
 		op.floor, op.floorPG, op.floorEpoch = o.newFloor(op.pg), op.pg, o.epoch()
 	}
 	if op.pg != op.floorPG && op.floor.Epoch > op.floorEpoch {
-		// A split has redirected the write. Cap its floor, because the floor may be a version that the parent PG
-		// assigned after the split, and the two PGs assign versions independently (protocol 21.6).
+		// A PG split has moved the write to a child PG. Its floor (the lowest version that it can be assigned) may be a
+		// version that the parent assigned after the split. Parent and child assign versions independently, so lower
+		// the floor to the start of the epoch in which it was computed (protocol 21.6).
 		op.floor = wire.PGVersion{Epoch: op.floorEpoch}
 	}
 	switch {
@@ -167,13 +168,13 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	return wire.Control, wire.TypeCommand, op.body
 }
 
-// margin is the most that is subtracted from an operation's remaining time to get the deadline that is sent to the OSD.
-// The OSD thus gives up first, and its reply, which explains the delay, arrives before the client times out.
+// margin is the maximum amount by which the deadline sent to the OSD precedes the client's own deadline. The OSD
+// therefore times out first, and its reply, which explains the delay, arrives while the client is still waiting.
 const margin = 250 * time.Millisecond
 
 func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Millisecond)) }
 
-// call sends a request and returns its number.
+// call sends a request and returns the call number assigned to it.
 func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.Duration) uint64 {
 	patience := time.Duration(0)
 	if op != nil && !op.kind.forMons() { // wait for a busy OSD, but fail over from a slow monitor

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The table shows who may send what. A sender is authenticated if it has presented a ticket, which carries its OSD
-// caps.
+// The table shows which senders may send each type of message. A sender is authenticated if it has presented a ticket,
+// which carries its OSD caps.
 //
 //	message                              allowed without a ticket          an authenticated sender needs
 //	read, list; write                    unless clients must authenticate  r; w, and r if a step compares
@@ -21,9 +21,9 @@ import (
 //	maps, reach                          unless daemons must authenticate  to be a daemon
 //	between OSDs                         the same                          to be the incarnation that is in the osdmap
 //
-// checkSender determines which column applies, and beyondCaps and commandBeyondCaps enforce the rows. A rejected
-// request has only one side effect: if the sender has a newer osdmap, the OSD fetches it, because caps refer to pools
-// by name and a pool may have been renamed.
+// checkSender determines whether a sender is authenticated, and so which column of the table applies. beyondCaps and
+// commandBeyondCaps then check the required caps. A rejected request has only one side effect: if the sender has a
+// newer osdmap, the OSD fetches it, because caps refer to pools by name and a pool may have been renamed.
 
 // gate decides which senders are served and what they may do. It also counts each client's operations and rejections.
 type gate struct {
@@ -126,8 +126,8 @@ func needsOf(body any) (osdmap.PGID, caps.Perm, caps.Scope) {
 	panic(fmt.Sprintf("osd: needsOf: %T", body))
 }
 
-// scopeOf returns the scope against which an operation's permissions are checked. A chunk is checked as the large
-// object that it belongs to.
+// scopeOf returns the scope against which an operation's permissions are checked. A chunk of a large object has the
+// same scope as that object.
 func scopeOf(t *wire.Target) caps.Scope {
 	if p, ok := wire.PieceOf(t.Namespace, t.Object); ok {
 		return caps.Scope{Namespace: p.Namespace, Object: p.Object}
@@ -143,7 +143,7 @@ func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	switch cmd.Name {
 	case "osd stats", "config show":
 		return ""
-	case "osd ops": // the output names objects in all pools
+	case "osd ops": // requires read access to every pool, because the output names objects in all of them
 		for pool := range g.cur.Map().Pools() {
 			if !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 				return "read all of pool " + pool.Name

@@ -49,7 +49,8 @@ func (q *asks) askUpThru() {
 	ask := &wire.UpThru{OSD: q.cfg.ID, GID: q.gid, Want: u.asked}
 	q.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
 		if u.want <= u.asked {
-			u.want = 0 // the PGs ask again if the next osdmap does not raise up_thru
+			// drop requests that the one just sent covers; a PG asks again if the next osdmap does not raise up_thru
+			u.want = 0
 		}
 		u.asked = 0
 		q.fetch.noteDone(a)

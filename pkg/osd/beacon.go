@@ -10,15 +10,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// beacons periodically sends this OSD's state and its PGs' statistics to the lead monitor. The leader keeps the
-// statistics only in memory, so a new leader must receive every PG's statistics once. A beacon's Complete flag tells
-// the leader when it has received all of them.
+// beacons periodically sends this OSD's state and its PGs' statistics to the leader monitor. The leader keeps the
+// statistics only in memory, so after a leader change the OSD must resend them for every PG. A beacon's Complete flag
+// tells the leader that it now has statistics for all of these PGs.
 type beacons struct {
 	*env
 	mons     *monitors
 	onAnswer func(*wire.BeaconReply) // called for each reply to a beacon of the current incarnation
 
-	// These fields point to the parts whose state a beacon reports.
+	// These fields point to the OSD components whose state a beacon reports.
 	pgs      *pgSet
 	settings *clusterSettings
 	gate     *gate
@@ -29,15 +29,15 @@ type beacons struct {
 	next time.Duration // when to send the next beacon
 	last time.Duration // when the last beacon was sent
 	busy bool          // a beacon is in flight
-	term uint64        // term of the leader that replied last; 0 if none has
+	term uint64        // Raft term of the last leader that replied; 0 if none has
 	sent map[osdmap.PGID]sentStat
-	turn int // index in pgSet.order at which the next beacon starts
+	turn int // index in pgSet.order where the next beacon's round-robin of PGs starts
 }
 
 // sentStat holds a PG's statistics as last acknowledged by a leader.
 type sentStat struct {
 	stat wire.PGStat
-	term uint64 // term of that leader
+	term uint64 // Raft term of the leader that acknowledged stat
 }
 
 const (
@@ -107,7 +107,7 @@ func (b *beacons) send() {
 	})
 }
 
-// confirmed records that the leader in the given term has acknowledged stats.
+// confirmed records that the leader of the given Raft term has acknowledged the PG statistics in stats.
 func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 	if term != b.term {
 		b.term = term
@@ -118,8 +118,9 @@ func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 	}
 }
 
-// nextStats returns the statistics for the next beacon: PGs that are new to the leader, PGs that have changed, and a
-// few others in rotation. The complete result means that the leader will have statistics for all PGs after this beacon.
+// nextStats returns the statistics for the next beacon. They cover the PGs that the current leader has not received
+// yet, the PGs that have changed, and a few unchanged PGs in rotation. complete reports whether the leader will have
+// statistics for all PGs after this beacon.
 func (b *beacons) nextStats() (stats []wire.PGStat, complete bool) {
 	complete = true
 	var others []*wire.PGStat

@@ -18,19 +18,19 @@ type heartbeats struct {
 	mons     *monitors
 	fetch    *fetcher
 	pgs      *pgSet
-	onAnswer func() // called when a peer's reply may have changed the result of whyUnreached
+	onAnswer func() // called when a peer's reply may allow this OSD to boot again; see whyUnreached
 
 	rand   *core.Rand    // jitters the first ping to each peer
 	peers  []*peer       // OSDs that this one pings, sorted by id
 	gather time.Duration // when to recompute the peers; see gatherPeers
 	near   struct {
 		of   *osdmap.Map
-		osds []osdmap.OSDID // neighbors computed from that osdmap
+		osds []osdmap.OSDID // this OSD's neighbors, computed from the osdmap in near.of
 	}
 	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
 	cutOff bool             // traffic to most peers is being lost; see isCutOff
 	fell   bool             // the OSD has been marked down while running
-	turn   int              // index in peers at which the next beacon starts
+	turn   int              // index in peers where the next beacon's round-robin of peers starts
 }
 
 // peer is an incarnation of another OSD that this one pings (protocol 15). All times are on the local clock.
@@ -42,7 +42,7 @@ type peer struct {
 	out       int           // number of pings in flight
 	heard     time.Duration // time of the peer's last reply, or when this OSD started pinging it
 	answered  bool          // the peer has replied at least once
-	full      time.Duration // time of the peer's last reply to a padded ping; 0 if never
+	full      time.Duration // time of the peer's last reply to a full-size ping; 0 if never
 	progress  time.Duration // when the peer's event loop and disk last made progress
 	stuck     time.Duration // how long the peer had been stalled at its last reply
 	rtt       time.Duration // moving average of the round-trip time
@@ -51,13 +51,13 @@ type peer struct {
 	spaceSent pg.StoreSpace // local store usage as last sent to the peer
 	spaceNext time.Duration // when to send the peer a usage update
 
-	refused wire.Classes // classes whose port refused a connection since the last reply
-	probed  bool         // a second port was tried after the first refusal
+	refused wire.Classes // connection classes whose port has refused a connection since the peer's last reply
+	probed  bool         // after one port refused a connection, a second port has been tried
 
 	reported time.Duration // when the peer was last reported as unhealthy; 0 if no report is outstanding
 	fault    fault         // the reported fault
 
-	paths [wire.NumClasses]path // indexed by class; unused for the heartbeat class
+	paths [wire.NumClasses]path // indexed by connection class; the heartbeat class's entry is unused
 
 	// These fields are used while this OSD is waiting to boot again; see askReach.
 	reaches  bool          // the peer has reached this OSD's ports
@@ -74,8 +74,8 @@ type fault struct {
 
 const (
 	maxPings = 8 // maximum number of unanswered pings to one peer
-	// fullEvery is the number of heartbeat intervals between pings that are padded to a full packet. Every ping is
-	// padded until a padded ping is answered.
+	// fullEvery is the number of heartbeat intervals between pings that are padded to a full-size packet. Until a peer
+	// has answered its first padded ping, every ping to it is padded.
 	fullEvery = 4
 )
 
@@ -182,7 +182,7 @@ func (h *heartbeats) ping(p *peer) {
 			p.out--
 			pong, ok := a.Body.(*wire.Pong)
 			if !ok || h.peer(p.id) != p {
-				return // no reply, or a late one from an incarnation that has left the osdmap
+				return // no reply, or a late reply from an incarnation that is no longer a peer
 			}
 			if full {
 				p.full = max(h.now.Mono, 1)
@@ -244,7 +244,7 @@ func (h *heartbeats) probe(p *peer, refused wire.Class) {
 	h.call(core.Send{To: to, Class: class, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, func(core.Answered) {})
 }
 
-// ports returns the number of classes in a set. Each class has its own port.
+// ports returns the number of ports that a set of connection classes uses, which is one per class.
 func ports(s wire.Classes) int {
 	n := 0
 	for class := range wire.NumClasses {

@@ -17,11 +17,12 @@ import (
 //	              ▲ has the newest map  gid stored  osdmap has the gid  │
 //	              └────── the osdmap has it down, or with another gid ──┘
 //
-// An OSD whose store was moved stays in the joining phase until the earlier incarnation can no longer serve (see
-// moved).
+// An OSD whose store was moved or copied stays in the joining phase until its earlier incarnation can no longer be
+// serving from the original store (see the moved type).
 //
-// An OSD persists each gid before using it, and remembers every gid that it has picked since the last one to appear in
-// an osdmap. The lead monitor uses this list to distinguish a restarted store from a copy of that store (protocol 1.3).
+// An OSD persists each gid (incarnation id) before using it. It remembers the last of its gids that appeared in an
+// osdmap, and every gid that it has picked since. The leader monitor uses this list to distinguish a restarted store
+// from a copy of that store (protocol 1.3).
 
 // lifecycle takes the OSD through its phases, from joining to graceful shutdown.
 type lifecycle struct {
@@ -111,7 +112,8 @@ func (l *lifecycle) joinIfCurrent() {
 
 const bootTimeout = 10 * time.Second
 
-// boot asks the monitors to mark the OSD up, unless it has to wait. It is called until an osdmap shows the OSD as up.
+// boot asks the monitors to mark the OSD up, unless the OSD must still wait before booting. It is called repeatedly
+// until an osdmap shows the OSD as up.
 func (l *lifecycle) boot() {
 	if l.phase != booting || l.booting || !l.now.After(l.bootAgain) {
 		return
@@ -160,7 +162,7 @@ type transition uint8
 
 const (
 	unchanged  transition = iota
-	markedUp              // the phase is now up
+	markedUp              // the OSD was marked up and has entered the up phase
 	markedDown            // the incarnation is over; the caller must call fall
 )
 
@@ -186,7 +188,7 @@ func (l *lifecycle) noteOwnState(m *osdmap.Map) transition {
 		return markedUp
 	case !is && (l.phase == noting || l.phase == booting) && known && wire.GID(o.GID) == l.gid:
 		l.cfg.Rare.Sometimes("osd is marked down before it knows that it was up")
-		return markedDown // this incarnation was up in an earlier osdmap, and a gid is never reused
+		return markedDown // the monitors marked this gid up and then down again, and a gid is never reused
 	case !is && l.phase == up:
 		l.cfg.Rare.Sometimes("osd is marked down while it runs")
 		l.log(core.Warn, "marked down in the osdmap while still running", "epoch", m.Epoch(), "up", known && o.Up)
@@ -202,8 +204,8 @@ func (l *lifecycle) fall() {
 	l.falls.add(l.now.Mono)
 }
 
-// forgetGIDs drops the gids that are older than the one in the osdmap. The change is persisted along with the next
-// osdmap.
+// forgetGIDs removes from the superblock the gids that precede seen, which is this OSD's gid in the osdmap. The
+// superblock is persisted together with the next osdmap.
 func (l *lifecycle) forgetGIDs(seen wire.GID) {
 	for i, g := range l.super.GIDs {
 		if g == seen {

@@ -68,8 +68,9 @@ func (c *Core) pgSettings() pg.Settings {
 	return s
 }
 
-// passBusy tells all PGs whether clients are active. This applies to every PG, because one PG's recovery slows down
-// another PG's clients (protocol 10.4). Idle PGs are updated without an event.
+// passBusy tells every PG whether this OSD has client activity. Even PGs without clients need to know, because their
+// recovery slows down the clients of other PGs (protocol 10.4). Idle PGs are updated directly instead of through an
+// event.
 func (c *Core) passBusy() {
 	for _, s := range slices.Clone(c.pgs.order) {
 		idle := s.epoch == c.epoch() && s.pg.SetBusy(c.now, c.ops.busy)

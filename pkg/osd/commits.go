@@ -23,8 +23,8 @@ const (
 	proofAfter  = 500 * time.Millisecond // delay between the last write and a probe
 	proofEvery  = time.Second            // probe interval while the store has other writes
 	proofRest   = 2 * time.Second        // probe interval while the store is idle
-	keptCommits = 9                      // latency samples kept; typical reflects a change within seven probes
-	crowded     = 2 << 20                // queued bytes at which a probe measures queueing, not the disk
+	keptCommits = 9                      // latency samples kept; with 9, typical() detects a slowdown within 7 probes
+	crowded     = 2 << 20                // with this many bytes queued, a probe measures queueing delay and is ignored
 )
 
 var proofKey = store.Key{Name: "proof"}
@@ -51,8 +51,8 @@ func (d *commits) proveDisk() {
 	})
 }
 
-// proofDue returns when to submit the next probe write. While the store is idle, probes are aligned with the OSD's
-// other periodic work.
+// proofDue returns when to submit the next probe write. While the store is idle, probes are timed to coincide with the
+// OSD's other periodic work, which avoids extra wakeups.
 func (d *commits) proofDue() time.Duration {
 	if d.asked {
 		return never
@@ -85,10 +85,11 @@ func (d *commits) typical() time.Duration {
 	return sorted[len(sorted)/4]
 }
 
-// diskHangs reports whether the disk has been hung for so long that peers are about to report this OSD. The OSD then
-// stops requesting leases until the disk recovers. As a result, its last lease expires at about the time the OSD is
-// marked down, so the next primary has little or no wait (protocol 6.5).
+// diskHangs reports whether the disk has been hung for so long that peers are about to report this OSD as failed. The
+// OSD then stops requesting leases until the disk recovers. Its last lease therefore expires at about the time it is
+// marked down, so the next primary waits only briefly, if at all, before serving (protocol 6.5).
 func (d *commits) diskHangs() bool {
-	since := max(d.last, d.proved-proofAfter) // idle stores write less often, so allow for the gap
+	// An idle store is probed less often, so do not count the idle time before the probe as a hang.
+	since := max(d.last, d.proved-proofAfter)
 	return d.asked && d.now.Mono-since > d.set.HeartbeatGrace*3/4
 }

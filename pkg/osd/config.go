@@ -26,13 +26,13 @@ type Config struct {
 	Host     string   // host name, shown to users
 	Software string   // name and version of the binary, shown to users
 
-	// ZeroWeight gives a new OSD a CRUSH weight of 0, which Weight cannot express. Older monitors ignore this field and
-	// use Weight.
+	// ZeroWeight gives a new OSD a CRUSH weight of 0, which cannot be requested through Weight because a zero Weight
+	// selects the default. Older monitors ignore this field and use Weight.
 	ZeroWeight bool
 
 	// Moved is set if the store has been copied or moved to another directory or machine since the OSD was last up. The
-	// earlier incarnation may then still be serving from the original. That incarnation is known to have stopped once
-	// the core emits core.Ready.
+	// earlier incarnation may then still be serving from the original store. The core emits core.Ready only once that
+	// incarnation is known to have stopped serving.
 	Moved bool
 
 	// HasKey is set if the OSD can authenticate to its peers. It then serves only authenticated peers until a monitor

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// clusterSettings tracks the settings that the monitors send in beacon replies. It applies the ones for this OSD, and
-// persists the settings of all daemons.
+// clusterSettings tracks the settings that the monitors send in beacon replies. It applies the settings that concern
+// this OSD. It also persists the settings of all daemons, so that lost monitors can be rebuilt from the OSDs.
 type clusterSettings struct {
 	*env
 	version  uint64         // version of the settings in effect
@@ -56,7 +56,7 @@ type Shown struct {
 type ShownSetting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
-	From  string `json:"from,omitempty"` // default, monitors, command line, environment, or the path of a file
+	From  string `json:"from,omitempty"` // source: default, monitors, command line, environment, or a file path
 }
 
 // shown returns the reply to "config show".

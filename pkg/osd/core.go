@@ -11,8 +11,9 @@ import (
 type Core struct {
 	*env
 
-	// These fields hold the OSD's parts (see the package comment). Each part only points to parts listed before it, and
-	// reaches Core or a later part only through a callback that New provides.
+	// These fields hold the OSD's components, called parts in the package comment. To avoid cycles, a part holds
+	// pointers only to parts listed before it. It can call Core or a later part only through a callback that New
+	// provides.
 	mons         *monitors
 	pgs          *pgSet
 	maps         *maps
@@ -36,7 +37,7 @@ type Core struct {
 	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 
 	rest    rest
-	ticking bool // tickSome is partway through the PGs
+	ticking bool // tickSome has yielded before ticking all PGs and will resume
 }
 
 // New returns the core of an OSD. The configuration must be valid.
@@ -89,7 +90,8 @@ func (c *Core) handle(ev core.Event) {
 	case core.Received:
 		c.received(ev)
 	case core.SessionReset:
-		c.waiting.dropSession(ev.Session) // the PGs need no notification, because their calls on the session fail
+		// The PGs need not be told about the reset, because their calls on this session fail anyway.
+		c.waiting.dropSession(ev.Session)
 	case core.Unreachable:
 		c.beats.unreachable(ev)
 	case core.Answered:

@@ -20,8 +20,9 @@
 //	tick.go, rest.go             the timer, which fires less often on an idle OSD
 //	inspect.go, numbers.go       read-only access for tests and simulations; the reply to "osd stats"
 //
-// All other work is done by parts. Each is a type with its own state, and none has a pointer to Core. They share an env
-// (env.go), which holds the time, the phase, the gid and the current osdmap, and collects the effects.
+// All other work is done by components called parts. Each part is a type with its own state and no pointer to Core. The
+// parts share an env (env.go), which holds the time, the phase, the gid and the current osdmap, and collects their
+// effects.
 //
 //	monitors         monitors.go                       which monitor gets the next request
 //	pgSet            pgset.go                          the local PGs
@@ -50,6 +51,7 @@
 //
 // Mkfs returns the transaction that prepares an empty store for an OSD.
 //
-// A Core starts on its first event, usually core.StoreStats, and exits after core.Stop. Until it emits its first
-// core.Rename, it only requests osdmaps and notifies the monitors if it is waiting to boot.
+// A Core starts on its first event, usually core.StoreStats, and exits after core.Stop. It announces each new gid by
+// emitting core.Rename. Before the first Rename, its only messages are requests for osdmaps and notices that tell the
+// monitors that it is waiting to boot.
 package osd

@@ -6,7 +6,7 @@ import "time"
 // pong carries the peer's clock, read at some unknown moment during the round trip, so the estimate improves as the
 // time between the two pongs grows.
 type drift struct {
-	mine, theirs time.Duration // local (estimated) and peer clock readings at the first pong
+	mine, theirs time.Duration // local clock (estimated) and peer's clock when the peer sent the first pong
 	doubt        time.Duration // maximum error of the estimated local reading
 	parts        int32         // lower bound on the drift in ppm; 0 if within measurement error
 }

@@ -19,15 +19,15 @@ type env struct {
 	now   core.Time        // time of the current event
 	set   Settings         // changed by clusterSettings
 	phase phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
-	gid   wire.GID         // this incarnation's gid, used in messages after Rename; changed by lifecycle
+	gid   wire.GID         // this incarnation's id, used in messages once core.Rename is emitted; changed by lifecycle
 	cur   *placement.Table // the current osdmap, nil until the store is read; changed by maps
-	super superblock       // maps updates its epochs, and lifecycle updates its gids
+	super superblock       // its epochs are changed by maps, and its gids by lifecycle
 	stats store.Stats      // latest statistics from the store
 	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
 
 	out []core.Effect // the effects of the current step
 
-	// Callbacks for the results of effects that do not belong to a PG.
+	// These fields match the results of the OSD's own effects (as opposed to a PG's) to their callbacks, by token.
 	tokens   uint64 // last token issued
 	answers  map[core.Token]func(core.Answered)
 	durables map[core.Token]func(error)
@@ -100,9 +100,9 @@ func (e *env) present(id osdmap.OSDID, gid wire.GID) bool {
 	return ok && o.Up && wire.GID(o.GID) == gid
 }
 
-// nextDue returns when periodic work is next due. OSDs with odd ids run their periodic work later than OSDs with even
-// ids, so each OSD is pinged at two different times per interval and its failure is detected sooner. Using more than
-// two offsets would wake idle processes more often.
+// nextDue returns when periodic work is next due. OSDs with odd ids are offset from OSDs with even ids, so an OSD's
+// peers ping it at two different times in each interval and detect its failure sooner. Using more than two offsets
+// would wake idle OSD processes more often.
 func (e *env) nextDue(every time.Duration) time.Duration {
 	shift := e.shift(every)
 	return core.Time{Mono: e.now.Mono - shift}.Next(every) + shift
@@ -181,7 +181,7 @@ func (e *env) submit(t *store.Txn, then func()) {
 	e.emit(core.Submit{Token: tok, Txn: t})
 }
 
-// read runs do against the store and passes the result to the callback.
+// read calls the do function with a reader for the store, and passes its result to the then callback.
 func (e *env) read(do func(store.Reader) any, then func(any)) {
 	t := e.token()
 	e.reads[t] = then

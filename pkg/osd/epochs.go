@@ -37,17 +37,17 @@ func (c *Core) enter(before, t *placement.Table) {
 		c.fall()
 	}
 	if had := before.Map().Epoch(); c.phase == up && had > 0 && t.Map().Epoch() > had+1 {
-		// An interval may have ended during the missed epochs. A PG's other members have those maps, so they may
-		// already be in a newer interval, in which case they would never grant the local PG a lease. Rejoining as a new
-		// incarnation starts a new interval for all members.
+		// This OSD skipped some epochs, and a PG's interval may have ended in one of them. The PG's other members have
+		// seen those maps and may already be in a newer interval, in which case they would never grant the local
+		// replica a lease. Rejoining as a new incarnation starts a new interval for all members.
 		c.log(core.Warn, "missed osdmaps while up; rejoining", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()
 	}
 }
 
-// fall handles the OSD being marked down while it is running. Each PG processes the new epochs and so enters an
-// interval in which this OSD is not a member. The PGs then receive the next incarnation's gid, and the parts drop the
-// old incarnation's state.
+// fall handles the OSD being marked down while it is running. First, each PG processes the new epochs and so enters an
+// interval in which this OSD is not a member. Then the PGs are given the next incarnation's gid, and the OSD's other
+// components discard the old incarnation's state.
 func (c *Core) fall() {
 	c.catchUpAll()
 	c.waiting.dropAll()

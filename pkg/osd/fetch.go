@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// fetcher fetches newer osdmaps and passes them to maps. It normally requests incremental changes, from the peer that
-// mentioned a newer epoch or from a monitor. If those have been trimmed, it fetches a full map from a monitor, in
-// parts.
+// fetcher fetches newer osdmaps and passes them to the maps component. It normally requests incremental changes, either
+// from the peer whose message carried a newer epoch or from a monitor. If those changes have been trimmed, it fetches a
+// full map from a monitor, in parts.
 type fetcher struct {
 	*env
 	mons     *monitors
@@ -24,15 +24,15 @@ type fetcher struct {
 	from     *core.Dest    // peer that mentioned a newer epoch; if nil, ask a monitor
 	again    time.Duration // earliest time to retry after a failure
 	polled   time.Duration // when poll last asked a monitor
-	asked    bool          // a monitor has reported its newest epoch since joining began
+	asked    bool          // a monitor has reported its newest epoch since the OSD entered the joining phase
 	outdated outdated
 
 	takeNewest bool // the request for the oldest full map was rejected, so fetch the newest
-	refused    bool // the monitors' rejection of this OSD has been logged
+	refused    bool // the OSD has logged that it was rejected for lack of a valid key
 }
 
-// maxMisses limits the search for an epoch that a message has mentioned. After this many consecutive monitor replies
-// without that epoch, the OSD concludes that it does not exist.
+// maxMisses limits how long the OSD tries to fetch an epoch that it has seen in a message. After this many consecutive
+// replies from monitors that do not have the epoch, the OSD concludes that the epoch does not exist.
 const maxMisses = 20
 
 const (
@@ -86,7 +86,7 @@ func (f *fetcher) noteDone(a core.Answered) {
 
 // hinted handles a monitor's hint that there is a newer osdmap or monmap.
 func (f *fetcher) hinted(b *wire.MapHint) {
-	if b.Epoch >= f.epoch() { // otherwise the monitors' state is stale, or the sender is lagging
+	if b.Epoch >= f.epoch() { // ignore the leader named in an outdated hint, whose sender is lagging or has stale state
 		f.mons.prefer(b.Leader)
 	}
 	f.again = 0
@@ -163,7 +163,7 @@ func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 	case f.follower.FetchesWhole():
 		f.addPart(r, a.Bulk)
 	case tip == 0 && r.Newest > 0 || mapsync.Trimmed(r, tip):
-		// Start from the oldest map that others still have, because PGs compute their past intervals from old maps.
+		// Start from the oldest map that is still available, because PGs compute their past intervals from old maps.
 		first := max(1, r.Oldest-1)
 		if f.takeNewest {
 			first = r.Newest
@@ -181,7 +181,7 @@ func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 		f.from = nil // the peer had no newer map
 		f.again = f.now.Mono + fetchPause
 		if f.outdated.logged {
-			f.again = f.now.Mono + pollEvery // the monitors may stay stale until an operator recovers them
+			f.again = f.now.Mono + pollEvery // poll slowly: the monitors may stay stale until an operator recovers them
 		}
 	}
 	f.askIfBehind()
@@ -202,7 +202,7 @@ func (f *fetcher) failed(a core.Answered) {
 // addPart adds a received part to the full map being assembled, and installs the map once it is complete.
 func (f *fetcher) addPart(r *wire.GetMapsReply, part []byte) {
 	whole, err := f.follower.AddPart(r, part)
-	if err != nil { // the next request starts over
+	if err != nil { // the partial map is discarded, and the next request starts from the first part
 		f.log(core.Error, "bad map", "err", err)
 	}
 	if whole == nil {

@@ -9,13 +9,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// falls records the times at which this OSD was marked down while it was running. Each such event is called a "fall".
-// If the cause persists, peers will report the OSD again as soon as it boots, and each such flap costs two epochs and
-// makes all of its PGs peer twice. So after a fall, the OSD boots only once enough peers reply to it (like Ceph's
-// _is_healthy). After repeated falls it also backs off (a Ceph OSD exits after five falls in ten minutes).
+// falls records the times at which this OSD was marked down while it was still running. Each such event is called a
+// "fall". If the cause persists, peers report the OSD again as soon as it boots, and each of these flaps costs two
+// epochs and two rounds of peering for all of its PGs. After a fall, the OSD therefore boots only once enough peers
+// reply to its pings (like Ceph's _is_healthy). After repeated falls it also backs off (a Ceph OSD exits after five
+// falls in ten minutes).
 type falls struct {
 	at   []time.Duration // times of the falls within fallWindow, oldest first
-	sent time.Duration   // when the wait was last reported to the monitors; reset to 0 by each fall
+	sent time.Duration   // when the OSD last told the monitors that it is waiting to boot; reset to 0 by each fall
 	why  string          // the logged reason for waiting after this fall; empty if none yet
 }
 
@@ -23,24 +24,26 @@ const (
 	fallWindow = 10 * time.Minute
 	freeFalls  = 2                // number of falls allowed within fallWindow before backoff starts
 	maxDelay   = 30 * time.Second // maximum backoff after repeated falls
-	// unreachedWait limits how long the OSD waits for peers to reply after the first fall. The limit is needed because
-	// every OSD that the osdmap shows as up may in fact have exited.
+	// unreachedWait limits how long the OSD waits for peers to reply before it boots again, the first time it is marked
+	// down. Without a limit it could wait forever, because every OSD that the osdmap shows as up may in fact have
+	// exited.
 	unreachedWait = time.Minute
-	maxDoublings  = 4               // unreachedWait doubles with each fall, at most this many times
+	maxDoublings  = 4               // unreachedWait doubles each time the OSD is marked down, up to this many times
 	waitsEvery    = 2 * time.Second // how often to tell the monitors that the OSD is waiting
 )
 
-// add records a fall.
+// add records that the OSD was marked down at the given time.
 func (f *falls) add(now time.Duration) {
 	f.at = slices.DeleteFunc(f.at, func(at time.Duration) bool { return now-at > fallWindow })
 	f.at = append(f.at, now)
 	f.sent, f.why = 0, ""
 }
 
-// last returns the time of the last fall.
+// last returns when the OSD was last marked down.
 func (f *falls) last() time.Duration { return f.at[len(f.at)-1] }
 
-// delay returns the backoff after the last fall: one second after the third fall, doubling with each further one.
+// delay returns how long the OSD backs off before it boots again: one second after it is marked down for the third time
+// within fallWindow, and twice as long after each further time.
 func (f *falls) delay() time.Duration {
 	n := len(f.at) - freeFalls
 	if n <= 0 {
@@ -49,7 +52,7 @@ func (f *falls) delay() time.Duration {
 	return min(time.Second<<min(n-1, 10), maxDelay)
 }
 
-// maxWait returns how long after the last fall the OSD keeps waiting for enough peers to reply.
+// maxWait returns how long after it was last marked down the OSD keeps waiting for enough peers to reply.
 func (f *falls) maxWait() time.Duration { return unreachedWait << min(len(f.at)-1, maxDoublings) }
 
 // reportWait logs why the OSD is waiting to boot again, and sends the reason to the monitors.

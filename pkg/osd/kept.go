@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ReadKept reads the cluster's osdmaps and settings from an OSD's store. Corruption in them is not an error; it is
-// described in Kept.Damage.
+// ReadKept reads the cluster's osdmaps and settings from an OSD's store. If they are corrupt, it describes the
+// corruption in Kept.Damage instead of returning an error.
 func ReadKept(r store.Reader) (*wire.Kept, error) {
 	super, err := readSuper(r)
 	if err != nil {

@@ -16,7 +16,7 @@ type keys struct {
 	changed map[string]keyChange
 }
 
-// keyChange is the last change to an entity's key or caps.
+// keyChange records the most recent change to an entity's key or caps.
 type keyChange struct {
 	version uint64 // tickets with a lower version are no longer valid
 	told    uint32 // ticket time at which this OSD learned of the change
@@ -61,7 +61,8 @@ func (g *gate) learnKeys(n *wire.AuthNews) {
 		g.emit(demand)
 	}
 	k.awaited, k.inUse, k.demand = false, n.Version != 0, demand
-	if n.Version < k.version { // the monitors were restored from an older state; the next beacon requests all changes
+	// The monitors were restored from an older state, so make the next beacon request all key changes.
+	if n.Version < k.version {
 		k.version, k.time, k.changed = 0, n.Time, nil
 		return
 	}

@@ -43,7 +43,7 @@ func (l *leases) find(to core.Dest) int {
 
 const (
 	spaceEvery  = time.Second     // how often to report changes in store usage when there are no leases to send
-	repeatSpace = 4 * time.Second // extra delay before resending an unchanged usage, in case a message was lost
+	repeatSpace = 4 * time.Second // extra delay before resending unchanged store usage, in case a message was lost
 )
 
 // shareSpace ensures that every peer learns how full the local store is, even when there are no leases to send. For

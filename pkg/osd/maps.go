@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// maps holds the OSD's osdmaps. Each map is received, persisted and then activated:
+// maps holds the OSD's osdmaps. Each map is received, then persisted, then activated:
 //
 //	received ──▶ tip ──store──▶ durable ──▶ env.cur ──▶ each PG, epoch by epoch
 //
@@ -27,7 +27,7 @@ type maps struct {
 
 	hist   *mapsync.History   // all maps up to tip
 	tip    *placement.Table   // newest received map
-	coming []*placement.Table // maps newer than cur, through tip; not durable yet
+	coming []*placement.Table // maps newer than cur, up to and including tip, that are not durable yet
 	recent []*placement.Table // maps that some PG has not processed yet; the last one is cur
 
 	needed   osdmap.Epoch // oldest epoch that some OSD may still need, according to the leader
@@ -40,8 +40,8 @@ func (ms *maps) newest() *osdmap.Map { return ms.tip.Map() }
 // oldest returns the epoch of the oldest stored map.
 func (ms *maps) oldest() osdmap.Epoch { return ms.hist.Base().Epoch() }
 
-// restore loads the osdmaps that were read from the store and activates the newest one. The slowest argument is the
-// last epoch that all PGs have processed.
+// restore loads the osdmaps that were read from the store and activates the newest one. slowest is the newest epoch
+// that every local PG has processed.
 func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 	hist, err := w.decode(ms.cfg.Atlas, ms.super.FSID)
 	if err != nil {
@@ -64,8 +64,8 @@ func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 
 const maxTakenOps = 256 // maximum number of store operations per transaction in take
 
-// take applies received changes to the newest osdmap and persists them. It skips changes that it already has and stops
-// at a gap, after which the missing changes are fetched.
+// take applies incremental changes to the newest osdmap and persists them. It skips changes that have already been
+// applied and stops at a gap in the epochs, leaving the missing changes to be fetched later.
 func (ms *maps) take(changes [][]byte, who core.Peer) {
 	t := new(store.Txn)
 	for step, err := range mapsync.Apply(ms.cfg.Atlas, ms.newest(), changes) {
@@ -155,8 +155,8 @@ func (ms *maps) since(e osdmap.Epoch) []*placement.Table {
 	return ms.recent[i:]
 }
 
-// dropProcessed frees the placement tables of all osdmaps but the current one, which every PG must already have
-// processed.
+// dropProcessed frees the placement tables of all osdmaps older than the current one. Every PG must already have
+// processed those maps.
 func (ms *maps) dropProcessed() { ms.recent = ms.recent[max(0, len(ms.recent)-1):] }
 
 // views returns the mappings of several PGs in every osdmap up to t. Each osdmap is reconstructed only once, however
@@ -206,8 +206,8 @@ func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error
 // noteNeeded records the oldest epoch that some OSD may still need, according to the leader.
 func (ms *maps) noteNeeded(e osdmap.Epoch) { ms.needed = max(ms.needed, e) }
 
-// trimAt is how many obsolete osdmaps must accumulate before trim deletes them, because every trim has to write a full
-// map.
+// trimAt is how many obsolete osdmaps must accumulate before trim deletes them. Trims are batched because each one has
+// to write a full map.
 const trimAt = 64
 
 // trim deletes osdmaps that no OSD needs anymore (protocol 3.4). The slowest argument is the last epoch that all local
@@ -235,7 +235,8 @@ func (ms *maps) trim(slowest osdmap.Epoch) {
 	ms.submit(t, func() { ms.trimming = false })
 }
 
-// forget removes a history's stored osdmaps up to the given epoch. It stops early if the transaction becomes half full.
+// forget adds operations to t that delete the stored osdmaps of h up to the given epoch. It stops early once t is half
+// full.
 func forget(t *store.Txn, h *mapsync.History, upTo osdmap.Epoch) {
 	if h.Epoch() == 0 {
 		return

@@ -15,7 +15,7 @@ func (c *Core) received(m core.Received) {
 	if m.Trace != nil {
 		m.Trace.Inbox = c.now.Mono - m.Trace.Arrived
 	}
-	if m.Type.OneWay() && m.Request != 0 { // one-way types get no reply, so the request would never complete
+	if m.Type.OneWay() && m.Request != 0 { // reject a one-way message sent as a request, which would never get a reply
 		c.drop(m.Request)
 		m.Request = 0
 	}
@@ -55,7 +55,7 @@ func (c *Core) received(m core.Received) {
 	c.deliver(m)
 }
 
-// deliverHeld dispatches a message that was waiting for an osdmap.
+// deliverHeld dispatches a message that was held until a newer osdmap arrived.
 func (c *Core) deliverHeld(m core.Received) {
 	if c.gate.admit(&m) { // its ticket may have been revoked in the meantime
 		c.deliver(m)
@@ -81,7 +81,8 @@ func (c *Core) deliver(m core.Received) {
 	}
 }
 
-// fromOSD handles a message from another OSD. It ignores incarnations that are not in the osdmap (protocol 1.5).
+// fromOSD handles a message from another OSD. It drops the message unless the osdmap shows the sender's incarnation as
+// up (protocol 1.5).
 func (c *Core) fromOSD(id osdmap.OSDID, m core.Received) {
 	if !c.present(id, m.From.GID) {
 		c.drop(m.Request)
@@ -129,7 +130,7 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 	}
 }
 
-// beaconAnswered distributes the contents of a beacon reply to the parts.
+// beaconAnswered passes the contents of a beacon reply to the OSD components that use them.
 func (c *Core) beaconAnswered(r *wire.BeaconReply) {
 	c.mons.update(&r.Monmap)
 	c.gate.learnKeys(&r.Auth)

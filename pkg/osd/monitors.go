@@ -56,8 +56,9 @@ func (m *monitors) ask(typ wire.Type, body any, timeout time.Duration, then func
 	m.send(core.Send{Type: typ, Body: body}, timeout, then)
 }
 
-// askFully is like ask, but pads the request to a full packet. If this OSD's link drops full-size packets, its beacons
-// and failure reports are then lost too, so it cannot blame healthy peers for its own fault.
+// askFully is like ask, but pads the request to a full-size packet. If this OSD's link drops full-size packets, the
+// padding ensures that its beacons and failure reports are dropped too, so the OSD cannot get healthy peers marked down
+// for a fault in its own link.
 func (m *monitors) askFully(typ wire.Type, body any, timeout time.Duration, then func(core.Answered)) {
 	m.send(core.Send{Type: typ, Body: body, Full: true}, timeout, then)
 }

@@ -33,7 +33,7 @@ type moved struct {
 	lease time.Duration // longest pool lease in any osdmap since the store was last used
 
 	informed  []wire.GID    // gids of the OSDs that know the earlier incarnation is down
-	confirmed time.Duration // time of the last such confirmation
+	confirmed time.Duration // when an OSD last confirmed that it sees the earlier incarnation as down
 	asked     time.Duration // when the other OSDs or the monitors were last notified; 0 if never
 }
 
@@ -42,8 +42,8 @@ type moved struct {
 var ErrElsewhere = errors.New("is up elsewhere")
 
 const (
-	// elsewhereFor is how long to wait for the earlier incarnation to be marked down. A dead incarnation is marked down
-	// within this time (see mon_osd_report_timeout).
+	// elsewhereFor is how long the OSD waits for its earlier incarnation to be marked down before it gives up and
+	// exits. If that incarnation has stopped, the monitors mark it down within this time (see mon_osd_report_timeout).
 	elsewhereFor = 15 * time.Second
 	informEvery  = 500 * time.Millisecond
 )
@@ -150,8 +150,8 @@ func (w *moved) mayGrantLease(o *osdmap.OSD) bool {
 // informOthers ensures that every other OSD has an osdmap in which the earlier incarnation is down, so that none of
 // them grants it a lease. It sends each OSD a map request that carries the local epoch, and the reply shows whether
 // that OSD has the same osdmap. The request also goes to the earlier incarnation itself and to OSDs that are marked
-// down, because they may still be running while partitioned from the monitors. Protocol 1.6 covers the remaining case,
-// where OSDs are partitioned together with that incarnation.
+// down, because they may still be running while partitioned from the monitors. For OSDs that are unreachable because
+// they are on the earlier incarnation's side of a partition, see protocol 1.6.
 func (w *moved) informOthers(o *osdmap.OSD) {
 	if w.asked != 0 && w.now.Mono-w.asked < informEvery {
 		return
@@ -173,9 +173,9 @@ func (w *moved) informOthers(o *osdmap.OSD) {
 	}
 }
 
-// runs returns the gids for a Boot request, which prove that the store is not a copy (protocol 1.3). For a moved store,
-// the list contains only the gids of the earlier incarnation and the current one, so the leader rejects the request if
-// the original store has been restarted in the meantime.
+// runs returns the gids to send in a Boot request. The leader uses them to verify that the store is not a copy
+// (protocol 1.3). For a moved store, the list contains only the gids of the earlier incarnation and the current one, so
+// the leader rejects the request if an OSD has been restarted from the original store in the meantime.
 func (l *lifecycle) runs() []wire.GID {
 	switch w := l.moved; {
 	case w == nil:

@@ -54,9 +54,9 @@ func (h *heartbeats) peerFor(id osdmap.OSDID) *peer {
 	return &peer{id: id, gid: wire.GID(o.GID), next: first, heard: h.now.Mono, progress: h.now.Mono}
 }
 
-// neighbours returns the OSDs that an OSD pings even if it shares no PG with them. The hosts form a ring, and each OSD
-// pings its counterparts in the hosts before and after its own. That way a host's OSDs are monitored from two other
-// hosts, if there are that many.
+// neighbours returns the OSDs that an OSD pings even if it shares no PG with them. The hosts are arranged in a ring,
+// and each OSD pings the corresponding OSDs on the previous and next hosts. Each host's OSDs are therefore monitored
+// from two other hosts, provided that the cluster has at least three.
 func neighbours(m *osdmap.Map, id osdmap.OSDID) []osdmap.OSDID {
 	ring, mine := ringOf(m, id)
 	if mine < 0 {

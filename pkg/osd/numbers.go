@@ -16,7 +16,7 @@ type Numbers struct {
 	PGs     int          `json:"pgs"`
 	Leads   int          `json:"primary_pgs"`
 	Ops     uint64       `json:"ops"`          // client operations in progress
-	Bytes   uint64       `json:"op_bytes"`     // bytes being written by those operations
+	Bytes   uint64       `json:"op_bytes"`     // bytes being written by the client operations in progress
 	Done    uint64       `json:"ops_done"`     // client operations completed since startup
 	Refused uint64       `json:"ops_refused"`  // operations rejected since startup because too many were in progress
 	Slow    uint32       `json:"slow_ops"`     // number of slow operations
@@ -35,7 +35,7 @@ type Numbers struct {
 // StoreNumbers describes the store's write activity. An in-memory store only sets the first two fields.
 type StoreNumbers struct {
 	Queued        int    `json:"queued_txns"`     // transactions that are not durable yet
-	QueuedBytes   uint64 `json:"queued_bytes"`    // size of these transactions
+	QueuedBytes   uint64 `json:"queued_bytes"`    // total size of the transactions that are not durable yet
 	Batches       uint64 `json:"batches"`         // group commits since startup
 	SyncMeanUS    uint64 `json:"sync_mean_us"`    // mean time to make a batch durable
 	SyncLongestUS uint64 `json:"sync_longest_us"` // longest time to make a batch durable since startup
@@ -53,7 +53,7 @@ func storeNumbers(s store.Stats) StoreNumbers {
 	}
 }
 
-// numbers collects the reply to "osd stats" from the parts.
+// numbers builds the reply to "osd stats" from the OSD's components.
 func (c *Core) numbers() Numbers {
 	n := Numbers{
 		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),

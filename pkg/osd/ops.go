@@ -29,7 +29,7 @@ type ops struct {
 
 	running map[core.Request]op
 	clients uint64 // number of entries in running that are client operations
-	bytes   uint64 // bytes being written by those operations
+	bytes   uint64 // bytes being written by the client operations in progress
 	done    uint64 // client operations completed since startup
 	refused uint64 // client operations rejected because too many were in progress
 	served  served

@@ -10,15 +10,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// outdated tracks monitors whose osdmaps are older than this OSD's, or differ from this OSD's for the same epochs. That
-// happens when the monitors' directories are restored from a backup, or rebuilt without the newest osdmaps. The OSD
-// keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
+// outdated tracks monitors whose newest osdmap is older than this OSD's, or whose osdmap for some epoch differs from
+// this OSD's. That happens when the monitors' directories are restored from a backup, or rebuilt without the newest
+// osdmaps. The OSD keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
 type outdated struct {
 	// since is when an outdated monitor first replied. It is 0 if the latest monitor reply was consistent with the
 	// local maps.
 	since  time.Duration
 	other  bool          // the last outdated monitor's map differs from this OSD's for some epoch
-	why    string        // what is wrong with that monitor's osdmaps
+	why    string        // describes how the last outdated monitor's osdmaps are wrong
 	sent   time.Duration // when the monitors were last told that the OSD is waiting; 0 if never
 	logged bool          // reportOutdated has logged the problem
 }
@@ -27,14 +27,14 @@ type outdated struct {
 // has just started or was partitioned needs some time to catch up.
 const outdatedAfter = 2 * time.Second
 
-// follows reports whether a monitor's reply shows that its osdmaps extend the local ones. The ours argument is the
-// timestamp of the osdmap that was newest locally when the request was sent.
+// follows reports whether a monitor's reply shows that the monitor has the same osdmap history as this OSD and is not
+// behind it. ours is the timestamp of the newest local osdmap at the time the request was sent.
 func (f *fetcher) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
 	return r.Newest >= f.maps.newest().Epoch() && mapsync.SameHistory(r.Made, ours)
 }
 
-// noteMonitor records whether a monitor's osdmaps extend the local ones. If not, the monitor is lagging or stale, and
-// the next request goes to another monitor.
+// noteMonitor records whether a monitor has the same osdmap history as this OSD and is not behind it. A monitor that
+// fails this check is lagging or stale, so the next request goes to another monitor.
 func (f *fetcher) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.UnixMilli) {
 	if f.follows(r, ours) {
 		f.asked = true
@@ -47,8 +47,8 @@ func (f *fetcher) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.U
 	f.noteOutdated(mon, r.Newest)
 }
 
-// noteLeader records the epoch in a beacon reply. This reveals whether the monitors are behind, but not whether their
-// maps differ.
+// noteLeader checks the leader's epoch from a beacon reply. The epoch alone shows whether the monitors are behind this
+// OSD, but not whether their osdmap history has diverged.
 func (f *fetcher) noteLeader(e osdmap.Epoch) {
 	if e < f.epoch() {
 		f.noteOutdated(f.mons.selected().Peer, e)
@@ -57,7 +57,7 @@ func (f *fetcher) noteLeader(e osdmap.Epoch) {
 	}
 }
 
-// noteOutdated records a monitor whose osdmaps do not extend the local ones.
+// noteOutdated records a monitor that is behind this OSD, or whose osdmap history has diverged from this OSD's.
 func (f *fetcher) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
 	o, has := &f.outdated, f.maps.newest().Epoch()
 	if o.since == 0 {

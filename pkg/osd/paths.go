@@ -24,7 +24,7 @@ const (
 	pathUsed  = 10 * time.Second // a class counts as in use for this long after the last message
 	pathEvery = 4                // heartbeat intervals between pings on a working path
 	pathRest  = 8                // replaces pathEvery for the control class when no other class is in use
-	maxUnread = 10 * time.Second // how long a peer may stall reads due to low memory or a slow disk
+	maxUnread = 10 * time.Second // how long a peer may leave messages unread because of low memory or a slow disk
 )
 
 // watched lists the connection classes that are pinged while in use. The control class is always in use, because peers
@@ -43,7 +43,7 @@ func (h *heartbeats) usePath(to *core.Send) {
 	}
 }
 
-// tryPaths pings a peer on each class that is in use and due.
+// tryPaths pings a peer on each connection class that is in use and whose next ping is due.
 func (h *heartbeats) tryPaths(p *peer) {
 	for _, class := range watched {
 		w := &p.paths[class]
@@ -106,8 +106,8 @@ func (w *path) record(sent time.Duration, err error) {
 	}
 }
 
-// restartPaths restarts the timeouts of the broken paths. It is called when a peer replies again after a silence,
-// because each connection class needs time to reconnect.
+// restartPaths restarts the failure timeouts of the peer's failing connection classes. It is called when a peer starts
+// to reply again after being unresponsive, because each class needs time to reconnect.
 func (p *peer) restartPaths(now time.Duration) {
 	for i := range p.paths {
 		if w := &p.paths[i]; w.since != 0 {

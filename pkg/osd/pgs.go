@@ -85,7 +85,8 @@ func (c *Core) catchUpAll() {
 	}
 }
 
-// tickSome ticks the PGs that are due, starting at index from. It yields to other events after each slice.
+// tickSome ticks the PGs that are due, starting at index from. It yields to other events after each batch of PGs (see
+// the slice constant).
 func (c *Core) tickSome(from int) {
 	if !c.ticking {
 		c.ticking, c.rest.pgsDue = true, never

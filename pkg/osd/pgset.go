@@ -29,7 +29,8 @@ func (s *localPG) stat() *wire.PGStat {
 
 func (s *localPG) primary() bool { return s.pg.IsPrimary() }
 
-// pgSet holds this OSD's PGs. Core adds and removes them and passes them events; other parts only read them.
+// pgSet holds this OSD's PGs. Only Core adds PGs, removes them and passes events to them. The OSD's other components
+// have read-only access.
 type pgSet struct {
 	order   []*localPG               // sorted by id
 	byID    map[osdmap.PGID]*localPG // index of the same PGs by id; used only for lookups

@@ -62,7 +62,7 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	case !ok || t.phase != up:
 		t.fail(m.Request, wire.NoHandler.Errorf("%v probes ports only for OSDs, and only while it is up itself", t.cfg.ID))
 		return
-	case t.cur.Map().IsUp(id): // connections would go to the incarnation that is up, not to the sender
+	case t.cur.Map().IsUp(id): // a probe would reach the incarnation that the osdmap shows as up, not the sender
 		t.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, t.epoch()))
 		return
 	case t.reaching >= maxReaches:
@@ -93,7 +93,7 @@ func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) 
 
 const neededShare = 3 // at least 1/neededShare of the peers must reply
 
-// whyUnreached explains why too few peers are in contact for this OSD to boot again. It returns "" if there are enough.
+// whyUnreached returns why this OSD cannot reach enough peers to boot again, or "" if it can reach enough.
 func (h *heartbeats) whyUnreached() string {
 	var silent, unreached []osdmap.OSDID
 	for _, p := range h.peers {
@@ -117,7 +117,7 @@ func (h *heartbeats) whyUnreached() string {
 // wellReached reports whether data gets through in both directions between this OSD and a peer.
 func (p *peer) wellReached() bool { return p.reaches && p.paths[wire.Data].since == 0 }
 
-// names formats up to the first three OSDs in a list.
+// names formats a list of OSDs for a message, naming at most the first three.
 func names(list []osdmap.OSDID) string {
 	text := ""
 	for i, id := range list {

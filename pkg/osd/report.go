@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// judge reports an unhealthy peer to the leader once a second until the osdmap shows it as down, and withdraws the
-// report if the peer recovers (protocol 15.2). There is at most one outstanding report per peer incarnation.
+// judge checks a peer's health. It reports an unhealthy peer to the leader once a second until the osdmap shows the
+// peer as down, and withdraws the report if the peer recovers (protocol 15.2). There is at most one outstanding report
+// per peer incarnation.
 func (h *heartbeats) judge(p *peer) {
 	if h.phase != up {
 		return
@@ -51,7 +52,7 @@ func (h *heartbeats) failure(p *peer, withdraw bool) {
 	}
 	h.mons.askFully(wire.TypeFailure, f, time.Second, func(a core.Answered) {
 		if withdraw && a.Err != nil && !refusal(a.Err) && p.reported == 0 && h.peer(p.id) == p {
-			p.reported = 1 // retry the withdrawal at the next check
+			p.reported = 1 // mark the report as still outstanding, so that the next check retries the withdrawal
 		}
 		h.fetch.noteDone(a)
 	})
@@ -112,11 +113,12 @@ func (h *heartbeats) drifts() []wire.Drift {
 // PeerState is the state of another OSD, as observed through pings.
 type PeerState struct {
 	OSD     osdmap.OSDID `json:"osd"`
-	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last replied
-	RTTUS   uint64       `json:"rtt_us"`           // average round-trip time
-	GraceMS uint64       `json:"grace_ms"`         // silence after which the peer is reported as unhealthy
-	Drift   int32        `json:"drift_ppm"`        // how much faster the peer's clock runs; 0 if not measurable
-	Unwell  string       `json:"unwell,omitempty"` // reason in the failure report; empty if it is healthy
+	HeardMS uint64       `json:"heard_ms_ago"` // time since it last replied
+	RTTUS   uint64       `json:"rtt_us"`       // average round-trip time
+	// how long the peer may stay silent before it is reported as unhealthy
+	GraceMS uint64 `json:"grace_ms"`
+	Drift   int32  `json:"drift_ppm"`        // how much faster the peer's clock runs; 0 if not measurable
+	Unwell  string `json:"unwell,omitempty"` // reason in the failure report; empty if it is healthy
 }
 
 // states describes all peers, for operators.

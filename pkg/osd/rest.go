@@ -7,13 +7,13 @@ import (
 	"zeph/pkg/core"
 )
 
-// rest lets an idle OSD skip ticks, because every tick wakes the process. A tick is only skipped if it would have
-// nothing to do. The time of the next tick is derived from the state alone and recomputed after each event, so an event
-// handler cannot forget to request a tick. Skipping ticks never delays a failure report.
+// rest lets an idle OSD skip ticks, which would otherwise keep waking the process. A tick is skipped only if it would
+// have nothing to do. The time of the next tick is recomputed from the OSD's state after each event, so event handlers
+// never need to request a tick and cannot forget to. Skipping ticks never delays a failure report.
 type rest struct {
 	tick   time.Duration // when the next tick is due
 	given  uint64        // value of pgSet.given after the last tick
-	pgsDue time.Duration // earliest time at which any PG needs a tick, barring further events
+	pgsDue time.Duration // earliest time at which any PG needs a tick, if no other event arrives first
 }
 
 // maxRest is the maximum time between ticks. An OSD detects that it was suspended when a tick arrives late (see

@@ -7,12 +7,14 @@ import (
 	"zeph/pkg/core"
 )
 
-// served counts the client operations that this OSD has served since startup. It costs a few additions per operation.
+// served counts the client operations that this OSD has served since startup. Counting is cheap: a few additions per
+// operation.
 type served struct {
-	read      uint64                          // bytes of data in replies
-	written   uint64                          // bytes of data in acknowledged writes
-	durations [len(durationBounds) + 1]uint64 // latency histogram; the last bucket is above all bounds
-	sum       time.Duration                   // total latency of all completed operations
+	read    uint64 // bytes of data in replies
+	written uint64 // bytes of data in acknowledged writes
+	// latency histogram; the last bucket counts latencies above the highest bound
+	durations [len(durationBounds) + 1]uint64
+	sum       time.Duration // total latency of all completed operations
 }
 
 var durationBounds = [...]time.Duration{

@@ -15,7 +15,7 @@ import (
 // Settings can be changed while the OSD is running. A zero field selects the default.
 type Settings struct {
 	HeartbeatInterval time.Duration // time between pings to a peer; default 500ms
-	HeartbeatGrace    time.Duration // silence after which a peer is reported; default 2s
+	HeartbeatGrace    time.Duration // how long a peer may stay silent before it is reported; default 2s
 	BeaconInterval    time.Duration // time between beacons; default 1s
 	SlowOp            time.Duration // latency above which an operation counts as slow; default 30s
 
@@ -26,14 +26,15 @@ type Settings struct {
 	MaxBackfills uint64 // PGs that recover concurrently; default 2
 	MaxScrubs    uint64 // PGs that scrub concurrently; default 1
 
-	// Limits across all PGs, which apply while clients are active.
+	// Recovery rate limits for all of this OSD's PGs combined. They apply only while clients are active.
 	RecoveryBytes uint64 // bytes pushed per second; default 64 MiB
 	RecoveryOps   uint64 // pushes per second; default 500
 
 	PG pg.Settings // settings of each PG
 }
 
-// setting maps a configuration name to a field, which is either a duration or a number. The other accessor is nil.
+// setting maps a configuration name to a field of Settings. The field is either a duration or a number, so exactly one
+// of the two accessors is non-nil.
 type setting struct {
 	name     string
 	duration func(*Settings) *time.Duration
@@ -83,7 +84,7 @@ func (s Settings) with(list []wire.Setting) (Settings, []error) {
 	for _, v := range list {
 		i := slices.IndexFunc(settings, func(s setting) bool { return s.name == v.Name })
 		if i < 0 {
-			continue // meant for another daemon or a newer release
+			continue // unknown name: the setting is meant for another daemon or a newer release
 		}
 		if err := settings[i].set(&s, v.Value); err != nil {
 			errs = append(errs, fmt.Errorf("setting %s: %w", v.Name, err))

@@ -7,16 +7,16 @@ import (
 	"zeph/pkg/store"
 )
 
-// The OSD does not look for the epoch in which pg_num changed. Instead it compares each replica's span with the osdmap,
-// and splits the replica in half until the span matches. This also covers an OSD that has missed several splits, or the
-// maps that contained them.
+// To detect PG splits, the OSD does not look for the epoch in which pg_num changed. Instead it compares each replica's
+// span (the range of object hashes that it covers) with the osdmap, and halves the replica until the span matches. This
+// works even if the OSD has missed several splits, or never received the maps that contained them.
 
-// reshape splits the PGs whose span is too wide for the given osdmap. Before splitting, each PG processes all earlier
-// maps, but not the given one.
+// reshape splits the PGs whose span (hash range) covers more than one PG in the given osdmap. Before it is split, each
+// PG processes every osdmap up to, but not including, the given one.
 //
-// Unlike catchUp, splitting cannot be deferred until the PG's next event. Without a replica of the child PG, the OSD
-// would either report to the child's primary that it has none of the objects, or create an empty replica (protocol
-// 21.1).
+// Unlike catchUp, splitting cannot be deferred until the PG's next event. Until the split, this OSD has no replica of
+// the child PG, so it would either wrongly tell the child's primary that it has none of the child's objects, or create
+// an empty replica (protocol 21.1).
 func (c *Core) reshape(t *placement.Table) {
 	epoch := t.Map().Epoch()
 	for i := 0; i < len(c.pgs.order); i++ { // children are inserted after their parent, so the loop visits them too

@@ -36,7 +36,7 @@ func readAtStart(r store.Reader) *loaded {
 	if l.maps, l.err = readHistory(r, &l.super); l.err != nil {
 		return l
 	}
-	l.kept, _ = readAll(r, settingsKey) // rewritten later if missing or corrupt
+	l.kept, _ = readAll(r, settingsKey) // ignore errors: missing or corrupt settings are rewritten later
 	if l.pgs, l.err = readPGs(r); l.err != nil {
 		l.err = fmt.Errorf("cannot start because the store is corrupt: %w; to abandon the store, run zeph osd lost and create a new one with mkfs", l.err)
 	}

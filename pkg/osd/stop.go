@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	goodbyeFor   = 3500 * time.Millisecond // how long to wait for confirmation before exiting anyway
-	goodbyeAgain = 500 * time.Millisecond  // timeout for each Goodbye request
+	// how long to wait for a monitor to confirm the shutdown before exiting anyway
+	goodbyeFor   = 3500 * time.Millisecond
+	goodbyeAgain = 500 * time.Millisecond // timeout for each Goodbye request
 )
 
 // goodbyeTimeout is the key of the timer that ends the wait for the monitors' confirmation.
@@ -33,7 +34,8 @@ func (c *Core) stop() {
 }
 
 // leave finishes the shutdown of an OSD that has stopped serving. If the osdmap may still show the OSD as up, leave
-// sends Goodbye before exiting. The was argument is the phase that the OSD was in before it started to stop.
+// sends the monitors a Goodbye message before exiting. The argument is the phase that the OSD was in when the shutdown
+// started.
 func (l *lifecycle) leave(was phase) {
 	if was != up && was != booting {
 		l.exit(nil)

@@ -20,7 +20,7 @@ import (
 //	change N     the change from epoch N-1 to N, for each later epoch
 //	settings     all settings of the cluster, for all daemons; only for zeph-mon recover, see wire.Kept
 //
-// The keys of the change objects use hashes that make the store list them in epoch order.
+// The objects that hold osdmap changes have key hashes chosen so that the store lists them in epoch order.
 
 // superblock identifies the OSD that a store belongs to.
 type superblock struct {
@@ -50,7 +50,7 @@ func Mkfs(fsid osdmap.UUID, id osdmap.OSDID, uuid osdmap.UUID) *store.Txn {
 	return t
 }
 
-// AdoptIncarnation returns a transaction that records in the store the gid that the given osdmap lists for the OSD. A
+// AdoptIncarnation returns a transaction that adds the OSD's gid from the given osdmap to the store's superblock. A
 // store that has lost its newest transactions may have no record of that gid, in which case the monitors would reject
 // the store as an old copy (protocol 1.3).
 func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
@@ -66,8 +66,8 @@ func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	return t, nil
 }
 
-// Superblock format versions. Version 2 exists only so that older releases reject the store as too new instead of
-// reporting malformed osdmaps.
+// Superblock format versions. Version 2 is written when the osdmap requires features. Its only purpose is to make older
+// releases reject the store as too new, instead of reporting its osdmaps as malformed.
 const (
 	superVersion         = 1
 	superVersionFeatures = 2 // used when Requires is set
@@ -132,7 +132,7 @@ type written struct {
 	changes [][]byte
 }
 
-// readHistory reads the osdmaps that a superblock lists.
+// readHistory reads the stored osdmaps in the epoch range that a superblock records.
 func readHistory(r store.Reader, s *superblock) (w written, err error) {
 	if s.Newest == 0 {
 		return w, nil

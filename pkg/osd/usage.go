@@ -21,15 +21,15 @@ type usage struct {
 	unproven []unproven
 }
 
-// use identifies one kind of operation by one client.
+// use is the key under which operations are counted: the client, the pool, and whether they are reads or writes.
 type use struct {
 	entity, login string
 	pool          osdmap.PoolID
 	writes        bool
 }
 
-// denial is a reason for rejecting a client. The entity is empty for unauthenticated clients, because they can claim
-// any name.
+// denial is the key under which rejections are counted: the client and the reason. The entity is empty for
+// unauthenticated clients, because they can claim any name.
 type denial struct {
 	entity, login, reason string
 }
@@ -41,7 +41,7 @@ type unproven struct {
 }
 
 const (
-	maxReported = 500       // per-beacon limit on uses and, separately, on rejections
+	maxReported = 500       // maximum number of operation counters, and of rejection counters, per beacon
 	maxUnproven = 10        // maximum number of unauthenticated clients per beacon
 	unprovenFor = time.Hour // how long to keep reporting an unauthenticated client after its last request
 )

@@ -14,7 +14,7 @@ import (
 type waiting struct {
 	*env
 	list     []held         // waiting messages, in arrival order
-	bytes    int            // approximate memory used by these messages
+	bytes    int            // approximate memory used by the waiting messages
 	sessions map[uint64]int // number of waiting messages per session
 }
 
@@ -42,7 +42,8 @@ func (w *waiting) hold(m core.Received) { w.holdSince(held{m, w.now.Mono}) }
 func (w *waiting) holdSince(m held) {
 	size := len(m.Bulk) + 512
 	share := 1
-	if m.From.Entity.Kind() == wire.Client { // a client can claim any epoch, so it must not be able to crowd out OSDs
+	// Clients may fill only half of the queue. A client can claim any epoch, and could otherwise crowd out OSDs.
+	if m.From.Entity.Kind() == wire.Client {
 		share = 2
 	}
 	if w.bytes+size > maxWaiting/share || len(w.list) >= maxWaitingCount/share {
@@ -91,8 +92,8 @@ func (w *waiting) dropSession(session uint64) {
 
 // expire fails operations that have waited longer than their timeout. They fail with wire.Expired, which tells the
 // client that they never started. A resent write fails with wire.Interrupted (outcome unknown) instead, because its
-// first attempt may have been executed elsewhere. If the first attempt is waiting here too, both fail with
-// wire.Expired.
+// first attempt may have been executed elsewhere. The exception is a resend whose first attempt also expires in this
+// queue: both then fail with wire.Expired.
 func (w *waiting) expire() {
 	if !slices.ContainsFunc(w.list, w.expired) {
 		return
@@ -118,7 +119,7 @@ func (w *waiting) expire() {
 	}
 }
 
-// asker identifies the operation. It is the same for every attempt.
+// asker returns the identity of the message's operation, which is the same for every attempt.
 func (m *held) asker() wire.Asker { return wire.Asker{GID: m.From.GID, Request: m.ID} }
 
 // isResend reports whether the message is a write that was sent before.

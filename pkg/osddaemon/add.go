@@ -22,10 +22,10 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// adder turns directories into OSDs that systemd runs.
+// adder sets up directories as OSDs that run under systemd.
 type adder struct {
 	cluster string // path of the cluster file
-	linkDir string // where the unit looks for osd.ID
+	linkDir string // directory in which the systemd unit looks for the osd.ID link
 	unitDir string // where systemd looks for drop-in files
 	noStart bool
 }
@@ -83,7 +83,7 @@ func (a *adder) run(ctx context.Context, dirs []string, stdout, stderr io.Writer
 	return nil
 }
 
-// prepare ensures that dir has a store of this cluster, and that the unit will find it.
+// prepare ensures that dir contains a store that belongs to this cluster, and that the systemd unit can find it.
 func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk.Identity, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -116,8 +116,9 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 	return id, a.writeDropIn(id.OSD, dir)
 }
 
-// dropIn is a systemd drop-in that gives the unit an OSD's real directory. The unit itself does not follow the symbolic
-// link to that directory, because the OSD's user owns the link and could redirect what root does.
+// dropIn is a systemd drop-in that gives the unit the real path of an OSD's directory. The unit runs chown on that
+// directory as root, so it must not follow the osd.ID symbolic link: the OSD's user owns the link and could point it
+// anywhere.
 const dropIn = `# Written by zeph-osd add.
 [Unit]
 RequiresMountsFor=%[1]s
@@ -147,10 +148,10 @@ func (a *adder) writeDropIn(id osdmap.OSDID, dir string) error {
 
 func unitName(id osdmap.OSDID) string { return fmt.Sprintf("zeph-osd@%d", int32(id)) }
 
-// checkUnused returns an error if a directory without a store belongs to an OSD, or holds unrelated files. The OSD's
-// user is about to become the owner of everything in it.
+// checkUnused returns an error if dir, which has no store, is already linked to an OSD or holds unrelated files. The
+// check is needed because the OSD's user is about to become the owner of everything in dir.
 func (a *adder) checkUnused(dir string) error {
-	links, _ := filepath.Glob(filepath.Join(a.linkDir, "osd.*")) // the pattern is valid
+	links, _ := filepath.Glob(filepath.Join(a.linkDir, "osd.*")) // Glob fails only for a malformed pattern
 	for _, path := range links {
 		if isSameFile(path, dir) {
 			id := strings.TrimPrefix(filepath.Base(path), "osd.")
@@ -158,11 +159,12 @@ func (a *adder) checkUnused(dir string) error {
 		}
 	}
 	if _, err := os.Stat(filepath.Join(dir, reservationName)); err == nil {
-		return nil // an earlier attempt was interrupted
+		return nil // the reservation file shows that an earlier attempt to add this OSD was interrupted
 	}
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), "."+reservationName) { // temporary reservation
+		// ignore lost+found and the temporary files left by writing the reservation file
+		if e.Name() != "lost+found" && !strings.HasPrefix(e.Name(), "."+reservationName) {
 			return fmt.Errorf("it is not empty: it contains %s", e.Name())
 		}
 	}
@@ -177,7 +179,7 @@ func link(dir, path string) error {
 	if isSameFile(path, dir) {
 		return nil
 	}
-	_ = syscall.Rmdir(path) // if anything is left, Symlink reports it
+	_ = syscall.Rmdir(path) // if path still exists afterwards, Symlink returns an error
 	err := durable.Symlink(dir, path)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%s already exists, perhaps from an OSD that has been removed: move it away", path)

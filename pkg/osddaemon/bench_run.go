@@ -34,7 +34,7 @@ type benchRow struct {
 	Submitters int     `json:"submitters"` // concurrent writes
 	Writes     int     `json:"writes"`
 	PerSecond  float64 `json:"writes_per_second"`
-	Ratio      float64 `json:"ratio"` // relative to the raw disk rate measured just before
+	Ratio      float64 `json:"ratio"` // write rate relative to the raw disk's rate, measured just before
 	CPU        float64 `json:"cpu_us_per_write"`
 	P50        float64 `json:"p50_us"`
 	P99        float64 `json:"p99_us"`
@@ -165,7 +165,8 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = os.RemoveAll(b.dir) // remove the directory first: an interrupted process may exit before Close returns
+			// remove the directory before closing the store, because an interrupted process may exit during Close
+			_ = os.RemoveAll(b.dir)
 			_ = st.Close()
 			return
 		}
@@ -173,7 +174,7 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	}()
 	w := &benchWriter{st: st, data: blockio.Buffer(size)}
 	for i := range w.data {
-		w.data[i] = byte(i * i >> 8) // avoid all zeros, which some disks do not store
+		w.data[i] = byte(i * i >> 8) // avoid all-zero data, which some disks optimize away
 	}
 	t := new(store.Txn)
 	t.MakePG(benchPG, 1)
@@ -188,8 +189,8 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	return err
 }
 
-// measureWrites measures the raw disk and then the store, and returns the number of store writes issued, which is
-// capped by the most argument. The object function maps a write's sequence number to an object number.
+// measureWrites measures the write rate of the raw disk and then of the store. It issues no more store writes than the
+// limit in most, and returns the number issued. The object function maps a write's sequence number to an object number.
 func (b *bench) measureWrites(what string, w *benchWriter, submitters, most int, object func(n uint64) uint64) (uint64, error) {
 	raw, err := b.measureRaw()
 	if err != nil {

@@ -52,7 +52,7 @@ A running OSD returns most unused space by itself, but keeps a reserve.`,
 				return withStopAdvice(err)
 			}
 			return print(cmd.OutOrStdout(), f.output, &c, func(w io.Writer) {
-				freed := "nothing" // conversion adds a journal, so the directory can grow
+				freed := "nothing" // the directory can even grow, because converting an old-format store adds a journal
 				if c.After < c.Before {
 					freed = units.SizeText(c.Before - c.After)
 				}

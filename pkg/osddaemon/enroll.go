@@ -23,8 +23,8 @@ import (
 // public key, and renames the file to DATA/keyring. After an interruption it resumes with the same key, which may
 // already be registered.
 //
-// Enrolling requires the client.bootstrap-osd key and a cluster that has keys. If either is missing, the OSD starts
-// without a key.
+// Enrolling requires the client.bootstrap-osd key, and a cluster in which authentication keys are enabled. If either
+// condition is not met, the OSD starts without a key.
 func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog.Logger, register registerFunc) error {
 	if _, err := os.Lstat(s.KeyringPath()); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -39,7 +39,7 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 	if err != nil {
 		return err
 	}
-	var giveUp time.Time // deadline for a keyless cluster to acquire keys; zero until one is detected
+	var giveUp time.Time // when to stop waiting for the cluster to enable keys; zero until it reports having none
 	for {
 		known, err := register(ctx, cluster, key)
 		switch {
@@ -73,15 +73,16 @@ type registerFunc func(context.Context, *world.Cluster, auth.Key) (known bool, e
 // enrollPause is the time between attempts to register a key.
 const enrollPause = time.Second
 
-// enrollWait is how long an OSD waits for a keyless cluster to acquire keys. The enrolling client connects only to
-// monitors that have the cluster key, so a keyless cluster is in the middle of enabling keys, and will have them once
-// its last monitor has restarted.
+// enrollWait is how long an OSD waits for a cluster that has no keys yet to enable them. The enrolling client connects
+// only to monitors that have the cluster key. If such a monitor reports that there are no keys, the cluster must be in
+// the middle of enabling them, and will finish once its last monitor has restarted.
 const enrollWait = 10 * time.Second
 
 // drawnKey returns the key in DATA/keyring.new, generating one and writing the file if necessary.
 func (s *settings) drawnKey(cluster *world.Cluster) (auth.Key, error) {
 	file, name := s.KeyringPath()+durable.Suffix, osdmap.OSDID(s.id).String()
-	if ring, err := auth.ReadKeyring(file); err == nil { // otherwise the file is missing or incomplete
+	// on error, the file is missing or incomplete, so a new key is generated
+	if ring, err := auth.ReadKeyring(file); err == nil {
 		if e, ok := ring.Entry(name); ok && !e.Key.IsZero() && len(e.Cluster) > 0 {
 			return e.Key, nil
 		}
@@ -118,8 +119,8 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	return false, err
 }
 
-// connect connects to the monitors as client.bootstrap-osd, which is allowed to add OSDs. If that key is not available,
-// it uses another client name, which only matters for logs.
+// connect connects to the monitors as client.bootstrap-osd, which is allowed to add OSDs. If that client's key is not
+// available, it connects as client.osd-new, a name that matters only in logs.
 func (s *settings) connect(ctx context.Context, cluster *world.Cluster) (*client.Client, error) {
 	transport, err := s.Transport()
 	if err != nil {

@@ -69,7 +69,7 @@ func (s *settings) create(ctx context.Context, stderr io.Writer) (disk.Identity,
 	return id, err
 }
 
-// endReservation removes the reservation file, which is ignored once there is a store.
+// endReservation removes the reservation file. Errors are harmless, because the file is ignored once the store exists.
 func (s *settings) endReservation() { _ = os.Remove(filepath.Join(s.Data, reservationName)) }
 
 // reserveStore returns the UUID that the store will get, generating and saving one on the first attempt.
@@ -124,9 +124,9 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	return nil
 }
 
-// adopt moves an unused store from a sibling directory into the data directory if --adopt is set and there is no store
-// yet. Such a store is left over from a container that no longer exists. The OSD's id comes from the store, not from
-// the directory's name.
+// adopt moves an unused store from a sibling directory into the data directory, if --adopt is set and the data
+// directory has no store yet. This reclaims a store left behind by a container that no longer exists. The OSD's id
+// comes from the store, not from the directory's name.
 func (s *settings) adopt(stderr io.Writer) {
 	if _, err := disk.ReadSuper(s.Data); !s.adopts || !errors.Is(err, disk.ErrNoStore) {
 		return

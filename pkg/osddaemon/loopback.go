@@ -21,7 +21,7 @@ import (
 // An OSD listens on loopback by default. That works as long as the whole cluster is on one machine, regardless of the
 // monitors' addresses (docs/decisions/0025-weights-and-loopback.md).
 
-// distance is how far away an endpoint is.
+// distance classifies an endpoint as loopback, on this machine, or on another machine.
 type distance uint8
 
 const (
@@ -63,9 +63,10 @@ func distanceOf(ctx context.Context, endpoint string, own []net.Addr) distance {
 	return otherMachine
 }
 
-// checkLoopback compares the addresses that the OSD advertises with those of other daemons. It returns a warning if the
-// OSD advertises loopback and one of them does not. If the OSD is new and that daemon is on another machine, it returns
-// an error instead. An OSD that already has data is never rejected, because its cluster has worked so far.
+// checkLoopback compares the addresses that the OSD advertises with the addresses of other daemons. It returns a
+// warning if the OSD advertises a loopback address and some other daemon does not. If the OSD is new and that daemon is
+// on another machine, it returns an error instead. An OSD that already has data is never rejected, because its
+// configuration has worked so far.
 func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, others []core.Dest, isNew bool) (warning string, err error) {
 	if s.allowsLoopback {
 		return "", nil
@@ -91,7 +92,8 @@ func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, other
 			}
 			text := fmt.Sprintf("this OSD's %s address %s is on loopback, which other machines cannot reach, but %v is at %s: %s",
 				mine.Name, hostOf(mine.Addr), other.Entity, hostOf(a.Addr), s.loopbackAdvice(mine.Name))
-			// Monitors do not use the cluster network, so all OSDs may still be on this machine.
+			// A remote monitor does not rule out a loopback cluster address: only OSDs use the cluster network, and
+			// they may all be on this machine.
 			if far == otherMachine && isNew && (isPublic(mine) || other.Entity.Kind() == wire.OSD) {
 				return "", daemon.Usage(errors.New(text))
 			}
@@ -113,7 +115,7 @@ func hostOf(endpoint string) string {
 	return endpoint
 }
 
-// loopbackAdvice names the setting that caused a listener to use loopback.
+// loopbackAdvice returns advice on which setting to change so that a listener no longer uses loopback.
 func (s *settings) loopbackAdvice(name string) string {
 	advice := "set --public-network (ZEPH_PUBLIC_NETWORK) or --public-addr"
 	if at := s.pinned(name); at != "" && !isWildcard(at) {
@@ -139,7 +141,8 @@ func isWildcard(endpoint string) bool {
 	return err == nil && ip.IsUnspecified()
 }
 
-// plannedAddrs returns the addresses that the OSD will advertise, before it listens. Only their hosts are meaningful.
+// plannedAddrs predicts the addresses that the OSD will advertise. The OSD is not listening yet, so only the host part
+// of each address is meaningful.
 func (s *settings) plannedAddrs() []osdmap.Addr {
 	var addrs []osdmap.Addr
 	for _, name := range listenerNames {

@@ -21,13 +21,13 @@ import (
 	"zeph/pkg/world"
 )
 
-// acceptedName is the name of a marker file in the data directory. The file is created when a loss of writes is
-// accepted, and removed once the store has adopted the OSD's last incarnation.
+// acceptedName is the name of a marker file in the data directory. The file is created when the OSD decides to continue
+// despite lost journal writes, and is removed once adoptIncarnation has recorded the OSD's last gid in the store.
 const acceptedName = "loss-accepted"
 
-// openStore opens the OSD's store. If only the end of its journal is lost and every acknowledged write has another
-// replica, openStore accepts the loss automatically. Peering then handles the store as it would after any unclean stop,
-// and recovers the writes.
+// openStore opens the OSD's store. If only the tail of the journal is lost and every acknowledged write has another
+// replica, openStore automatically continues without the lost writes. Peering then treats the store as it would after
+// any unclean shutdown, and recovers those writes from the other replicas.
 func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() (*osdmap.Map, error)) (*disk.Store, error) {
 	marker := filepath.Join(dir, acceptedName)
 	_, err := os.Stat(marker)
@@ -43,9 +43,12 @@ func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() 
 		}
 		log.Warn("continuing without the lost writes, which peering recovers from the other replicas: check the disk")
 		st, err = disk.Open(dir, cfg)
-		if err == nil && !st.Moved() { // a copy of a live OSD's directory looks the same but must not take over
+		// A copy of a running OSD's directory can show the same journal loss, but must not take over that OSD's
+		// identity.
+		if err == nil && !st.Moved() {
 			adopts = true
-			_ = durable.WriteFile(marker, fmt.Appendln(nil, loss.Journal), 0o640) // needed only if this startup fails
+			// best effort: the marker is needed only if this startup fails before adoptIncarnation completes
+			_ = durable.WriteFile(marker, fmt.Appendln(nil, loss.Journal), 0o640)
 		}
 	}
 	if err != nil {
@@ -62,7 +65,8 @@ func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() 
 	return st, nil
 }
 
-// adoptIncarnation lets the store claim the OSD's last incarnation, whose record may be among the lost writes.
+// adoptIncarnation records the gid of the OSD's last incarnation in the store, because the original record may be among
+// the lost writes. Without it, the monitors would reject the store as an old copy.
 func adoptIncarnation(st *disk.Store, currentMap func() (*osdmap.Map, error), marker string) error {
 	m, err := currentMap()
 	if err != nil {
@@ -108,7 +112,7 @@ func (s *settings) currentMap(ctx context.Context, cluster *world.Cluster) (*osd
 	return c.Map(ctx, client.MapOptions{Fresh: true})
 }
 
-// acceptedLoss is the result of store accept-loss.
+// acceptedLoss is the result of the "store accept-loss" command.
 type acceptedLoss struct {
 	Folder  string `json:"folder"`
 	Lost    bool   `json:"lost"`

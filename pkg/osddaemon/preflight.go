@@ -18,7 +18,8 @@ import (
 // its store.
 const preflightWait = 5 * time.Second
 
-// preflight detects configuration mistakes early. Otherwise a new OSD would fail only after creating its store and key.
+// preflight detects configuration mistakes before a new OSD creates its store and key, so that a failed start does not
+// leave them behind.
 func (s *settings) preflight(ctx context.Context) error {
 	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil {
 		return err
@@ -35,7 +36,7 @@ func (s *settings) preflight(ctx context.Context) error {
 	defer cancel()
 	c, err := s.connect(limited, cluster)
 	if err != nil {
-		return ctx.Err() // the monitors may not be up yet; they repeat these checks at boot
+		return ctx.Err() // skip the checks: the monitors may not be up yet, and will run them when the OSD boots
 	}
 	defer c.Close()
 	return s.checkWithCluster(limited, c)
@@ -48,18 +49,20 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 	if err != nil || m.Crush() == nil {
 		return nil
 	}
-	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) { // ask the monitors, whose error names that OSD's host and a free id
+	// The id is in use. Do a dry run of "osd new", whose error names the existing OSD's host and suggests a free id.
+	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) {
 		_, err := c.MonCommand(ctx, "osd new", client.Args{"id": strconv.Itoa(int(s.id)), "dry_run": "true"})
 		if errors.Is(err, client.ErrExists) {
 			return fmt.Errorf("--id %d: %w", s.id, err)
 		}
 	}
-	// Do not create a store that the monitors would reject: the directory may be the mount point of a missing disk.
+	// If this id already had a store, do not create another, which the monitors would reject. The directory may be
+	// empty only because the OSD's disk is not mounted.
 	if o, _ := m.OSD(osdmap.OSDID(s.id)); !o.Store.IsZero() && o.LostAt <= o.UpFrom {
 		return fmt.Errorf("%s has no store, but osd.%d had one: if its disk is not mounted, mount it; if this disk replaces it: zeph osd replace %[2]d --yes; to add an OSD instead, omit --id",
 			s.Data, s.id)
 	}
-	if s.make { // only with run --mkfs: a separate mkfs does not know the OSD's addresses
+	if s.make { // only for "run --mkfs", because the standalone mkfs command does not know the OSD's addresses
 		if _, err := s.checkLoopback(ctx, s.plannedAddrs(), upOSDs(m), true); err != nil {
 			return err
 		}

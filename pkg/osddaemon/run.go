@@ -166,9 +166,9 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 }
 
 // messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. The
-// budget is a third of that limit, because the Go runtime lets an equal amount of garbage accumulate. It is capped at
-// 256 MiB, because no disk benefits from more. If the limit is unknown, messageMemory returns 0, which selects the
-// default.
+// budget is only a third of that limit, because the Go runtime lets as much garbage accumulate as there is live data.
+// It is capped at 256 MiB, because more buffering does not improve any disk's throughput. If the limit is unknown,
+// messageMemory returns 0, which selects the default.
 func messageMemory(memory int64) int64 {
 	if memory == 0 {
 		return 0

@@ -121,13 +121,13 @@ func (s *settings) size() (uint64, error) {
 func (s *settings) crushWeight(size uint64) uint32 {
 	if s.weight != "" {
 		w, _ := crush.ParseWeight(s.weight) // already validated by complete
-		return uint32(max(w, 1))            // smallest nonzero weight, for monitors that do not support ZeroWeight
+		return uint32(max(w, 1))            // at least 1: a monitor that does not support ZeroWeight treats 0 as unset
 	}
 	const unit = 1 << 40 / uint64(crush.One)
 	return uint32(min(max(size/unit, 1), 1<<32-1))
 }
 
-// hasZeroWeight reports whether a new OSD should receive no data yet.
+// hasZeroWeight reports whether a CRUSH weight of 0 was requested, so that a new OSD receives no data yet.
 func (s *settings) hasZeroWeight() bool {
 	w, err := crush.ParseWeight(s.weight)
 	return err == nil && w == 0

@@ -123,7 +123,7 @@ func print(w io.Writer, output string, result any, text func(w io.Writer)) error
 func columns(w io.Writer, write func(w io.Writer)) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	write(t)
-	_ = t.Flush() // the underlying writer retains the error
+	_ = t.Flush() // ignore the error, because the underlying writer keeps it and reports it later
 }
 
 // interrupted replaces a cancellation with the error "interrupted", because the context's own error does not say what

@@ -20,7 +20,8 @@ func (m *Map) Apply(c *Change) (*Map, error) {
 	next := *m
 	next.epoch = c.Epoch()
 	next.modified = c.Modified
-	// The order is the same as in Ceph, except that the CRUSH map comes first, because new pools need it.
+	// Apply the parts of the Change in the same order as Ceph does, except that the CRUSH map comes first, because new
+	// pools need it.
 	for _, step := range []func(*Map, *Change) error{
 		(*Map).applyCluster, (*Map).applyPools, (*Map).applyOSDs, (*Map).applyTables,
 	} {
@@ -53,7 +54,7 @@ func (m *Map) checkBase(c *Change) error {
 	return nil
 }
 
-// applyCluster applies the parts of a Change that belong to no single OSD or pool.
+// applyCluster applies the cluster-wide parts of a Change, which are not specific to one OSD or pool.
 func (m *Map) applyCluster(c *Change) error {
 	if both := c.SetFlags & c.ClearFlags; both != 0 {
 		return invalid("flags %v are both set and cleared", both)
@@ -117,7 +118,7 @@ func (m *Map) applyPools(c *Change) error {
 	return m.checkPools(c)
 }
 
-// preparePool checks the new state of a pool, except for its rule, and sets its epochs.
+// preparePool validates a pool's new state, except for its CRUSH rule, and sets the pool's epoch fields.
 func (m *Map) preparePool(p *Pool) error {
 	if err := p.check(nil); err != nil {
 		return invalid("%w", err)
@@ -145,8 +146,8 @@ func (m *Map) preparePool(p *Pool) error {
 	return nil
 }
 
-// checkPools checks that names are unique and that there are not too many PGs. It checks the rules of changed pools, or
-// of all pools if the CRUSH map is new.
+// checkPools checks that pool names are unique and that the total number of PGs is within the limit. It also checks the
+// CRUSH rule of each changed pool, or of every pool if the CRUSH map is new.
 func (m *Map) checkPools(c *Change) error {
 	pgs := uint64(0)
 	names := make(map[string]PoolID, len(m.pools))
