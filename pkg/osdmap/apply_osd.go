@@ -100,7 +100,7 @@ func (c *OSDChange) applyWeights(o *OSD) {
 	}
 }
 
-// check checks the change against the old state of the OSD, which is nil if the OSD did not exist.
+// check validates the change against the OSD's old state, which is nil if the OSD did not exist.
 func (c *OSDChange) check(old *OSD, epoch Epoch) error {
 	if old == nil && !c.Create {
 		return ErrUnknownOSD
@@ -149,7 +149,7 @@ func (c *OSDChange) checkDown(old *OSD) error {
 	return nil
 }
 
-// checkUp checks the change's Boot, if there is one.
+// checkUp validates a change that marks the OSD up. It does nothing if c.Up is nil.
 func (c *OSDChange) checkUp(old *OSD) error {
 	if c.Up == nil {
 		return nil

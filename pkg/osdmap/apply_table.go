@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// applyTables changes the upmaps and temporary mappings. It must run last, because it checks them against the new pools
-// and OSDs.
+// applyTables updates the upmaps and temporary mappings. It must be the last step of Apply, because it validates their
+// entries against the updated pools and OSDs.
 func (m *Map) applyTables(c *Change) (err error) {
 	if len(c.RemovedPools) > 0 {
 		m.dropUnknownPGs()
@@ -125,7 +125,8 @@ func (m *Map) checkPrimary(_ *Pool, id OSDID) error {
 	return nil
 }
 
-// checkUpmapPrimary checks an entry of pg_upmap_primaries. In an erasure pool, such an entry would swap two shards.
+// checkUpmapPrimary validates an entry of pg_upmap_primaries. Erasure pools cannot have such entries, because moving an
+// OSD to the front of the mapping would swap two shards.
 func (m *Map) checkUpmapPrimary(p *Pool, id OSDID) error {
 	switch {
 	case m.requires&FeatureUpmapPrimaries == 0:

@@ -2,8 +2,9 @@ package osdmap
 
 import "zeph/pkg/crush"
 
-// Change turns the map of epoch Base into the map of epoch Base+1. To create one, call Next and fill in what changes,
-// then pass it to Apply. Do not modify its CRUSH map afterwards, because the new map shares it.
+// Change turns the map of epoch Base into the map of epoch Base+1. To create a Change, call Map.Next and set the fields
+// that should change, then pass the result to Apply. Do not modify Change.Crush afterwards, because the new map shares
+// it.
 type Change struct {
 	Base     Epoch // epoch of the map that the Change applies to
 	FSID     UUID  // id of the cluster
@@ -16,9 +17,10 @@ type Change struct {
 	RemovedPools []PoolID // also removes the upmaps, pg_temps and primary_temps of their PGs
 	OSDs         map[OSDID]OSDChange
 
-	// If a pool's pg_num increases, each new PG inherits its parent's entries in these tables, unless the Change has an
-	// entry for the new PG. The Change is applied to the parent's entries before they are inherited.
-	Upmap       map[PGID][]OSDID // here and in the next two fields, an empty list removes the entry
+	// Edits to the per-PG mapping tables. If a pool's pg_num increases, each new PG inherits its parent's entries,
+	// unless the Change has an entry for the new PG. Edits to a parent's entries are applied first, so the new PG
+	// inherits the edited values.
+	Upmap       map[PGID][]OSDID // in Upmap, UpmapItems and PGTemp, an empty list removes the entry
 	UpmapItems  map[PGID][]UpmapItem
 	PGTemp      map[PGID][]OSDID
 	PrimaryTemp map[PGID]OSDID // NoOSD removes the entry
@@ -32,8 +34,8 @@ type Change struct {
 	Require Features // client features to add to Map.Requires
 }
 
-// OSDChange describes what happens to one OSD in one epoch. The epoch is stored in the OSD's state (up_from, down_at),
-// so a Change cannot mark an OSD both down and up.
+// OSDChange describes what happens to one OSD in one epoch. A single Change cannot mark an OSD both down and up,
+// because the order of those events is known only from their epochs (down_at and up_from).
 type OSDChange struct {
 	Create  bool `cbor:"1,keyasint,omitzero"` // the OSD is created, down and out
 	Remove  bool `cbor:"2,keyasint,omitzero"` // the OSD is removed; it must be down

@@ -36,7 +36,7 @@ func Diff(before, after *Map) *Change {
 	for id := range OSDID(max(len(before.osds), len(after.osds))) {
 		old, now := before.osd(id), after.osd(id)
 		if old == now {
-			continue // both maps share the state, or the OSD exists in neither
+			continue // both maps point to the same OSD state, or neither has the OSD
 		}
 		if d := diffOSD(old, now); d != (OSDChange{}) {
 			c.OSDs[id] = d

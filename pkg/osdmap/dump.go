@@ -13,14 +13,15 @@ import (
 // ParseDump reads the JSON of "ceph osd dump -f json" or "osdmaptool --dump json", which may be part of a "ceph
 // report". It also reads the output of "zeph osd dump -o json".
 //
-// This JSON does not contain the CRUSH map, so the caller passes it; if it is nil, the rules of pools are not checked.
+// The JSON does not contain the CRUSH map, so the caller passes it as crushMap. If crushMap is nil, the pools' CRUSH
+// rules are not validated.
 //
-// ParseDump reads the dumps of all releases since Firefly. Fields that affect placement must be present and valid;
-// errors include the path of the field. Other fields are skipped if they cannot be read. The warnings list unsupported
-// features that affect placement, one line per kind.
+// ParseDump reads the dumps of all Ceph releases since Firefly. Fields that affect placement must be present and valid;
+// errors include the path of the field. Other fields are skipped if they cannot be parsed. The returned warnings name
+// the unsupported features that affect placement, with one warning per feature.
 //
-// The JSON's floating-point numbers are rounded to the nearest fixed-point value. Ceph prints enough digits for this to
-// recover exactly the value in its map.
+// The JSON's floating-point numbers are rounded to the nearest fixed-point value. Ceph prints enough digits that
+// rounding recovers its original fixed-point values exactly.
 func ParseDump(osdmap []byte, crushMap *crush.Map) (*Map, []string, error) {
 	text, err := mapfile.Text(osdmap)
 	if err != nil {
@@ -70,7 +71,7 @@ func (r *dumpReader) cluster(o *dumpObject) *Map {
 			r.warn("fsid: %v is not a uuid, and is ignored", o.fields["fsid"])
 		}
 	}
-	if o.has("modified_ms") { // Ceph's name is "modified"
+	if o.has("modified_ms") { // only Zeph's JSON has this key; Ceph's has "modified"
 		r.zephFields(o, m)
 	} else {
 		r.cephFields(o, m)
@@ -113,8 +114,9 @@ var releases = []string{
 	"jewel", "kraken", "luminous", "mimic", "nautilus", "octopus", "pacific", "quincy", "reef", "squid", "tentacle",
 }
 
-// checkCompatible warns if the map uses a feature that is newer than the known releases. Ceph stores the oldest release
-// whose clients understand the map, so this check does not need to examine individual fields.
+// checkCompatible warns if the map needs a Ceph release newer than those listed in releases. The dump's
+// min_compat_client names the oldest release whose clients understand the map, so there is no need to examine
+// individual features.
 func (r *dumpReader) checkCompatible(o *dumpObject) {
 	if release := o.tryText("min_compat_client"); !slices.Contains(releases, release) {
 		r.warn("min_compat_client: clients older than %s compute different mappings from this map, and so may Zeph", release)
@@ -123,7 +125,8 @@ func (r *dumpReader) checkCompatible(o *dumpObject) {
 
 // clusterFlags reads the flags that Zeph also supports. None of them affects placement.
 func clusterFlags(o *dumpObject) Flags {
-	flags := Flags(o.tryInteger("flags_num", 1<<62)) & (FlagNearFull | FlagFull) // Ceph prints no names for these two
+	// Ceph omits these two flags from the "flags" string, so read them from the bitmask.
+	flags := Flags(o.tryInteger("flags_num", 1<<62)) & (FlagNearFull | FlagFull)
 	for _, name := range strings.Split(o.tryText("flags"), ",") {
 		f, _ := ParseFlag(name)
 		flags |= f

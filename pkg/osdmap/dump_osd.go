@@ -65,8 +65,8 @@ func (e *dumpObject) readOSD(oldWeights map[OSDID]crush.Weight) *OSD {
 	return osd
 }
 
-// readAddrs reads the valid addresses. An OSD may have several addresses of one kind and type, such as one for IPv4 and
-// one for IPv6. The names of the second and later ones get a numeric suffix.
+// readAddrs reads an OSD's addresses, skipping invalid ones. An OSD may have several addresses that would get the same
+// name, such as one for IPv4 and one for IPv6, so every name after the first gets a numeric suffix.
 func (e *dumpObject) readAddrs() []Addr {
 	var addrs []Addr
 	seen := make(map[string]int)

@@ -12,8 +12,9 @@ import (
 // Dump returns the map as JSON, in the format of Ceph 16's "ceph osd dump -f json". ParseDump reads it back. As in
 // Ceph, the CRUSH map is not included; see crush.Map.Dump.
 //
-// All keys are present. Features that Zeph does not have, such as cache tiers and snapshots, appear as unused.
-// Timestamps that a Map does not record are "0.000000", which in Ceph means never.
+// The output has every key that Ceph prints. Keys for features that Zeph does not have, such as cache tiers and
+// snapshots, have the values that mean "not in use". Timestamps that a Map does not record are "0.000000", which in
+// Ceph means never.
 func (m *Map) Dump() []byte {
 	d := dumpMap{
 		Epoch: m.epoch, FSID: m.fsid.String(), Created: m.created.Timestamp(), Modified: m.modified.Timestamp(),
@@ -56,7 +57,7 @@ func (m *Map) Dump() []byte {
 	}
 	out, err := json.Marshal(d)
 	if err != nil {
-		panic(fmt.Sprintf("osdmap: Dump: %v", err)) // impossible: there are only numbers and strings
+		panic(fmt.Sprintf("osdmap: Dump: %v", err)) // cannot happen: the dump holds only numbers and strings
 	}
 	return out
 }
@@ -168,8 +169,8 @@ type dumpOSD struct {
 	State          []string    `json:"state"`
 }
 
-// dump returns the OSD in Ceph's format. It includes only Zeph's data and heartbeat endpoints, which correspond to
-// Ceph's four addresses.
+// dump returns the OSD in Ceph's format. Ceph has only four addresses per OSD, so dump includes Zeph's data and
+// heartbeat endpoints and omits the rest.
 func (o *OSD) dump(id OSDID) dumpOSD {
 	d := dumpOSD{
 		ID: id, UUID: o.Store.String(), Up: bit(o.Up), In: bit(o.Weight > 0), Weight: weightNumber(o.Weight), Affinity: weightNumber(o.PrimaryAffinity),

@@ -25,7 +25,7 @@ type dumpPool struct {
 	PGPTarget  uint32       `json:"pg_placement_num_target"`
 	PGTarget   uint32       `json:"pg_num_target"`
 	PGPending  uint32       `json:"pg_num_pending"`
-	LastChange string       `json:"last_change"` // also a string in Ceph
+	LastChange string       `json:"last_change"` // an epoch, but Ceph prints it as a string
 	MaxBytes   uint64       `json:"quota_max_bytes"`
 	MaxObjects uint64       `json:"quota_max_objects"`
 

@@ -29,7 +29,7 @@ func (r *dumpReader) pools(o *dumpObject, m *Map) {
 	r.completePools(m)
 }
 
-// completePools sorts the pools and derives the values that depend on all of them.
+// completePools sorts the pools by id and computes the map fields that depend on the full list of pools.
 func (r *dumpReader) completePools(m *Map) {
 	slices.SortStableFunc(m.pools, func(a, b Pool) int { return comparePools(a, b.ID) })
 	for _, p := range m.pools {
@@ -59,7 +59,7 @@ func (e *dumpObject) readPool() Pool {
 	p.Rule = crush.RuleID(e.integer(rule, 0, crush.MaxRuleID))
 	p.Quota.MaxBytes = uint64(e.tryInteger("quota_max_bytes", 1<<63-1))
 	p.Quota.MaxObjects = uint64(e.tryInteger("quota_max_objects", 1<<63-1))
-	p.Flags &^= p.Flags.unknown() // only hashpspool affects placement
+	p.Flags &^= p.Flags.unknown() // safe to drop, because only hashpspool affects placement
 	applications, _ := e.fields["application_metadata"].Object()
 	for name := range applications {
 		if p.Application == "" || name < p.Application {
@@ -87,9 +87,9 @@ func (r *dumpReader) makeNamesUnique(pools []Pool) {
 	}
 }
 
-// reorderShards sorts the mappings in pg_temp by shard. If a pool has shards that cannot be primary, Ceph 20 lists
-// those shards last, and its clients use the first OSD that is up as the primary. To preserve that choice, the OSD is
-// recorded as a primary_temp.
+// reorderShards puts each pg_temp mapping in shard order. If a pool has shards that cannot be primary, Ceph 20 lists
+// those shards last, and its clients use the first listed OSD that is up as the primary. Reordering could change the
+// primary, so that OSD is recorded as a primary_temp.
 func (r *dumpReader) reorderShards(m *Map, temps map[PGID][]OSDID, primaries map[PGID]OSDID) {
 	for pg, osds := range temps {
 		never, p := r.nonPrimaryShards[pg.Pool], m.pool(pg.Pool)
@@ -101,7 +101,7 @@ func (r *dumpReader) reorderShards(m *Map, temps map[PGID][]OSDID, primaries map
 				primaries[pg] = osds[i]
 			}
 		}
-		var order []int // shard numbers, in list order
+		var order []int // order[i] is the shard at position i of Ceph's list
 		last := 0
 		for shard := range osds {
 			if slices.Contains(never, strconv.Itoa(shard)) {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// dumpReader records the first error and all warnings while reading a dump. After an error it continues with zero
-// values, so that the calling code needs no checks.
+// dumpReader records the first error and all warnings while reading a dump. After an error, reading continues with zero
+// values, so callers do not need to check for an error after each field.
 type dumpReader struct {
 	err      error
 	warnings []string
@@ -23,9 +23,9 @@ func (r *dumpReader) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
-// dumpObject is a JSON object in a dump. The methods named try… read fields that do not affect placement, and return
-// the zero value if a field is missing or malformed. The other methods treat that as an error. A bare word, such as
-// nan, is an error in every field that is read.
+// dumpObject is a JSON object in a dump. Methods whose names start with "try" read fields that do not affect placement,
+// and return the zero value if a field is missing or malformed. The other methods report such a field as an error. All
+// methods reject an invalid unquoted JSON token, such as nan.
 type dumpObject struct {
 	r      *dumpReader
 	path   string // such as pools[0]; empty for the outermost object
@@ -61,7 +61,8 @@ func (o *dumpObject) failExpected(key, what string) {
 	}
 }
 
-// required returns a field that must be present. A duplicate key with different values is an error.
+// required returns a field that must be present. It is an error for the key to appear more than once with different
+// values.
 func (o *dumpObject) required(key string) mapfile.Value {
 	value := o.fields[key]
 	if !o.has(key) {
@@ -163,7 +164,7 @@ func (o *dumpObject) pgid(key string) PGID {
 	return pg
 }
 
-// optional returns a field that may be missing. what describes the expected value.
+// optional returns a field that may be missing. The what parameter describes the expected value for error messages.
 func (o *dumpObject) optional(key, what string) mapfile.Value {
 	if o.fields[key].IsBareWord() {
 		o.failExpected(key, what)

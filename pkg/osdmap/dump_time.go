@@ -33,7 +33,7 @@ func parseTime(s string) (UnixMilli, bool) {
 	return UnixMilli(((daysSince1970(year, month, day)*24+hour)*60+minute-offset)*60+second)*1000 + UnixMilli(milli), true
 }
 
-// Timestamp formats a time as Ceph does, in UTC. 0 means unset.
+// Timestamp formats a time as Ceph does, in UTC. The zero time means unset and is formatted as "0.000000".
 func (t UnixMilli) Timestamp() string {
 	if t <= 0 {
 		return noTime

@@ -52,7 +52,7 @@ func (e *dumpObject) readZephPool() Pool {
 		e.failExpected("flags", "a list")
 	}
 	for _, name := range e.tryTexts("flags") {
-		f, _ := ParsePoolFlag(name) // only hashpspool affects placement
+		f, _ := ParsePoolFlag(name) // unknown flags are ignored, because only hashpspool affects placement
 		p.Flags |= f
 	}
 	p.Quota.MaxBytes = uint64(e.tryInteger("quota_bytes", 1<<63-1))
@@ -75,7 +75,7 @@ func (e *dumpObject) readZephOSD() *OSD {
 	return osd
 }
 
-// readZephMapping reads a list of OSDs in which -1 marks an empty position.
+// readZephMapping reads a list of OSDs in which -1 marks a position that has no OSD.
 func readZephMapping(e *dumpObject) []OSDID {
 	osds := readMapping(e)
 	for i := range osds {

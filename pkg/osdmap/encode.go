@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/crush"
 )
 
-// An encoding consists of a four-letter magic for the type, a version byte, and CBOR (RFC 8949, core deterministic
-// form, integer keys; a missing field is zero). Each value has exactly one encoding, and decoding rejects all others,
-// so two maps are equal if their bytes are equal.
+// An encoded value consists of a four-byte magic string that identifies the type, a version byte, and a CBOR body (RFC
+// 8949 core deterministic encoding with integer keys; a missing field is zero). Each value has exactly one valid
+// encoding, and decoding rejects all others, so maps can be compared by comparing their bytes.
 const (
 	mapMagic    = "ZMAP"
 	changeMagic = "ZCHG"
@@ -28,7 +28,7 @@ var (
 		IndefLength:      cbor.IndefLengthForbidden,
 		TagsMd:           cbor.TagsForbidden,
 		MaxNestedLevels:  8,
-		MaxArrayElements: MaxPGs, // no list in a map is longer
+		MaxArrayElements: MaxPGs, // no list in a valid map exceeds MaxPGs
 		MaxMapPairs:      MaxOSDs,
 	}.DecMode())
 )

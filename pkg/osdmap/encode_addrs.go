@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// packAddrs joins the addresses with spaces, and separately joins their names, which are the same for nearly all OSDs.
-// An address with the same host as the previous one is written as just its port, so eight addresses take about sixty
-// bytes: "10.1.2.3:6800 :6801 :6802 …".
+// packAddrs returns an OSD's address names and its addresses as two space-separated strings. The names are kept
+// separate because they are the same for nearly all OSDs. An address with the same host as the previous one is written
+// as just its port, so eight addresses take about sixty bytes: "10.1.2.3:6800 :6801 :6802 …".
 func packAddrs(addrs []Addr) (names, packed string) {
 	n, p := make([]string, len(addrs)), make([]string, len(addrs))
 	before := ""

@@ -19,7 +19,7 @@ type changeWire struct {
 	RemovedPools []PoolID            `cbor:"7,keyasint,omitempty"` // ascending
 	OSDs         map[OSDID]OSDChange `cbor:"8,keyasint,omitempty"`
 
-	Upmap       pgTable[[]OSDID]     `cbor:"9,keyasint,omitempty"` // this and the next three tables: ascending PG
+	Upmap       pgTable[[]OSDID]     `cbor:"9,keyasint,omitempty"` // all PG tables are sorted by PG
 	UpmapItems  pgTable[[]UpmapItem] `cbor:"10,keyasint,omitempty"`
 	PGTemp      pgTable[[]OSDID]     `cbor:"11,keyasint,omitempty"`
 	PrimaryTemp pgTable[OSDID]       `cbor:"12,keyasint,omitempty"`

@@ -23,7 +23,7 @@ type mapWire struct {
 	Pools   []Pool `cbor:"11,keyasint,omitempty"` // ascending id
 	Crush   []byte `cbor:"12,keyasint,omitempty"` // encoded by package crush
 
-	Upmap       pgTable[[]OSDID]     `cbor:"13,keyasint,omitempty"` // this and the next three tables: ascending PG
+	Upmap       pgTable[[]OSDID]     `cbor:"13,keyasint,omitempty"` // all PG tables are sorted by PG
 	UpmapItems  pgTable[[]UpmapItem] `cbor:"14,keyasint,omitempty"`
 	PGTemp      pgTable[[]OSDID]     `cbor:"15,keyasint,omitempty"`
 	PrimaryTemp pgTable[OSDID]       `cbor:"16,keyasint,omitempty"`
@@ -59,7 +59,7 @@ func (m *Map) Encode() ([]byte, error) {
 		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
 		UpmapPrimary: m.upmapPrimary,
 	}
-	lists := make(map[string]uint32) // index in w.AddrNames
+	lists := make(map[string]uint32) // maps a list of address names to its index in w.AddrNames
 	for id, o := range m.OSDs() {
 		w.OSDs = append(w.OSDs, w.packOSD(id, &o, lists))
 	}

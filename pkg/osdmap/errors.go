@@ -2,7 +2,7 @@ package osdmap
 
 import "errors"
 
-// Errors returned by Apply. In each case there is no new map.
+// Errors returned by Apply. When Apply fails, it returns no map.
 var (
 	ErrEpochGap     = errors.New("change skips an epoch")                // fetch the missing changes first
 	ErrEpochRepeat  = errors.New("change repeats an epoch")              // a change was already applied for this epoch
@@ -11,11 +11,11 @@ var (
 	ErrUnknownPool  = errors.New("unknown pool")                         // the map has no such pool
 	ErrUnknownPG    = errors.New("unknown pg")                           // the seed is not below the pool's pg_num
 	ErrUnknownRule  = errors.New("unknown rule")                         // the CRUSH map has no such rule
-	ErrInvalid      = errors.New("change contradicts the map or itself") // or would produce an invalid map
+	ErrInvalid      = errors.New("change contradicts the map or itself") // also if the result would be invalid
 )
 
 // Errors returned by DecodeMap and DecodeChange.
 var (
 	ErrMalformed = errors.New("malformed encoding")
-	ErrVersion   = errors.New("unknown encoding version") // from a newer release
+	ErrVersion   = errors.New("unknown encoding version") // the data was written by a newer release
 )

@@ -8,12 +8,12 @@ import (
 )
 
 // Features is a set of capabilities that older releases do not have. Every process announces its features in the hello
-// of each session. A cluster uses a feature only after an operator has opted in, and from then on rejects peers that do
-// not support it (protocol 20).
+// message that opens each session. A cluster uses a feature only after an operator has opted in, and from then on
+// rejects peers that do not support it (docs/internals/protocol.md, section 20).
 //
-// There are two levels. A client feature changes the map, so every client and daemon must support it. Map.Requires
-// lists the client features in use. A daemon feature is recorded in the monitors' state only, and does not affect
-// clients.
+// There are two kinds of feature. A client feature changes the map, so every client and daemon must support it.
+// Map.Requires lists the client features in use. A daemon feature is recorded in the monitors' state only, and does not
+// affect clients.
 type Features uint64
 
 // Client features use bits 1 to 31. Bit 0 is reserved for wire.FeatureSealed.
@@ -24,8 +24,8 @@ const (
 
 // Daemon features use bits 32 to 63.
 const (
-	FeatureBalancer Features = 1 << 32 // the monitors review upmaps and run the balancer
-	FeatureOSDFlags Features = 1 << 36 // the monitors honor the noout flags of single OSDs and buckets
+	FeatureBalancer Features = 1 << 32 // the monitors remove invalid upmaps and run the balancer
+	FeatureOSDFlags Features = 1 << 36 // the monitors honor noout flags on individual OSDs and buckets
 )
 
 // featureNames lists the features of this release in ascending order. The monitors store the names, so the names must
@@ -91,9 +91,9 @@ func (f Features) checkRequirable() error {
 // Requires returns the client features that the cluster uses. A feature is never removed.
 func (m *Map) Requires() Features { return m.requires }
 
-// WithoutFeatures returns the map stripped of the fields that features have added, so that every release can decode it.
-// The stripped map lets an older client reach a daemon, which then rejects the client with an error that advises
-// upgrading. Do not apply Changes to the result.
+// WithoutFeatures returns a copy of the map without the fields that belong to optional features, so that every release
+// can decode it. The stripped map lets an older client reach a daemon, which then rejects the client with an error that
+// advises upgrading. Do not apply Changes to the result.
 func (m *Map) WithoutFeatures() *Map {
 	plain := *m
 	plain.requires, plain.upmapPrimary = 0, nil

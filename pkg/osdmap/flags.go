@@ -12,8 +12,8 @@ type Flags uint32
 const (
 	FlagNearFull    Flags = 1 << 0
 	FlagFull        Flags = 1 << 1
-	FlagPauseRead   Flags = 1 << 2 // clients delay their reads
-	FlagPauseWrite  Flags = 1 << 3 // clients delay their writes
+	FlagPauseRead   Flags = 1 << 2 // clients hold back reads until the flag is cleared
+	FlagPauseWrite  Flags = 1 << 3 // clients hold back writes until the flag is cleared
 	FlagNoUp        Flags = 1 << 5 // the monitors do not mark OSDs up
 	FlagNoDown      Flags = 1 << 6 // the monitors do not mark OSDs down
 	FlagNoOut       Flags = 1 << 7 // the monitors do not mark OSDs out
@@ -57,7 +57,7 @@ const (
 	PoolHashPSPool   PoolFlags = 1 << 0 // PGs with the same seed in different pools map to different OSDs
 	PoolFull         PoolFlags = 1 << 1
 	PoolECOverwrites PoolFlags = 1 << 2
-	PoolNoDelete     PoolFlags = 1 << 4 // this flag and the next two restrict operator commands
+	PoolNoDelete     PoolFlags = 1 << 4 // operators cannot delete the pool
 	PoolNoPGChange   PoolFlags = 1 << 5
 	PoolNoSizeChange PoolFlags = 1 << 6
 	PoolNoScrub      PoolFlags = 1 << 8
@@ -84,7 +84,7 @@ func ParsePoolFlag(name string) (PoolFlags, error) {
 	return PoolFlags(f), err
 }
 
-// bitNames holds the name of each bit, by position. A bit without a name is unknown.
+// bitNames holds the name of each flag, indexed by bit position. An empty name marks a bit that Zeph does not define.
 type bitNames [16]string
 
 func (n *bitNames) list(set uint64) string {

@@ -2,9 +2,9 @@ package osdmap
 
 import "fmt"
 
-// WithPGNum returns the map as it would be if a pool had another pg_num and pgp_num. The result is only for what-if
-// analysis: no Change leads to this map, and it has the same epoch as the real map. Do not store or send it, and do not
-// apply Changes to it.
+// WithPGNum returns the map as it would be if the pool's pg_num and pgp_num were both pgNum. The result is only for
+// what-if analysis: no Change leads to this map, and it has the same epoch as the real map. Do not store or send it,
+// and do not apply Changes to it.
 func (m *Map) WithPGNum(id PoolID, pgNum uint32) (*Map, error) {
 	at, ok := findPool(m.pools, id)
 	if !ok {

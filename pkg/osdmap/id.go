@@ -33,7 +33,7 @@ type PoolID int64
 // PGID identifies a placement group by its pool and its number in the pool.
 type PGID struct {
 	Pool PoolID
-	Seed uint32 // below the pool's pg_num
+	Seed uint32 // the PG's number within the pool; less than pg_num
 }
 
 // String returns the PG in Ceph's format: the pool in decimal and the seed in hexadecimal, such as 1.7f.

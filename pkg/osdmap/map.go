@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Map is the state of the cluster at one epoch: its OSDs, its pools, and the rules that distribute the data of pools
-// over OSDs. It is immutable. A Change produces a new map and leaves the old one unchanged, so any number of goroutines
-// may read a map. Slices and the CRUSH map that its methods return are shared: do not modify them.
+// Map is the state of the cluster at one epoch: its OSDs, its pools, and the rules that distribute each pool's data
+// over the OSDs. It is immutable: applying a Change produces a new map, so any number of goroutines may read a map
+// concurrently. Callers must not modify the slices or the CRUSH map that its methods return, because they are shared.
 type Map struct {
 	epoch    Epoch
 	fsid     UUID
@@ -105,7 +105,7 @@ func (m *Map) IsDown(id OSDID) bool { return !m.IsUp(id) }
 // IsIn reports whether CRUSH may choose the OSD.
 func (m *Map) IsIn(id OSDID) bool { return m.Weight(id) != 0 }
 
-// IsOut reports whether CRUSH never chooses the OSD. An OSD that does not exist is out.
+// IsOut reports whether the OSD is out, meaning that CRUSH does not choose it. An OSD that does not exist is out.
 func (m *Map) IsOut(id OSDID) bool { return !m.IsIn(id) }
 
 // Weight returns the OSD's in/out weight, or 0 if it is out or does not exist. See OSD.Weight.
@@ -195,7 +195,7 @@ func (m *Map) PGTemp(pg PGID) ([]OSDID, bool) { return m.pgTemp.get(pg) }
 // PrimaryTemp returns the PG's temporary primary, which serves until the regular primary can take over.
 func (m *Map) PrimaryTemp(pg PGID) (OSDID, bool) { return m.primaryTemp.get(pg) }
 
-// AllUpmaps iterates over all upmaps, by ascending PG. The next four methods do the same for the other tables.
+// AllUpmaps iterates over all upmaps in PG order. The other All methods do the same for their tables.
 func (m *Map) AllUpmaps() iter.Seq2[PGID, []OSDID]         { return m.upmap.all() }
 func (m *Map) AllUpmapItems() iter.Seq2[PGID, []UpmapItem] { return m.upmapItems.all() }
 func (m *Map) AllPGTemps() iter.Seq2[PGID, []OSDID]        { return m.pgTemp.all() }

@@ -7,9 +7,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// CheckCrush checks a candidate replacement for the cluster's CRUSH map. It returns an error if the cluster would lose
-// something that it uses: an OSD that may hold data, or a pool's rule. An OSD may hold data if it is in and has a CRUSH
-// weight.
+// CheckCrush validates a proposed replacement for the cluster's CRUSH map. It returns an error if the replacement omits
+// a pool's rule or an OSD that may hold data. An OSD may hold data if it is marked in and has a nonzero CRUSH weight.
 func (m *Map) CheckCrush(next *crush.Map) error {
 	held := next.Holds()
 	weights := weightsOf(m.crush)

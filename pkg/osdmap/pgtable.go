@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// pgTable maps PGs to values, for tables in which only a few PGs have an entry. Entries are sorted by PG and found by
-// binary search. Maps share tables, so a table is never modified; the with and filter methods return new tables.
+// pgTable is a sparse table that maps PGs to values. Entries are sorted by PG and found by binary search. Osdmaps of
+// different epochs share tables, so a table is never modified; the with and filter methods return new tables.
 type pgTable[V any] []pgRow[V]
 
 type pgRow[V any] struct {

@@ -14,7 +14,8 @@ type Pool struct {
 	Size    uint32   `cbor:"4,keyasint"` // number of replicas or shards of each object
 	MinSize uint32   `cbor:"5,keyasint"` // a PG with fewer live replicas does not serve clients
 	PGNum   uint32   `cbor:"6,keyasint"` // number of placement groups; never decreases
-	// Number of distinct CRUSH inputs for the PGs; PGs with the same input have the same OSDs.
+	// PGPNum is the number of distinct CRUSH inputs among the pool's PGs (pgp_num). PGs that share an input map to the
+	// same OSDs.
 	PGPNum      uint32       `cbor:"7,keyasint"`
 	Rule        crush.RuleID `cbor:"8,keyasint"`            //
 	Flags       PoolFlags    `cbor:"9,keyasint,omitzero"`   //
@@ -22,21 +23,21 @@ type Pool struct {
 	Quota       Quota        `cbor:"11,keyasint,omitzero"`  //
 	Application string       `cbor:"12,keyasint,omitempty"` // what uses the pool: "rbd", "rgw", …; may be empty
 
-	// Apply sets the next two fields, and ignores their values in a Change.
+	// Apply sets Created and LastChange itself, and ignores the values given in a Change.
 	Created    Epoch `cbor:"13,keyasint,omitzero"` // epoch that created the pool; 0 if imported from Ceph
 	LastChange Epoch `cbor:"14,keyasint,omitzero"` // newest epoch that changed the pool
 
 	// ReadLeaseMS is Ceph's pool option read_lease_interval, in milliseconds. 0 means DefaultReadLeaseMS.
 	ReadLeaseMS uint32 `cbor:"15,keyasint,omitzero"`
 
-	// The monitors move PGNum and PGPNum to these targets in steps. 0 means that there is no target; Apply clears a
-	// target that has been reached. See TargetPGNum and TargetPGPNum.
+	// PGNumTarget and PGPNumTarget are the values toward which the monitors gradually adjust PGNum and PGPNum. 0 means
+	// that there is no target; Apply clears a target once it is reached. See TargetPGNum and TargetPGPNum.
 	PGNumTarget  uint32 `cbor:"16,keyasint,omitzero"`
 	PGPNumTarget uint32 `cbor:"17,keyasint,omitzero"`
 }
 
-// Limits of ReadLeaseMS. OSDs check their leases ten times a second, so shorter leases could not be renewed in time.
-// OSDs never grant a lease longer than the maximum.
+// The default value and limits of ReadLeaseMS. OSDs check their leases ten times a second, so a lease shorter than the
+// minimum could not be renewed in time. OSDs never grant a lease longer than the maximum.
 const (
 	DefaultReadLeaseMS = 800
 	MinReadLeaseMS     = 100

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Ratio is a fraction of a disk in parts per million: 850000 is 0.85. It is an integer, so that every machine agrees on
-// which OSDs are full.
+// Ratio is a fraction of a disk's capacity in parts per million: 850000 is 0.85. It is an integer so that every machine
+// agrees on which OSDs are full.
 type Ratio uint32
 
 // Whole is a ratio of 1, or 100 %.

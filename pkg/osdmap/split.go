@@ -9,14 +9,14 @@ import (
 // TargetPGNum returns the pg_num that the pool is growing to, which is PGNum if it is not growing.
 func (p *Pool) TargetPGNum() uint32 { return cmp.Or(p.PGNumTarget, p.PGNum) }
 
-// TargetPGPNum returns the pgp_num that the pool is moving to, which is PGPNum if it is not moving.
+// TargetPGPNum returns the pool's target pgp_num, or PGPNum if no change is in progress.
 func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
 
 // Resizing reports whether pg_num or pgp_num has yet to reach its target.
 func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
 
-// PGOf returns the PG that contains a hash. A PG's seed is itself a hash that belongs to the PG, so passing the seed of
-// a future child PG returns its current ancestor.
+// PGOf returns the PG that an object hash maps to. A PG's seed, taken as a hash, maps to that PG, so passing the seed
+// of a PG that a future split will create returns its current ancestor.
 func (p *Pool) PGOf(hash uint32) PGID {
 	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
 	if hash&mask >= p.PGNum {
@@ -33,7 +33,7 @@ func SpanBits(seed, pgNum uint32) uint8 {
 	}
 	b := bits.Len32(pgNum - 1)
 	if half := uint32(1) << (b - 1); seed < half && uint64(seed)+uint64(half) >= uint64(pgNum) {
-		b-- // the PG for the other half does not exist yet
+		b-- // this PG has not been split on the top bit yet
 	}
 	return uint8(b)
 }
@@ -76,15 +76,16 @@ func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmapPrimary = withChildren(previous, m, m.upmapPrimary, c.UpmapPrimary)
 }
 
-// withChildren extends t, a table from the newer map, with the entries that new PGs inherit. PGs listed in edited
-// inherit nothing.
+// withChildren returns t, a table of the after map, extended with the entries that new PGs inherit from their
+// ancestors. PGs listed in edited inherit nothing.
 func withChildren[V any](before, after *Map, t pgTable[V], edited map[PGID]V) pgTable[V] {
 	children := inherited(before, after, t)
 	maps.DeleteFunc(children, func(pg PGID, _ V) bool { _, ok := edited[pg]; return ok })
 	return t.with(tableOf(children), func(V) bool { return false })
 }
 
-// inherited returns, for each PG split off between the two maps, its ancestor's entry in t, if any.
+// inherited returns the entries that new PGs inherit. It maps each PG that was created by a split between before and
+// after to its ancestor's entry in t, if the ancestor has one.
 func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
 	if len(t) == 0 {
 		return nil
@@ -105,7 +106,8 @@ func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
 	return children
 }
 
-// diffInherited adds a removal to edits for each new PG that would inherit an entry but has none in the newer map.
+// diffInherited adds an explicit removal to edits for each new PG whose ancestor has an entry in t but which has no
+// entry itself. Otherwise Apply would make the new PG inherit the ancestor's entry.
 func diffInherited[V any](edits map[PGID]V, before, after *Map, t pgTable[V], none V) {
 	for pg := range inherited(before, after, t) {
 		if _, ok := t.get(pg); !ok {

@@ -9,10 +9,11 @@ import (
 
 // Difference is a single difference between two maps, in both human- and machine-readable form.
 type Difference struct {
-	// What changed, such as osd.3, pool demo, host h2, rule r, flag noout, pg 1.7f, cluster or crush map.
+	// Thing names the entity that changed, such as "osd.3", "pool demo", "host h2", "rule r", "flag noout", "pg 1.7f",
+	// "cluster" or "crush map".
 	Thing  string `json:"thing"`
-	What   string `json:"what"`             // what differs, such as state or size
-	Before string `json:"before,omitempty"` // empty if the thing did not exist or had no value
+	What   string `json:"what"`             // the attribute that differs, such as "state" or "size"
+	Before string `json:"before,omitempty"` // old value; empty if the entity did not exist or had no value
 	After  string `json:"after,omitempty"`
 	// A description such as "went down". Empty if What, Before and After suffice.
 	Words string `json:"words,omitempty"`
@@ -21,7 +22,7 @@ type Difference struct {
 // String returns the difference in words, such as "osd.3 went down" or "pool demo: size 2 → 3".
 func (d Difference) String() string { return d.of(d.Thing) }
 
-// of describes the difference as a sentence with things as its subject.
+// of describes the difference as a sentence. The things parameter is the sentence's subject, such as "osd.3".
 func (d *Difference) of(things string) string {
 	if d.Words != "" {
 		return things + " " + d.Words
@@ -54,7 +55,7 @@ func Compare(before, after *Map) []Difference {
 	return w.all
 }
 
-// Summarize returns the differences as sentences. Things that changed in the same way share a sentence.
+// Summarize returns the differences as sentences. Entities that changed in the same way are combined into one sentence.
 func Summarize(all []Difference) []string {
 	var keys []string
 	same := make(map[string][]Difference)
@@ -119,7 +120,7 @@ func (w *words) osds() {
 	for id := range OSDID(max(len(w.before.osds), len(w.after.osds))) {
 		old, now := w.before.osd(id), w.after.osd(id)
 		if old == now {
-			continue // both maps share the state, or the OSD exists in neither
+			continue // both maps point to the same OSD state, or neither has the OSD
 		}
 		if now == nil {
 			w.happened(id.String(), "existence", "exists", "", "removed")
@@ -246,7 +247,8 @@ func counted(n uint64, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// flags adds the flags that were set and cleared, each given as a comma-separated list.
+// flags adds a difference for each flag that was set or cleared. Both set and cleared are comma-separated lists of flag
+// names.
 func (w *words) flags(thing, set, cleared string) {
 	for _, name := range splitNames(set) {
 		w.happened(thing+name, "flag", "", "set", "set")

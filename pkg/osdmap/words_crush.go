@@ -42,9 +42,9 @@ func (w *words) crushMap() {
 
 // position is the place of a device or bucket in the hierarchy.
 type position struct {
-	thing  string       // such as host h1
-	parent string       // its parent bucket, in the same format; empty if none
-	weight crush.Weight // in that bucket
+	thing  string       // name of the device or bucket, such as "host h1"
+	parent string       // name of the parent bucket; empty if there is none
+	weight crush.Weight // weight within the parent bucket
 }
 
 // positionsOf returns the positions of all buckets, except shadow buckets, and of the devices in them.

@@ -26,17 +26,17 @@ type About struct {
 	Name   string            `json:"name,omitempty"`   // cluster name, for display
 	Engine string            `json:"engine,omitempty"` // simulator only: worker (WebAssembly) or http (POST sim/NAME)
 	Token  string            `json:"token,omitempty"`  // sent in the Zeph-Token header of POST api/do
-	Verbs  []string          `json:"verbs,omitempty"`  // allowed steps, such as kill; empty if read-only
+	Verbs  []string          `json:"verbs,omitempty"`  // allowed actions, such as kill; empty if read-only
 	Cannot map[string]string `json:"cannot,omitempty"` // why a verb is unavailable, such as needing root
 
-	// MaxUpload is the size of the largest file that the web UI may store, in bytes. If it is 0, the web UI has no
-	// access to objects.
+	// MaxUpload is the size in bytes of the largest file that can be uploaded through the web UI. If it is 0, the web
+	// UI has no access to objects.
 	MaxUpload int64 `json:"max_upload,omitempty"`
 
-	// Only for recordings:
-	OpenMS int64    `json:"open_ms,omitempty"` // frame time to show first; 0 for the first frame
+	// The following fields are set only for recordings.
+	OpenMS int64    `json:"open_ms,omitempty"` // time of the frame to show initially; 0 for the first frame
 	Title  string   `json:"title,omitempty"`   // headline of the text beside the map
-	Text   []string `json:"text,omitempty"`    // sentences below it
+	Text   []string `json:"text,omitempty"`    // sentences shown below Title
 }
 
 // Kind is what the web UI is showing.

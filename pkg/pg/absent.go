@@ -6,14 +6,15 @@ import (
 )
 
 // AnswerWithoutCopy replies to a message about a PG that is neither stored on this OSD nor mapped to it. It answers
-// queries with "no replica" and pulls with "object absent", so that the primary does not wait. The caller has not
-// validated the message's interval, round or gids.
+// queries with "no replica" and pulls with "object absent", so that the primary does not wait. The caller does not need
+// to validate the message's interval, round or gids.
 func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	pg := New(cfg)
 	pg.m = view.Map
 	switch b := r.Body.(type) {
 	case *wire.PGQuery:
-		// The store may have lost the transaction that created the PG.
+		// Having no replica does not prove that this OSD never had one: the store may have lost the transaction that
+		// created the PG.
 		info := wire.PGInfo{Unconfirmed: pg.own.isUnconfirmed()}
 		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{Info: info, None: true})
 	case *wire.PGPull:

@@ -30,8 +30,8 @@ func (iv *interval) isPrimaryRun(gid wire.GID) bool {
 	return len(iv.Acting) > 0 && iv.Acting[0].GID == gid
 }
 
-// isBelowMinSize reports whether too few OSDs are acting to serve clients (5.7). Holes do not count (7.7). Such a PG
-// becomes peered instead of active.
+// isBelowMinSize reports whether the acting set is too small to serve clients (5.7), in which case the PG becomes
+// peered instead of active. Holes in the acting set do not count toward its size (7.7).
 func (iv *interval) isBelowMinSize() bool {
 	return len(iv.Acting) < int(iv.MinSize)
 }

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// activate makes the local replica and its peers members of the interval. Each one merges the authoritative log and
-// sets info.les to the interval in a single transaction (5.4, 5.6).
+// activate makes the local replica and its peers members of the interval. Each member merges the authoritative log and
+// sets its last_epoch_started (info.les) to this interval, both in a single transaction (5.4, 5.6).
 func (p *peering) activate() {
 	var t store.Txn
 	if !p.own.merge(&t, &p.auth.log) {
@@ -37,8 +37,8 @@ func (p *peering) activate() {
 	p.sendActivations()
 }
 
-// beginFirstLease starts the first lease round and returns the request, which is piggybacked on the activations. If the
-// PG is below min_size, no round starts and the request is empty.
+// beginFirstLease starts the first lease round and returns the lease request, which is piggybacked on the activation
+// messages. If the PG is below min_size, no round starts and the request is empty.
 func (p *peering) beginFirstLease() wire.PGLease {
 	if p.iv.isBelowMinSize() {
 		return wire.PGLease{}
@@ -64,7 +64,8 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Dups = slices.Clone(p.own.results.trimmed)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
-		q.info = &info // post-activation info, which determines how much of each write the member applies
+		// The member will have this info once activated. It determines how much of each write the member applies.
+		q.info = &info
 	case p.own.log.has(last):
 		a.Since = last
 	default:

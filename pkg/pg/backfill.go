@@ -37,8 +37,8 @@ type batch struct {
 	ownObjects    []store.Item
 	targetObjects []wire.PGScanObj
 	scanFrom      wire.Cursor   // where the next page of the target's listing starts
-	haveOwn       bool          // the local listing is complete
-	haveTarget    bool          // the target's listing is complete
+	haveOwn       bool          // the batch's objects on the primary have all been listed
+	haveTarget    bool          // the batch's objects on the target have all been listed
 	queue         []*transfer   // objects to push or delete
 	pushes        int           // number of transfers in flight
 	pushed        uint64        // bytes that the target has stored in this batch
@@ -90,7 +90,8 @@ func (f *backfill) locks(k store.Key) bool {
 		if b := f.batches[q.id]; b != nil && b.locks(k) {
 			return true
 		}
-		if !q.activated && !isBeyondCursor(q.info, k) { // the target's activation may show the object as missing
+		// Until the target has acknowledged its activation, the primary cannot tell whether it is missing the object.
+		if !q.activated && !isBeyondCursor(q.info, k) {
 			return true
 		}
 	}
@@ -105,8 +106,8 @@ func (f *backfill) objectsDone(q *peer) uint64 {
 	return 0
 }
 
-// isNeeded reports whether any replica needs backfill and the cluster flags allow it. A PG that a flag holds back must
-// not keep reservations, which degraded PGs may be waiting for.
+// isNeeded reports whether any replica needs backfill and the cluster flags allow it. If a flag forbids backfill,
+// isNeeded returns false so that the PG releases its reservations, which degraded PGs may be waiting for.
 func (f *backfill) isNeeded() bool {
 	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill) && !f.isHeldByFlag()
 }
@@ -266,7 +267,7 @@ func (f *backfill) compareBatch(b *batch) {
 		have, there := theirs[it.Key]
 		delete(theirs, it.Key)
 		if it.Damaged && isMisnamed(it.Key, &f.pool) {
-			continue // a corrupt record that belongs to another object
+			continue // the record's key is corrupt, so it does not name a real object
 		}
 		if it.Damaged || v.IsZero() {
 			f.counts.damaged++
@@ -305,7 +306,8 @@ func (f *backfill) pushBatch(b *batch) {
 	case b.failedPush:
 		f.abandonBatch(b)
 	case len(b.queue) == 0:
-		// A complete target may join the acting set, so it must have every acknowledged write by then (H61).
+		// Once its backfill is complete, the target may join the acting set. It must therefore have every acknowledged
+		// write before the last batch completes (H61).
 		if b.target.finishing = b.keys.end; b.keys.end && rec.writes.isLagging(b.target) {
 			return
 		}

@@ -46,8 +46,8 @@ func (rr *recoveryReplica) beginBatch(batch uint64) {
 	}
 }
 
-// handleCursor advances the backfill cursor. The primary sends this message only once this replica has stored the batch
-// (H23).
+// handleCursor advances the backfill cursor. The primary sends this message only after this replica has stored the
+// whole batch (H23).
 func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 	if c.Batch != rr.batch {
 		return

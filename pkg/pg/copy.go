@@ -24,7 +24,7 @@ type localCopy struct {
 	stats        store.PGStats // object and byte counts, as last read from the store
 	statsRead    time.Duration // when stats were last requested
 	statsWritten uint64        // counts.writeBytes when stats were last requested
-	statsTxns    uint64        // one more than the number of transactions known to be reflected in stats
+	statsTxns    uint64        // host.txns as of the last transaction that stats is known to include
 }
 
 // load initializes the replica from its stored image.
@@ -71,8 +71,8 @@ func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 	c.info.Past = slices.DeleteFunc(past, func(iv wire.PGInterval) bool { return iv.Last < c.info.Cleared })
 }
 
-// wasActive reports whether a replica with the given info.les took part in the newest interval known to have been
-// active (5.4).
+// wasActive reports whether a replica whose last_epoch_started is les took part in the newest interval known to have
+// been active (5.4).
 func wasActive(les, historyLES osdmap.Epoch) bool { return les > 0 && les >= historyLES }
 
 // span returns the range of keys that belong to the PG.
@@ -100,9 +100,10 @@ func (c *localCopy) nextVersion() wire.PGVersion {
 type extent uint8
 
 const (
-	fullWrite     extent = iota // log entry and object
-	logOnly                     // only the log entry, because backfill has not reached the object
-	logAndMissing               // only the log entry, because the prior version is missing; the object becomes missing
+	fullWrite extent = iota // log entry and object
+	logOnly                 // only the log entry, because backfill has not reached the object
+	// log entry only, and the object is marked missing, because the replica does not have its prior version
+	logAndMissing
 )
 
 // apply applies a write to this replica, updating the object, the log and the info in one transaction.
@@ -120,7 +121,9 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		if !e.Delete && len(sub.Steps) > 0 {
 			t.SetVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified))
 		}
-		switch { // the primary issues these writes when an operator gives up on unfound objects
+		// Handle the special writes that the primary issues when an operator gives up on unfound objects: a revert, or
+		// the deletion of a missing object.
+		switch {
 		case len(sub.Steps) == 0:
 			c.applyRevert(&t, sub, k)
 		case e.Delete && c.missing.has(k):
@@ -131,14 +134,14 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	c.log.entries = append(c.log.entries, e)
 	c.info.LastUpdate = e.Version
 	c.addResults([]wire.PGEntry{e})
-	if c.trim(&t, sub.Trim) { // without a trim, the info is not rewritten: load derives last_update from the log
+	if c.trim(&t, sub.Trim) { // The info is rewritten only after a trim, because load derives last_update from the log.
 		c.putInfo(&t)
 	}
 	c.submit(&t, then)
 }
 
-// applyRevert applies a write that has no steps (see revertLost). The primary stamps its object with the new version,
-// and the other replicas mark the object as missing.
+// applyRevert applies a revert, which is a write with no steps (see revertLost). The primary assigns the new version to
+// its existing copy of the object, and the other replicas mark the object as missing.
 func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
 	if c.iv.Primary != c.cfg.OSD {
 		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: objectOf(k), Need: sub.Version}})

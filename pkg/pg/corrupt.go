@@ -30,13 +30,14 @@ func startsWithRemoval(steps []wire.Step) bool {
 	return len(steps) > 0 && steps[0].Op == wire.StepRemove
 }
 
-// findMisplaced returns the PG's records that belong to object k but are stored under corrupt keys. It runs outside the
-// core.
+// findMisplaced returns the PG's records that belong to object k but are stored under corrupt keys. It does I/O, so it
+// runs outside the state machine.
 func findMisplaced(r store.Reader, span store.Span, pool *osdmap.Pool, k store.Key) (found []store.Key) {
 	from, to := span.Bounds()
 	for more := true; more; {
 		var items []store.Item
-		items, more, _ = r.List(from, to, 0) // on error the records remain, and listings keep showing the object
+		// An error is ignored: the records are then not removed, so the object still appears in listings.
+		items, more, _ = r.List(from, to, 0)
 		for _, it := range items {
 			if it.Damaged && it.Key != k && originalKey(it.Key, pool) == k {
 				found = append(found, it.Key)

@@ -8,16 +8,17 @@ import (
 // createDamaged initializes a PG whose record, log or key-value entries are unreadable (5.11).
 //
 // The replica has lost track of its writes, yet it may have been the only holder of an acknowledged write, so it must
-// not be mistaken for an empty replica. Until this replica has been backfilled from a complete one, peering waits for
-// another member of each past interval. The replica also assumes that every lease it might have granted is still valid
-// (6.4).
+// not be mistaken for an empty replica. Until it has been backfilled from a complete replica, peering waits for another
+// member of each past interval. It also assumes that every lease it might have granted is still valid (6.4).
 //
 // The objects stay in the store: backfill reuses the intact ones, and they are the only remaining data if every other
 // replica is lost. (A Ceph OSD would fail to start with such a PG.)
 func (pg *PG) createDamaged(t *store.Txn) {
 	pg.own.forgetContents(t)
 	pg.bounds.assumeAll(pg.own.info.Past)
-	pg.rep = newReplica(&pg.own, &pg.bounds) // this incarnation is not in the interval; the next map starts a new one
+	// This incarnation is not a member of the stored interval, so it acts as a replica until the next map starts a new
+	// interval.
+	pg.rep = newReplica(&pg.own, &pg.bounds)
 }
 
 // forgetContents marks this replica as corrupt: it has no log, and its objects cannot be trusted.

@@ -32,9 +32,9 @@
 //	    └─ leaseBounds            leases that other incarnations may hold; outlives intervals
 //
 // The parts share three values: the host (clock, settings, map, effects), the localCopy (info, log, missing objects)
-// and, on a primary, the group (the other replicas). All other state is private to one part, which
-// TestPartsKeepTheirState enforces. The parts of a primary call each other through the interfaces in parts.go. A new
-// interval replaces the role and all of its parts.
+// and, on a primary, the group (the other replicas). All other state is private to one part; TestPartsKeepTheirState
+// enforces this. The parts of a primary call each other through the interfaces in parts.go. When a new interval starts,
+// the role and all of its parts are recreated.
 //
 // # Storage
 //

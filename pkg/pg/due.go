@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// Due returns the earliest time at which the PG needs a tick. Most PGs are idle most of the time, so ticking all of
-// them would be wasted work.
+// Due returns the earliest time at which the PG needs a tick. It lets the OSD skip idle PGs, which are usually the
+// majority.
 //
 // The result is derived from the current state alone, so an event handler cannot forget to request a tick (6.6). While
 // the PG is waiting for a reply, it needs every tick.

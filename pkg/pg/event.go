@@ -9,9 +9,9 @@ import (
 
 // ---- Events from the OSD
 //
-// A PG also accepts these events from package core: Received with a body addressed to this PG; Answered, Durable and
-// ReadDone with one of its tokens; Fired and Continue with one of its keys or tokens; and StoreStats, if the PG has its
-// own SpaceTracker.
+// A PG also accepts these events from package core: Received, if the body is addressed to this PG; Answered, Durable
+// and ReadDone, if the PG issued the token; Fired and Continue, if the PG issued the key or token; and StoreStats, if
+// the PG has its own SpaceTracker.
 
 // Open is the first event for a PG that exists in the store. It is followed by a NewMap event for each later epoch.
 type Open struct {
@@ -97,7 +97,7 @@ type RequestReservation struct {
 	PG     osdmap.PGID
 	Remote bool // set if the primary is another OSD, which sends data to this one
 	Scrub  bool // scrub reservations are counted separately (12.3)
-	Urgent bool // the PG is degraded, so it goes ahead of waiting PGs that only move data
+	Urgent bool // the PG is degraded, so it takes priority over PGs that are only rebalancing
 }
 
 // ReleaseReservation releases a reservation or cancels a pending request. It is a no-op if there is neither.
@@ -107,7 +107,7 @@ type ReleaseReservation struct {
 	Scrub  bool
 }
 
-// Changed reports that the PG's state or its usage of a quota has changed, so it may be worth sending a beacon.
+// Changed reports that the PG's state or quota usage has changed, so the OSD may want to send the monitors a beacon.
 type Changed struct {
 	PG osdmap.PGID
 }
@@ -124,7 +124,7 @@ type TimerKey struct {
 }
 
 // PGOf returns the PG that a message body is addressed to. It returns false for messages that the OSD handles itself,
-// such as Command, and PGLeases, which spans many PGs.
+// such as Command and PGLeases (which covers many PGs).
 func PGOf(body any) (osdmap.PGID, bool) {
 	switch b := body.(type) {
 	case interface{ Head() *wire.PGHead }:

@@ -16,7 +16,7 @@ type group struct {
 	own        *localCopy
 	round      uint64  // peering round within this interval, starting at 1
 	peers      []*peer // sorted by id; excludes this OSD
-	compared   bool    // a repair scrub has run since a replica last became unsure (see unsure.go)
+	compared   bool    // a repair scrub has run since object loss was last suspected (see unsure.go)
 	lastNumber uint64  // last value returned by newNumber
 }
 
@@ -26,11 +26,12 @@ type peer struct {
 	gid   wire.GID
 	store osdmap.UUID
 
-	info          *wire.PGInfo  // as reported by this incarnation in this interval; nil until it replies
+	info          *wire.PGInfo  // the peer's info in this interval; nil until this incarnation replies
 	hasNoCopy     bool          // the OSD has no replica of the PG
 	infoRequested time.Duration // when the info was last requested
 
-	// target is set for backfill targets. This field and the ones below are only meaningful for members; see isMember.
+	// target is true if the peer is a backfill target. This field and all following fields are only meaningful if the
+	// peer is a member; see isMember.
 	target         bool
 	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent
@@ -39,7 +40,7 @@ type peer struct {
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored
-	finishing      bool             // the target has stored its last backfill batch
+	finishing      bool             // the backfill target has stored its last batch
 
 	// The following fields are modified only by the writer.
 	lastSent      wire.PGVersion // newest sub-write sent in the current sendRound
@@ -62,7 +63,7 @@ func (p *peer) needsBackfill() bool { return p.target && p.activated && p.info.I
 // finishing or finished, because it may join the acting set at any moment (7.5, H61).
 func (p *peer) mustAck() bool { return !p.target || p.finishing || !p.info.Incomplete }
 
-// degraded returns the number of objects for which the peer has logged an acknowledged write that it may not have.
+// degraded returns the number of objects for which the peer may be missing an acknowledged write.
 func (p *peer) degraded() uint64 {
 	switch {
 	case p.activated:
@@ -164,7 +165,8 @@ func (g *group) newNumber() uint64 {
 	return g.lastNumber
 }
 
-// historyChanged makes the primary send the history to all members immediately, without waiting for the resend timer.
+// historyChanged makes the PG's history due to be sent to all members immediately, without waiting for the resend
+// timer.
 func (g *group) historyChanged() {
 	for _, q := range g.members() {
 		q.historySent = never

@@ -16,12 +16,12 @@ type history struct {
 	own   *localCopy
 	group *group
 
-	durableLEC     osdmap.Epoch // last_epoch_clean in the store
-	durableCleared osdmap.Epoch // the store has cleared past intervals before this epoch
-	saving         bool         // a transaction with newer values is in flight
+	durableLEC     osdmap.Epoch // the last_epoch_clean that is durable in the store
+	durableCleared osdmap.Epoch // past intervals before this epoch have been durably cleared
+	saving         bool         // a transaction that updates the history is in flight
 }
 
-// proceed persists and distributes any new milestones of an active PG.
+// proceed persists any advance in an active PG's last_epoch_started or last_epoch_clean, and sends it to the members.
 func (hi *history) proceed(clean bool) {
 	first := hi.iv.First
 	if clean && !hi.saving {

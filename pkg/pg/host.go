@@ -25,9 +25,11 @@ type host struct {
 	iv          *interval // the current interval; points into the replica's info
 	intervalSeq uint64    // incremented for each new interval; callbacks from older ones are ignored
 
-	effects        []core.Effect                      // effects of the current step
-	tokens         uint64                             // last token issued
-	txns           uint64                             // transaction count plus one, so the first step reads stats
+	effects []core.Effect // effects of the current step
+	tokens  uint64        // last token issued
+	// Number of submitted transactions plus one. Starting at 1 makes the stats look stale, so that they are read on the
+	// first step.
+	txns           uint64
 	submitted      []submission                       // transactions that are not durable yet, in order
 	durableWaiters []durableWaiter                    // callbacks waiting for earlier transactions to be durable
 	reads          map[uint64]callback[any]           // callbacks of in-flight reads, by token
@@ -36,8 +38,8 @@ type host struct {
 	counts      counts
 	omaps       *omapUsage  // nil unless this OSD is the primary
 	measureNext bool        // whether to time the next store effect, for a traced request
-	took        wire.Micros // duration of the last completed effect; 0 if it was not timed
-	buggifyRand *core.Rand  // random source for buggify; created on first use
+	took        wire.Micros // duration of the last completed store effect; 0 if not timed
+	buggifyRand *core.Rand  // random source for fault injection (buggify); created on first use
 }
 
 // counts holds statistics since the OSD started.
@@ -112,12 +114,12 @@ func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 
 // transactionDurable handles the completion of the oldest transaction and runs the callbacks that were waiting for it.
 func (h *host) transactionDurable(d core.Durable) {
-	if d.Err != nil { // a replica cannot reject a write (7.4)
+	if d.Err != nil { // fatal, because a replica is not allowed to reject a write (7.4)
 		h.emit(core.Exit{Err: fmt.Errorf("pg %v: transaction: %w", h.cfg.PG, d.Err)})
 		return
 	}
 	if len(h.submitted) == 0 || h.submitted[0].token != d.Token.N {
-		return // submitted by an earlier incarnation
+		return // the transaction was submitted by an earlier incarnation
 	}
 	h.took = d.Took
 	s := h.submitted[0]
@@ -244,7 +246,7 @@ func (h *host) answerJSON(to core.Request, text string, v any) {
 	h.emit(core.Reply{To: to, Epoch: h.Epoch(), Body: &wire.CommandReply{Text: text, Epoch: h.Epoch(), Size: uint64(len(b))}, Bulk: b})
 }
 
-// recycle releases a write's bulk buffer for reuse. Small buffers are not worth recycling.
+// recycle releases a write's payload buffer for reuse. Small buffers are not worth recycling.
 func (h *host) recycle(bulk []byte) {
 	if len(bulk) >= 32<<10 {
 		h.emit(core.Recycle{Bulk: bulk})

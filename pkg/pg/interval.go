@@ -17,7 +17,8 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		// This incarnation is not a member of the stored interval; the next map starts a new one.
+		// This incarnation is not a member of the stored interval, so it acts as a replica until the next map starts a
+		// new interval.
 		pg.rep = newReplica(&pg.own, &pg.bounds)
 	}
 	if pg.own.info.BeingRemoved {
@@ -78,15 +79,16 @@ func (pg *PG) newMap(v View) {
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
 	if gap {
-		// The intervening maps were trimmed. That only happens once the PG has been clean in a later epoch, so its
-		// peers have the history that this replica is missing (3.4).
+		// The intervening maps were trimmed. Maps are trimmed only after the PG has been clean in a later epoch, so
+		// this replica's peers have the history that it is missing (3.4).
 		pg.own.info.Past, pg.own.info.Cleared = nil, v.Map.Epoch()
 		next.CutOff = true
 	} else {
 		pg.closeInterval(prev, v.Map.Epoch())
 	}
 	pg.own.info.Interval = next
-	if pg.cause == "" || !slices.Equal(oldUp, next.Up) { // a pg_temp change alone moves no data
+	// Keep the old cause if the up set is unchanged, because a pg_temp change alone moves no data.
+	if pg.cause == "" || !slices.Equal(oldUp, next.Up) {
 		pg.cause = fmt.Sprintf("epoch %d: up %v, previously %v", next.First, next.Up, oldUp)
 	}
 	var t store.Txn
@@ -139,8 +141,8 @@ func (pg *PG) continues(prev *osdmap.Map, next *wire.PGInterval) bool {
 	return sameInterval(&pg.own.info.Interval, next) && pg.spanIn(prev) == pg.spanIn(pg.m)
 }
 
-// sameInterval reports whether a and b describe the same interval (4.1). One of them may have been loaded from the
-// store, so it also compares the members' gids and stores.
+// sameInterval reports whether a and b describe the same interval (4.1). It also compares the members' gids and store
+// UUIDs, because one of the intervals may have been loaded from disk and predate an OSD restart.
 func sameInterval(a, b *wire.PGInterval) bool {
 	return placementOf(a).Equal(placementOf(b)) && slices.Equal(a.Acting, b.Acting)
 }
@@ -237,8 +239,8 @@ func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bo
 	return body.Head(), from, known && body.Head().To == pg.cfg.GID
 }
 
-// adoptIntervalStart adopts the primary's value for the interval's first epoch. The primary may still have the
-// interval's earliest maps when this OSD no longer does.
+// adoptIntervalStart adopts the primary's value for the interval's first epoch. The primary may know an earlier first
+// epoch, because it may still have maps that this OSD no longer has.
 func (pg *PG) adoptIntervalStart(r core.Received) {
 	h, from, ok := pg.headFor(r)
 	if iv := pg.iv; ok && iv.CutOff && from == iv.Primary && h.Interval < iv.First {

@@ -34,7 +34,7 @@ func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	if !r.end && r.to.Compare(to) < 0 {
 		to = r.to.Next()
 	}
-	if from.Compare(to) > 0 { // after a split, a cursor may lie in the other half
+	if from.Compare(to) > 0 { // after a split, a cursor may point into the sibling PG
 		from = to
 	}
 	return from, to
@@ -63,7 +63,7 @@ func (c *localCopy) readPage(keys keyRange, n int, then func(page)) {
 	}, func(res any) { then(res.(page)) })
 }
 
-// listAll returns all items of a range, or an error.
+// listAll returns all items of a range as a []store.Item, or an error if the listing fails.
 func listAll(r store.Reader, from, to store.Key) any {
 	var all []store.Item
 	for more := true; more; {

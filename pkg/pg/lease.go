@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lease is the primary's right to serve reads. All acting OSDs grant it for a short time and renew it in rounds (6.1).
+// lease is the primary's right to serve reads. Every acting OSD grants it for a short time, and the primary renews it
+// in periodic rounds of requests (6.1).
 type lease struct {
 	*host
 	group   *group
@@ -19,7 +20,7 @@ type lease struct {
 	rounds    []leaseRound     // rounds that not all members have acknowledged, oldest first
 	until     time.Duration    // expiry of the lease; reads may be served before this time (6.1)
 	start     time.Duration    // monotonic send time of the round that granted this lease
-	startWall osdmap.UnixMilli // the same instant on the wall clock
+	startWall osdmap.UnixMilli // wall-clock send time of the round that granted this lease
 	everHeld  bool             // a lease has been held in this interval
 	lastUse   time.Duration    // when a client last sent an operation, or peering last advanced
 	resumed   time.Duration    // when lease requests last resumed after an idle period
@@ -145,16 +146,17 @@ func (ls *lease) isHeld() bool {
 // clockWasPaused reports whether the wall clock has jumped ahead of the monotonic clock since the lease was requested
 // (6.2).
 //
-// A virtual machine's monotonic clock stops while the machine is paused, which makes its leases appear to last longer.
-// The wall clock jumps when it is corrected afterwards. If the wall clock jumps for some other reason, reads merely
-// wait for the next lease round. Gradual corrections (slewing) stay below an eighth of the lease duration.
+// A virtual machine's monotonic clock stops while the machine is paused, so an expired lease can appear valid. The
+// pause is detectable because the wall clock jumps forward when it is corrected afterwards. If the wall clock jumps for
+// some other reason, reads merely wait for the next lease round. Gradual corrections (slewing) stay below the
+// threshold, which is an eighth of the lease duration.
 func (ls *lease) clockWasPaused() bool {
 	wall := time.Duration(int64(ls.now.Wall)-int64(ls.startWall)) * time.Millisecond
 	return wall-(ls.now.Mono-ls.start) > ls.iv.leaseDuration()/8
 }
 
-// left returns how much of the lease remains at the given time, or 0 if it has expired. Unlike isHeld, it is meant for
-// external observers.
+// left returns how much of the lease remains at the given time, or 0 if it has expired. Unlike isHeld, it takes the
+// time as a parameter, so that it can be used to inspect the PG between steps.
 func (ls *lease) left(at time.Duration) time.Duration { return max(0, ls.until-at) }
 
 // silentMembers returns the acting OSDs that have not acknowledged the oldest outstanding lease round.

@@ -10,8 +10,8 @@ import (
 )
 
 // leaseBounds tracks the leases that other incarnations may hold, whether this replica granted them or learned of them
-// from peers. It outlives intervals, because a new primary must not serve until the leases of earlier primaries have
-// expired (6.5).
+// from peers. It is kept across intervals, because a new primary must not serve until the leases of earlier primaries
+// have expired (6.5).
 type leaseBounds struct {
 	*host
 	all          []bound
@@ -69,7 +69,7 @@ func (lb *leaseBounds) hasEnded(b bound) bool {
 }
 
 // hasStopped reports whether the map shows that an incarnation has exited: either it shut down gracefully or a later
-// incarnation has booted. A refused connection proves nothing (6.5).
+// incarnation has booted. A refused connection is not proof that the incarnation has exited (6.5).
 func hasStopped(m *osdmap.Map, holder wire.PGMember) bool {
 	o, ok := m.OSD(holder.OSD)
 	if !ok || o.Store != holder.Store {
@@ -143,7 +143,8 @@ func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 func (lb *leaseBounds) isEmpty() bool { return len(lb.all) == 0 }
 
 // othersMayServe reports whether an earlier interval's primary may hold a lease at the given time. Unlike olderLeases,
-// it is meant for observers, whose clock may be ahead of the PG's.
+// it takes the time as a parameter, because callers that inspect the PG between steps may have a later time than the PG
+// has seen.
 func (lb *leaseBounds) othersMayServe(now core.Time) bool {
 	return slices.ContainsFunc(lb.all, func(b bound) bool {
 		return now.Mono < b.until && !hasStopped(lb.m, b.holder) && !lb.iv.isPrimaryRun(b.holder.GID)

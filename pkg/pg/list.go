@@ -28,7 +28,7 @@ type listing struct {
 	reading   bool            // the store is being read
 	page      *wire.ListReply // the result; withheld while any write that it may reflect is in flight
 	shownUpto wire.PGVersion  // newest write that the page may reflect
-	expires   time.Duration   // deadline; the resulting error reports what the listing was waiting for
+	expires   time.Duration   // deadline, after which the listing fails with an error that says what it awaited
 }
 
 // listPatience is the default timeout for listings whose client did not specify one.
@@ -62,7 +62,7 @@ func (li *lister) serveLists() {
 	}
 }
 
-// endListing handles a page that the store has read for a listing.
+// endListing handles a page of a listing once it has been read from the store.
 func (li *lister) endListing(l *listing, res any) {
 	if !slices.Contains(li.lists, l) {
 		return // the listing has expired
@@ -103,7 +103,8 @@ func (li *lister) dropListing(l *listing) {
 }
 
 // answerLists sends the pages whose contents can no longer be rolled back. Because listings do not lock objects, a page
-// may reflect writes and removals that other acting OSDs have not stored yet, and must be held until they have (8.4).
+// may reflect writes and removals that other acting OSDs have not stored yet. Such a page is withheld until every
+// acting OSD has stored them (8.4).
 func (li *lister) answerLists() {
 	if !li.isWaiting() {
 		return
@@ -142,7 +143,7 @@ type listed struct {
 	hidden  *store.Key  // an object with a corrupt key, which older clients might silently skip
 }
 
-// listPage reads a page of a listing from the store. It runs outside the core.
+// listPage reads a page of a listing from the store. It does I/O, so it runs outside the state machine.
 func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) any {
 	from, to := span.Bounds()
 	if next := keyAt(span.PG.Pool, l.From); next.Compare(from) > 0 {
@@ -160,7 +161,9 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			return err
 		}
 		for _, it := range items {
-			if it.Damaged { // even past the end of the page, since a corrupt key may really sort within it
+			// Record a corrupt item even if the page is already full, because its original key may sort within the
+			// page.
+			if it.Damaged {
 				page.damaged = append(page.damaged, it.Key)
 			}
 			if len(reply.Objects) == limit {
@@ -171,7 +174,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			k := it.Key
 			if it.Damaged && isMisnamed(k, pool) {
 				if pool.Size > 1 {
-					continue // the object itself is restored from another replica
+					continue // skip the record; the real object is restored from another replica
 				}
 				k = originalKey(k, pool)
 				page.hidden = new(k)

@@ -12,8 +12,8 @@ import (
 // up to and including that entry. This holds because only an epoch's primary creates versions in that epoch, and a
 // replica appends an entry only after its predecessor.
 //
-// A split removes the entries of objects that now belong to the other PG, which leaves gaps in the log. The last
-// version of each epoch always keeps an entry, even if it is just a marker, so the log still shows which versions
+// A split removes the entries of objects that now belong to the other PG, which leaves gaps in the log. The entry for
+// the last version of each epoch is always kept, if only as an empty marker, so the log still shows which versions
 // belong to its history (21.3).
 type pglog struct {
 	tail    wire.PGVersion // version of the newest trimmed entry
@@ -73,8 +73,8 @@ func logEntries(entries []wire.PGEntry) []store.LogEntry {
 // transaction (5.6). auth may be just a suffix of the authoritative log. If the logs do not overlap, merge changes
 // nothing and returns false.
 //
-// Objects that the log deletes are deleted immediately. Ceph instead marks them as missing and deletes them during
-// recovery.
+// If the authoritative log records the deletion of an object, merge deletes the object immediately. Ceph instead marks
+// it as missing and deletes it during recovery.
 func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	at, ok := common(&c.log, auth)
 	if !ok {
@@ -126,7 +126,8 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 		t.RewindLog(c.cfg.PG, store.Version(at))
 	}
 	c.log.entries = c.log.entries[:c.log.after(at)]
-	if auth.tail.Compare(c.log.tail) < 0 { // the longer log lets more replicas recover without backfill
+	// Adopt the authoritative log if it reaches further back, so that more replicas can recover without backfill.
+	if auth.tail.Compare(c.log.tail) < 0 {
 		c.sometimes("pg takes over a log that reaches further back")
 		t.RewindLog(c.cfg.PG, store.Version{})
 		c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
@@ -167,8 +168,8 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	return head
 }
 
-// trim removes the log entries up to the given version, retaining their results for as long as the limits allow (9.1,
-// 9.4). It reports whether it removed any entries.
+// trim removes the log entries up to the given version. Their request results are kept for duplicate detection, up to
+// the retention limits (9.1, 9.4). It reports whether it removed any entries.
 func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
 	n := c.log.after(to)
 	if n == 0 {

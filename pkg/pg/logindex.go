@@ -9,7 +9,8 @@ import (
 
 // logIndex provides a fast negative lookup for objects that have no log entry, the common case for reads.
 type logIndex struct {
-	hashes map[uint32]struct{} // hashes of all objects logged through version upto; may include trimmed ones
+	// Hashes of all objects with a log entry up to version upto. Some of those entries may have been trimmed since.
+	hashes map[uint32]struct{}
 	upto   wire.PGVersion
 }
 

@@ -17,8 +17,8 @@ type missing struct {
 	need map[store.Key]wire.PGMissing
 	keys []store.Key // in ascending order
 
-	// interrupted is set if every object is missing only because an interval change interrupted a write to it. The
-	// replica then still has everything that was acknowledged (10.7).
+	// interrupted is set if all of the objects are missing only because an interval change interrupted writes to them.
+	// In that case the replica still has every acknowledged write (10.7).
 	interrupted bool
 }
 
@@ -71,8 +71,8 @@ func (s *missing) lowestNeed() (wire.PGVersion, bool) {
 	return low, len(s.keys) > 0
 }
 
-// versionKey encodes a version as a key that sorts in version order. Entries are keyed by version because object names
-// can exceed the key length limit, and no two objects share a version.
+// versionKey encodes a version as a key that sorts in version order. Missing-set entries are keyed by version because
+// object names can exceed the key length limit, and no two objects share a version.
 func versionKey(v wire.PGVersion) string { return fmt.Sprintf("%08x%016x", uint32(v.Epoch), v.Seq) }
 
 // missingRow returns the key-value entry that records a missing object.
@@ -199,7 +199,7 @@ func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
 
-// applyRepair marks a bad local object as missing, or removes it.
+// applyRepair marks a corrupt or inconsistent local object as missing, or deletes it if remove is set.
 func (c *localCopy) applyRepair(k store.Key, need wire.PGVersion, remove bool) {
 	var t store.Txn
 	if remove {

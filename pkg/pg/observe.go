@@ -37,7 +37,7 @@ func (pg *PG) IsClean() bool {
 	return s&sActive != 0 && s&sClean != 0 && s&sLaggy == 0
 }
 
-// CopyState describes a replica, as submitted to the store.
+// CopyState describes a replica, including changes that have been submitted to the store but are not yet durable.
 type CopyState struct {
 	Interval   osdmap.Epoch // first epoch of the interval
 	Active     bool         // this OSD is the primary, and the PG is active or peered
@@ -58,7 +58,8 @@ func (pg *PG) Look() CopyState {
 	}
 }
 
-// Steps returns the number of steps taken. Look returns the same result until this count changes.
+// Steps returns a counter that increases with each call to Step. The result of Look does not change until this counter
+// does.
 func (pg *PG) Steps() uint64 { return pg.steps }
 
 // History returns this replica's record of the PG's history. The caller must not modify it.

@@ -18,7 +18,7 @@ type pace struct {
 
 const (
 	longSize   = 256 << 10 // while clients are active, recovery pauses after an object or batch of at least this size
-	restFactor = 4         // pause length, as a multiple of the preceding copy's duration
+	restFactor = 4         // pause length, as a multiple of the time that the preceding transfer took
 )
 
 // idleFactor is how much faster recovery runs while clients are idle.
@@ -46,8 +46,8 @@ func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	}
 }
 
-// copied pauses recovery after it has copied an object or batch of n bytes, unless n is small. The pause is
-// proportional to the time that the copy took, so it is longer on a loaded machine.
+// copied pauses recovery after an object or batch of n bytes has been copied, unless n is less than longSize. The pause
+// is proportional to the time that the copy took, so it is longer on a loaded machine.
 func (p *pace) copied(n uint64, began time.Duration) {
 	if n >= longSize {
 		p.rest = max(p.rest, p.now.Mono+restFactor*min(p.now.Mono-began, time.Second))

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The parts of a primary reach each other only through the interfaces in this file. newPrimary connects them.
+// The parts of a primary call each other only through the interfaces in this file. newPrimary wires them together.
 
 // progress exposes how far peering has advanced.
 type progress interface {
@@ -16,8 +16,8 @@ type progress interface {
 	waitsFor() (Waits, bool) // what keeps the PG from serving
 }
 
-// firstLease is the interface through which peering starts the first lease round, which is piggybacked on the
-// activations.
+// firstLease is the interface through which peering starts the first lease round, whose request is piggybacked on the
+// activation messages.
 type firstLease interface {
 	newRound() wire.PGLease
 	handleAck(osdmap.OSDID, wire.PGLease)
@@ -27,7 +27,7 @@ type firstLease interface {
 // streams is the interface through which peering accesses the writer.
 type streams interface {
 	addMember(*peer)    // the peer has stored its activation and can receive writes
-	clearUnacked(*peer) // the peer is gone and will acknowledge nothing
+	clearUnacked(*peer) // the peer is gone, so stop reserving space for its unacknowledged writes
 }
 
 // search is the interface through which peering accesses recovery.
@@ -35,7 +35,7 @@ type search interface {
 	clearUnfound() // a new replica has appeared and may have the unfound objects
 }
 
-// leaseUsers is the interface through which the lease accesses the queue.
+// leaseUsers is the interface through which the lease accesses the queue of client operations.
 type leaseUsers interface {
 	isWaiting() bool // an operation or listing is awaiting a reply
 }
@@ -82,7 +82,7 @@ type ordering interface {
 	mayPush(store.Key, *peer) bool                // reports whether in-flight writes allow a push to the member
 	isLagging(*peer) bool                         // reports whether a target has yet to store an acknowledged write
 	completeWrites()                              // completes the writes that all acting OSDs now have
-	orderWithoutClient(store.Key, *wire.SubWrite) // orders a write on behalf of an operator
+	orderWithoutClient(store.Key, *wire.SubWrite) // assigns a version to a write issued by an operator
 }
 
 // repairs is the interface through which the scrubber accesses recovery.
@@ -94,6 +94,6 @@ type repairs interface {
 // scrubs is the interface through which recovery accesses the scrubber.
 type scrubs interface {
 	requestUrgentRepair()          // clients are blocked until the replicas have been compared
-	noteDamagedCopy()              // a second replica is corrupt, so all objects should be checked
+	noteDamagedCopy()              // an object is corrupt on a second replica, so scrub all objects
 	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
 }

@@ -23,10 +23,11 @@ type peering struct {
 	phase    phase
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
 
-	blocked       []osdmap.OSDID // OSDs that peering is waiting for
-	unconfirmed   []osdmap.OSDID // if the PG is down: members that replied with an unconfirmed log (5.12)
-	why           string         // human-readable reason for waiting
-	assumedLeases []osdmap.Epoch // first epochs of intervals with assumed leases; see assumeLeasesOfLost
+	blocked     []osdmap.OSDID // OSDs that peering is waiting for
+	unconfirmed []osdmap.OSDID // if the PG is down: members whose logs may have lost entries (5.12)
+	why         string         // human-readable reason for waiting
+	// Past intervals, by first epoch, whose leases are assumed to be outstanding; see assumeLeasesOfLost.
+	assumedLeases []osdmap.Epoch
 
 	auth           authority      // the authoritative replica
 	wantActing     []osdmap.OSDID // desired acting set; nil if it is the current one
@@ -87,7 +88,7 @@ func (p *peering) advance() {
 }
 
 // setPhase changes the phase. A phase change counts as use of the lease, because a PG that has just become active needs
-// one even if it has no clients.
+// a lease even if it has no clients.
 func (p *peering) setPhase(ph phase) {
 	if p.phase != ph {
 		p.phase = ph
@@ -262,7 +263,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	}
 	p.bounds.merge(n.Bounds)
 	if q.isMember() {
-		return // ignore it: the member's acknowledgements are more recent
+		return // ignore the info, because the member's acknowledgements are more recent
 	}
 	if q.info == nil || q.hasNoCopy != n.None || q.info.LastUpdate != n.Info.LastUpdate {
 		p.recovery.clearUnfound()

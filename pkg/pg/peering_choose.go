@@ -53,8 +53,9 @@ func (p *peering) authoritative() (candidate, bool) {
 
 // isBetter reports whether a is a better choice of authoritative replica than b.
 func (p *peering) isBetter(a, b candidate) bool {
-	// Prefer a replica whose store has not lost objects (see unsure.go), even if its log is shorter. Entries that only
-	// one replica has were never acknowledged, and an unsure replica's entries may depend on lost data.
+	// Prefer a replica whose store has not lost objects (see unsure.go), even if its log is shorter. This is safe
+	// because entries held by only one replica were never acknowledged. The entries of a replica that may have lost
+	// objects could also depend on the lost data.
 	if a.info.Unsure != b.info.Unsure {
 		return b.info.Unsure
 	}
@@ -89,9 +90,10 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	return q != nil && q.info != nil && q.hasNoCopy && (p.iv.isUp(id) || p.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
-// chooseActing returns the desired acting set, up to the pool's size (10.6). Of the OSDs that can act, it takes those
-// that are missing the fewest objects, so a replica is never replaced by one that still has to be filled (5.13, H60).
-// The primary is the first OSD in the up set if that OSD is chosen, and the authoritative replica otherwise.
+// chooseActing returns the desired acting set, up to the pool's size (10.6). Of the eligible OSDs (see canAct), it
+// takes those that are missing the fewest objects, so a replica is never replaced by one that has yet to receive the
+// data (5.13, H60). The primary is the first OSD in the up set if that OSD is chosen, and the authoritative replica
+// otherwise.
 func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	up, acting := p.iv.Up, osdsOf(p.iv.Acting)
 	var able []osdmap.OSDID // the up set first, then the acting set, then strays
@@ -107,8 +109,8 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 		add(c.osd)
 	}
 
-	// The acting set wins ties until the whole up set is ready. Replacing its members one at a time could put two
-	// replicas in the same failure domain.
+	// Break ties in favor of the current acting set until every OSD in the up set is ready. Replacing acting OSDs one
+	// at a time could put two replicas in the same failure domain.
 	preferred := up
 	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
 		preferred = acting
@@ -153,16 +155,17 @@ func (p *peering) cost(id osdmap.OSDID, auth candidate) uint64 {
 	return degraded
 }
 
-// isBehind reports whether a replica sat out the last active interval and does not have all objects up to head, the
-// newest authoritative version. An empty replica of a PG that has been written to is always behind. Peering never
-// depends on such a replica (5.3, 5.5), so it is safe to discard its log and backfill it.
+// isBehind reports whether a replica did not take part in the last active interval and does not have all objects up to
+// head, the newest authoritative version. An empty replica of a PG that has been written to is always behind. Peering
+// never depends on such a replica (5.3, 5.5), so it is safe to discard its log and backfill it.
 func (p *peering) isBehind(info *wire.PGInfo, degraded uint64, head wire.PGVersion) bool {
 	return !wasActive(info.LES, p.own.info.HistoryLES) && (info.LastUpdate != head || degraded > 0)
 }
 
 // becomeTarget marks the primary's own replica as incomplete if it is in the up set but too far behind to be in the
-// desired acting set. The next primary may run release 0.2 or older, which hands the PG back to the first OSD of the up
-// set unless that OSD is incomplete, so the two OSDs would pass the PG back and forth forever (5.13).
+// desired acting set. This is needed because the next primary may run release 0.2 or older, which hands the PG back to
+// the first OSD of the up set unless that OSD is incomplete. Without the mark, the two OSDs would pass the PG back and
+// forth forever (5.13).
 func (p *peering) becomeTarget(want []osdmap.OSDID, auth candidate) {
 	self := p.cfg.OSD
 	if p.own.info.Incomplete || !p.iv.isUp(self) || slices.Contains(want, self) || p.cost(self, auth) == 0 {

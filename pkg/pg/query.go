@@ -82,7 +82,7 @@ type QueryPeer struct {
 	Slot string `json:"-"`
 }
 
-// QueryBound is a lease of an older interval that may still be valid.
+// QueryBound describes a lease that was granted in an earlier interval and may still be valid.
 type QueryBound struct {
 	OSD  osdmap.OSDID `json:"osd"`
 	Left int64        `json:"left_ms"`

@@ -24,7 +24,7 @@ type queue struct {
 
 	ops        []*operation              // all unanswered operations, in arrival order
 	byAsker    map[wire.Asker]*operation // the writes in ops, by client and request id
-	objects    map[store.Key]*object     // objects with queued or running operations
+	objects    map[store.Key]*object     // per-object lock and queue, for objects with operations
 	wasServing bool                      // the PG was serving after the last event
 	hadLease   bool                      // the PG held the lease after the last event
 }
@@ -46,8 +46,8 @@ type object struct {
 	queue   []*operation // operations that have not started
 	readers int          // active reads
 	writers int          // active writes
-	known   bool         // proj is valid
-	loading bool         // proj is being read from the store
+	known   bool         // the proj field is valid
+	loading bool         // the object's state is being read from the store into proj
 	proj    projected    // projected state once all in-flight writes are applied
 }
 
@@ -61,8 +61,10 @@ type operation struct {
 	requests []core.Request // more than one if the client has resent the operation
 	since    time.Duration  // arrival time
 	deadline time.Duration  // 0 if there is none
-	asRead   bool           // a failed or no-op write; its reply reveals the object's state, like a read (8.2)
-	compares bool           // the write has comparisons with stored content that load has yet to resolve
+	// The operation is a write that fails or changes nothing. Its reply reveals the object's state, so it is handled
+	// like a read (8.2).
+	asRead   bool
+	compares bool // the write compares stored content, and queue.load has yet to evaluate that
 	started  bool
 	done     bool // every request in requests has been answered
 	traced   *traced
@@ -156,7 +158,9 @@ func (qu *queue) run(o *object) {
 // start starts the operation at the head of a queue. It returns false if the operation has to wait.
 func (qu *queue) start(o *object, op *operation) bool {
 	switch {
-	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)): // see 8.6
+	// A pool of size 1 is exempt unless the object is missing, so that a client can still remove a corrupt object
+	// (8.6).
+	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
 		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", o.key))
 		return true
 	case qu.own.missing.has(o.key):
@@ -278,8 +282,8 @@ func (qu *queue) invalidate(k store.Key) {
 // next tick.
 func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
 
-// afterEvent starts any operations that the last event has unblocked, by making the PG serve, granting it the lease or
-// freeing space.
+// afterEvent starts any operations that the last event has unblocked. An event can unblock operations by letting the PG
+// start serving, by granting the lease, or by freeing space.
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()
 	if served && !qu.wasServing || leased && !qu.hadLease || qu.writer.mayContinue() {

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// dropClients fails all client operations with err, in arrival order. Clients resend them, and the request results in
-// the log identify those that were already executed.
+// dropClients fails all client operations with err, in arrival order. Clients then resend them. A write that was
+// already executed is not repeated, because its result is recorded in the log.
 func (qu *queue) dropClients(err *wire.Error) {
 	for _, o := range qu.ops {
 		if !o.done {
@@ -21,9 +21,9 @@ func (qu *queue) dropClients(err *wire.Error) {
 
 // expireWaiting fails operations whose deadline has passed, and large writes that have waited too long.
 //
-// The error is "expired" if the operation definitely was not executed. That is certain if this OSD received the
-// client's first attempt, because any later resends were attached to the same queue entry. Otherwise the error is
-// "interrupted", meaning that the operation may have been executed.
+// The error is "expired" if the operation definitely was not executed. This OSD can be sure of that only if it received
+// the client's first attempt, because all later resends were then attached to the same queue entry. Otherwise the error
+// is "interrupted", meaning that the operation may have been executed.
 func (qu *queue) expireWaiting() {
 	for _, o := range qu.ops {
 		if qu.hasWaitedTooLong(o) {
@@ -43,8 +43,8 @@ func (qu *queue) expireWaiting() {
 }
 
 // A write larger than largeWrite bytes waits at most largeWriteWait while its PG or object is unavailable. It then
-// fails with "busy" and the client resends it. This keeps a PG that is down from filling the memory that the OSD's
-// other PGs need.
+// fails with "busy" and the client resends it. This prevents writes queued on a down PG from using up memory that the
+// OSD's other PGs need.
 const (
 	largeWrite     = 64 << 10
 	largeWriteWait = 2 * time.Second

@@ -46,8 +46,8 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 }
 
 // answerAsRead replies to a write that fails or changes nothing. The reply reveals the object's state without creating
-// a log entry, so it has the same requirements as a read (8.2, H8). If the object changed while the write was waiting
-// for the lock, the write may have to be executed after all.
+// a log entry, so it needs the object's lock and the lease, just as a read does (8.2, H8). If the object changed while
+// the write was waiting for the lock, the write may have to be executed after all.
 func (qu *queue) answerAsRead(o *object, op *operation) bool {
 	if o.writers > 0 || !qu.lease.isHeld() {
 		return false

@@ -15,8 +15,8 @@ type readAnswer struct {
 	err   error // the store could not read the object
 }
 
-// resultSize is an upper bound on an encoded wire.Result, in bytes. A reply has room for maxSteps of them in addition
-// to the largest bulk.
+// resultSize is an upper bound on the size of an encoded wire.Result, in bytes. A reply has room for maxSteps results
+// in addition to a maximum-size payload.
 const resultSize = 8
 
 // readSteps executes a read's steps, including comparisons, against a stored object. It runs on a reader goroutine
@@ -118,7 +118,7 @@ func (p *projected) get(dst []byte, r store.Reader, k store.Key, s wire.Step) ([
 	return dst, 0, nil
 }
 
-// scanOmap joins pages of an omap until it has the number of entries or bytes that the step asks for.
+// scanOmap reads successive pages of an omap until it has as many entries or bytes as the step requests.
 func scanOmap(r store.Reader, k store.Key, s wire.Step) (wire.Pairs, error) {
 	const pairOverhead = 16 // upper bound on the encoding of a pair, in addition to its name and value
 	entries, size := min(cmp.Or(s.Length, maxRows), maxRows), min(cmp.Or(s.Offset, store.MaxPageBytes), store.MaxWrite)

@@ -31,9 +31,12 @@ type recovery struct {
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
 	pushRounds    uint64                      // last value assigned to transfer.round
-	rejectedPart  uint64                      // growth of the last pulled part if it did not fit into the local store, else 0
-	tooFullUntil  time.Duration               // after such a part, no background pulls start before this time
-	commands      []core.Request              // operator commands that are waiting for the store
+	// Bytes of store space needed by the last pulled part, if it was rejected because the local store is too full;
+	// otherwise 0.
+	rejectedPart uint64
+	// Background pulls are paused until this time after a pulled part did not fit into the local store.
+	tooFullUntil time.Duration
+	commands     []core.Request // operator commands that are waiting for the store
 }
 
 // init wires recovery and its backfill to the primary's other parts.
@@ -58,7 +61,7 @@ type transfer struct {
 	current      part           // the part in flight
 	next         part           // the next part to transfer
 	bytes        uint64         // bytes sent so far
-	growth       uint64         // growth of the last part that was pushed
+	growth       uint64         // bytes of store space needed by the last part pushed
 	began        time.Duration  // when the transfer started
 	sent         time.Duration  // when the last message was sent
 	reading      bool           // the store is being read
@@ -72,7 +75,7 @@ type transfer struct {
 type part struct {
 	number uint64
 	offset uint64 // offset of the part's first data byte
-	row    string // first omap key
+	row    string // first omap key in the part
 }
 
 // demand gives an object priority over background recovery because a client is waiting for it.
@@ -86,7 +89,7 @@ func (rec *recovery) demand(k store.Key) {
 func (rec *recovery) proceed() {
 	if !rec.group.someMissing() && len(rec.wanted) == 0 && !rec.backfill.isNeeded() {
 		rec.reservations.release()
-		rec.backfill.proceed() // abandons any batch that a flag has interrupted
+		rec.backfill.proceed() // abandons any batch in progress if a cluster flag now forbids backfill
 		return
 	}
 	rec.demandInterrupted()
@@ -96,7 +99,8 @@ func (rec *recovery) proceed() {
 		rec.recoverObject(k, true)
 	}
 	if rec.onlyWaitsForSpace() {
-		rec.reservations.release() // other PGs may need them, for example to move data off a full OSD (H62)
+		// Other PGs may need the reservations, for example to move data off a full OSD (H62).
+		rec.reservations.release()
 	} else if !rec.m.Has(osdmap.FlagNoRecover) {
 		rec.reservations.request()
 		if rec.reservations.mayStart() {
@@ -107,8 +111,9 @@ func (rec *recovery) proceed() {
 	rec.backfill.proceed()
 }
 
-// demandInterrupted gives priority to the objects of interrupted writes. They do not count as degraded, so they must
-// not wait for a reservation behind other PGs' backfills (10.7).
+// demandInterrupted gives priority to objects that are missing because an interval change interrupted a write. These
+// objects are not reported as degraded, so their recovery must not be left waiting for a reservation behind other PGs'
+// backfills (10.7).
 func (rec *recovery) demandInterrupted() {
 	demandAll := func(m *missing) {
 		if m.interrupted && !rec.isStalled() {

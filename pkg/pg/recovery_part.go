@@ -24,11 +24,11 @@ type partRead struct {
 }
 
 // readPart reads one part of an object. The first part carries the attributes; data comes next, and the omap last. It
-// runs outside the core.
+// does I/O, so it runs outside the state machine.
 //
-// A part stops where corruption starts, and always on a block boundary. As a result, replicas that are corrupt in
-// different places can be combined into an intact object. It also means that a corrupt block is always overwritten in
-// full (see Damage in package store).
+// A part ends just before any corruption, and always on a block boundary. As a result, replicas that are corrupt in
+// different places can be combined into an intact object, and a corrupt block is always overwritten in full (see Damage
+// in package store).
 func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int) *partRead {
 	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
 	var info store.Info
@@ -134,7 +134,7 @@ func readRows(r store.Reader, k store.Key, from string) ([]store.Row, bool, erro
 	return rows, true, nil
 }
 
-// fewRows limits how many omap entries are read individually.
+// fewRows limits how many omap entries readRows reads one at a time when a page contains a corrupt entry.
 const fewRows = 64
 
 // fill copies the part into a push message, except for its data.

@@ -84,7 +84,8 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	}
 	last := rec.own.lastLogged(tr.key)
 	switch {
-	case last != nil && (!got.absent || tr.batch == 0 && last.Version == tr.need): // this store has lost a write
+	// The log has an entry for the object, but the local store has lost that write.
+	case last != nil && (!got.absent || tr.batch == 0 && last.Version == tr.need):
 		rec.repairOwn(tr.key)
 	case last == nil && tr.batch == 0 && !rec.own.missing.has(tr.key) && !rec.scrub.isUnrepairable(tr.key) && len(rec.sources(tr.key)) > 0:
 		rec.makeMissing(tr.key, tr.need)

@@ -28,7 +28,8 @@ type incoming struct {
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	k := rr.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
-	// An object marked missing at this version may still be in the store and only partly corrupt, so try to read it.
+	// Report the object as absent only if it is missing at a different version. An object marked missing at the
+	// requested version may still be in the store and only partly corrupt, so it is worth trying to read.
 	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need {
 		push.Absent = true
 		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, nil)

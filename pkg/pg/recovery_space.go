@@ -10,15 +10,15 @@ import (
 
 // Recovery and backfill pause while the receiving store is too full, and resume once it has space (7.4, 10.3).
 
-// partGrowth returns an upper bound on the bytes that a part of an object adds to a store.
+// partGrowth returns an upper bound on the store space, in bytes, needed to write one part of an object.
 func partGrowth(k store.Key, p *wire.PGPush, bulk []byte) uint64 {
 	var t store.Txn
 	addPart(&t, k, p, bulk, false)
 	return t.Growth()
 }
 
-// isOwnStoreFull reports whether pulls are paused because a part did not fit into the local store. If urgent is set, it
-// applies the higher limit for objects that clients are waiting for.
+// isOwnStoreFull reports whether pulls are paused because a pulled part did not fit into the local store. If urgent is
+// set, it uses the higher fullness threshold that applies to objects that clients are waiting for.
 func (rec *recovery) isOwnStoreFull(urgent bool) bool {
 	if rec.rejectedPart == 0 {
 		return false
