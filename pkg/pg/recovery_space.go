@@ -52,7 +52,8 @@ func (rec *recovery) onlyWaitsForSpace() bool {
 		return rec.own.missing.len() == 0 && slices.ContainsFunc(members, rec.isTooFull) &&
 			!slices.ContainsFunc(members, func(q *peer) bool { return forRecovery.needs(q) && !rec.isTooFull(q) })
 	}
-	// Backfill waits for the pulls, but the objects that the primary does have can still be pushed.
+	// Backfill cannot proceed until the primary has pulled its own missing objects, but the objects that the primary
+	// already has can still be pushed.
 	canPush := func(k store.Key) bool { return !rec.own.missing.has(k) }
 	return !slices.ContainsFunc(members, func(q *peer) bool {
 		return !rec.isTooFull(q) && slices.ContainsFunc(q.missing.keys, canPush)

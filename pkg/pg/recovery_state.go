@@ -59,7 +59,7 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 		if q.info.Incomplete {
 			left += objects - min(objects, rec.backfill.objectsDone(q))
 		}
-		if short > 0 { // this target replaces a missing replica
+		if short > 0 { // the acting set is undersized, so this backfill target fills a vacant slot
 			short--
 			degraded += left
 		} else {
@@ -69,8 +69,8 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 	return degraded + uint64(short)*objects, misplaced
 }
 
-// countDegraded counts the objects that acting OSDs are missing. Objects of interrupted writes count only if their
-// recovery has stalled.
+// countDegraded counts the objects that acting OSDs are missing. An object that is missing only an interrupted write,
+// which was never acknowledged, counts only if recovery has stalled.
 func (rec *recovery) countDegraded() uint64 {
 	all, degraded := rec.own.missing.len(), rec.own.missing.degraded()
 	for _, q := range rec.group.members() {
@@ -84,7 +84,8 @@ func (rec *recovery) countDegraded() uint64 {
 	return uint64(degraded)
 }
 
-// isStalled reports whether a flag, an unfound object or the primary's full store is holding up recovery.
+// isStalled reports whether recovery is blocked by the norecover flag, by an unfound object, or by a lack of space in
+// the primary's store.
 func (rec *recovery) isStalled() bool {
 	return rec.m.Has(osdmap.FlagNoRecover) || len(rec.unfound) > 0 || rec.pullsWaitForSpace()
 }

@@ -70,9 +70,9 @@ func (pg *PG) startRemoval() {
 	pg.removeSlice()
 }
 
-// resumeRemoval continues a removal in a new interval. The result of the last transaction is not delivered to the new
-// interval, and that transaction may have removed the PG's record. resumeRemoval therefore recreates the record, and
-// the next transaction removes it again.
+// resumeRemoval continues a removal in a new interval. The previous interval's last transaction may already have
+// deleted the PG's record from the store, but its result is not delivered to the new interval. resumeRemoval therefore
+// recreates the record, so that the next transaction can safely delete it again.
 func (pg *PG) resumeRemoval() {
 	pg.sometimes("pg continues a removal in a new interval")
 	var t store.Txn
@@ -104,15 +104,15 @@ func (pg *PG) removeSlice() {
 	})
 }
 
-// cancelRemoval stops a removal if the new interval needs this replica. The remaining objects are beyond the cursor, so
-// backfill replaces or removes them.
+// cancelRemoval stops a removal if the new interval needs this replica. The objects that have not been removed yet lie
+// beyond the backfill cursor, so backfill replaces or removes them.
 func (pg *PG) cancelRemoval(t *store.Txn) {
 	if pg.removing == nil || pg.iv.isStray(pg.cfg.OSD) {
 		return
 	}
 	pg.sometimes("pg cancels the removal of a copy")
 	pg.removing, pg.own.info.BeingRemoved = nil, false
-	t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last transaction may have removed the record
+	t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last removal transaction may have deleted the PG's record
 }
 
 // isDiscarded reports whether this replica has been removed, or is being removed along with its pool. All messages

@@ -11,13 +11,13 @@ import (
 )
 
 // replica is this OSD's role for one interval in which it is not the primary: it is an acting member, a backfill target
-// or a stray. It handles peering messages itself and dispatches the rest to its parts.
+// or a stray. It handles peering messages itself and dispatches all other messages to its components.
 type replica struct {
 	*host
 	own    *localCopy
 	bounds *leaseBounds
 
-	activated     bool          // the activation was submitted
+	activated     bool          // the transaction that activates this replica has been submitted
 	round         uint64        // peering round of the activation
 	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
 	lastAnnounced time.Duration // when a stray last sent its info
@@ -29,7 +29,7 @@ type replica struct {
 	scrubGrant    grant
 }
 
-// newReplica returns a fully wired replica that is not yet activated.
+// newReplica returns a replica whose components are initialized, but which is not yet activated.
 func newReplica(own *localCopy, bounds *leaseBounds) *replica {
 	h := own.host
 	rep := &replica{host: h, own: own, bounds: bounds}
@@ -178,7 +178,8 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.own.putInfo(&t)
 	rep.submit(&t, nil)
 	rep.activated, rep.round = true, a.Round
-	rep.lease = rep.bounds.grant(from, a.Lease) // record the bound now; the ack is sent with the activation reply
+	// Record the lease's expiry bound now. The lease is acknowledged later, in the reply to the activation.
+	rep.lease = rep.bounds.grant(from, a.Lease)
 	rep.ackActivation(a.Round)
 	rep.writer.activate(a.Round)
 }

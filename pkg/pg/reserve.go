@@ -14,7 +14,8 @@ import (
 
 // policy describes how one kind of work uses reservations.
 type policy struct {
-	scrub       bool             // OSDs count scrub reservations separately, and messages are flagged
+	// the work is a scrub; OSDs count scrub reservations separately from recovery reservations
+	scrub       bool
 	needs       func(*peer) bool // reports whether the work needs a reservation on this member
 	waitsForAll bool             // wait for all reservations before starting, not just the local one
 	takesSpace  bool             // the work consumes space, so an OSD that is too full rejects the request
@@ -35,7 +36,9 @@ var (
 const (
 	reservationRenew    = 2 * time.Second  // interval between renewals
 	reservationLifetime = 10 * time.Second // a reservation expires after this long without a renewal
-	longestRefusal      = time.Minute      // after this long, a full member is asked again, since the next object may be smaller
+	// longestRefusal is how long to wait before asking a member again even though it is still too full, because the
+	// next object may be small enough to fit.
+	longestRefusal = time.Minute
 )
 
 // reservations tracks the reservations that a primary has requested for one kind of work.
@@ -54,7 +57,7 @@ type reservation struct {
 	granted      bool
 	sent         time.Duration // when it was last requested or renewed
 	refusedUntil time.Duration // after a rejection, the earliest time to ask again
-	refusedBytes uint64        // growth of the push that was rejected; 0 if the request itself was
+	refusedBytes uint64        // size in bytes of the rejected push; 0 if the reservation request itself was rejected
 }
 
 // newReservations returns an empty set of reservations.
@@ -175,8 +178,9 @@ func (rs *reservations) isIdle() bool { return !rs.local.requested }
 // isGrantedBy reports whether a member has granted its reservation.
 func (rs *reservations) isGrantedBy(q *peer) bool { return rs.remote[q.id].granted }
 
-// isRefusedBy reports whether a member's rejection still stands. It stands for Settings.RetryFull, and then for as long
-// as the member reports that it is too full, so that the PG's state does not change with every retry.
+// isRefusedBy reports whether a member's rejection is still in effect. A rejection lasts for Settings.RetryFull, and is
+// extended by up to longestRefusal while the member reports that it is too full, so that the PG's state does not flap
+// with every retry.
 func (rs *reservations) isRefusedBy(q *peer) bool {
 	r, now := rs.remote[q.id], rs.now.Mono
 	return now < r.refusedUntil ||

@@ -17,7 +17,7 @@ type grant struct {
 	renewed   time.Duration // when the primary last requested or renewed it
 }
 
-// handleReserve receives the primary's request, renewal or release.
+// handleReserve handles the primary's request to acquire, renew or release the reservation.
 func (g *grant) handleReserve(v *wire.PGReserve) {
 	g.round = v.Round
 	switch {

@@ -48,7 +48,9 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	var rows []store.Row
 	for _, e := range cut {
 		if n := len(c.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0 {
-			continue // skip entries with no client request, and trimmed ones that a log merge brought back
+			// Skip entries that have no client request, and entries that were trimmed before and then restored by a log
+			// merge.
+			continue
 		}
 		d := wire.PGDup{Asker: e.Asker, Version: e.Version, Code: e.Code, Modified: e.Modified, Hash: e.Object.Hash}
 		c.results.trimmed = append(c.results.trimmed, d)

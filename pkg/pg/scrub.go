@@ -16,9 +16,9 @@ import (
 //	next keys   writes to   acting       objects as missing, so that
 //	            the chunk   replicas     recovery replaces them
 //
-// A replica of an object is good if its checksums match and it has the authoritative version, which is the version in
-// the log or, failing that, the highest one. The primary's replica is not given preference (12.2, H29). If good
-// replicas differ, an operator has to decide.
+// A replica of an object is good if its checksums match and it has the authoritative version: the version in the log,
+// or the highest version on any replica if the log has no entry for the object. The primary's replica is not given
+// preference (12.2, H29). If good replicas differ, an operator has to decide which one is correct.
 type scrubber struct {
 	*host
 	own      *localCopy
@@ -39,7 +39,7 @@ type scrub struct {
 	scrubKind
 	requested bool // waiting to start
 	scheduled bool // started by the schedule, not by an operator
-	urgent    bool // clients are waiting for it
+	urgent    bool // client operations are blocked until this scrub finishes
 	step      scrubStep
 	chunk     uint64   // current chunk number
 	keys      keyRange // objects in the chunk
@@ -69,8 +69,8 @@ const (
 // chunkCopy holds one acting OSD's listing of the chunk.
 type chunkCopy struct {
 	osd       osdmap.OSDID
-	received  bool          // the listing has arrived in objects
-	requested time.Duration // when the objects were last requested
+	received  bool          // the OSD's listing has arrived and is stored in the objects field
+	requested time.Duration // when the listing was last requested
 	objects   map[store.Key]wire.PGScrubObj
 }
 
@@ -286,7 +286,8 @@ func (s *scrubber) finish() {
 	s.last = s.found
 	left := uint64(0)
 	if again && !s.deep {
-		left = s.own.info.Inconsistent // keep an earlier primary's count until the next deep scrub
+		// keep the previous primary's count of inconsistent objects until the next deep scrub
+		left = s.own.info.Inconsistent
 	}
 	s.unrepairable = map[store.Key]bool{}
 	for _, in := range s.found {
@@ -298,8 +299,8 @@ func (s *scrubber) finish() {
 		}
 	}
 	s.own.info.Inconsistent = left
-	// The timestamp must increase with every scrub, because replicas adopt the highest one regardless of their own
-	// clocks.
+	// The scrub timestamp must increase with every scrub, even if this OSD's clock is behind, because replicas always
+	// adopt the highest timestamp that they see.
 	s.own.info.Scrubbed = max(uint64(s.now.Wall), s.own.info.Scrubbed+1)
 	if s.deep {
 		s.own.info.DeepScrubbed = s.own.info.Scrubbed

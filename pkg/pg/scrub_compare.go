@@ -136,15 +136,16 @@ func equalObjects(all []wire.PGScrubObj) bool {
 }
 
 // isNoObject reports whether a corrupt record is probably a phantom, created when bit rot changed the key of another
-// object's record. The signs of a phantom are that the name does not match the hash, and that either the pool has size
-// 1 or some replica does not have the object. The caller has checked that the log has no entry for it.
+// object's record. A record is considered a phantom if its name does not match its hash and, unless the pool has size
+// 1, some replica does not have the object. The caller has already checked that the log has no entry for k.
 func (s *scrubber) isNoObject(k store.Key) bool {
 	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
 	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))
 }
 
-// authoritativeVersion returns the version that an object should have: the version in the log or, failing that, the
-// highest version on any replica. A lost write leaves a replica with an older version and valid checksums.
+// authoritativeVersion returns the version that an object should have: the version in the log, or the highest version
+// on any replica if the log has no entry for it. Checksums alone are not enough, because a lost write leaves a replica
+// with an older version whose checksums are still valid.
 func (s *scrubber) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted bool) {
 	if e := s.own.lastLogged(k); e != nil {
 		return e.Version, e.Delete

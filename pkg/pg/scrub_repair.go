@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// repairOrder tells a replica to fix a bad object.
+// repairOrder is the primary's instruction to a replica to repair one bad object.
 type repairOrder struct {
 	osd    osdmap.OSDID
 	key    store.Key

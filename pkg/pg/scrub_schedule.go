@@ -9,17 +9,18 @@ import (
 )
 
 // schedule decides when a primary starts scrubs automatically (12.3). Within an interval it uses this incarnation's
-// monotonic clock. The timestamps in the info may come from other clocks, so they are used only once, to compute how
-// long ago the last scrubs ran.
+// monotonic clock. The scrub timestamps in the PG's info may come from other OSDs' clocks, so they are read only when
+// the schedule is initialized, to compute how long ago the last scrubs ran.
 type schedule struct {
 	known               bool          // lastLight, lastDeep, spread and repeatDeep have been initialized
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
-	spread              uint64        // random lengthening of the scrub intervals, in parts per million
+	spread              uint64        // random amount by which the scrub intervals are extended, in parts per million
 	nextCheck           time.Duration // earliest time to check again whether a scrub is due
 	// repeatDeep is set if an earlier primary found inconsistent objects. Only their count is stored, so a new deep
 	// scrub is needed to identify them.
 	repeatDeep bool
-	// damagedCopy is set if recovery found a second corrupt replica, so a deep scrub should repair all objects.
+	// damagedCopy is set if recovery, while repairing an object, found it corrupt on a second replica too. A deep scrub
+	// should then check and repair all objects.
 	damagedCopy bool
 }
 
@@ -33,8 +34,8 @@ func (s *scrubber) request(kind scrubKind) {
 	s.requested, s.scheduled, s.scrubKind = true, false, kind
 }
 
-// requestUrgentRepair requests a scrub that clients are waiting for, unless one is already running or an operator has
-// requested one.
+// requestUrgentRepair requests a repairing scrub on behalf of blocked clients. It does nothing if a scrub is already
+// running or an operator has requested one.
 func (s *scrubber) requestUrgentRepair() {
 	if s.step == scrubIdle && (!s.requested || s.scheduled) {
 		s.request(scrubKind{repair: true})
@@ -107,7 +108,7 @@ func (s *scrubber) nextScrub(last, interval time.Duration) time.Duration {
 	return last + interval + interval/1_000_000*time.Duration(s.schedule.spread)
 }
 
-// learnSchedule returns the schedule, initializing it from the PG's info if necessary.
+// learnSchedule returns the scrub schedule, first initializing it from the timestamps in the PG's info if necessary.
 func (s *scrubber) learnSchedule() *schedule {
 	sch := &s.schedule
 	if !sch.known {
@@ -121,7 +122,8 @@ func (s *scrubber) learnSchedule() *schedule {
 }
 
 // sinceScrub returns how long ago the scrub with this timestamp ran. The result is capped at twice the interval, which
-// is enough to make a scrub due. A PG that was never scrubbed is due as soon as its random delay has passed.
+// is enough to make a scrub due. For a PG that was never scrubbed it returns exactly one interval, so that the first
+// scrub is due as soon as the PG's random delay has passed.
 func (s *scrubber) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
 	now := uint64(s.now.Wall)
 	switch {
@@ -133,7 +135,8 @@ func (s *scrubber) sinceScrub(stamp uint64, interval time.Duration) time.Duratio
 	return time.Duration(min(now-stamp, uint64(2*interval/time.Millisecond))) * time.Millisecond
 }
 
-// drawSpread returns a random delay, so that the PGs of an OSD do not become due at the same time.
+// drawSpread picks a random value for schedule.spread, so that the scrubs of an OSD's PGs do not all become due at the
+// same time.
 func (s *scrubber) drawSpread() uint64 {
 	r := core.RandFor(s.cfg.Seed, fmt.Sprintf("scrub %v %d", s.cfg.PG, s.own.info.Scrubbed))
 	return uint64(r.IntN(scrubSpread))

@@ -19,7 +19,7 @@ type Config struct {
 	Space *SpaceTracker // shared by all PGs of the OSD; if nil, the PG creates its own
 	Rare  core.Rare     // counts rare states in simulations; may be nil
 
-	UncleanStops uint64 // store.Stats.UncleanStops of this OSD's store (5.12)
+	UncleanStops uint64 // how many times this OSD's store was reopened without a clean shutdown (5.12)
 
 	Settings
 
@@ -27,7 +27,8 @@ type Config struct {
 	Room *SpaceTracker
 }
 
-// Settings can change at any time: a Settings value is also an event. A zero field selects the default.
+// Settings holds the PG options that can change at run time. To change them, send the PG a Settings value as an event.
+// A zero field selects the default.
 type Settings struct {
 	Drift int // maximum clock drift, in parts per million; default 10000
 
@@ -39,13 +40,14 @@ type Settings struct {
 	MaxDups     int           // maximum number of request results to keep; default 10000
 	DupAge      time.Duration // how long results beyond MinDups are kept; default 2m, four times the client timeout
 
-	PushBytes     int           // maximum data in one recovery message; default 4 MiB
-	RecoveryOps   int           // maximum number of objects recovered concurrently; default 4
-	RecoveryBytes int           // recovery limit in bytes per second while clients are active; default 64 MiB
-	RecoveryRate  int           // pushes per second while clients are active; default 500
-	Busy          bool          // clients are using a PG on this OSD, so recovery and scrubs yield on all its PGs
-	Batch         int           // objects per backfill batch; default 32
-	RetryFull     time.Duration // how long to wait before retrying a store that was too full; default 5s
+	PushBytes     int // maximum data in one recovery message; default 4 MiB
+	RecoveryOps   int // maximum number of objects recovered concurrently; default 4
+	RecoveryBytes int // recovery limit in bytes per second while clients are active; default 64 MiB
+	RecoveryRate  int // pushes per second while clients are active; default 500
+	// clients are using some PG on this OSD, so recovery and scrubs are throttled on all of its PGs
+	Busy      bool
+	Batch     int           // objects per backfill batch; default 32
+	RetryFull time.Duration // how long to wait before retrying a store that was too full; default 5s
 
 	Buggify uint64 // seed for random unusual behavior in simulations; 0 disables it
 

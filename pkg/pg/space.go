@@ -14,8 +14,9 @@ import (
 // SpaceTracker tracks the free space in this OSD's store and in the stores that its PGs write to. All PGs of an OSD
 // share one tracker, because they fill the same stores.
 //
-// A replica cannot reject a write (7.4), so a primary must never send more than every store can hold, even though its
-// information is stale and other primaries write to the same stores. A store's usage breaks down as follows:
+// A replica cannot reject a write (7.4), so a primary must never send more than every store can hold, even though the
+// primary's view of those stores is stale and other primaries write to them too. A store's usage breaks down as
+// follows:
 //
 //	on disk │ coming: received, but not in the statistics yet │ in flight: sent, not acknowledged │ from other OSDs
 //	        └───────────── both reported by the store ────────┘ known to this OSD                  └ estimated
@@ -28,7 +29,7 @@ type SpaceTracker struct {
 	firstTxn  uint64      // the store's transaction count when this incarnation started
 	known     bool        // the store has reported its stats at least once
 	submitted uint64      // transactions submitted by this incarnation
-	coming    []growth    // transactions that stats may not include yet, oldest first
+	coming    []growth    // transactions that may not be reflected in the stats field yet, oldest first
 	comingSum uint64      // total bytes of the transactions in coming
 
 	stores []*peerSpace // sorted by id; the local OSD's entry only uses unacked
@@ -45,7 +46,7 @@ type StoreSpace struct {
 	At         uint64 // measurement time, in microseconds on the reporting OSD's clock
 }
 
-// growth is a transaction that increases the store's usage.
+// growth records how many bytes one transaction adds to the store's usage.
 type growth struct {
 	txn   uint64 // transaction number
 	bytes uint64
@@ -56,9 +57,9 @@ type peerSpace struct {
 	osd      osdmap.OSDID
 	gid      wire.GID
 	reported StoreSpace
-	unacked  uint64 // growth from this OSD's writes that the peer has not acknowledged
+	unacked  uint64 // bytes that this OSD's unacknowledged writes may add to the store
 
-	rejected   uint64        // growth of the last write that was rejected because it did not fit; 0 if there was none
+	rejected   uint64        // bytes needed by the last write that was rejected for lack of space; 0 if there was none
 	rejectedAt time.Duration // when that write was rejected
 }
 
@@ -89,8 +90,8 @@ func (r *SpaceTracker) SetOwn(st store.Stats) {
 	r.coming = slices.Delete(r.coming, 0, n)
 }
 
-// AddSubmitted records a transaction submitted to the local store. Every transaction must be recorded, because the
-// store counts them all.
+// AddSubmitted records a transaction submitted to the local store. Every transaction must be recorded, even one that
+// uses no space, so that the tracker's transaction count stays in step with the store's.
 func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 	r.submitted++
 	if n := headroom.WithOverhead(t.Growth()); n > 0 {
@@ -188,7 +189,7 @@ func (r *SpaceTracker) noteRejected(id osdmap.OSDID, growth uint64, now time.Dur
 	s.rejected, s.rejectedAt = growth, now
 }
 
-// rejectionMemory is how long a rejected write is reported to the monitors.
+// rejectionMemory is how long the OSD keeps reporting a rejected write to the monitors.
 const rejectionMemory = 10 * time.Minute
 
 // Rejected returns, for each store, the last write that this OSD has recently rejected because it did not fit.

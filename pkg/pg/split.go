@@ -8,14 +8,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A split turns one replica into two, each covering half the span (21). Each half looks as if the PG had always had
-// that smaller span. Both halves inherit the parent's history, versions, flags and backfill cursor, while its log
-// entries, results and missing objects are divided between them. Every OSD splits its replica independently, regardless
-// of the replica's state, so the subsequent peering needs no special rules for splits.
+// A split turns one replica into two, each covering half of the PG's span, its range of object hashes (21). Each half
+// looks as if the PG had always had that smaller span. Both halves inherit the parent's history, versions, flags and
+// backfill cursor, while the parent's log entries, request results and missing objects are divided between them. Every
+// OSD splits its replica independently, regardless of the replica's state, so the subsequent peering needs no special
+// rules for splits.
 
-// Split divides the replica in two. The OSD sends it just before the NewMap event for a map in which the PG has a
-// smaller span, and repeats it until the spans match that map. The next event for both halves is either another Split
-// or that NewMap.
+// Split is the event that divides the replica in two. The OSD sends it just before the NewMap event for a map in which
+// the PG has a smaller span, and keeps splitting until the spans match that map. The next event for both halves is
+// either another Split or that NewMap.
 type Split struct {
 	Child *PG // receives the second half of Span; must be a new PG that has not processed any event
 }
@@ -36,14 +37,16 @@ func (pg *PG) split(child *PG) {
 	var t store.Txn
 	if pg.removing != nil { // NewMap resumes or cancels the removal of each half
 		pg.sometimes("pg splits while it is being removed")
-		t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last slice may have removed the record
+		t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last removal transaction may have deleted the PG's record
 		child.removing = new(*pg.removing)
 	}
 	hadMissing := pg.own.missing.len()
 	pg.own.split(&t, &child.own)
 	pg.submit(&t, nil) // the store preserves order, so the child's first transaction waits for this one (5.2)
 
-	if pg.own.missing.len() < hadMissing { // a separate transaction, because both missing sets may not fit in one
+	// Store the parent's missing set in a separate transaction, because it may not fit in the same transaction as the
+	// child's.
+	if pg.own.missing.len() < hadMissing {
 		var t store.Txn
 		pg.own.putMissing(&t)
 		pg.submit(&t, nil)
@@ -66,8 +69,9 @@ func (h *host) settleSubmitted() {
 // log only grows that long while unfound objects prevent it from being trimmed.
 const maxInheritedLog = 16_000
 
-// split moves the second half of the replica to child. The parent's stored log and results are not rewritten, because
-// load filters out the child's entries again and trimming eventually removes them.
+// split moves the second half of the replica to child. The parent's stored log and results are not rewritten, so they
+// still contain the child's entries. That is harmless, because load filters those entries out and trimming eventually
+// removes them.
 func (c *localCopy) split(t *store.Txn, child *localCopy) {
 	t.SplitPG(c.cfg.PG, c.info.PGNum)
 	c.dropUnassignedResults(t)
@@ -113,8 +117,9 @@ func (c *localCopy) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PGMis
 	c.addResults(c.log.entries)
 }
 
-// narrowed returns the log without the entries for objects that belong to another PG. The last entry of each epoch is
-// kept as a marker, which is enough for pglog.has to work.
+// narrowed returns the log without the entries for objects that belong to another PG. If that would drop the last entry
+// of an epoch, the entry is kept as a version-only marker, so that pglog.has still recognizes the versions of that
+// epoch.
 func (l pglog) narrowed(holds func(hash uint32) bool) pglog {
 	kept := pglog{tail: l.tail}
 	for i, e := range l.entries {
@@ -132,8 +137,9 @@ func (l pglog) narrowed(holds func(hash uint32) bool) pglog {
 // that a split moved to another PG.
 func isMarker(e *wire.PGEntry) bool { return e.Object.Name == "" }
 
-// dropUnassignedResults drops expired results that were stored by an older release and therefore have no object hash.
-// Both halves would have to keep such results, so every split would double the memory that they use.
+// dropUnassignedResults drops expired request results that were stored by an older release and therefore have no object
+// hash. Without a hash, a result cannot be assigned to one half of a split, so both halves would have to keep it and
+// every split would double the memory that such results use.
 func (c *localCopy) dropUnassignedResults(t *store.Txn) {
 	for i, d := range slices.Backward(c.results.trimmed) {
 		if d.Hash == 0 && c.isExpired(&d) {

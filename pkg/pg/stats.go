@@ -23,7 +23,7 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.pri == nil {
 		return s
 	}
-	if pg.pri.group.mayHaveLostObjects() { // the exact number is unknown
+	if pg.pri.group.mayHaveLostObjects() { // the exact number of lost objects is unknown
 		s.Damaged = max(s.Damaged, 1)
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
@@ -40,7 +40,8 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	if s.Degraded+s.Misplaced > 0 {
 		s.Cause = pg.cause
-		if s.Cause == "" { // this replica was created in this interval, so it never saw the map change
+		// This replica was created in the current interval, so it never saw the map change that started the interval.
+		if s.Cause == "" {
 			s.Cause = fmt.Sprintf("epoch %d: up %v", s.Interval, s.Up)
 		}
 	}
@@ -81,7 +82,8 @@ func (p *primary) statsDue() time.Duration {
 }
 
 // outrunsQuota reports whether clients have written more than an eighth of this PG's share of the pool's quota since
-// the stats were last read. The monitors enforce the quota, so at that rate they need the stats without delay.
+// the stats were last read. The monitors enforce the quota from these stats, so when clients write that fast, the stats
+// must be refreshed immediately.
 func (p *primary) outrunsQuota() bool {
 	quota := p.pool.Quota.MaxBytes
 	return quota > 0 && p.counts.writeBytes-p.own.statsWritten > quota/8/uint64(p.pool.PGNum)

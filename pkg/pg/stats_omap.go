@@ -7,21 +7,22 @@ import (
 )
 
 // omapUsage tracks the total size of a PG's omaps on its primary. The total is neither stored nor replicated: the
-// primary measures every omap once, in slices, and from then on measures only those that change (decision 0024).
+// primary first measures every omap in an incremental scan, and afterwards remeasures only the omaps that change
+// (decision 0024).
 type omapUsage struct {
-	bytes   uint64               // sum of sizes
+	bytes   uint64               // total of all values in the sizes map
 	sizes   map[store.Key]uint64 // size of each omap that is not empty
-	changed map[store.Key]uint64 // omaps to measure again, with host.txns as of their last change
+	changed map[store.Key]uint64 // omaps to remeasure; the value is host.txns at the omap's last change
 	since   uint64               // host.txns when tracking began; the scan waits until those transactions are durable
 	next    store.Key            // where the initial scan continues
 	scanned bool                 // the initial scan is complete
-	reading uint64               // host.intervalSeq of the read that is in flight; 0 if there is none
+	reading uint64               // host.intervalSeq when the in-flight read started; 0 if no read is in flight
 }
 
-// Limits for one read, so that measuring does not keep clients' reads waiting.
+// These limits bound the work in one store read, so that measuring omaps does not delay client reads.
 const (
 	maxChangedOmaps = 1000
-	maxScannedRows  = 100_000 // the scan pauses after the object that reaches this many omap entries
+	maxScannedRows  = 100_000 // the scan pauses at the next object boundary after this many omap entries
 )
 
 // trackedOmaps returns the PG's omap usage, and starts tracking it if necessary.
@@ -47,7 +48,8 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 			if !u.scanned || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
 				u.changed[op.Key] = h.txns
 			}
-		case store.OpMakePG, store.OpSplitPG, store.OpRemovePG: // objects may be gone without having been removed
+		// These operations can drop objects without an OpRemove, so restart the tracking from scratch.
+		case store.OpMakePG, store.OpSplitPG, store.OpRemovePG:
 			h.omaps = nil
 			u = h.trackedOmaps()
 		}
@@ -57,17 +59,19 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 // isSettled reports whether there is nothing left to measure.
 func (u *omapUsage) isSettled() bool { return u != nil && u.scanned && len(u.changed) == 0 }
 
-// omapSlice is the measuring that one read does.
+// omapSlice is one batch of omap measurements, performed in a single store read. It holds both the request and the
+// results.
 type omapSlice struct {
-	txns    uint64      // host.txns, counting only the transactions that the read is sure to reflect
+	txns    uint64      // number of transactions (see host.txns) that the read is guaranteed to reflect
 	keys    []store.Key // objects to measure
-	sizes   []uint64    // their sizes, in the result
-	scan    bool        // continue the initial scan at from
-	from    store.Key   // in the result, where the scan continues
-	scanned bool        // in the result, the scan is complete
+	sizes   []uint64    // output: the omap size of each object in keys
+	scan    bool        // input: whether to continue the initial scan
+	from    store.Key   // where the scan resumes; advanced by the read
+	scanned bool        // output: whether the initial scan is complete
 }
 
-// nextSlice returns what the next read should measure, given the transactions that are durable.
+// nextSlice returns the batch that the next read should measure. durable is the number of transactions that are durable
+// so far.
 func (u *omapUsage) nextSlice(durable uint64) omapSlice {
 	keys := sortedKeys(u.changed)
 	return omapSlice{
@@ -75,20 +79,23 @@ func (u *omapUsage) nextSlice(durable uint64) omapSlice {
 	}
 }
 
-// measure returns the slice with its results. It runs outside the core.
+// measure performs the batch's measurements and returns a copy of s with the results filled in. It runs outside the
+// core.
 func (s omapSlice) measure(r store.Reader, pg *store.PGState) omapSlice {
 	s.scanned = s.scan && pg.Stats.OmapRows == 0
 	if s.scan && !s.scanned {
 		s.listOmaps(r, pg.Span)
 	}
 	for _, k := range s.keys {
-		size, _ := store.OmapBytes(r, k) // a removed or corrupt omap counts as empty; a repair changes it again
+		// A removed or corrupt omap counts as empty. Repairing a corrupt omap rewrites it, so it is then measured
+		// again.
+		size, _ := store.OmapBytes(r, k)
 		s.sizes = append(s.sizes, size)
 	}
 	return s
 }
 
-// listOmaps adds the next objects that have an omap to the slice.
+// listOmaps advances the initial scan, appending the objects that have an omap to s.keys.
 func (s *omapSlice) listOmaps(r store.Reader, span store.Span) {
 	from, to := span.Bounds()
 	if s.from.Compare(from) > 0 {
@@ -119,7 +126,7 @@ func (u *omapUsage) record(s *omapSlice) (more bool) {
 		if u.sizes[k] = s.sizes[i]; s.sizes[i] == 0 {
 			delete(u.sizes, k)
 		}
-		if u.changed[k] <= s.txns { // otherwise the read may have missed the last change
+		if u.changed[k] <= s.txns { // if the omap changed after s.txns, the read may be stale, so remeasure it
 			delete(u.changed, k)
 		}
 	}

@@ -15,7 +15,8 @@ type subWriter struct {
 	own   *localCopy
 	scrub interface{ noteWrite(store.Key) }
 
-	activated     bool                         // the activation was submitted, so sub-writes can be applied
+	// the activation transaction has been submitted, so sub-writes can be applied
+	activated     bool
 	round         uint64                       // peering round of the activation
 	early         []earlyWrite                 // sub-writes that arrived before the activation
 	earlyBytes    int                          // total bytes of the sub-writes in early
@@ -90,8 +91,8 @@ type unstoredWrites struct {
 	count   int            // number of writes
 }
 
-// applyIfPriorMatches applies a write if this replica has the object at the write's prior version (7.8). It reads the
-// store to check, because bit rot and lost writes leave no other trace.
+// applyIfPriorMatches applies a write if this replica has the object at the write's prior version (7.8). It checks the
+// version by reading the store, because bit rot and lost writes cannot be detected from in-memory state.
 func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
 	k, _ := sw.own.keyFor(&w.Target)
 	last, unstored := sw.unstored[k]
@@ -125,9 +126,9 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 }
 
 // readPrior compares the stored version with the write's prior version and passes the result to the callback. The
-// callback's newer argument is set if the mismatch is the primary's fault rather than this replica's. That is the case
-// if the log has a different version than the primary assumes, or if the log has no entry for the object and the store
-// has a newer version.
+// callback's newer argument is nonzero if a mismatch means that the primary, not this replica, has the wrong version.
+// That is the case if the log records a different version than prior, or if the log has no entry for the object and the
+// stored version is newer than prior.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion
@@ -202,8 +203,8 @@ func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *
 	ack := *reply
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
-	// Report whether this replica is missing the object. A write without steps (see revertLost) needs no such report,
-	// because the primary already knows that every other replica is missing its object.
+	// Tell the primary whether this replica is missing the object. This is unnecessary for a write without steps (see
+	// revertLost), because the primary already knows that all other replicas are missing that object.
 	if k, _ := sw.own.keyFor(&w.Target); len(w.Steps) > 0 {
 		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0

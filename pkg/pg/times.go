@@ -44,7 +44,8 @@ func (t *traced) unexplained(now core.Time) wire.Micros {
 	return all - min(all, t.times.Inbox+t.times.Wait+t.times.Read)
 }
 
-// waited records that a request is about to use the store. Any unattributed time counts as waiting.
+// waited records that a request has finished waiting and is about to use the store. Any time not yet attributed to a
+// stage counts as wait time.
 func (t *traced) waited(now core.Time) {
 	if t != nil {
 		t.times.Wait += t.unexplained(now)

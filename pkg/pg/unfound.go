@@ -103,7 +103,9 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 	for _, k := range keys {
 		t := wire.Target{Namespace: k.Namespace, Object: k.Name}
 		if same, _ := rec.own.keyFor(&t); !rec.isUnfound(k) || same != k {
-			continue // the object is placed by a locator key, which the log does not record
+			// Skip an object that is no longer unfound, or that is placed by a locator key, which the log does not
+			// record.
+			continue
 		}
 		do(k)
 		delete(rec.unfound, k)
@@ -141,8 +143,8 @@ func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	return ids
 }
 
-// deleteLost deletes an unfound object, which clears it from every replica's missing set. A client cannot delete such
-// an object, because its write would wait for recovery.
+// deleteLost deletes an unfound object, which clears it from every replica's missing set. A client cannot do this
+// itself, because its delete would block until the object is recovered.
 func (rec *recovery) deleteLost(k store.Key) {
 	sub := rec.lostWrite(k)
 	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
@@ -152,9 +154,9 @@ func (rec *recovery) deleteLost(k store.Key) {
 	rec.writes.orderWithoutClient(k, sub)
 }
 
-// revertLost gives up on the newest version of an unfound object. It issues a write without steps, which assigns a new
-// version number to the older object on this OSD. The other replicas are then missing that version, and recovery pushes
-// it to them.
+// revertLost abandons the newest version of an unfound object. It issues a write without steps, which assigns a new
+// version number to the older copy of the object that this OSD still has. The other replicas are then missing the new
+// version, so recovery pushes it to them.
 func (rec *recovery) revertLost(k store.Key) {
 	sub := rec.lostWrite(k)
 	need := wire.PGMissing{Object: objectOf(k), Need: rec.own.nextVersion()}

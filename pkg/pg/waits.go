@@ -12,14 +12,15 @@ import (
 
 // Waits describes what a request is waiting for.
 type Waits struct {
-	Text string         // phrase that completes a sentence, such as "for osd.5 to store it"
+	Text string         // completes a sentence that ends in "waits" or "waiting", such as "for osd.5 to store it"
 	OSDs []osdmap.OSDID // other OSDs that the request is waiting for, if known
 }
 
 // WaitsFor returns what a pending request is waiting for. It scans all of the PG's operations, so it is meant for the
 // occasional slow request.
 func (pg *PG) WaitsFor(r core.Request, now core.Time) Waits {
-	defer func(before core.Time) { pg.now = before }(pg.now) // the PG's own clock only advances with events
+	// Restore pg.now afterwards, because only events may advance the PG's clock.
+	defer func(before core.Time) { pg.now = before }(pg.now)
 	pg.now = now
 	return pg.waitsFor(r)
 }

@@ -8,10 +8,11 @@ import (
 // Every member of an interval has stored every write that was acknowledged in it, so one member is normally enough to
 // vouch for the interval (5.3).
 //
-// That no longer holds after an unclean stop (5.12, H45). A store cannot distinguish corruption at the end of its
-// journal from a write torn by the crash, so it drops both, and the replica may come back without its newest writes.
-// Its log is "unconfirmed" until peering has compared it with another replica's log. Two unconfirmed logs are enough:
-// as long as only one disk is faulty, at most one of them is missing entries.
+// After an unclean stop, a member may no longer have every acknowledged write (5.12, H45). A store cannot distinguish
+// corruption at the end of its journal from a write torn by the crash, so it drops both, and the replica may restart
+// without its newest writes. Its log is "unconfirmed" until peering has compared it with another replica's log. Two
+// unconfirmed logs are enough to vouch for an interval: as long as only one disk is faulty, at most one of them is
+// missing entries.
 
 // isUnconfirmed reports whether the store has stopped uncleanly since peering last confirmed this replica's log.
 func (c *localCopy) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
@@ -30,7 +31,7 @@ type witnesses struct {
 	confirmed   bool           // a member with a confirmed log has replied
 	expected    bool           // a member is up and has not replied yet
 	unconfirmed []osdmap.OSDID // members that have replied with an unconfirmed log
-	down        []osdmap.OSDID // members that may return
+	down        []osdmap.OSDID // members that are down but may come back up
 	silent      []osdmap.OSDID // members that are down, or are corrupt and have lost their log (5.11)
 }
 
@@ -73,8 +74,8 @@ func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
 // every write that was acknowledged in the interval.
 func (w witnesses) suffice() bool { return w.confirmed || len(w.unconfirmed) >= 2 }
 
-// awaited returns the members that peering is waiting for; it can continue as soon as any one of them returns. An
-// unconfirmed log is accepted if no other member can ever reply.
+// awaited returns the members that peering is waiting for. Peering can continue as soon as any one of them comes back
+// up. If no other member can ever reply, a single unconfirmed log is accepted and nothing is awaited.
 func (w witnesses) awaited() []osdmap.OSDID {
 	switch {
 	case w.suffice() || w.expected:

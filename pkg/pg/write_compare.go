@@ -9,17 +9,18 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The projected state has neither data nor omap. A write that compares them therefore waits at the head of its queue
-// until the earlier writes are stored, and its comparisons are resolved when the object is loaded (7.10).
+// An object's projected state includes neither its data nor its omap. A write that compares either of them must
+// therefore wait at the head of the object's queue until all earlier writes are stored. Its comparisons are then
+// evaluated when the object is loaded from the store (7.10).
 
 // comparesContent reports whether a step compares the object's data or omap.
 func comparesContent(steps []wire.Step) bool {
 	return slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Op == wire.StepHadOmap || s.Op == wire.StepHadData })
 }
 
-// resolve returns a copy of the write in which each comparison with stored content has a version: the object's if the
-// comparison holds, and otherwise one that no object has. plan can then treat it like a condition on the version. It
-// runs outside the core.
+// resolve evaluates a write's data and omap comparisons against the store, and returns a copy of the write in which
+// they are reduced to version checks for plan. A comparison that holds gets the object's current version, and one that
+// fails gets a version that no object can have. resolve runs outside the core.
 func (p *projected) resolve(r store.Reader, k store.Key, w *wire.Write, bulk []byte) (*wire.Write, error) {
 	resolved := *w
 	resolved.Steps = slices.Clone(w.Steps)

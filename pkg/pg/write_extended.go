@@ -10,26 +10,31 @@ import (
 
 // Replicas apply a write unconditionally, so the primary must not order one that a member cannot receive or store.
 
-// Limits for the changes of one write. They leave room in the transaction for the version and the log entry.
+// These limits bound the changes that one write makes. They leave room in the transaction for the object's version and
+// the log entry.
 const (
 	maxOps   = 16_000
 	maxRows  = 65_000
 	maxBytes = store.MaxTxnBytes - 1<<20
 
-	maxEncoded  = wire.MaxDataFrame - 4<<10 // steps and bulk of a sub-write; the rest is for its other fields
-	maxModified = 253_402_214_400_000       // the last day of the year 9999, beyond which clients cannot decode a time
+	// maxEncoded limits the encoded steps and payload of a sub-write, leaving 4 KiB of the frame for its other fields.
+	maxEncoded = wire.MaxDataFrame - 4<<10
+	// maxModified is the last day of the year 9999, in Unix milliseconds. Clients cannot decode later times.
+	maxModified = 253_402_214_400_000
 )
 
-// isExtended reports whether replicas of releases 0.1 and 0.2 cannot apply the changes. They skip steps that they do
-// not know, and use one store operation for each omap key.
+// isExtended reports whether the changes need features that replicas running release 0.1 or 0.2 do not have. Those
+// releases silently skip unknown steps, and they use one store operation per omap key, so they cannot apply more than
+// maxOps steps.
 func isExtended(changes []wire.Step) bool {
 	return len(changes) > maxOps || slices.ContainsFunc(changes, func(s wire.Step) bool {
 		return s.Op == wire.StepRemoveOmapRange || s.Op == wire.StepSetModified
 	})
 }
 
-// awaitMembers reports whether a backfill target has yet to acknowledge its activation, which tells whether it can
-// apply extended writes. If so, the write is retried after the next activation.
+// awaitMembers reports whether an extended write (see isExtended) must wait because a backfill target has not
+// acknowledged its activation yet. Only that acknowledgement tells the primary whether the target supports extended
+// writes. A waiting write is retried when the next member is activated.
 func (ws *writer) awaitMembers() bool {
 	if !slices.ContainsFunc(ws.group.members(), func(q *peer) bool { return !q.activated }) {
 		return false
@@ -55,7 +60,7 @@ func (ws *writer) checkReplicable(k store.Key, changes []wire.Step, bulk []byte)
 // checkSize returns an error if the changes do not fit into a sub-write or a transaction.
 func checkSize(k store.Key, changes []wire.Step, bulk []byte) *wire.Error {
 	if len(changes) <= maxSteps && len(bulk) <= store.MaxWrite/2 {
-		return nil // far from the limits
+		return nil // too small to reach any limit, so skip the exact check
 	}
 	var t store.Txn
 	addSteps(&t, k, changes, bulk)
@@ -68,8 +73,8 @@ func checkSize(k store.Key, changes []wire.Step, bulk []byte) *wire.Error {
 	return nil
 }
 
-// extendSetOmap adds an entry to the transaction's last operation, if that sets lower keys of the same omap. It reports
-// whether it did.
+// extendSetOmap appends an omap entry to the transaction's last operation, provided that the operation sets keys in the
+// same omap that all sort before the new key. It reports whether the entry was appended.
 func extendSetOmap(t *store.Txn, k store.Key, row store.Row) bool {
 	if len(t.Ops) == 0 {
 		return false
@@ -82,8 +87,9 @@ func extendSetOmap(t *store.Txn, k store.Key, row store.Row) bool {
 	return true
 }
 
-// modifiedBy returns an object's modification time after a write that was ordered at the given time. The log entry
-// keeps the time of ordering, because that determines how long the write's result is kept for resends.
+// modifiedBy returns an object's modification time after a write: the time set by the write's last StepSetModified, or
+// otherwise the time at which the write was ordered. The log entry always records the latter, because it determines how
+// long the write's result is kept for resends.
 func modifiedBy(changes []wire.Step, ordered osdmap.UnixMilli) osdmap.UnixMilli {
 	for i := len(changes) - 1; i >= 0; i-- {
 		if changes[i].Op == wire.StepSetModified {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Other parts use these methods to inspect the in-flight writes.
+// The PG's other components use these methods to inspect the writer's in-flight writes.
 
 // isWritingTo reports whether a write to the range is in flight, meaning that not all members have stored it.
 func (ws *writer) isWritingTo(keys keyRange) bool {
@@ -15,8 +15,9 @@ func (ws *writer) isWritingTo(keys keyRange) bool {
 }
 
 // mayPush reports whether recovery may push an object to a member. A push is normally not allowed while a write to the
-// object is in flight, because a replica that has not received the write would reject it, and the local store may not
-// have the new version yet. The exception is when all such writes are waiting only for this push.
+// object is in flight, because a replica that has not received the write would reject the push, and the local store may
+// not have the new version yet. The exception is when all in-flight writes to the object are waiting only for this
+// push.
 func (ws *writer) mayPush(k store.Key, q *peer) bool {
 	return !slices.ContainsFunc(ws.inFlight, func(w *write) bool {
 		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.lackedBy, q.id))

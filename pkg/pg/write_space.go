@@ -28,8 +28,9 @@ func (ws *writer) mayContinue() bool {
 // unthrottle records that the throttled writes are being retried.
 func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false }
 
-// throttle decides whether a write may be ordered now, must wait, or must be rejected with err. If it must wait,
-// throttle records the reason for mayContinue. For a write that may be ordered, growth is the result of growthOf.
+// throttle decides whether a write may be ordered now, must wait, or must be rejected with err. If the write must wait,
+// throttle records why, so that mayContinue can tell when to retry it. If it may be ordered, growth is an upper bound
+// on the bytes that it adds (see growthOf).
 func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growth uint64, v verdict, err *wire.Error) {
 	if ws.laggingBytes > maxLaggingBytes {
 		ws.throttled, ws.targetsCaughtUp = true, false
@@ -87,7 +88,7 @@ func (ws *writer) rejectFor(full []osdmap.OSDID, growth uint64) *wire.Error {
 	return wire.Full.Errorf("pg %v has no space for %s: %s", ws.cfg.PG, units.SizeText(growth), strings.Join(texts, "; "))
 }
 
-// addUnacked charges a write's growth as unacknowledged against the local store and every member's store.
+// addUnacked adds n bytes to the unacknowledged growth of the local store and of every member's store.
 func (ws *writer) addUnacked(n uint64) {
 	ws.space.setUnacked(ws.cfg.OSD, ws.localGrowth, ws.localGrowth+n)
 	ws.localGrowth += n
@@ -100,7 +101,7 @@ func (ws *writer) addUnacked(n uint64) {
 // recountUnacked recomputes a member's unacknowledged growth after it has acknowledged writes.
 func (ws *writer) recountUnacked(q *peer) {
 	if ws.group.peerOf(q.id) != q {
-		return // q is no longer a peer, and its share was already cleared
+		return // q is no longer a peer, so its unacknowledged growth has already been cleared
 	}
 	var sum uint64
 	for _, w := range ws.inFlight {

@@ -11,8 +11,8 @@ import (
 // recomputing them. All results are immutable. An Atlas only saves time and memory: cores with separate Atlases still
 // get equal maps and tables.
 //
-// It keeps the newest maps and recomputes anything that it has evicted. The zero value is ready for use. An Atlas is
-// not safe for concurrent use, but its results are.
+// An Atlas keeps the newest maps and recomputes anything that it has evicted. The zero value is ready for use. An Atlas
+// is not safe for concurrent use, but the values that it returns are.
 type Atlas struct {
 	Remember int // number of maps to keep; 0 means 96
 
@@ -77,7 +77,7 @@ func (a *Atlas) Decode(encoded []byte) (*osdmap.Map, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range a.order { // Apply may have computed the same map
+	for _, s := range a.order { // reuse the cached map if Apply has already computed an identical one
 		if s.m.Epoch() != m.Epoch() || s.encoded != nil {
 			continue
 		}

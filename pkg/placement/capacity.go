@@ -19,7 +19,8 @@ type Capacity struct {
 	Limit string // why Least is below the pool's size, such as "root default has 2 usable hosts"; otherwise empty
 }
 
-// Capacity returns the rule's capacity on the OSDs that exist, have a CRUSH weight and are accepted by usable.
+// Capacity returns the rule's capacity, counting only the OSDs that exist, have a nonzero CRUSH weight, and satisfy the
+// usable predicate.
 func (c *Constraints) Capacity(usable func(osdmap.OSDID) bool) Capacity {
 	var total Capacity
 	positions := 0
@@ -45,8 +46,8 @@ func (c *Constraints) Capacity(usable func(osdmap.OSDID) bool) Capacity {
 	return total
 }
 
-// capacityBelow returns the capacity of the subtree below item, from which level l chooses. paths holds the path to
-// each usable OSD in that subtree.
+// capacityBelow returns the capacity of the subtree rooted at item, where l is the index of the level that chooses
+// among item's descendants. paths holds the path to each usable OSD in that subtree.
 func (c *Constraints) capacityBelow(t *Take, item crush.ItemID, l int, paths [][]crush.ItemID) Capacity {
 	if l == len(t.levels) {
 		if len(paths) == 0 {

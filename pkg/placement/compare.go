@@ -23,14 +23,15 @@ type Algorithm interface {
 	Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID
 }
 
-// AlgorithmNames returns the names of the Algorithms, in the same order.
+// AlgorithmNames returns the names of the algorithms, in the order in which Algorithms returns them.
 func AlgorithmNames() []string { return []string{"crush", "rendezvous", "jump", "ring", "modulo"} }
 
-// Algorithms returns CRUSH with a rule of the map, and four other algorithms over the same devices.
+// Algorithms returns five placement algorithms over the same devices: CRUSH, using the given rule of m, and four
+// alternatives.
 //
-// The other four ignore failure domains, so they may put all replicas in the same one, a weakness that the comparison
-// is meant to show. Modulo, ring and jump hash have no notion of weights either; instead, heavier nodes appear more
-// often in their lists (see tickets).
+// The four non-CRUSH algorithms ignore failure domains, so they may put all replicas in one domain, a weakness that the
+// comparison is meant to show. Modulo, ring and jump hash do not support weights either, so weights are emulated by
+// listing heavier nodes more often (see tickets).
 func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
 	mp, err := crush.NewMapper(m)
 	if err != nil {
@@ -153,9 +154,9 @@ func tickets(nodes []Node, scale int) []crush.ItemID {
 	return list
 }
 
-// jump implements jump consistent hash (Lamping and Veach 2014). It computes the list lengths at which x would move if
-// the list grew one node at a time, and skips the lengths in between. Few replicas move when nodes are added or removed
-// at the end of the list, but many move when the change is in the middle.
+// jump implements jump consistent hash (Lamping and Veach 2014). It simulates growing the list one node at a time, but
+// jumps directly between the list lengths at which input x would move to the new node. Few replicas move when nodes are
+// added or removed at the end of the list, but many move when the change is in the middle.
 type jump []crush.ItemID
 
 func (jump) Name() string { return "jump" }
@@ -203,7 +204,7 @@ type ring struct {
 	owner  map[uint32]crush.ItemID
 }
 
-const pointsPerNode = 100 // for the lightest node
+const pointsPerNode = 100 // ring points for the lightest node; heavier nodes get proportionally more
 
 func newRing(nodes []Node) *ring {
 	r := &ring{owner: make(map[uint32]crush.ItemID)}

@@ -12,9 +12,9 @@ import (
 // name any OSD, so it has to be checked. Constraints is immutable, and goroutines may share it.
 //
 // Each take … emit sequence of the rule fills consecutive positions of the mapping. The OSDs at those positions must be
-// marked in, have a CRUSH weight, and lie below the bucket that the sequence takes, which also determines their device
-// class. They must also respect each step's count: if a step chooses 2 hosts per rack, the OSDs in one rack may span at
-// most 2 hosts. The OSDs do not have to be up.
+// marked in, have a nonzero CRUSH weight, and lie below the bucket named by the sequence's take step, which also
+// determines their device class. They must also respect each step's count: if a step chooses 2 hosts per rack, the OSDs
+// in one rack may span at most 2 hosts. The OSDs do not have to be up.
 type Constraints struct {
 	osds  *osdmap.Map
 	rule  string
@@ -24,7 +24,7 @@ type Constraints struct {
 
 // Take is one take … emit sequence of a rule.
 type Take struct {
-	Root  crush.ItemID // a shadow bucket if the step names a device class
+	Root  crush.ItemID // the bucket that the take step selects; a shadow bucket if it names a device class
 	First int          // the first position of the mapping that the sequence fills
 	Count int          // the number of positions that it fills
 
@@ -86,8 +86,8 @@ func (t *Take) addStep(step crush.Step, size int) {
 	}
 }
 
-// findDevices descends from the root as CRUSH does. An item with several parents keeps the first path with nonzero
-// weight.
+// findDevices fills t.devices by descending from the root as CRUSH does. If an item is reachable through several
+// parents, the first path with nonzero weight is used.
 func (t *Take) findDevices(m *osdmap.Map) {
 	t.devices = make([]device, m.MaxOSD())
 	weighted := make(map[crush.ItemID]bool) // for each visited item, whether its path had nonzero weight
@@ -128,7 +128,7 @@ func (t *Take) findDevices(m *osdmap.Map) {
 	visit(t.Root, device{path: []crush.ItemID{t.Root}, weight: crush.One, domain: crush.None})
 }
 
-// original returns the id of a bucket, or of the bucket that it shadows.
+// original returns the id of the bucket that b shadows, or b's own id if it is not a shadow bucket.
 func original(b *crush.Bucket) crush.ItemID {
 	if b.IsShadow() {
 		return b.ShadowOf

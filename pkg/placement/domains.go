@@ -63,7 +63,7 @@ func newDomainLimits(m *crush.Map, pool *osdmap.Pool) *domainLimits {
 	return d
 }
 
-// findAncestors fills d.ancestors with the buckets above each device, and d.types.
+// findAncestors fills d.ancestors with the buckets above each device, and d.types with the type of each bucket.
 func (d *domainLimits) findAncestors(m *crush.Map) {
 	for i := range m.Buckets {
 		d.types[m.Buckets[i].ID] = m.Buckets[i].Type

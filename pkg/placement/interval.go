@@ -10,14 +10,14 @@ import (
 // epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
 // then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
 //
-// Two other values that define an interval are omitted here, because neither can change on its own between consecutive
-// epochs:
+// Two other values that define an interval are omitted, because neither can change between consecutive epochs unless
+// one of this struct's fields changes too:
 //
 //   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
 //   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).
 //
-// The values may revert to what they were in an earlier interval, so equal values imply the same interval only in
-// consecutive epochs.
+// A PG can return to the same Interval values that it had in an earlier interval, so two equal Intervals denote the
+// same interval only if they come from consecutive epochs.
 type Interval struct {
 	Up, Acting    []osdmap.OSDID // shared with the Mapping: do not modify them
 	Primary       osdmap.OSDID   // the primary of Acting, or NoOSD
@@ -33,7 +33,7 @@ func IntervalOfPG(pool *osdmap.Pool, pg osdmap.PGID, m *Mapping) Interval {
 	return iv
 }
 
-// IntervalOf is like IntervalOfPG, but leaves Bits zero, so comparing its results misses splits.
+// IntervalOf is like IntervalOfPG, but leaves Bits zero, so comparing its results does not detect PG splits.
 func IntervalOf(pool *osdmap.Pool, m *Mapping) Interval {
 	return Interval{
 		Up: m.Up, Acting: m.Acting, Primary: m.ActingPrimary,

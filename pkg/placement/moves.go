@@ -9,15 +9,15 @@ import (
 )
 
 // Moves describes the data that must move when one table replaces another. It compares up sets, so it shows where data
-// should be, not which OSDs serve it in the meantime. Bytes are 0 if the sizes of the PGs are not known.
+// should be, not which OSDs serve it in the meantime. The byte counts are 0 if the sizes of the PGs are not known.
 type Moves struct {
 	PGs      int `json:"pgs"`      // PGs compared; if a pool's pg_num changed, the larger value is used
 	Remapped int `json:"remapped"` // PGs with at least one replica that moves
 	Copies   int `json:"copies"`   // replicas that move to another OSD
 
 	// Least is the minimum number of replicas that any algorithm would have to move to reach the new table's
-	// distribution over the OSDs. It is the larger of two numbers: the replicas that OSDs gain, and the replicas that
-	// PGs are missing because OSDs are gone.
+	// distribution over the OSDs. It is the larger of two numbers: the sum of the OSDs' net gains in replicas, and the
+	// number of replicas that must be recreated because their OSDs are out or down.
 	Least int `json:"least"`
 
 	Bytes      uint64 `json:"bytes"`
@@ -195,7 +195,8 @@ func without(mapping, other []osdmap.OSDID) []osdmap.OSDID {
 	})
 }
 
-// unusableOSDs returns the OSDs of the old map that are out or down in the new one, so that they cannot hold data.
+// unusableOSDs returns the OSDs of the old map that can no longer hold data because they are out or down in the new
+// map.
 func (c *comparison) unusableOSDs() map[osdmap.OSDID]bool {
 	gone := make(map[osdmap.OSDID]bool)
 	for id := range c.before.Map().OSDs() {

@@ -42,10 +42,10 @@ func (t *Table) Next(m *osdmap.Map) (*Table, error) {
 // difference holds the changes between two maps that can affect placement.
 type difference struct {
 	redrawAll  bool                 // CRUSH may choose an OSD that it did not choose before
-	reduced    []bool               // by OSD: the weight decreased, so CRUSH may reject the OSD in more draws
+	reduced    []bool               // indexed by OSD id: its weight decreased, so CRUSH may reject it more often
 	anyChanged bool                 // at least one entry of the changed slice is true
 	anyReduced bool                 // at least one entry of the reduced slice is true
-	changed    []bool               // by OSD: its up/down state, primary affinity or weight changed
+	changed    []bool               // indexed by OSD id: its up/down state, primary affinity or weight changed
 	corrected  map[osdmap.PGID]bool // PGs with an upmap or a temporary mapping in either map
 }
 
@@ -125,7 +125,7 @@ func (mp *Mapper) updatePool(s *Scratch, old poolTable, pool osdmap.Pool, d *dif
 	return pt
 }
 
-// containsMarked reports whether one of the OSDs is marked.
+// containsMarked reports whether marked, which is indexed by OSD id, is true for any of the ids.
 func containsMarked(marked []bool, ids []osdmap.OSDID) bool {
 	for _, id := range ids {
 		if id >= 0 && int(id) < len(marked) && marked[id] {

@@ -53,8 +53,8 @@ func stableMod(x, n uint32) uint32 {
 // Seed returns the CRUSH input for a PG (Ceph's pps).
 //
 // With the hashpspool flag, the pool id is hashed into the seed. Without the flag, PG s of pool p has the same OSDs as
-// PG s−1 of pool p+1, so clusters with many pools were badly balanced. A PG at or above pgp_num has the seed of a PG
-// below it, and so the same OSDs.
+// PG s−1 of pool p+1, which leaves clusters with many pools badly balanced. A PG whose number is at least pgp_num
+// shares its seed, and therefore its OSDs, with a PG whose number is below pgp_num.
 func Seed(pool *osdmap.Pool, pg osdmap.PGID) uint32 {
 	s := stableMod(pg.Seed, pool.PGPNum)
 	if pool.Flags&osdmap.PoolHashPSPool != 0 {

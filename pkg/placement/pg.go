@@ -26,7 +26,7 @@ type Scratch struct {
 // Mapping is the result for one PG. In erasure pools, a position of Raw, Up or Acting without an OSD has the value
 // osdmap.NoOSD. In replicated pools such positions are removed.
 type Mapping struct {
-	Raw    []osdmap.OSDID // the OSDs that CRUSH chose, without those that do not exist
+	Raw    []osdmap.OSDID // the OSDs that CRUSH chose, excluding any that are not in the osdmap
 	Up     []osdmap.OSDID // the OSDs that should hold the PG: Raw with upmaps applied, without OSDs that are down
 	Acting []osdmap.OSDID // the OSDs that currently serve the PG: its pg_temp, or Up if there is none
 
@@ -109,12 +109,12 @@ func (mp *Mapper) finish(pool *osdmap.Pool, pg osdmap.PGID, raw []osdmap.OSDID) 
 // balancers create upmaps. Unlike the up set, the result includes OSDs that are down, and every OSD is at the position
 // for which the rule chose it. The result may be shared: do not modify it.
 //
-// An upmap to an OSD that is out is ignored. Items are applied in order, and an item whose target is already in the
-// mapping is ignored.
+// An upmap to an OSD that is out is ignored. The pairs in pg_upmap_items are applied in order, and a pair whose target
+// OSD is already in the mapping is ignored.
 func (mp *Mapper) Upmapped(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID {
 	if whole, ok := mp.osds.Upmap(pg); ok {
 		if slices.ContainsFunc(whole, mp.isOut) {
-			return raw // the upmap items are ignored as well
+			return raw // an ignored pg_upmap also disables the PG's pg_upmap_items
 		}
 		raw = whole
 	}

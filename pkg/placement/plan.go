@@ -28,9 +28,9 @@ crush move NAME TYPE=NAME...
 crush rm NAME
 pool set POOL size|min_size|rule|pg_num VALUE`
 
-// Imagine returns the map as it would be after a plan. A plan is a list of edits, separated by semicolons, such as "osd
-// out 3; crush weight osd.5 2.0". Each edit is checked like a real change, except for pg_num, which takes effect
-// immediately instead of in steps, and may even be lowered.
+// Imagine returns the map that would result from applying a plan to m. A plan is a list of edits, separated by
+// semicolons, such as "osd out 3; crush weight osd.5 2.0". Each edit is validated like a real change. The exception is
+// a change of pg_num, which takes effect immediately instead of in steps, and may even lower the value.
 func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	edits := 0
 	for edit := range strings.SplitSeq(plan, ";") {
@@ -250,7 +250,7 @@ func addDevice(m *osdmap.Map, id osdmap.OSDID, words []string) (*crush.Map, erro
 	return m.Crush().AddDevice(crush.Device{ID: crush.ItemID(id), Name: id.String(), Class: class}, w, at)
 }
 
-// splitClass splits a device class from the location that follows it. The class may be missing.
+// splitClass separates the optional leading device class in words from the CRUSH location that follows it.
 func splitClass(words []string) (class string, where []string) {
 	if strings.Contains(words[0], "=") {
 		return "", words
@@ -353,7 +353,7 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 		return m.WithPGNum(pool.ID, uint32(n))
 	case key == "pgp_num":
 		if target := pool.TargetPGNum(); target > pool.PGNum && uint32(n) <= target {
-			pool.PGNum = target // pgp_num can only follow after the split
+			pool.PGNum = target // finish the pending split first, because pgp_num cannot exceed pg_num
 		}
 		pool.PGPNum, pool.PGPNumTarget = uint32(n), 0
 		return applyChange(m, func(c *osdmap.Change) { c.Pools, c.Require = []osdmap.Pool{pool}, osdmap.FeatureSplit })

@@ -12,21 +12,21 @@ import (
 type Score struct {
 	Algorithm string `json:"algorithm"`
 
-	// Standard deviation of replicas per device, relative to fair share; 0 is perfectly even.
+	// Spread is the standard deviation of each device's replica count relative to its fair share; 0 is perfectly even.
 	Spread float64 `json:"spread"`
 	Most   float64 `json:"most"`   // replicas on the fullest device, relative to its fair share
 	Shared float64 `json:"shared"` // fraction of inputs with two replicas in one failure domain
 	Short  float64 `json:"short"`  // fraction of inputs with fewer replicas than requested
 
-	Add    Movement `json:"add"`    // after a device was added
-	Remove Movement `json:"remove"` // after a device was removed
+	Add    Movement `json:"add"`    // replicas moved by adding a device
+	Remove Movement `json:"remove"` // replicas moved by removing a device
 }
 
 // Movement counts the replicas that a change moved.
 type Movement struct {
 	Moved int `json:"moved"`
-	// Least is the number of replicas that devices gained. No algorithm can reach the same distribution with fewer
-	// moves.
+	// Least is the sum of the devices' net gains in replicas. It is a lower bound: no algorithm can reach the same
+	// distribution with fewer moves.
 	Least int `json:"least"`
 }
 
@@ -46,7 +46,7 @@ type Trial struct {
 // Run places the inputs with every algorithm on three clusters: the given one, one with an additional device (a copy of
 // the first device, in the same bucket), and one without the device in the middle of the list.
 //
-// Before each algorithm, Run calls stopped and aborts if it returns an error.
+// Run calls the stopped callback before running each algorithm, and aborts if the callback returns an error.
 func (t Trial) Run(stopped func() error) ([]Score, error) {
 	if t.Copies < 1 || t.Inputs < 1 {
 		return nil, fmt.Errorf("copies %d, inputs %d: expected at least 1 of each", t.Copies, t.Inputs)
@@ -140,7 +140,7 @@ func (t Trial) place(algo Algorithm) [][]crush.ItemID {
 	return all
 }
 
-// measure computes all fields of a Score that need only one cluster.
+// measure fills in the fields of a Score that depend only on the unmodified cluster, that is, not Add and Remove.
 func (t Trial) measure(s *Score, nodes []Node, placed [][]crush.ItemID) {
 	domain := make(map[crush.ItemID]crush.ItemID)
 	for _, n := range nodes {

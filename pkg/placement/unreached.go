@@ -4,8 +4,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Unreached returns the OSDs that are in but that no pool's rule can choose. Such an OSD is not below a bucket that a
-// rule takes, or its CRUSH weight is 0.
+// Unreached returns the OSDs that are marked in but that no pool's rule can choose, either because they are outside
+// every subtree that a rule takes or because their CRUSH weight is 0.
 func Unreached(m *osdmap.Map) []osdmap.OSDID {
 	if m.Crush() == nil {
 		return nil

@@ -12,7 +12,7 @@ type Explanation struct {
 	Object  Object
 	Hash    uint32 // see Object.Hash
 	PG      osdmap.PGID
-	Seed    uint32 // input of CRUSH; see the function Seed
+	Seed    uint32 // the CRUSH input; see the Seed function
 	Rule    *crush.Rule
 	Steps   []ExplainedStep
 	Mapping Mapping
@@ -24,7 +24,8 @@ type ExplainedStep struct {
 	Events []Event
 }
 
-// Event is either a draw, or the decision about the item that the preceding draws chose. The unused field is nil.
+// Event is either a CRUSH draw, or CRUSH's decision to accept or reject the item that the preceding draws chose.
+// Exactly one of Draw and Decision is set.
 type Event struct {
 	Draw     *crush.Draw
 	Decision *crush.Decision

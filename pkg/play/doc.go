@@ -17,8 +17,8 @@
 //	done()                  the run so far as a scenario file: {yaml}
 //	finish()                heals the faults and checks the run: a sim.Report, such as {ok, violations, trace_hash, …}
 //
-// Each of them returns {"error": "…"} if it fails.
+// Each function returns {"error": "…"} if it fails.
 //
-// In a browser, an Engine runs as WebAssembly built from cmd/play. Server instead runs the engines natively and serves
-// the web UI.
+// In a browser, an Engine runs as WebAssembly built from cmd/play. Alternatively, Server runs the engines natively and
+// serves the web UI over HTTP.
 package play

@@ -40,7 +40,7 @@ var calls = map[string]call{
 	"finish":  {0, func(e *Engine, _ arguments) (any, error) { return e.live.Finish(), nil }, false},
 }
 
-// Functions returns the names of all functions, sorted.
+// Functions returns the sorted names of all functions that the web UI may call.
 func Functions() []string { return slices.Sorted(maps.Keys(calls)) }
 
 // ok is the result of functions that have nothing else to return.
@@ -137,7 +137,8 @@ func (e *Engine) advance(a arguments) (any, error) {
 	end := time.Now().Add(time.Duration(budget * float64(time.Millisecond)))
 	for now := e.live.Now(); now < to; now = e.live.Now() {
 		e.live.Advance(min(to, now+slice))
-		if e.live.Now() == now || time.Now().After(end) { // time stops advancing once the run is over
+		// stop if the run is over (virtual time no longer advances) or real time is up
+		if e.live.Now() == now || time.Now().After(end) {
 			break
 		}
 	}

@@ -22,7 +22,8 @@ func (e *Engine) put(a arguments) (any, error) {
 	return ok, e.live.Put(s, content)
 }
 
-// objects gives the same results as a lab's /api/objects routes, so that the web UI can draw both in the same way.
+// objects returns results in the same format as a lab's /api/objects routes, so that the web UI can render simulated
+// and real clusters with the same code.
 func (e *Engine) objects(a arguments) (any, error) {
 	var op, poolName string
 	var args map[string]string

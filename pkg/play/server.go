@@ -28,14 +28,14 @@ type Server struct {
 	key     [32]byte          // signs tokens
 
 	mu      sync.Mutex
-	engines map[string]*engine // by token
+	engines map[string]*engine // keyed by each browser tab's token
 }
 
 // engine is the Engine of one browser tab.
 type engine struct {
 	mu     sync.Mutex
 	engine Engine
-	used   time.Time // guarded by Server.mu
+	used   time.Time // when the engine was last used; guarded by Server.mu
 }
 
 // maxEngines is the number of tabs that can simulate at once. Beyond that, the least recently used engine is evicted.
@@ -56,7 +56,8 @@ func NewServer(lessons ...scenario.Lesson) *Server {
 	return s
 }
 
-// about issues a new token on every request, because each page load gets its own engine.
+// about serves the simulator's description, with a new token on every request, because each page load gets its own
+// engine.
 func (s *Server) about(w http.ResponseWriter, _ *http.Request) {
 	about := About("http")
 	about.Token = s.token(rand.Text())
@@ -65,7 +66,8 @@ func (s *Server) about(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(about)
 }
 
-// token returns a signed id, so that the server need not keep state for tabs that never simulate.
+// token returns id with a signature appended. The signature lets the server validate tokens without storing them, so
+// tabs that never start a simulation need no server state.
 func (s *Server) token(id string) string {
 	mac := hmac.New(sha256.New, s.key[:])
 	mac.Write([]byte(id))

@@ -1,5 +1,5 @@
-// Package salvage reads what an OSD stores about its cluster, so that lost monitors can be recovered from it. How it
-// does so depends on the path:
+// Package salvage reads the cluster state that an OSD stores, so that lost monitors can be rebuilt from it. How the
+// state is read depends on what the given path refers to:
 //
 //	the OSD's directory, daemon stopped    it opens the store
 //	the OSD's directory, daemon running    it asks the daemon, at the endpoint recorded in the directory
@@ -57,10 +57,10 @@ func readStore(dir string) (*wire.Kept, error) {
 	return kept, errors.Join(err, s.Close())
 }
 
-// answerTimeout is how long a running daemon may take to send one part of its reply.
+// answerTimeout is how long to wait for a running daemon to send each part of its reply.
 const answerTimeout = 10 * time.Second
 
-// ask fetches the data, in parts, from the running daemon whose directory is common.Data.
+// ask fetches the OSD's stored cluster state, in several parts, from the running daemon whose directory is common.Data.
 func ask(ctx context.Context, common daemon.Common) (*wire.Kept, error) {
 	var all []byte
 	for {
@@ -85,8 +85,8 @@ func ask(ctx context.Context, common daemon.Common) (*wire.Kept, error) {
 	}
 }
 
-// addMonmap adds the newest list of monitors that the daemon has stored. It ignores errors, because the maps are still
-// useful without that list.
+// addMonmap adds the newest monmap stored in the daemon's directory to kept. It ignores errors, because the OSD maps in
+// kept are still useful without a monmap.
 func addMonmap(dir string, kept *wire.Kept) {
 	c, err := world.ReadCluster(filepath.Join(dir, daemon.MonmapName))
 	if err != nil || c.FSID != kept.FSID {

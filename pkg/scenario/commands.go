@@ -10,9 +10,9 @@ import (
 
 // Command is an operator's command.
 type Command struct {
-	Name string   // such as osd out
+	Name string   // such as "osd out"
 	Args []string // alternating names and values
-	PG   string   // the PG whose primary receives the command; empty for the monitors
+	PG   string   // the PG whose primary receives the command; empty if the command goes to the monitors
 }
 
 // Commands returns the operator commands that apply and undo a step. The step's verb must have ByCommand set. osds
@@ -75,8 +75,8 @@ func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 	return nil, nil
 }
 
-// SetPool returns the command that changes a pool's size, min_size and read_lease_interval. Zero values are left
-// unchanged.
+// SetPool returns the command that changes a pool's size, min_size and read_lease_interval. A zero argument leaves the
+// corresponding setting unchanged.
 func SetPool(name string, size, minSize int, lease time.Duration) Command {
 	args := []string{"name", name, "yes", "true"}
 	if size > 0 {

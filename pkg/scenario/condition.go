@@ -192,7 +192,7 @@ func (c *Claim) UnmarshalText(text []byte) error {
 	return fmt.Errorf("claim %q: expected one of: %s", sentence, strings.Join(forms, ", "))
 }
 
-// parseRest parses what follows the first words of a claim.
+// parseRest parses the text that follows a claim's opening words (its ClaimKind).
 func (c *Claim) parseRest(text string) (err error) {
 	switch c.Kind {
 	case AtLeast, AtMost:
@@ -225,7 +225,8 @@ func (c Claim) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
 // Outcome holds the measurements of a run, against which claims are evaluated.
 type Outcome struct {
-	Healing time.Duration // from the end of the faults until every PG was active+clean; negative if never
+	// time from the end of the faults until every PG was active+clean; negative if that never happened
+	Healing time.Duration
 	Active  Percent       // share of the fault phase in which every PG was active
 	Gap     time.Duration // longest period in which some PG was inactive
 	Warned  bool          // the claim's health code was raised while its condition held

@@ -15,8 +15,9 @@ import (
 // decoder fills structs from YAML and records the position of each key. A field's yaml tag names its key, with dots
 // separating nested keys.
 type decoder struct {
-	lines     []string
-	positions map[string]token.Position // by path, such as steps[2].do; never iterated
+	lines []string
+	// keyed by path, such as steps[2].do; only looked up, so map order does not matter
+	positions map[string]token.Position
 	problems  []Problem
 }
 
@@ -43,7 +44,7 @@ func (d *decoder) positionOf(path string) token.Position {
 // position returns the position of a node's first token.
 func position(n ast.Node) token.Position {
 	if m, ok := n.(*ast.MappingNode); ok && len(m.Values) > 0 && !m.IsFlowStyle {
-		n = m.Values[0].Key // the mapping's own token is its first colon
+		n = m.Values[0].Key // the parser positions a block mapping at its first colon, so use the first key
 	}
 	if m, ok := n.(*ast.MappingValueNode); ok {
 		n = m.Key

@@ -66,14 +66,14 @@ func (w *Workload) fill() {
 	}
 	w.Lanes = cmp.Or(w.Lanes, 1)
 	w.Objects = cmp.Or(w.Objects, 16)
-	if w.Rate > 0 && w.Think == 0 { // the average pause is half of Think
+	if w.Rate > 0 && w.Think == 0 { // the average pause between operations is Think/2
 		w.Think = 2 * time.Second * time.Duration((w.Writers+w.Readers)*w.Lanes) / time.Duration(w.Rate)
 	}
 	w.Think = cmp.Or(w.Think, 100*time.Millisecond)
 }
 
-// stepSeconds returns the default length of the fault phase, in seconds: the longest time that the steps can take plus
-// ten, or 30 if there are no steps.
+// stepSeconds returns the default length of the fault phase, in seconds: ten seconds more than the longest time that
+// the steps can take, or 30 seconds if there are no steps.
 func (s *Scenario) stepSeconds() int {
 	if len(s.Steps) == 0 {
 		return 30

@@ -1,10 +1,10 @@
 // Package scenario describes test runs: a cluster, its workload, the faults to inject, and the expected outcome. The
 // simulator (pkg/sim) runs scenarios in virtual time, and pkg/chaos runs them against real processes.
 //
-// This package is the catalog that both runners share. Kinds lists the random faults and Verbs the steps, each with its
-// description, its keys and the targets that support it. Each runner maps these entries to its own actions, and has a
-// test that it implements exactly the entries marked as supported on its targets. The semantics of a scenario are also
-// defined here:
+// This package is the catalog that both runners share. Kinds lists the random faults and Verbs lists the step actions;
+// each entry has a description, its keys and the targets that support it. Each runner maps these entries to its own
+// actions, and has a test that checks that it implements exactly the entries marked as supported on its targets. The
+// semantics of a scenario are also defined here:
 //
 //	a runner supplies  and gets
 //	a Layout           the daemons that a selector matches; the commands for an operator step

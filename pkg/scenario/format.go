@@ -15,9 +15,10 @@ func (s *Scenario) Format() []byte {
 	short := *s
 	if len(s.Pools) > 0 {
 		short.Pools = s.AllPools()
-		short.PGs, short.Size, short.MinSize = 0, 0, 0 // a file sets either these or pools, not both
+		// a file sets either these three values or a list of pools, not both
+		short.PGs, short.Size, short.MinSize = 0, 0, 0
 	}
-	if !s.Swarm { // in swarm mode, omitted values would be generated from the seed
+	if !s.Swarm { // in swarm mode, keep the defaults, or they would be generated from the seed
 		short.dropDefaults()
 	}
 	var b strings.Builder
@@ -89,7 +90,7 @@ func flowValue(v reflect.Value) string {
 	if t, ok := v.Interface().(encoding.TextMarshaler); ok {
 		text, err := t.MarshalText()
 		if err != nil {
-			panic("scenario: Format: " + err.Error()) // no type in this package returns an error
+			panic("scenario: Format: " + err.Error()) // unreachable: MarshalText never fails for this package's types
 		}
 		return yamlText(string(text))
 	}

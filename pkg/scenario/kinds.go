@@ -7,23 +7,25 @@ import (
 
 // Kind describes a kind of random fault.
 type Kind struct {
-	// Name is the kind's permanent short name. Random generators are derived from it, so it must never change.
+	// Name is the kind's permanent short name. Random number generators are seeded from it, so it must never change.
 	Name string
 	// Label is a descriptive name for a kind whose Name is cryptic, and is empty for all other kinds. It is shown to
 	// users in place of Name, and both are accepted wherever a kind is expected.
 	Label string
 	Doc   string
 	Where []string // targets that can inject it
-	// OnlyOnRequest kinds are never chosen by a seed. Some of them violate an assumption that the cluster relies on, to
-	// test that the checkers detect the result. Others were added after seeds had been recorded, and choosing them
-	// would change the runs of those seeds.
+	// OnlyOnRequest marks kinds that are injected only when explicitly requested, never chosen at random from a seed.
+	// Some of these kinds violate an assumption that the cluster relies on, to test that the checkers detect the
+	// result. Others were added after seeds had been recorded, and choosing them would change the runs that those seeds
+	// produce.
 	OnlyOnRequest bool
 
 	// Deprecated: use OnlyOnRequest.
 	Asked bool `json:"-"`
 }
 
-// Kinds lists all kinds of random faults. The simulator picks from this list, so its order determines what a seed does.
+// Kinds lists all kinds of random faults. The simulator picks from this list by index, so reordering it changes the run
+// that each seed produces.
 var Kinds = []Kind{
 	{Name: "acklag", Label: "delay-lease-acks", Where: onlySim, Doc: "a primary's lease acknowledgements are delayed; then it is partitioned and marked down"},
 	{Name: "all", Where: everywhere, Doc: "all OSDs crash at once, as in a power failure"},
@@ -106,7 +108,7 @@ func KindLabels() []string {
 	return labels
 }
 
-// KindName returns the Name of a kind, given either of its names. It returns an unknown name unchanged.
+// KindName returns the Name of a kind, given its Name or its Label. An unknown name is returned unchanged.
 func KindName(name string) string {
 	if k := KindNamed(name); k != nil {
 		return k.Name
@@ -114,7 +116,7 @@ func KindName(name string) string {
 	return name
 }
 
-// KindLabel returns the name to show for a kind, given either of its names. It returns an unknown name unchanged.
+// KindLabel returns a kind's display name, given its Name or its Label. An unknown name is returned unchanged.
 func KindLabel(name string) string {
 	if k := KindNamed(name); k != nil {
 		return cmp.Or(k.Label, k.Name)

@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// Layout is a snapshot of the cluster, against which a step's selectors are resolved. Each runner fills it in, so that
-// selectors mean the same everywhere. Daemons and clients have names such as osd.3 and mon.a.
+// Layout is a snapshot of the cluster, against which a step's selectors are resolved. Each runner supplies a Layout,
+// and the resolution logic is shared, so a selector means the same in every runner. Daemons and clients have names such
+// as osd.3 and mon.a.
 type Layout struct {
 	OSDs    []OSD
 	Mons    []string
-	Leader  string   // the leading monitor; empty if there is none
+	Leader  string   // the monitor that is the leader; empty if there is none
 	Clients []string // empty if the runner handles clients separately
 
 	FirstPool string                   // the name of pool 1
@@ -105,8 +106,9 @@ func partOf(acting []string, t Selector) []string {
 	return acting[:min(t.N, len(acting))]
 }
 
-// OtherSide returns the far side of a network step such as cut. own is the near side, selected by the step's `on` key.
-// A daemon is listed twice if the `from` key names it explicitly and also matches it through `others`.
+// OtherSide returns the daemons and clients on the far side of a network step, such as a partition (`cut`). own is the
+// near side, selected by the step's `on` key. A daemon is listed twice if the `from` key names it explicitly and also
+// matches it through `others`.
 func (l *Layout) OtherSide(s *Step, own []string) []string {
 	from := l.Select(s.From...)
 	if s.IsFromOthers() {

@@ -26,13 +26,13 @@ func Lessons() []Lesson {
 			}
 		}
 		if err != nil {
-			panic("scenario: Lessons: " + err.Error()) // TestShipped parses all of them
+			panic("scenario: Lessons: " + err.Error()) // unreachable: TestShipped checks that every one parses
 		}
 	}
 	return all
 }
 
-// lookHeading is the comment that introduces the list of things to watch for.
+// lookHeading is the heading, in a scenario file's comments, that introduces the list of things to watch for.
 const lookHeading = "What to look at"
 
 // ParseLesson parses a scenario and extracts its explanation from the comments that start in the first column.

@@ -49,7 +49,7 @@ func (p *Problems) Error() string {
 // Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem at
 // once.
 func Parse(file string, text []byte) (s *Scenario, err error) {
-	shown, _ := textfile.Text(text) // yamlfile reports the error
+	shown, _ := textfile.Text(text) // if decoding fails, yamlfile.Parse below reports the error
 	d := &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}
 	fail := func() error {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int {
@@ -78,7 +78,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 	misread := len(d.problems)
 	d.checkWhole(s)
 	problems := slices.Clone(d.problems[:misread])
-	// Skip problems on lines that already have one, since they are follow-on errors.
+	// Skip validation problems on lines that already have a decoding problem, since they are follow-on errors.
 	for _, p := range d.problems[misread:] {
 		if !slices.ContainsFunc(problems[:misread], func(q Problem) bool { return p.Line == q.Line }) {
 			problems = append(problems, p)
@@ -109,7 +109,7 @@ func (d *decoder) checkWhole(s *Scenario) {
 	}
 }
 
-// checkShortSelectors checks the keys osd, mon, host and rack of a step.
+// checkShortSelectors checks a step's shorthand selector keys: `osd`, `mon`, `host` and `rack`.
 func (d *decoder) checkShortSelectors(path string, step *Step) {
 	for _, k := range []struct {
 		key, prefix string

@@ -16,8 +16,8 @@ const MaxPut = 4 << 20
 // maxPutName is the length of the longest object name that OSDs accept, in bytes.
 const maxPutName = 1024
 
-// workloadName matches the names of the workload's objects. If a step overwrote one, the checkers would report data
-// that no client wrote.
+// workloadName matches the names of the workload's objects. A put step must not use such a name, because the checkers
+// would then report data that no workload client wrote.
 var workloadName = regexp.MustCompile(`^(reg|log)\.\d+$`)
 
 // checkPut checks the values of a put step.

@@ -113,7 +113,8 @@ type Workload struct {
 	Remove Percent `json:"remove,omitempty" yaml:"remove"`
 }
 
-// Pick chooses the object for an operation, as a random index in [0, of).
+// Pick chooses the object for an operation and returns its index. The of argument is the number of objects to choose
+// from.
 func (w *Workload) Pick(r interface{ IntN(int) int }, of int) int {
 	one := r.IntN(of)
 	if w.Hot > 0 && r.IntN(100_00) < int(w.Hot) {

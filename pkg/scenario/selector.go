@@ -19,10 +19,10 @@ const (
 	AllOSDs  SelectorKind = "all osds"
 	AllMons  SelectorKind = "all mons"
 	Leader   SelectorKind = "the leader"       // the leading monitor
-	AnyOSD   SelectorKind = "any osd"          // a random OSD
+	AnyOSD   SelectorKind = "any osd"          // the monitor that is currently the leader
 	Primary  SelectorKind = "primary of pg P"  // a placement group's primary in the newest map
-	Replicas SelectorKind = "replicas of pg P" // the other members of its acting set
-	Members  SelectorKind = "N of pg P"        // the first N members of its acting set, primary first
+	Replicas SelectorKind = "replicas of pg P" // the PG's acting set, except for the primary
+	Members  SelectorKind = "N of pg P"        // the first N members of the PG's acting set, primary first
 	Others   SelectorKind = "others"           // only for `from`: all other OSDs and monitors, but no clients
 	Clients  SelectorKind = "clients"          // all clients
 	PG       SelectorKind = "pg P"             // only for scrub and repair: a placement group
@@ -36,7 +36,7 @@ var SelectorKinds = []SelectorKind{OneOSD, OneMon, Host, Rack, AllOSDs, AllMons,
 // as with `the leader`.
 type Selector struct {
 	Kind SelectorKind
-	N    int    // number of the OSD, host or rack; for Members, how many
+	N    int    // number of the OSD, host or rack; for the Members kind, the number of members to select
 	Name string // name of the monitor, or id of the placement group
 }
 
@@ -52,7 +52,7 @@ func ParseSelector(text string) (Selector, error) {
 	}
 	for _, p := range []struct {
 		prefix string
-		letter string // optional letter before the number
+		letter string // letter that may precede the number, as in "host h3"
 		role   SelectorKind
 	}{{"osd.", "", OneOSD}, {"host ", "h", Host}, {"rack ", "r", Rack}} {
 		if rest, ok := strings.CutPrefix(text, p.prefix); ok {

@@ -22,7 +22,7 @@ func Shipped() []string {
 	return names
 }
 
-// Text returns the file of a shipped scenario.
+// Text returns the YAML source of a built-in scenario.
 func Text(name string) ([]byte, error) {
 	text, err := shipped.ReadFile("shipped/" + name + ".yaml")
 	if err != nil {

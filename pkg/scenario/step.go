@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// Step is a scripted event. Steps are taken in the order in which the file lists them.
+// Step is a scripted event. Steps are executed in the order in which the file lists them.
 //
 // TestReference copies the comments of all fields into docs/reference/scenario-keys.md.
 type Step struct {
@@ -88,7 +88,7 @@ func (s *Step) AsWait() Step {
 	return Step{At: s.At, After: s.After, When: s.When, Within: s.Within, Do: "wait", Line: s.Line}
 }
 
-// StartText describes when the step is taken, for messages.
+// StartText describes the step's start time or start condition, for use in messages to the user.
 func (s *Step) StartText() string {
 	switch {
 	case s.When != nil:
@@ -99,7 +99,7 @@ func (s *Step) StartText() string {
 	return s.After.String() + " after the previous step"
 }
 
-// Patience returns how long to wait for When.
+// Patience returns how long to wait for the step's When condition to hold: Within, or 30 seconds by default.
 func (s *Step) Patience() time.Duration {
 	if s.Within == 0 {
 		return 30 * time.Second
@@ -107,7 +107,8 @@ func (s *Step) Patience() time.Duration {
 	return s.Within
 }
 
-// Selectors returns everything that the step acts on: On, and the short keys OSD, Mon, Host and Rack.
+// Selectors returns everything that the step acts on: the selectors in On, plus those from the shorthand fields OSD,
+// Mon, Host and Rack.
 func (s *Step) Selectors() Selectors {
 	all := slices.Clone(s.On)
 	for _, short := range []struct {
@@ -126,7 +127,7 @@ func (s *Step) Selectors() Selectors {
 // Share returns how full a valid `fill` step makes the disks, or 0 if the step has no `to` key.
 func (s *Step) Share() Percent {
 	var p Percent
-	_ = p.UnmarshalText([]byte(s.To)) // Validate has checked it
+	_ = p.UnmarshalText([]byte(s.To)) // cannot fail, because Validate has checked s.To
 	return p
 }
 

@@ -10,19 +10,19 @@ const (
 	Netns   = "netns"   // processes in network namespaces
 )
 
-// The values of Verb.Where and Kind.Where.
+// These sets of targets are the values used for Verb.Where and Kind.Where.
 var (
 	everywhere      = []string{Sim, Lab, Compose, Netns}
-	notInContainers = []string{Sim, Lab, Netns} // the runner must start the processes itself
+	notInContainers = []string{Sim, Lab, Netns} // for actions that require the runner to start the processes itself
 	onlySim         = []string{Sim}
 )
 
 // defaultMinLog is how many entries a PG's log keeps by default. Real OSDs have no setting for it.
 const defaultMinLog = 1000
 
-// Unsupported returns the parts of a valid scenario that a target does not support. A scenario with unsupported steps
-// is rejected. Unsupported random faults are merely skipped. The simulator-only setting osd_min_pg_log_entries is
-// skipped too, and is returned among the faults.
+// Unsupported returns the steps and random faults of a valid scenario that a target does not support. Runners reject a
+// scenario with unsupported steps, but merely skip unsupported random faults. The simulator-only setting
+// osd_min_pg_log_entries is also skipped, so it is reported in the faults result.
 func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 	for i := range s.Steps {
 		verb := VerbNamed(s.Steps[i].Do)

@@ -54,7 +54,8 @@ type checker struct {
 	anyCluster bool // the cluster is unknown, so assume that everything exists
 }
 
-// exists records a problem unless ok is true or the cluster is unknown.
+// exists records a problem if ok, the result of an existence check, is false. It records nothing if the cluster is
+// unknown.
 func (c *checker) exists(ok bool, path, format string, args ...any) {
 	c.want(ok || c.anyCluster, path, format, args...)
 }
@@ -102,7 +103,7 @@ func (s *Scenario) problems() []problem {
 	return c.problems
 }
 
-// checkPools checks the pools. There must be a host, or another failure domain, for each replica.
+// checkPools validates the pools. Each pool needs at least as many failure domains, such as hosts, as it has replicas.
 func (s *Scenario) checkPools(c *checker) {
 	for i, p := range s.AllPools() {
 		at := func(key string) string {
@@ -224,7 +225,7 @@ func (s *Scenario) addedOSDs() int {
 	return n
 }
 
-// hasHost reports whether a host exists from the start, or a step adds it.
+// hasHost reports whether host n exists from the start or is added by a step.
 func (s *Scenario) hasHost(n int) bool {
 	id := s.OSDs
 	for i := range s.Steps {

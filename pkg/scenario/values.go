@@ -8,10 +8,10 @@ import (
 	"zeph/pkg/units"
 )
 
-// Percent is a share, in hundredths of a percent.
+// Percent is a percentage, stored in hundredths of a percent.
 type Percent int
 
-// UnmarshalText parses a share, such as 99 %, 99.5% or 30.
+// UnmarshalText parses a percentage, such as "99 %", "99.5%" or "30".
 func (p *Percent) UnmarshalText(text []byte) error {
 	s := strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(string(text)), "%"))
 	whole, part, dotted := strings.Cut(s, ".")
@@ -38,7 +38,8 @@ func (p Percent) String() string {
 // MarshalText returns the same as String.
 func (p Percent) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// longestDuration is longer than any run. The limit prevents an overflow when durations are added.
+// longestDuration is the maximum duration allowed in a scenario. It is longer than any real run, but small enough that
+// adding durations cannot overflow.
 const longestDuration = 10_000 * time.Hour
 
 // ParseDuration parses a duration in a scenario; see units.ParseDuration.

@@ -6,16 +6,18 @@ import "slices"
 type Verb struct {
 	Name string
 	Doc  string
-	Undo string // how `for` and `until` undo it; empty if it cannot be undone
+	Undo string // describes what happens when `for` or `until` undoes the step; empty if it cannot be undone
 
 	Needs []string       // required keys
 	Takes []string       // optional keys
 	On    []SelectorKind // what it can act on; nil if it has no `on` key
 
-	Where     []string // targets that support it
-	ByHand    bool     // it can also be applied manually to a running cluster; a lab allows some more
-	ByCommand bool     // it is an operator command, which needs no access to processes, disks or links
-	NoFault   bool     // not counted as a fault; for strike, the injected fault is counted instead
+	Where []string // targets that support it
+	// the verb can be applied interactively to a running cluster; labs also allow a few verbs without this flag
+	ByHand    bool
+	ByCommand bool // it is an operator command, which needs no access to processes, disks or links
+	// the step does not count as a fault; a `strike` step counts only the random fault that it injects
+	NoFault bool
 }
 
 var (

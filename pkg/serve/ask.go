@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// questions lists the read-only commands that the web UI may send. A value of true means that the command goes to a
-// PG's primary.
+// questions lists the read-only commands that the web UI may send. The value is true if the command goes to a PG's
+// primary, and false if it goes to the monitors.
 var questions = map[string]bool{
 	"status": false, "health": false, "df": false, "heartbeat matrix": false, "flag ls": false, "mon ls": false,
 	"osd tree": false, "osd df": false, "osd ls": false, "osd ok-to-stop": false, "osd safe-to-destroy": false,

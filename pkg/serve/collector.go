@@ -21,11 +21,11 @@ const (
 	framePause = 500 * time.Millisecond // interval between frames while a browser is connected
 	monTimeout = 3 * time.Second        // after this long without a reply, assume that there is no quorum
 	osdTimeout = time.Second            // timeout for collecting OSD statistics
-	scrapeAge  = time.Second            // maximum age of the data served to a scrape
+	scrapeAge  = time.Second            // maximum age of the data served to a Prometheus scrape
 	idlePause  = 10 * time.Second       // loop interval while no browser is connected
-	idleTime   = 2 * time.Minute        // close the connection after this long without a request
+	idleTime   = 2 * time.Minute        // disconnect from the cluster after this long without a request
 	lostTime   = 10 * time.Second       // after this long without a reply, reread the cluster file
-	firstLines = 200                    // log lines of history to fetch at startup
+	firstLines = 200                    // number of past cluster log lines to fetch at startup
 )
 
 // collector polls the cluster. Its loop runs in one goroutine, and other goroutines wait for its results.
@@ -34,25 +34,25 @@ type collector struct {
 	feed *feed
 	wake chan struct{} // signals the loop to poll immediately
 
-	loaded func() bool // reports whether the web UI's load is running
+	loaded func() bool // reports whether the load generator started from the web UI is running
 
 	mu       sync.Mutex
 	cluster  *client.Client // nil while disconnected
 	answers  metrics.State
-	complete bool          // c.answers also has the data that only metrics need
-	wanted   bool          // a caller is waiting for complete answers
+	complete bool          // answers also includes the data that is fetched only for metrics
+	wanted   bool          // a caller is waiting for a poll that includes the metrics data
 	began    time.Time     // start time of the poll that produced c.answers
-	changed  time.Time     // when the web UI last changed the cluster; older answers are stale
-	asked    chan struct{} // closed when new answers arrive
+	changed  time.Time     // when the web UI last modified the cluster; earlier poll results are stale
+	asked    chan struct{} // closed when a poll completes and answers has been updated
 	used     time.Time     // when a poll or a request last needed the connection
 	turned   time.Time     // when the loop last ran
 	answered time.Time     // when a monitor last replied, or the connection was opened
 
-	// Used only by the loop.
+	// The remaining fields are accessed only by the loop's goroutine, so they need no lock.
 	took   time.Duration // time to poll the monitors and build the frame; 0 if they did not reply
-	logSeq uint64        // newest log line that was read
+	logSeq uint64        // sequence number of the newest log line read so far
 	epoch  osdmap.Epoch
-	home   map[string][]osdmap.OSDID // each PG's home OSDs in that epoch
+	home   map[string][]osdmap.OSDID // each PG's OSDs if all "in" OSDs were up (see view.Home), as of c.epoch
 
 	balancer *status.Balancer // nil unless the cluster is a lab
 }
@@ -106,7 +106,7 @@ func (c *collector) sinceTurn() time.Duration {
 	return time.Since(c.turned)
 }
 
-// leader returns the name of the leading monitor as of the last poll, such as a, or "" if there was none.
+// leader returns the name of the monitor that was the leader at the last poll, such as "a", or "" if there was none.
 func (c *collector) leader() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -130,11 +130,11 @@ func (c *collector) scrape(ctx context.Context) metrics.State {
 func (c *collector) look() {
 	select {
 	case c.wake <- struct{}{}:
-	default: // one is already pending
+	default: // a poll is already pending
 	}
 }
 
-// outdate marks the current answers as stale after a change to the cluster, and triggers a poll.
+// outdate marks the last poll's results as stale after a change to the cluster, and triggers a new poll.
 func (c *collector) outdate() {
 	c.mu.Lock()
 	c.changed = time.Now()
@@ -195,7 +195,8 @@ func (c *collector) collect(ctx context.Context) {
 func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	f := view.Frame{TimeMS: time.Now().UnixMilli(), Log: log}
 	if c.cfg.Lab != nil {
-		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab) // fails only if the lab was removed, which shows as no quorum
+		// This fails only if the lab was removed, and the frame then already reports that there is no quorum.
+		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab)
 		f.Load, f.Balancer = c.loaded(), c.balancer
 	}
 	if a.Err == nil {
@@ -253,7 +254,9 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	if err == nil {
 		err = c.findHome(ctx, cluster, a.Status.Epoch)
 	}
-	if errors.Is(err, client.ErrUnknown) { // ErrUnknown's text warns of a possible change, but queries change nothing
+	// Replace ErrUnknown's message, which warns that the command may have taken effect. That is misleading for a
+	// read-only query.
+	if errors.Is(err, client.ErrUnknown) {
 		err = fmt.Errorf("no reply within %v", monTimeout)
 	}
 	if err != nil {
@@ -311,7 +314,8 @@ func askOSDs(ctx context.Context, cluster *client.Client, tree *status.OSDTree) 
 	return all
 }
 
-// together runs the functions concurrently and returns the first error in argument order.
+// together runs the functions concurrently. If several fail, it returns the error of the one that comes first in the
+// argument list.
 func together(calls ...func() error) error {
 	errs := make([]error, len(calls))
 	var wg sync.WaitGroup

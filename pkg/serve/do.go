@@ -29,7 +29,7 @@ type Act string
 const (
 	None     Act = "none"     // read-only
 	Operator Act = "operator" // operator commands, such as marking an OSD out
-	Faults   Act = "faults"   // also loads, growth and fault injection; labs only
+	Faults   Act = "faults"   // operator commands plus load generation, cluster growth and fault injection; labs only
 )
 
 // Acts returns the values that ParseAct accepts.
@@ -46,14 +46,14 @@ func ParseAct(text string) (Act, error) {
 const (
 	maxStep  = 64 << 10         // maximum request size, in bytes
 	stepTime = 40 * time.Second // timeout of one step; restarting a daemon can be slow
-	undoTime = 2 * time.Second  // timeout of each undo when the server shuts down
+	undoTime = 2 * time.Second  // timeout for undoing each step when the server shuts down
 )
 
 // actions executes the steps that the web UI requests.
 type actions struct {
 	hands  *chaos.Hands
 	verbs  []string
-	cannot map[string]string // why this machine or lab does not support a verb
+	cannot map[string]string // for each verb that this machine or lab does not support, the reason why
 	token  string
 	feed   *feed
 	with   *collector
@@ -64,7 +64,7 @@ type actions struct {
 	undoing sync.WaitGroup  // steps that are waiting to be undone
 }
 
-// about tells the web UI what it may do.
+// about adds the actions that the web UI is permitted to perform to the About response.
 func (a *actions) about(act Act, about *page.About) {
 	if act == None {
 		return
@@ -117,7 +117,7 @@ func (a *actions) preview(w http.ResponseWriter, r *http.Request) {
 		refuse(w, codeOf(err), err)
 		return
 	}
-	text, _ := json.Marshal(p) // has only strings and integers
+	text, _ := json.Marshal(p) // cannot fail: p contains only strings and integers
 	answer(w, text)
 }
 
@@ -204,7 +204,8 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	return nil
 }
 
-// switchLoad starts or stops the load. The step is not recorded, because a scenario has its own workload.
+// switchLoad starts or stops the load generator. Unlike other steps, it is not added to the recorded scenario, because
+// a scenario defines its own workload.
 func (a *actions) switchLoad(ctx context.Context, step *scenario.Step) error {
 	err := step.Validate()
 	switch {

@@ -1,10 +1,12 @@
-// Package serve shows a running cluster to browsers and to Prometheus. It is an ordinary client of the cluster.
+// Package serve exposes a running cluster's state to browsers and to Prometheus. It is an ordinary client of the
+// cluster.
 //
 //	browsers ──▶ server ──▶ feed ◀── collector ──▶ monitors, OSDs
 //
 // A single collector polls the monitors, no matter how many browsers are connected. It polls only on demand: twice a
 // second while the web UI is open, and otherwise when a request needs fresher data. The feed keeps the most recent
-// frames. Each browser reads them at its own pace, and one that is too slow skips some.
+// frames (snapshots of the cluster). Each browser reads the frames at its own pace, and a browser that falls behind
+// skips some of them.
 //
 // # Files
 //
