@@ -62,6 +62,13 @@ class MonCommand(unittest.TestCase):
         self.assertEqual(-errno.EBUSY, self.send("osd ok-to-stop", ids=["0", "1", "2", "3"], format="json")[0])
         self.assertEqual(-errno.EINVAL, self.send("osd pool create", pool="ec", pool_type="erasure")[0])
 
+    def test_unsupported_commands_say_so(self) -> None:
+        for prefix, args in (("config-key get", {"key": "k"}), ("fs ls", {"format": "json"})):
+            status, _, text = self.send(prefix, **args)
+            self.assertEqual(-errno.EINVAL, status)
+            self.assertIn(f"{prefix}: unsupported: ", text)
+            self.assertNotIn("0.2", text)
+
     def test_changes(self) -> None:
         for prefix, args in 2 * [("osd pool create", {"pg_num": 1, "pgp_num": 1, "autoscale_mode": "warn"})] + [
                 ("osd pool set-quota", {"field": "max_objects", "val": "7"}), ("osd pool application enable", {"app": "rbd"})]:

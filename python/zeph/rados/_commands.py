@@ -132,7 +132,7 @@ def _own(send: Send, prefix: str, args: Args, form: str | None, why: errors.Erro
         if isinstance(why, errors.NoAccess):
             raise why from error
         if "no such command" in str(error):
-            raise Invalid(f"{error}; {_why_unknown(send)}") from error
+            raise Invalid(_why_unknown(send, prefix, error)) from error
         raise
     if not answer.json():
         return 0, b"", answer.text
@@ -141,15 +141,17 @@ def _own(send: Send, prefix: str, args: Args, form: str | None, why: errors.Erro
     return 0, answer.raw, ""
 
 
-def _why_unknown(send: Send) -> str:
-    """Returns advice for a command that the monitors do not have."""
+def _why_unknown(send: Send, prefix: str, error: errors.Error) -> str:
+    """Returns the message for a command that the monitors do not have."""
+    if prefix.startswith("config-key "):
+        return "unsupported: the monitors have no key-value store; use an object instead"
     try:
         send("ceph fsid", {})
     except errors.Denied:
-        return "monitors of release 0.2 have none of Ceph's commands"
+        return f"{error}; monitors of release 0.2 have none of Ceph's commands"
     except errors.NoAccess:                             # they have the command, but this client may not use it
         pass
-    return "run it with zeph ceph, which supports more commands and names the alternative to the others"
+    return f"unsupported: {error}; run it with zeph ceph, which supports more commands and names the alternative to the others"
 
 
 def _merge(first: Any, second: Any) -> Any:
