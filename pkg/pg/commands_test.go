@@ -74,6 +74,8 @@ func (w *world) command(name string, args []string) {
 		o.uncleanStops--
 	case "start":
 		w.start(w.osd(args[0]))
+	case "older", "upgrade":
+		w.osd(args[0]).older = name == "older"
 	case "pause", "resume":
 		w.osd(args[0]).paused = name == "pause"
 	case "disk":

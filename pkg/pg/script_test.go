@@ -51,6 +51,7 @@ import (
 //	clock 0 +10000       makes osd.0's clock faster, by parts per million
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
+//	older 0              makes osd.0 reply to activations as release 0.2 does; "upgrade 0" ends that
 //
 // The network (0>1 is one direction, 0-1 both; * is any OSD; a type selects messages: "hold 0>1 pg activated"):
 //

@@ -53,6 +53,7 @@ type testOSD struct {
 	pg                *PG
 	running           bool
 	paused            bool
+	older             bool         // its activation replies are like those of release 0.2
 	hold              bool         // its disk makes nothing durable
 	noMaps            bool         // it gets no maps
 	epoch             osdmap.Epoch // newest map that it got

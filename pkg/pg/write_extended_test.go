@@ -44,16 +44,6 @@ func TestExtendedWritesReachEveryReplica(t *testing.T) {
 	}
 }
 
-func TestOlderReplicaRejectsOnlyExtendedWrites(t *testing.T) {
-	w := &world{t: t}
-	w.do("cluster 3")
-	w.primary().pg.pri.group.members()[1].extended = false
-	w.wantOutput("keys c1 a 2000", "done")
-	for _, command := range []string{"keys c1 a 16001", "unset c1 a 0 1", "touch c1 a 5000"} {
-		w.wantOutput(command, wire.UnknownStep.Error())
-	}
-}
-
 func TestExtendedWriteWaitsForTheActivationOfATarget(t *testing.T) {
 	w := &world{t: t}
 	for _, command := range []string{"cluster 4", "write c1 a x", "hold 3>* pg activated", "map raw 0,1,3, temp 0,1,2"} {

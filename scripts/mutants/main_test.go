@@ -58,7 +58,7 @@ func (m *mutant) scriptFile() string {
 // hazards returns the ids of the hazards in docs/internals/hazards.md.
 func hazards() []string {
 	var all []string
-	for n := 1; n <= 62; n++ {
+	for n := 1; n <= 63; n++ {
 		if n != 55 { // unassigned
 			all = append(all, fmt.Sprintf("H%d", n))
 		}
