@@ -144,6 +144,30 @@ class Background(Case):
         self.assertEqual(([KeyError, MemoryError], 3), (reported, safe.call_count))
         self.assertIn("the pool is full", logs.output[0])
 
+    def test_a_write_over_a_limit_raises_when_it_is_submitted(self) -> None:
+        def submit(fill: Callable[[rados.WriteOp], object]) -> None:
+            with rados.WriteOpCtx() as op:
+                fill(op)
+                self.io.operate_aio_write_op(op, "a")
+
+        def keys(n: int, size: int) -> Callable[[rados.WriteOp], None]:
+            return lambda op: self.io.set_omap(op, [str(i) for i in range(n)], [bytes(size)] * n)
+
+        for text, call, *args in (
+                ("omap value for '0' is 65537", submit, keys(1, 65537)),
+                ("omap key is 1026", submit, lambda op: self.io.set_omap(op, ["é" * 513], [b""])),
+                ("number of omap keys", submit, keys(63_001, 0)),
+                ("size of the omap entries", submit, keys(257, 65536)),
+                ("number of steps", submit, lambda op: [op.append(b"1") for _ in range(1021)]),
+                ("size of the attributes", submit, lambda op: [op.set_xattr(name, bytes(40_000)) for name in "xy"]),
+                ("size of the attributes", self.io.aio_setxattr, "a", "x", bytes(65536)),
+                ("attribute's name", self.io.aio_setxattr, "a", "x" * 256, b"")):
+            with self.subTest(text), self.assertRaisesRegex(rados.OSError, rf"errno {errno.EFBIG}\].*{text}"):
+                call(*args)
+        self.assertRaises(rados.InvalidArgumentError, self.io.aio_write_full, "a" * 1024, b"")
+        self.io.aio_flush()
+        self.assertEqual({}, self.content())
+
     def test_the_timeout_includes_the_time_in_the_queue(self) -> None:
         gate = self.hold()
         self.io.aio_append("a", b"1")

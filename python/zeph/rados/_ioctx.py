@@ -18,6 +18,7 @@ from zeph.rados._completion import Callback, Completion, Result
 from zeph.rados._errors import (MAX_ERRNO, Error, IoctxStateError, NoData, ObjectNotFound, OSError, PermissionError, invalid, refusal,
                                 refuses, translated, unsupported)
 from zeph.rados._flags import check_operation_flags
+from zeph.rados._limits import check_limits
 from zeph.rados._locks import Locks
 from zeph.rados._object import ObjectIterator, XattrIterator
 from zeph.rados._objects import execute
@@ -84,6 +85,11 @@ class Ioctx:
         pool = self._open()
         self._background.wait_for(key_of(pool, name))
         return pool
+
+    def _check_name(self, name: str) -> None:
+        """Raises an error if no object can have this name."""
+        with translated(), self._open()._doing("access", name):
+            pass
 
     def get_pool_id(self) -> int:
         """Returns the id of the pool."""
@@ -308,6 +314,7 @@ class Ioctx:
 
     def _submit(self, write_op: WriteOp, oid: str, mtime: int, flags: int) -> Callable[[Pool], Version | None]:
         check_text(oid=oid)
+        self._check_name(oid)
         check_operation_flags(flags)
         if not 0 <= mtime < 1 << 32:
             raise invalid(f"{oid}: mtime {mtime}: expected seconds since 1970 that fit into 32 bits, or 0 for the current time")
@@ -374,6 +381,7 @@ class Ioctx:
 
     def _start(self, name: str, work: Callable[[Pool], Result], completion: Completion, failed: tuple[None, ...] = ()) -> Completion:
         check_text(object_name=name)
+        self._check_name(name)
         pool, completion.ioctx = self._open(), self
         self._background.start(self, key_of(pool, name), completion, lambda: work(pool), failed)
         return completion
@@ -469,6 +477,7 @@ def _single(name: str, call: Callable[..., None], *args: Any) -> Callable[[Pool]
     """Returns a function that executes one call of WriteOp. The call's arguments are checked right away."""
     op = WriteOp()
     call(op, *args)
+    check_limits(name, op._calls)
     return lambda pool: execute(pool, name, op._calls)
 
 

@@ -17,12 +17,11 @@ from zeph._wire import Code, Op
 from zeph.rados import _reads
 from zeph.rados._errors import Error as RadosError
 from zeph.rados._errors import OSError
+from zeph.rados._limits import KEY_OVERHEAD, MOST_REMOVALS
 from zeph.rados._plan import Call, NeedsRecord, Plan
 
 _LONGEST = 16_000_000       # maximum bytes in a request that has object data
 _LARGEST = 128 << 20        # maximum size of an object in Ceph, and of an unstriped one in Zeph
-_MOST_REMOVALS = 15_000     # omap keys that are removed one by one; OSDs accept 16,000 steps
-_KEY_OVERHEAD = 16          # bytes that encode a step, in addition to its name and data
 
 
 class _Stale(Exception):
@@ -98,7 +97,7 @@ class _Write:
             self._confirm(plan, record)
             return record.version if record.exists else None
         others = [*plan.others, *self._omap_steps(plan, record), *self._stamp]
-        size = sum(len(step.data) + len(step.name) + _KEY_OVERHEAD for step in (*plan.seen, *plan.data, *others))
+        size = sum(len(step.data) + len(step.name) + KEY_OVERHEAD for step in (*plan.seen, *plan.data, *others))
         if record is None:
             if plan.data and size > _LONGEST:
                 raise NeedsRecord
@@ -146,7 +145,7 @@ class _Write:
         """Returns the changes to omap keys in the form that lets an OSD accept the most."""
         changes = [plan.omap[key] for key in sorted(plan.omap)]
         removals = [step for step in changes if step.op == Op.REMOVE_OMAP]
-        if len(removals) > _MOST_REMOVALS:
+        if len(removals) > MOST_REMOVALS:
             if record is None:
                 raise NeedsRecord
             plan.exact = True
@@ -159,8 +158,8 @@ class _Write:
         if _reads.read_omap(self._records, self._name, [scan]).version != record.version:
             raise _Stale
         runs = [list(run) for remove, run in groupby(scan.rows, doomed.__contains__) if remove]
-        if len(runs) > _MOST_REMOVALS:
-            raise TooLarge(f"one operation can remove at most {_MOST_REMOVALS} omap keys that are not adjacent, not {len(runs)}")
+        if len(runs) > MOST_REMOVALS:
+            raise TooLarge(f"one operation can remove at most {MOST_REMOVALS} omap keys that are not adjacent, not {len(runs)}")
         return [Step(Op.REMOVE_OMAP_RANGE, name=run[0], data=run[-1].encode() + b"\0") for run in runs]
 
     def _read(self, record: Record, offset: int, length: int) -> bytes:

@@ -15,6 +15,7 @@ from zeph.rados._arguments import Text, as_bytes, check_bytes, check_repetition,
 from zeph.rados._background import Key, key_of
 from zeph.rados._errors import invalid, refuses, translated, unsupported
 from zeph.rados._flags import LIBRADOS_CMPXATTR_OP_EQ, LIBRADOS_OP_FLAG_EXCL, LIBRADOS_OP_FLAG_FAILOK, OperationFlag, check_op_flags
+from zeph.rados._limits import check_limits
 from zeph.rados._plan import Call, Plan
 
 if TYPE_CHECKING:
@@ -211,6 +212,7 @@ class WriteOp(_Operation):
         """
         key, sent = (pool._connection, key_of(pool, name)), self._sent
         calls = [] if key in sent else self._calls
+        check_limits(name, calls)
         sent.add(key)
         self._consumed = True
 
