@@ -32,7 +32,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	// Frames up to this time are history, and the web UI does not show them as live.
+	// Tell the browser when the stream opened, so that it treats earlier frames as history rather than live updates.
 	err := send("event: opened\ndata: {\"time_ms\":%d}", time.Now().UnixMilli())
 	for err == nil {
 		var n uint64

@@ -14,18 +14,18 @@ import (
 	"zeph/pkg/view"
 )
 
-// Feed limits. A lab's frames take only a few megabytes, but a large cluster's frames reach maxBytes, which shortens
-// the history.
+// Limits on the feed's history of frames (cluster snapshots). A lab's frames total only a few megabytes. In a large
+// cluster they reach maxBytes, so frames are dropped before their retention time is over.
 const (
-	keyEvery = 10               // every tenth frame is complete
-	fewPGs   = 256              // with more PGs, an incremental frame lists only the changed ones
+	keyEvery = 10               // every tenth frame is a full snapshot; the rest are deltas
+	fewPGs   = 256              // above this PG count, an incremental frame lists only changed PGs
 	allFor   = time.Minute      // retention of incremental frames
 	keysFor  = 15 * time.Minute // retention of complete frames
 	maxBytes = 32 << 20         // total size of all frames
 	maxLines = 1000             // log lines kept
-	maxLag   = 2 * keyEvery     // a browser this many frames behind skips ahead to a complete one
-	gapAlone = 5 * time.Second  // with no browser open, a longer pause is a gap in the history
-	gapOpen  = time.Minute      // like gapAlone, with a browser open; only a suspend takes this long
+	maxLag   = 2 * keyEvery     // a browser further behind than this skips to a complete frame
+	gapAlone = 5 * time.Second  // longest interval between frames that is not a gap, with no browser open
+	gapOpen  = time.Minute      // longest such interval with a browser open; only a system suspend exceeds it
 )
 
 // feed keeps the newest frames and log lines, for browsers to read at their own pace.
@@ -39,7 +39,7 @@ type feed struct {
 	gone   uint64        // number of log lines dropped so far
 	added  chan struct{} // closed when a frame is added
 	pages  int           // number of open readers
-	alone  bool          // whether the reader count has been 0 since the newest frame
+	alone  bool          // whether no reader has been open since the newest frame was added
 }
 
 // entry is a frame stored in the feed.
@@ -66,8 +66,9 @@ func (f *feed) add(frame view.Frame, now time.Time) error {
 	frame.Gap = f.isGap(now)
 	f.newest, f.alone = &frame, f.pages == 0
 	e := entry{n: uint64(now.UnixMilli()), at: now, whole: true, lines: f.gone + uint64(len(f.lines))}
-	// Numbering starts from the current time, so the numbers are higher than an earlier process's. A browser that
-	// reconnects after a restart therefore never presents a frame number that belongs to this feed.
+	// The first frame's number is the current Unix time in milliseconds, so it is higher than any number that an
+	// earlier server process used. When a browser reconnects after a server restart, its last frame number therefore
+	// cannot be mistaken for one from this feed.
 	if len(f.frames) > 0 {
 		e.n = f.frames[len(f.frames)-1].n + 1
 		e.whole = frame.Gap || before.PGs == nil || frame.PGs == nil || f.sinceWhole() >= keyEvery-1
@@ -96,7 +97,8 @@ func (f *feed) isGap(now time.Time) bool {
 	if f.alone {
 		most = gapAlone
 	}
-	return now.Round(0).Sub(f.frames[len(f.frames)-1].at.Round(0)) > most // wall clock, so a suspend counts
+	// Round(0) strips the monotonic reading, so that time spent in system suspend is counted.
+	return now.Round(0).Sub(f.frames[len(f.frames)-1].at.Round(0)) > most
 }
 
 // say appends a log line, which is sent with the next frame.
@@ -137,7 +139,7 @@ func since(before *view.Frame, frame view.Frame) *view.Frame {
 		}
 		delete(old, frame.PGs.PGs[i].PG)
 	}
-	if len(old) == 0 { // otherwise a pool was removed, which only a complete list shows
+	if len(old) == 0 { // PGs left in old belong to a deleted pool, and a partial list cannot express their removal.
 		frame.PGs, frame.Partial = &status.PGList{PGs: changed, Known: frame.PGs.Known}, true
 	}
 	return &frame
@@ -159,8 +161,8 @@ func samePG(a, b *status.PG) bool {
 	return reflect.DeepEqual(&old, b)
 }
 
-// removeOld drops frames that are too old or exceed the size limit. A complete frame is only dropped together with its
-// increments.
+// removeOld drops frames that are too old or exceed the size limit. When it drops a complete frame, it also drops the
+// incremental frames that depend on it.
 func (f *feed) removeOld(now time.Time) {
 	kept := f.frames[:0]
 	newestWhole := len(f.frames) - 1 - f.sinceWhole()
@@ -171,7 +173,9 @@ func (f *feed) removeOld(now time.Time) {
 		for next < len(f.frames) && !f.frames[next].whole {
 			next++
 		}
-		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor // the whole group is old
+		// A group is a complete frame and its deltas. The deltas expire together, once the next group is older than
+		// allFor.
+		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor
 		if i < newestWhole && (over > 0 || age > keysFor || !e.whole && closed) {
 			f.bytes, over = f.bytes-len(e.json), over-len(e.json)
 			continue
@@ -191,7 +195,7 @@ type reader struct {
 	f     *feed
 	frame uint64 // last frame read; 0 if none
 	lines uint64 // log lines read or skipped
-	until uint64 // newest frame at open; the lag limit does not apply before it
+	until uint64 // newest frame when the reader was opened; maxLag applies only to later frames
 }
 
 // open returns a reader that resumes after the given frame, even if that frame has been dropped. If all frames are

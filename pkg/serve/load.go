@@ -16,7 +16,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// The load is light enough for a laptop: 80 operations per second, on 64 MiB in each pool.
+// Parameters of the load generator. The load is light enough for a laptop: 80 operations per second on a 64 MiB working
+// set per pool.
 const (
 	loadNamespace = "load" // keeps the load's objects apart from the user's
 	loadObjects   = 256    // per pool
@@ -25,7 +26,7 @@ const (
 	loadInterval  = 50 * time.Millisecond // between the operations of a worker
 	loadRewrites  = 8                     // one in this many operations overwrites an existing object
 	loadLap       = 10 * time.Second      // interval between reports of failures
-	loadTime      = 15 * time.Minute      // a forgotten load stops after this long, to spare the disk
+	loadTime      = 15 * time.Minute      // the load stops after this long, to limit disk wear if it is left on
 )
 
 // load reads and writes objects in all pools of a lab, on request.
@@ -46,7 +47,8 @@ func (l *load) start(ctx context.Context) error {
 	if l.running.Load() {
 		return errors.New("the load is already running")
 	}
-	c, err := l.connect(ctx) // not the collector's connection, which closes when no browser is open
+	// Open a dedicated connection, because the collector closes its own when no browser is open.
+	c, err := l.connect(ctx)
 	if err != nil {
 		return err
 	}
@@ -101,7 +103,8 @@ func (l *load) run(ctx context.Context, c *client.Client) {
 	}
 }
 
-// loadOp runs the nth operation. It writes an object that is missing, so the load also fills new pools.
+// loadOp runs the nth operation. If the chosen object does not exist, loadOp writes it, so the load also populates new
+// pools.
 func loadOp(ctx context.Context, c *client.Client, n int, data []byte) error {
 	pool, err := pickPool(ctx, c)
 	if err != nil {

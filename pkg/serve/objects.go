@@ -25,7 +25,7 @@ const (
 	maxUpload  = 64 << 20         // size of the largest file that the web UI may store, in bytes
 	objectTime = 10 * time.Second // timeout of a request that transfers no content
 	uploadTime = 50 * time.Second // less than the server's write timeout, so that the error reaches the browser
-	traceTries = 3                // the first probe may have to open connections between OSDs
+	traceTries = 3                // attempts per trace; the first may be slowed by OSDs connecting to each other
 )
 
 var errUploadSize = fmt.Errorf("the web UI stores files of up to %d MiB: use zeph put for larger ones", maxUpload>>20)
@@ -42,7 +42,7 @@ type objectRequest struct {
 // objectOp is an operation on objects.
 type objectOp struct {
 	args    []string      // the query parameters that it accepts
-	timeout time.Duration // 0: only the client's timeout for each request to the cluster
+	timeout time.Duration // limit on the whole operation; if 0, only the client's per-request timeout applies
 	// do returns the JSON response, or nil if it has written the response itself.
 	do func(context.Context, *Server, *objectRequest) (any, error)
 }
@@ -57,7 +57,8 @@ var objectOps = map[string]objectOp{
 	"get":   {ofObject, 0, getObject},
 }
 
-// hasObjects reports whether the web UI may read and write objects. New allows Faults only for a lab.
+// hasObjects reports whether the web UI may read and write objects. This requires the Faults permission level, which
+// New accepts only for a lab.
 func (s *Server) hasObjects() bool { return s.cfg.Act == Faults }
 
 // place explains an object's placement. It reads only the map, so it is available on every cluster.
@@ -114,7 +115,7 @@ func (s *Server) serveObjects(w http.ResponseWriter, r *http.Request, op objectO
 	case err != nil:
 		refuse(w, codeOf(err), err)
 	case result != nil:
-		text, _ := json.Marshal(result) // has only strings and finite numbers
+		text, _ := json.Marshal(result) // cannot fail: results contain only strings and finite numbers
 		answer(w, text)
 	}
 }
@@ -178,7 +179,8 @@ func statObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
 	return map[string]any{"object": storedObject(info)}, err
 }
 
-// traceObject traces a probe write of the object's size, up to one chunk, to the object's PG.
+// traceObject sends a probe write to the object's PG and returns its trace. The probe is as large as the object, capped
+// at one chunk.
 func traceObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
 	info, err := q.pool.Stat(ctx, q.name)
 	if err != nil {
@@ -189,7 +191,8 @@ func traceObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) 
 }
 
 func putObject(ctx context.Context, s *Server, q *objectRequest) (any, error) {
-	_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(uploadTime)) // supported by net/http's server
+	// The error is ignored because net/http's server always supports deadlines.
+	_ = http.NewResponseController(q.w).SetReadDeadline(time.Now().Add(uploadTime))
 	info, err := q.pool.Put(ctx, q.name, http.MaxBytesReader(q.w, q.r.Body, maxUpload), client.PutOptions{})
 	if err != nil {
 		return nil, err
@@ -205,13 +208,13 @@ func getObject(ctx context.Context, _ *Server, q *objectRequest) (any, error) {
 		panic(http.ErrAbortHandler) // closes the connection, so that the browser does not keep a truncated file
 	}
 	if err == nil {
-		out.start() // an empty object causes no Write
+		out.start() // send the headers even for an empty object, for which Write is never called
 	}
 	return nil, err
 }
 
-// attachment writes an object as a download that browsers never render. It sets the headers with the first data, so
-// that an earlier error can still be reported as JSON.
+// attachment writes an object as a download that browsers never render. It defers the HTTP headers until the first
+// Write, so that an error before that point can still be reported as JSON.
 type attachment struct {
 	w       http.ResponseWriter
 	name    string

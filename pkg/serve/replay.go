@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	firstStep = 3 * time.Second // time of a scenario's first step, by which its clients are running
+	firstStep = 3 * time.Second // offset of a scenario's first step; gives its clients time to start
 	maxSteps  = 500             // number of recent steps kept
 	downOut   = "mon_osd_down_out_interval"
 )
@@ -42,8 +42,8 @@ func (t *taken) add(step scenario.Step, at time.Time) {
 	}
 }
 
-// initialShape returns the cluster's shape without the OSDs and pools that steps have added or changed. Before such a
-// step, the caller must set keep.
+// initialShape returns the cluster's layout as it was before any step added or changed OSDs or pools. Before executing
+// such a step, call it with keep set, which saves the current layout for later calls.
 func (t *taken) initialShape(ctx context.Context, cluster *client.Client, keep bool) (scenario.Scenario, error) {
 	t.mu.Lock()
 	shape := t.shape

@@ -80,8 +80,8 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	return err
 }
 
-// handler returns the endpoints. The web UI and its API are served only under the server's own address, while metrics
-// and probes accept any host name.
+// handler returns the HTTP handler for all endpoints. Requests for the web UI and its API must name the server's own
+// address in their Host header, while metrics and probes accept any host name.
 func (s *Server) handler(local bool) http.Handler {
 	about := page.About{Kind: page.Cluster, Name: s.cfg.Name}
 	if s.cfg.Lab != nil {
@@ -128,7 +128,7 @@ func (s *Server) frame(w http.ResponseWriter, r *http.Request) {
 
 const (
 	liveTime  = 30 * time.Second // the collector counts as hung after this long without running
-	readyTime = 10 * time.Second // a monitor must have replied within this time
+	readyTime = 10 * time.Second // readiness requires a monitor reply no older than this
 )
 
 // live is the liveness probe: it reports whether the collector's loop is running.

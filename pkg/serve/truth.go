@@ -59,7 +59,8 @@ func cutFrom(name string, names []string, cuts []lab.Cut) []string {
 	return from
 }
 
-// separates reports whether c partitions one daemon from the other. A delay does not count.
+// separates reports whether c partitions the daemon named one from the daemon named other. A rule that only delays
+// traffic is not a partition.
 func separates(c *lab.Cut, one, other string) bool {
 	return c.Daemon == one && c.Queue == 0 && (len(c.From) == 0 || slices.Contains(c.From, other))
 }

@@ -34,8 +34,8 @@ func (c *Cluster) loseOSD(from int) {
 	c.w.Note("nemesis", "ends", "no osd can be lost")
 }
 
-// gone removes an OSD permanently while other faults continue (R9). An operator marks it out so that other OSDs take
-// over. This happens at most once per run.
+// gone removes an OSD permanently while other faults continue (R9). A simulated operator marks the OSD out so that
+// other OSDs take over its PGs. This happens at most once per run.
 func (st *striker) gone() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -75,15 +75,15 @@ func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 // earlier has been restored, no PG needs the OSD in order to peer, and other disks hold every acknowledged write and
 // every object that another OSD is still missing.
 //
-// With few replicas this is often false: an in-flight write overwrites the acknowledged version on one member, a second
-// member has not recovered yet, and only the third still has that version.
+// With few replicas, canLose is often false. For example, an in-flight write has overwritten the acknowledged version
+// on one OSD, a second OSD has not recovered that version yet, and so only the third OSD still has it.
 func (c *Cluster) canLose(id int) bool {
 	return c.mayDestroy && !c.isOnlyWitness(id) && c.hasBackups(id, sameVersion, func(string) bool { return false })
 }
 
 // sameVersion and notOlder report whether the object version on another disk is an acceptable substitute for the wanted
-// version. Removing an OSD requires the same version elsewhere, because a newer one may still be rolled back. For data
-// that the cluster itself discarded, a newer version is enough.
+// version. Removing an OSD requires sameVersion, because a newer version may still be rolled back. notOlder is
+// sufficient when checking a replica that the cluster itself chose to discard.
 func sameVersion(has, wanted store.Version) bool { return has == wanted }
 func notOlder(has, wanted store.Version) bool    { return has.Compare(wanted) >= 0 }
 
@@ -171,7 +171,7 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 			return true
 		}
 		var past []wire.PGInterval
-		var started osdmap.Epoch // the other OSDs consider intervals that ended before this epoch superseded
+		var started osdmap.Epoch // latest activation known to other OSDs; intervals that ended earlier are superseded
 		for other := range c.osds {
 			if h := c.pgHistory(other, pgid); h != nil && !c.gone[other] {
 				for i := range h.Past {
@@ -200,9 +200,9 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 	})
 }
 
-// mayHaveWritten reports whether a past interval may have accepted writes according to both an OSD's record and the
-// maps (protocol 4.2). If the maps disagree, the record is wrong, and the PG would wait for members that it does not
-// need. Faults are allowed to remove those members, so a wrong record leaves the PG stuck, which the checkers detect.
+// mayHaveWritten reports whether both an OSD's record of a past interval and the OSD maps say that the interval may
+// have accepted writes (protocol 4.2). Consulting the maps exposes wrong records: if only the record says so, the
+// simulator may remove that interval's OSDs, the PG then waits for them forever, and the checkers report it as stuck.
 func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	at, known := slices.BinarySearchFunc(c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
 	if iv.CutOff || !known {

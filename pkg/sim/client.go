@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// client simulates an application. It runs several lanes concurrently, each issuing one operation at a time, and
-// records every result in the history.
+// client simulates an application. It runs several concurrent lanes, which are loops that each issue one operation at a
+// time, and records every result in the history.
 type client struct {
 	c               *Cluster
 	n               *Node
@@ -84,8 +84,8 @@ func (cl *client) carryOut(_ *Node, e core.Effect) {
 	}
 }
 
-// start starts issuing operations in every lane. Operations listed in Options.Ops are scheduled only once, because they
-// stay scheduled when the client crashes.
+// start begins issuing operations in every lane. If Options.Ops lists the operations explicitly, they are scheduled
+// only on the first call, because their timers survive a client crash.
 func (cl *client) start() {
 	if cl.c.opt.Ops != nil {
 		if cl.ops == 0 {
@@ -151,7 +151,7 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 		if mix.Swap+mix.Remove > 0 {
 			swap, remove = int(mix.Swap), int(mix.Remove)
 		}
-		switch n := r.IntN(20) * 5_00; { // in steps of 5 %
+		switch n := r.IntN(20) * 5_00; { // n is in hundredths of a percent, in steps of 5%
 		case appends:
 			kind = history.Append
 		case n < 100_00-swap-remove:
@@ -256,7 +256,7 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	steps = append(steps, wire.Step{Op: wire.StepWriteFull, Length: uint64(times * len(op.Value))},
 		wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
 	bulk = slices.Grow(bulk, (times+1)*len(op.Value))
-	for range times + 1 { // the extra iteration is for the xattr
+	for range times + 1 { // the payload holds the value one extra time, for the xattr
 		bulk = append(bulk, op.Value...)
 	}
 	if cl.c.useOmap {
@@ -286,7 +286,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
 	cl.c.count(&op)
 	if cl.tenant != nil && !cl.c.judgeAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
-		return // the operation had no effect, and the client knows that
+		return // the operation definitely had no effect, so leave it out of the history
 	}
 	cl.c.judgeSinglePrimary(op.Object)
 	if op.Outcome == history.Done && op.Kind != history.Remove {

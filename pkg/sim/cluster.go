@@ -43,7 +43,7 @@ type Cluster struct {
 	w              *World
 	cfg            settings
 	opt            Options
-	began          time.Duration // when the workload and the faults started
+	began          time.Duration // virtual time at which the workload and the faults started
 	fsid           osdmap.UUID
 	dests          []core.Dest
 	monList        []mon.Mon
@@ -53,7 +53,7 @@ type Cluster struct {
 	clients        []*client
 	operator       *client
 	writes         writeLog
-	lister         *lister // nil until a pg_num is raised
+	lister         *lister // client that lists the pools; nil until some pool's pg_num is raised
 	tenants        []*tenant
 	capsDelay      time.Duration // how long OSDs may keep honoring old caps after a change
 	rand           *core.Rand
@@ -63,14 +63,14 @@ type Cluster struct {
 
 	stores          []osdmap.UUID // by OSD, the UUID of its current disk
 	gone            []bool        // by OSD, whether it must stay down, temporarily or permanently
-	barred          []bool        // by OSD, whether leaveTooFew keeps it down
+	barred          []bool        // by OSD, whether leaveTooFew holds it down to test I/O below min_size
 	held            []*Node       // nodes stopped by a scenario step; only a step may restart them
 	hosts           []int         // by OSD, the number of its host
 	story           narrator
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
 	laterPools      []string      // names of the pools that steps create; the workload does not use them
-	partitions      []*partition  // link faults of steps, oldest first
+	partitions      []*partition  // link faults injected by scenario steps, oldest first
 	idle            bool          // a step has turned the workload off
 	setback         string        // why the latest step had no effect; see Live.Try
 	longestSetLease time.Duration // longest read_lease_interval set on any pool during the run
@@ -105,7 +105,7 @@ type Cluster struct {
 	commands       commands
 	splits         splits
 	upmaps         upmaps
-	reached        map[string]int // how often the cores reached each rare state
+	reached        map[string]int // number of times the daemons hit each rare code path, by name
 }
 
 // ackedWrite is the newest acknowledged write of an object.

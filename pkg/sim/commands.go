@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// runCommand sends a command to the monitors and runs the world until the reply arrives.
+// runCommand sends a command to the monitors and advances the simulation until the reply arrives.
 func (c *Cluster) runCommand(name string, args ...string) {
 	over := false
 	c.operator.command(func(objecter.Done) { over = true }, name, args...)
@@ -55,8 +55,8 @@ func (c *Cluster) commandUntilDone(name string, args ...string) {
 	}, name, args...)
 }
 
-// awaitCommands waits for the operator commands sent during the fault phase to complete. If they were applied later,
-// they would undo the work of endFaults.
+// awaitCommands waits for the operator commands sent during the fault phase to complete. A command that was applied
+// later could undo the cleanup that endFaults performs.
 func (c *Cluster) awaitCommands() {
 	if len(c.operator.open) == 0 {
 		return

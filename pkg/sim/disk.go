@@ -22,7 +22,7 @@ type disk struct {
 	slow         time.Duration // added to each commit
 	onResume     []func()      // called once neither the disk nor the process is stalled
 	crashes      int           // how often the process has crashed
-	uncleanStops uint64        // see store.Stats
+	uncleanStops uint64        // number of unclean shutdowns, reported in store.Stats
 	failed       bool          // the disk reported an error, so the process must exit
 	decayed      bool          // the metadata of some PG is corrupt
 	stale        bool          // the disk was rolled back, or is a clone
@@ -40,7 +40,7 @@ func newDisk(n *Node) *disk {
 	return &disk{n: n, home: n, store: mem.New(mem.Config{Stepped: true})}
 }
 
-// crash discards the transactions that are not yet durable, except for a prefix of random length.
+// crash simulates a crash: a random-length prefix of the pending transactions becomes durable, and the rest are lost.
 func (d *disk) crash() {
 	keep := 0
 	if p := d.store.Pending(); p > 0 {
@@ -57,7 +57,7 @@ func (d *disk) submit(e core.Submit) {
 	d.submitQueued()
 }
 
-// submitQueued submits the queued transactions in order until the store is busy.
+// submitQueued passes the queued transactions to the store in order, stopping when the store reports that it is busy.
 func (d *disk) submitQueued() {
 	for len(d.queued) > 0 {
 		e := d.queued[0]

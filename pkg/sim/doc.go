@@ -11,9 +11,10 @@
 // Checkers (the functions named judge…) verify the clients' histories, the invariants at least once per virtual second,
 // and the final state. Run does all of this for one seed.
 //
-// The same seed produces the same run, byte for byte, as World.Hash confirms. The package therefore never reads a
-// clock, starts a goroutine, or iterates over a map where order matters. Random generators are derived by name, so that
-// consuming one more random number for a disk does not change the random numbers used for the links.
+// The same seed produces the same run, byte for byte, which World.Hash can verify. To keep runs deterministic, the
+// package never reads a real clock, starts a goroutine, or iterates over a map where order matters. Each component has
+// its own random generator, derived from the seed and a name, so that consuming an extra random number for a disk does
+// not change the numbers used for the links.
 //
 // Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in docs/internals/hazards.md, R1 in
 // docs/experiment/faults.md, and "protocol 5.3" in docs/internals/protocol.md.

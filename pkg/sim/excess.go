@@ -17,7 +17,8 @@ type excess struct {
 // isBeyondBudget reports whether more was destroyed than the cluster is guaranteed to survive.
 func (c *Cluster) isBeyondBudget() bool { return c.excess.why != "" }
 
-// exceedBudget records that the budget has been exceeded. From then on, only the unconditional invariants are checked.
+// exceedBudget records that the fault budget has been exceeded. From then on, violations of the invariants listed in
+// losses are ignored.
 func (c *Cluster) exceedBudget(why string) {
 	if !c.isBeyondBudget() {
 		c.w.Note("nemesis", "beyond the budget", why)
@@ -25,8 +26,8 @@ func (c *Cluster) exceedBudget(why string) {
 	}
 }
 
-// historyWithinBudget returns the history up to the point at which the fault budget was exceeded. It cuts off slightly
-// earlier, because the checkers detect that point with a small delay.
+// historyWithinBudget returns the history up to the point at which the fault budget was exceeded. The history is
+// truncated slightly before the recorded time, because the checkers notice an exceeded budget only after a short delay.
 func (c *Cluster) historyWithinBudget() []history.Operation {
 	if !c.isBeyondBudget() {
 		return c.history

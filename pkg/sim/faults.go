@@ -27,7 +27,7 @@ type striker struct {
 	strike *Strike // nil if the striker executes scenario steps or ends the faults
 }
 
-// startStrikes schedules all random faults. It returns the striker that will end the faults.
+// startStrikes schedules all random faults. It returns a striker that the caller uses to end the fault phase.
 func (c *Cluster) startStrikes() *striker {
 	all := &strikeRun{c: c}
 	for _, s := range c.planStrikes() {
@@ -112,7 +112,7 @@ func (s *settings) hasFault(kinds ...string) bool {
 // drawOSD picks a random OSD.
 func (st *striker) drawOSD() *Node { return st.c.osds[st.rand.IntN(len(st.c.osds))] }
 
-// drawOtherOSD picks an OSD other than o, unless there is no other.
+// drawOtherOSD picks a random OSD other than o. It returns o if that is the only OSD.
 func (st *striker) drawOtherOSD(o *Node) *Node {
 	for {
 		if other := st.drawOSD(); other != o || len(st.c.osds) == 1 {
@@ -345,7 +345,7 @@ func (st *striker) out() {
 }
 
 // replace swaps an OSD's disk for an empty one under the same id, and has an operator declare the old disk lost. No
-// other replica is destroyed until all PGs are clean again.
+// further fault may destroy a replica until all PGs are clean again.
 func (st *striker) replace() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {
@@ -373,8 +373,8 @@ func (st *striker) client() {
 	})
 }
 
-// pool changes the pool's size and min_size, never going below the scenario's min_size. It may also change the lease
-// duration, so that an interval with long leases is followed by one with short leases, or vice versa.
+// pool changes the pool's size and min_size, keeping both at or above the scenario's min_size. It may also change the
+// lease duration, so that an interval with long leases is followed by one with short leases, or vice versa.
 func (st *striker) pool() {
 	least, most := st.c.cfg.MinSize, st.c.cfg.Size
 	if st.c.cfg.hasFault("rot", "omap", "decay") { // a sole remaining replica could have undetected corruption
@@ -420,7 +420,8 @@ func (st *striker) endFaults() {
 		}
 	}
 	c.awaitCommands()
-	if c.cfg.Steps == nil || st.c.cfg.hasFault("pool") { // changes that a step made to a pool are kept
+	// Restore the pool settings, unless only scenario steps can have changed them.
+	if c.cfg.Steps == nil || st.c.cfg.hasFault("pool") {
 		st.setPool(c.cfg.Size, c.cfg.MinSize, c.cfg.Lease, func(_ func(objecter.Done), name string, args ...string) { c.commandUntilDone(name, args...) })
 	}
 	for _, m := range c.mons {

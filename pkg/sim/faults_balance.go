@@ -21,7 +21,8 @@ func (c *Cluster) balancerSettings() []wire.Setting {
 	}
 }
 
-// balance turns the balancer on, and has an operator make a change that upmaps must handle correctly.
+// balance turns the balancer on and has an operator make a random change to the cluster, to test that upmap entries
+// remain valid.
 func (st *striker) balance() {
 	c := st.c
 	c.operator.command(nil, "balancer on")

@@ -6,7 +6,7 @@ import (
 )
 
 // isolatePair partitions a primary and one of its replicas from the rest of the cluster and has both marked down. The
-// pair can still complete a write, while the other OSDs know only of an old lease.
+// pair can still complete writes, but the other OSDs no longer see its lease renewals.
 func (st *striker) isolatePair() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -19,8 +19,8 @@ func (st *striker) isolatePair() {
 	}
 }
 
-// alternatePrimaries partitions a primary. Once its successor is active, the successor is partitioned instead and the
-// first primary returns, so the new primary has never granted a lease to its predecessor.
+// alternatePrimaries partitions a primary from the cluster. Once a second primary is active, it partitions that one
+// instead and reconnects the first. The first OSD thus takes over from a primary to which it never granted a lease.
 func (st *striker) alternatePrimaries() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {

@@ -76,7 +76,8 @@ func (st *striker) block() {
 	st.alterLinks(o, others, 500*time.Millisecond, 20*time.Second, func(w *World, other *Node) { w.Cut(other, o, wire.Classes(0).With(class)) })
 }
 
-// alterLinks changes the links between a node and others, and heals them after a random time.
+// alterLinks calls do to inject a fault into the link between o and each node in others, and heals the links after a
+// random time between lo and hi.
 func (st *striker) alterLinks(o *Node, others []*Node, lo, hi time.Duration, do func(w *World, other *Node)) {
 	st.injectFor(lo, hi, func() { eachPair([]*Node{o}, others, func(_, other *Node) { do(st.c.w, other) }) })
 }

@@ -53,7 +53,7 @@ func (st *striker) clockJump() {
 	w.Note(o.name, "wall clock", step.String())
 }
 
-// clockDrift makes an OSD's clock drift by up to 10 %, ten times what the protocol allows.
+// clockDrift makes an OSD's clock drift by up to 10%, ten times what the protocol allows.
 func (st *striker) clockDrift() {
 	st.drawOSD().SetRate(int64(st.rand.IntN(200_001)) - 100_000)
 }
@@ -117,8 +117,8 @@ func (d *disk) fail() {
 // corruptPGMetadata corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value
 // pair. All other replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
 //
-// Pools with min_size 1 are skipped. In such a pool, this OSD might serve the PG alone before it restarts, and the PG
-// would then correctly stay down.
+// Pools with min_size 1 are skipped. In such a pool, this OSD might be the only one to accept writes before it
+// restarts. Losing its replica would then leave the PG down, and correctly so.
 func (st *striker) corruptPGMetadata() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
@@ -142,8 +142,9 @@ func (st *striker) corruptPGMetadata() {
 	})
 }
 
-// clearDecayed clears a disk's corrupt flag if the node stays up long enough to have read all of its metadata. In that
-// case the corrupt record must have been overwritten before it was read.
+// clearDecayed clears the flag that marks a disk's PG metadata as corrupt, if the node stays up long enough to have
+// read all of its metadata. The OSD would have hit the corrupt record by then, so the record must have been overwritten
+// first.
 func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	c.w.After(4*time.Second, func() {
 		switch {
@@ -185,16 +186,16 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	return ""
 }
 
-// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. Finally it passes a
-// function that starts the OSD to the then callback.
+// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. When done, it calls
+// then with a function that starts the OSD.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)
 }
 
-// declareLost declares an OSD's former disk lost, retrying until the monitors accept. Finally it passes a function that
-// starts the OSD to the then callback.
+// declareLost declares an OSD's former disk lost, retrying until the monitors accept the command. When done, it calls
+// then with a function that starts the OSD.
 func (c *Cluster) declareLost(id int, then func(start func())) {
 	o := c.osds[id]
 	c.gone[id] = true
@@ -220,11 +221,12 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 	switch {
 	case n.disk == nil:
 		return false, nil
-	case n.isTwin && (n.disk.decayed || n.disk.stale && errors.Is(err, wire.WrongStore)): // endTwin cleans up
+	// A duplicate daemon (twin) exited because of its disk. No repair is needed, since endTwin removes it.
+	case n.isTwin && (n.disk.decayed || n.disk.stale && errors.Is(err, wire.WrongStore)):
 		return true, nil
 	case n.disk.failed && errors.Is(err, store.ErrDead):
 		return true, func() { n.disk.failed = false }
-	case n.twin != nil && errors.Is(err, wire.WrongStore): // the twin took over
+	case n.twin != nil && errors.Is(err, wire.WrongStore): // a duplicate daemon (twin) took over this OSD's id
 		return true, nil
 	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere): // the OSD still serves from another node
 		return true, nil

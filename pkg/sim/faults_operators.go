@@ -21,7 +21,7 @@ func (st *striker) churn() {
 			args = []string{"crush move", "name", fmt.Sprint("osd.", id), "location", fmt.Sprint("host=h", st.rand.IntN(st.c.cfg.Hosts))}
 		}
 		st.after(time.Duration(i)*100*time.Millisecond, time.Duration(i+1)*400*time.Millisecond, func() {
-			if !st.faultsEnded { // a later change would never be undone
+			if !st.faultsEnded { // a change made after the fault phase would never be reverted
 				st.c.operator.command(nil, args[0], args[1:]...)
 			}
 		})
@@ -76,13 +76,14 @@ func (st *striker) purge() {
 	}
 	o := c.osds[id]
 	name := strconv.Itoa(id)
-	if st.chance(50) { // after a while the OSD may be safe to destroy
+	if st.chance(50) { // mark the OSD out, so that it may become safe to destroy
 		o.Crash(st.chance(50))
 		c.gone[id] = true
 		starts := o.starts
 		c.operator.command(nil, "osd out", "id", name)
 		st.after(6*time.Second, 15*time.Second, func() {
-			if c.gone[id] && o.starts == starts { // otherwise it has since restarted and is down for another reason
+			// A different start count would mean that the OSD has restarted since and is now down for another reason.
+			if c.gone[id] && o.starts == starts {
 				c.gone[id] = false
 				c.restart(o)
 			}
@@ -108,8 +109,7 @@ func (c *Cluster) osdDestroyed(id int) {
 	if o, ok := c.state().Map().OSD(osdmap.OSDID(id)); !ok || !o.Destroyed {
 		return // the reply is stale
 	}
-	// Only the data needs checking: no PG waits for a destroyed OSD during peering, since the map shows that it is
-	// empty.
+	// Check only for lost data. Peering cannot block on a destroyed OSD, because the map shows that the OSD is empty.
 	if c.mayDestroy && !c.hasBackups(id, notOlder, c.mayHaveBeenRemoved) {
 		c.violation("destroyed, and needed (I10)", c.osds[id].name+" has data that no other disk has")
 	}

@@ -52,7 +52,8 @@ func (st *striker) delayLeaseAcks() {
 		cutFor := drawDuration(st.rand, time.Second, 5*time.Second)
 		st.cutBetween([]*Node{p}, st.allExcept(p), false, cutFor, cutFor)
 		st.after(cutFor, cutFor, heal)
-		st.cutBetween(st.c.mons, []*Node{p}, false, time.Second, 5*time.Second) // hide the map that marks it down
+		// Keep the primary from receiving the map that marks it down.
+		st.cutBetween(st.c.mons, []*Node{p}, false, time.Second, 5*time.Second)
 		st.c.operator.command(nil, "osd down", "id", idOf(p))
 	})
 }

@@ -27,10 +27,10 @@ func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)
 	})
 }
 
-// replay may deliver a message twice. Within the same session the duplicate has a stale counter, which closes the
-// session. An executed request may also arrive much later on another session, and must not be executed again. Rejected
-// requests are never replayed on another session, because the receiver keeps no record of them and could not detect the
-// duplicate.
+// replay may deliver a message twice. A duplicate within the same session has a stale sequence counter, so the receiver
+// closes the session. A request that was executed may also be replayed much later on another session, and must not be
+// executed again. Rejected requests are never replayed on another session, because the receiver keeps no record of them
+// and could not detect the duplicate.
 func (s *session) replay(side int, m *message) {
 	from, w := s.process[side], s.w
 	share := w.linkFaults[from.n.index][s.process[1-side].n.index].repeat

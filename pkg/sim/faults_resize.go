@@ -18,8 +18,8 @@ const (
 	maxResizedPGs = 32
 )
 
-// resize raises the pg_num of a pool by a factor of up to four, not always to a power of two. Sometimes an OSD crashes
-// right after it has submitted its split.
+// resize raises the pg_num of a pool by a factor of up to four, not always to a power of two. Sometimes it also crashes
+// an OSD right after that OSD has submitted the transaction that splits its PGs.
 func (st *striker) resize() {
 	c := st.c
 	p := &c.pools[st.rand.IntN(len(c.pools))]

@@ -10,7 +10,7 @@ import (
 
 // rollbackDisk rolls a crashed OSD's disk back to an older state, as happens when a disk reports writes as durable too
 // early or an operator restores an old image. The fault is injected only while all other replicas are intact and no PG
-// is served from this replica alone, so the checkers require that nothing is lost.
+// is served by this OSD alone. It therefore stays within the fault budget, and the checkers allow no data loss.
 func (st *striker) rollbackDisk() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))

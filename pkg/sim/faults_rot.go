@@ -33,7 +33,8 @@ func (st *striker) damageObject(damage func(*mem.Store, store.Key) bool) {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
 	}
-	// With only two replicas, a write that is never acknowledged could overwrite the one intact replica.
+	// Require at least three replicas. With two, a write that is never acknowledged could overwrite the only intact
+	// one.
 	if pg, acting := st.drawActing(); len(acting) > 2 {
 		st.damageObjectOn(acting[st.rand.IntN(len(acting))], pg, acting, damage)
 	}
@@ -64,7 +65,8 @@ func (st *striker) damageObjectOn(o *Node, pg osdmap.PGID, acting []*Node, damag
 	item := items[st.rand.IntN(len(items))]
 	key := item.Key
 	switch {
-	case strings.HasPrefix(key.Name, "log."): // the next append would build on the corrupt replica
+	// Skip append-only objects, because the next append would build on the corrupt data.
+	case strings.HasPrefix(key.Name, "log."):
 	case !st.allHave(key, item.Info.Version, acting):
 		// A write is in flight, so this may be the only replica with this version.
 	case slices.ContainsFunc(c.damaged, func(r damagedObject) bool { return r.key == key }):

@@ -63,7 +63,7 @@ func (c *Cluster) endTwin(id int) {
 	if in, ok := c.state().Map().OSD(osdmap.OSDID(id)); ok {
 		gid = wire.GID(in.GID)
 	}
-	won := slices.Contains(t.renamedTo, gid) // the twin was marked up last, so the first daemon is rejected
+	won := slices.Contains(t.renamedTo, gid) // whether the twin was marked up last, which locks out the first daemon
 	t.Crash(false)
 	o.twin = nil
 	// The second daemon's boot message may still be in flight. If the monitors accept that message, they reject the

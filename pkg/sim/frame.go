@@ -53,8 +53,8 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	return f
 }
 
-// askLeader adds the leading monitor's view of the cluster. PG states are taken directly from the primaries, because
-// the leader's PG states can be up to a second old.
+// askLeader adds the monitor leader's view of the cluster to the frame. PG states are taken directly from the
+// primaries, because the leader's PG states can be up to a second old.
 func (v *viewer) askLeader(f *view.Frame) {
 	leader := v.c.log.servingLeader()
 	if leader == nil {
@@ -88,8 +88,8 @@ func (v *viewer) homeOf(m *osdmap.Map) map[string][]osdmap.OSDID {
 	return v.homes.osds
 }
 
-// look runs a query on a monitor. It panics on error, because a monitor that has answered one query can answer any
-// query without arguments.
+// look runs a query on a monitor and panics on error. Queries without arguments cannot fail once the monitor has
+// answered an earlier query.
 func look[T any](core *mon.Core, name string) T {
 	v, err := core.Look(name)
 	if err != nil {
@@ -126,7 +126,7 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	}
 	core := c.osdCore(primary)
 	if core == nil {
-		return "peering" // about to peer: the map does not show yet that the primary is dead
+		return "peering" // the primary is dead, so the PG will peer once the map reflects that
 	}
 	state, ok := core.PGState(id)
 	if !ok || core.Epoch() != c.state().Epoch() {
@@ -164,7 +164,7 @@ func (c *Cluster) daemon(n *Node) view.Daemon {
 	return d
 }
 
-// waits describes a client and its oldest in-flight operation.
+// waits returns the web UI's view of a client, including the oldest operation that the client is waiting for.
 func (cl *client) waits() view.Client {
 	v := view.Client{Name: shortName(cl.n.name)}
 	for token := cl.oldestOpen(); token <= cl.next; token++ {

@@ -27,8 +27,8 @@ func (r *messageRing) add(m view.Message) {
 	r.next++
 }
 
-// noteMessage records a delivered message if it belongs to a PG. It skips lease renewals, which would crowd out the
-// rest.
+// noteMessage records a delivered message if it belongs to a PG. It skips lease renewals, which are so frequent that
+// they would evict all other messages from the ring buffer.
 func (v *viewer) noteMessage(from, to *Node, m *message, about subject) {
 	if about.pg == (osdmap.PGID{}) || m.typ == wire.TypePGLeases {
 		return

@@ -5,8 +5,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// index speeds up the lookup of a process's links and sessions, of which it has many in a large cluster. Its maps are
-// never iterated. Each key has at most one value, since a new session replaces the previous one.
+// index speeds up the lookup of a process's links and sessions, which are numerous in a large cluster. Its maps are
+// never iterated, which keeps runs deterministic. Each key has at most one value, since a new session replaces the
+// previous one.
 type index struct {
 	links    map[linkKey]*link
 	diallers map[diallerKey]*session  // accepted sessions, by dialing process

@@ -27,7 +27,7 @@ const lookEvery = 50 * time.Millisecond
 // measures availability.
 func (c *Cluster) judgeMapsAndPrimaries() {
 	seen := &c.observed
-	for len(seen.epochs) < len(c.osds) { // some OSDs may have joined
+	for len(seen.epochs) < len(c.osds) { // OSDs may have been added since the last poll
 		seen.epochs, seen.starts = append(seen.epochs, 0), append(seen.starts, 0)
 	}
 	newest := c.state().Epoch()

@@ -170,8 +170,8 @@ func (c *Cluster) keyOf(object string) store.Key {
 	return key
 }
 
-// objectNames returns the names of the workload's objects: registers, which are overwritten, and a quarter as many
-// logs, which are appended to.
+// objectNames returns the names of the workload's objects. It includes the given number of registers (objects that are
+// overwritten) and a quarter as many logs (objects that are appended to).
 func objectNames(objects int) []string {
 	var names []string
 	for i := range objects {

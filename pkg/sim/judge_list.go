@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lister is a client that lists the pools repeatedly. It uses very small pages, so that PGs split between one page and
-// the next. It exists only in runs that raise a pg_num.
+// lister is a client that repeatedly lists the objects in each pool. It uses very small pages, so that PGs are likely
+// to split in the middle of a listing. It exists only in runs that raise a pool's pg_num.
 type lister struct {
 	*client
 	rand *core.Rand

@@ -15,7 +15,7 @@ const firstFinalValue = 1_000_000_000
 func (c *Cluster) judgeAnswerTimes() {
 	began, from := c.w.now, len(c.history)
 	patience := c.answerTimeout()
-	for i, object := range c.names { // using few clients per object keeps its history quick to check
+	for i, object := range c.names { // Use only a few clients per object, which keeps the linearizability check fast.
 		kind := history.Write
 		if strings.HasPrefix(object, "log.") {
 			kind = history.Append
@@ -43,7 +43,8 @@ func (c *Cluster) judgeAnswerTimes() {
 	}
 }
 
-// answerTimeout returns how long an operation may take in the absence of faults: two leases plus a few retries.
+// answerTimeout returns how long an operation may take in the absence of faults: two lease durations plus time for a
+// few retries.
 func (c *Cluster) answerTimeout() time.Duration { return 3*time.Second + 2*c.longestLease() }
 
 // openOperations returns the number of operations in flight.

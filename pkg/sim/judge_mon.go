@@ -12,7 +12,7 @@ import (
 
 // commands is the state of the monitor checker.
 type commands struct {
-	nextState   int // number of states checked so far
+	nextState   int // number of committed monitor states checked so far
 	time        osdmap.UnixMilli
 	nextAnswer  uint64                // index of the next reply to check
 	done        map[wire.Asker]uint64 // by request, the state version in which it was executed
@@ -44,8 +44,8 @@ func (c *Cluster) judgeCommands() {
 	}
 }
 
-// judgeAnswer checks that a command's reply is not stale: its epoch must be at least as new as every epoch seen in a
-// reply before the command was sent.
+// judgeAnswer checks that a command's reply is not stale: its epoch must be at least the newest epoch that any reply
+// had carried by the time the command was sent.
 func (cl *client) judgeAnswer(name string, before osdmap.Epoch, d *objecter.Done) {
 	reply, ok := d.Body.(*wire.CommandReply)
 	if !ok || d.Err != nil {

@@ -14,14 +14,14 @@ import (
 const lowersRedundancy = "planned movement lowers redundancy (I11)"
 
 // calm describes a period that started with every PG clean and in which nothing has failed. Any data movement in such a
-// period is planned.
+// period is rebalancing rather than recovery from a failure.
 type calm struct {
-	runs  map[int]incarnation      // by OSD id, for the OSDs that have been up in the period; nil outside a period
+	runs  map[int]incarnation      // by OSD id, each OSD that has been up in the period; nil if not in a calm period
 	since osdmap.Epoch             // the newest epoch when the period started
 	sizes map[osdmap.PoolID]uint32 // each pool's size when the period started
 }
 
-// incarnation identifies one run of an OSD, both as a process and in the map.
+// incarnation identifies one lifetime of an OSD daemon, by its process start count and its gid in the OSD map.
 type incarnation struct {
 	starts int
 	gid    uint64
@@ -80,7 +80,8 @@ func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 	}
 	for _, w := range acked {
 		for _, m := range iv.Acting {
-			// An object has no version while a newer, interrupted write is being pushed over it in chunks.
+			// Accept a zero version: an object has none while recovery is overwriting it, chunk by chunk, with a newer
+			// write that was interrupted.
 			info, err := c.osds[m.OSD].Store().Stat(c.keyOf(w.object))
 			if err != nil || info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0 {
 				report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object)
@@ -88,7 +89,8 @@ func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 			}
 		}
 	}
-	// Interrupted writes do count as degraded while their recovery is held up, for example by a full disk.
+	// Skip this check in runs with full disks. A full disk can block the recovery of an interrupted write, in which
+	// case the PG is correctly reported as degraded.
 	if state := p.State(); status.HasState(state, "degraded") && !c.cfg.hasFault("full") {
 		report("it is "+state, "")
 	}

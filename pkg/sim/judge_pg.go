@@ -16,7 +16,7 @@ import (
 type copies struct {
 	nextFullLook time.Duration  // when the next full check is due
 	records      [][]copyRecord // by OSD, then by PG index
-	judged       []judged       // by PG index
+	judged       []judged       // by PG index, the newest interval whose activation has been checked
 	looks        uint64         // number of full scans of an OSD's replicas so far
 	seen         []seenOSD      // by OSD
 
@@ -53,7 +53,7 @@ type judged struct {
 // write that it once had.
 type copyRecord struct {
 	pg       osdmap.PGID
-	machine  *pg.PG // the state machine that was checked; steps is its step count at that check
+	machine  *pg.PG // the PG state machine that was last checked
 	steps    uint64
 	store    osdmap.UUID
 	acked    wire.PGVersion // newest acknowledged write in its log; zero if none
@@ -61,14 +61,14 @@ type copyRecord struct {
 	seenAt   uint64 // number of the last scan that found the replica
 }
 
-// judgeCopies checks each PG activation at the next poll, and runs the remaining replica checks once a second (I1, I2,
-// I4, I10).
+// judgeCopies checks the PG replicas (I1, I2, I4, I10). A PG activation is checked at the first poll after it happens,
+// and the remaining checks run once a second.
 func (c *Cluster) judgeCopies() {
 	k := &c.copies
 	if k.maps == nil {
 		k.maps = make(map[osdmap.Epoch]*osdmap.Map)
 	}
-	for len(k.records) < len(c.osds) { // some OSDs may have joined
+	for len(k.records) < len(c.osds) { // OSDs may have been added since the last poll
 		k.records, k.seen = append(k.records, make([]copyRecord, len(k.judged))), append(k.seen, seenOSD{})
 	}
 	if added := c.pgCount() - len(k.judged); added > 0 { // PGs may have split
@@ -92,7 +92,8 @@ func (c *Cluster) judgeCopies() {
 		}
 		was, now := k.seen[id], seenOSD{heldPGs{core, core.IsUp(), core.Dropped()}, core.Given()}
 		k.seen[id] = now
-		some := !all && now.heldPGs == was.heldPGs // no PG was dropped, so only PGs with new events can have changed
+		// If no PG was dropped, it is enough to check the PGs that have received new events.
+		some := !all && now.heldPGs == was.heldPGs
 		if some && now.eventsGiven == was.eventsGiven {
 			continue
 		}
@@ -177,7 +178,7 @@ func (k *copies) newestJudged(pgIndex int, pgid osdmap.PGID) osdmap.Epoch {
 	return 0
 }
 
-// intervalOf returns the first epoch of the interval in which an object is served.
+// intervalOf returns the first epoch of the current interval of an object's PG.
 func (c *Cluster) intervalOf(object string) osdmap.Epoch {
 	id := c.pgOf(object)
 	if core := c.osdCore(c.mapping(id).ActingPrimary); core != nil && core.PG(id) != nil {
@@ -208,7 +209,7 @@ func (c *Cluster) ackedByPG() map[osdmap.PGID][]write {
 // mayHaveBeenRemoved reports whether an object may have been removed. That is the case if a client tried to remove it
 // recently, or if a remove had an unknown outcome and no acknowledged write is known to have followed it.
 func (c *Cluster) mayHaveBeenRemoved(name string) bool {
-	const late = 30 * time.Second // an operation takes effect within this time of its start, or never
+	const late = 30 * time.Second // an operation that has not taken effect this long after its start never will
 	at, ever := c.lastRemove[name]
 	began, unknown := c.unknownRemoves[name]
 	return ever && c.w.now < at+late || unknown && c.acked[name].begun < began+late
@@ -269,8 +270,8 @@ func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []wr
 	}
 }
 
-// judgePrimary checks that a serving primary has every acknowledged write, or else has the object in its missing set
-// (I1).
+// judgePrimary checks that, for every acknowledged write, a serving primary either stores the write or lists the object
+// in its missing set (I1).
 func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
 		key := c.keyOf(w.object)
@@ -343,7 +344,8 @@ func (c *Cluster) judgeContents() {
 	for _, o := range c.osds {
 		o.Store().EachVerified(func(key store.Key, v store.Verified) {
 			i, known := c.nameIndex[key.Name]
-			// An object that is pushed in chunks gets its version only with the last chunk.
+			// Skip objects without a version: an object that recovery pushes in chunks gets its version only with the
+			// last chunk.
 			if !known || bad || key != c.keyOf(key.Name) || len(v.Damage) > 0 || v.Info.Version == (store.Version{}) {
 				return
 			}

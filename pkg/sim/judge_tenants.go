@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD learns of changed caps with its next beacon. An OSD that is partitioned from the monitors keeps honoring the
-// old caps until it is marked down and its lease expires.
+// Limits on how long an OSD may keep honoring old caps. An OSD normally learns of changed caps when it sends its next
+// beacon. If it is partitioned from the monitors, it keeps honoring the old caps until it is marked down and its lease
+// expires.
 const (
 	capsDelay       = 3 * time.Second  // without faults
 	capsDelayFaulty = 30 * time.Second // with faults
@@ -35,7 +36,8 @@ func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool 
 }
 
 // permits reports whether the tenant's caps allowed an operation for its whole duration (always) or at any point during
-// it (ever). If the caps changed, always is false, because faults may keep the tenant from getting a new ticket.
+// it (ever). If the caps have changed, the always result is false, because faults may keep the tenant from getting a
+// new ticket.
 func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	need := caps.Write
 	switch op.Kind {

@@ -19,7 +19,7 @@ const (
 	breaksItsRule = "a mapping breaks its rule"
 	doesNotRest   = "the balancer does not rest"
 
-	// smallestLoad is the minimum size that the balancer assumes for a PG.
+	// smallestLoad is the minimum size, in bytes, that the balancer assumes for a PG.
 	smallestLoad = 1 << 20
 )
 
@@ -53,8 +53,9 @@ func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
 	}
 	c.countRareState("balancer round")
 	c.upmaps.lastRound = c.w.now
-	// The balancer converges because each round makes the sorted list of OSD fill levels lexicographically smaller. As
-	// long as all PGs are small, an OSD's fill level is measured by its number of PGs.
+	// The balancer converges because each round makes the list of OSD utilizations, sorted in descending order,
+	// lexicographically smaller. While all PGs are below smallestLoad, the balancer treats them as equal in size, so PG
+	// counts can stand in for utilization.
 	small := !slices.ContainsFunc(c.osds, func(o *Node) bool { return o.Store().Stats().Used >= smallestLoad })
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
 		c.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
@@ -132,7 +133,7 @@ func sortedFills(t *placement.Table) []uint64 {
 
 // awaitRest checks that the balancer converges after the fault phase and makes no further changes.
 func (c *Cluster) awaitRest() {
-	const quiet = 3 * time.Second // several rounds
+	const quiet = 3 * time.Second // long enough for several balancer rounds
 	var b status.Balancer
 	for end := c.w.now + time.Duration(c.cfg.Heal)*time.Second + quiet; c.w.now < end; {
 		c.operator.command(func(d objecter.Done) {
@@ -148,7 +149,8 @@ func (c *Cluster) awaitRest() {
 			return
 		}
 	}
-	if c.allClean() { // otherwise the balancer is right to wait, and another checker reports the cause
+	// If some PG is not clean, the balancer is expected to wait, and another checker reports the unclean PG.
+	if c.allClean() {
 		c.violation(doesNotRest, fmt.Sprintf("after %d s it is %s: %s", c.cfg.Heal, b.State, b.Reason))
 	}
 }

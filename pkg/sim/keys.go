@@ -24,7 +24,7 @@ type tickets struct {
 	who     *core.Who     // the ticket presented to OSDs; nil until one is obtained
 	got     time.Duration // when the ticket was obtained
 	mon     int           // index of the monitor to ask next
-	waiting []func(error) // called when the in-flight request completes; nil if there is none
+	waiting []func(error) // callbacks for the in-flight ticket request; nil if no request is in flight
 }
 
 // newTickets returns the initial ticket state for a newly started process.
@@ -35,7 +35,8 @@ func newTickets(n *Node) (t tickets) {
 	return t
 }
 
-// signTicket stands in for signing with the cluster key.
+// signTicket encodes the claims without a signature. It is the simulator's substitute for signing a ticket with the
+// cluster key.
 func signTicket(c *wire.Claims) []byte { return wire.AppendBody(nil, c) }
 
 // whoOf returns the identity that a ticket authenticates.
@@ -95,8 +96,8 @@ func (l *link) endWaiting(err error) {
 	}
 }
 
-// askForTicket tries the monitors in turn until one grants or denies a ticket. The argument limits how many monitors
-// are tried.
+// askForTicket tries the monitors in turn until one grants or denies a ticket. It gives up after trying as many
+// monitors as its argument, most, allows.
 func (proc *process) askForTicket(most int) {
 	w, t, mons := proc.n.w, &proc.tickets, proc.n.spec.Identity.Mons
 	if most == 0 {

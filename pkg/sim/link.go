@@ -20,7 +20,7 @@ type link struct {
 	to       core.Peer
 	class    wire.Class
 	session  *session      // nil while connecting or backing off
-	opening  *session      // the session that is waiting for the peer's welcome, if any
+	opening  *session      // the session that is waiting for the peer's handshake reply, if any
 	dialing  bool          // whether it is connecting, in which case messages are queued
 	waiting  []*message    // messages queued until the session opens
 	pause    time.Duration // backoff before the next connection attempt
@@ -28,9 +28,9 @@ type link struct {
 	closed   bool // permanently closed, because the peer exited or this process has a new gid
 }
 
-// linkTo returns the link to a peer, opening it if necessary. There is one link per entity and class. A link to a newer
-// incarnation of the peer replaces the link to an older one, and a message that names no incarnation uses whichever
-// link exists.
+// linkTo returns the link to a peer, opening it if necessary. There is one link per entity and message class. A link to
+// a newer incarnation of the peer replaces the link to an older one. If to.GID is 0, any existing link to the entity is
+// returned.
 func (proc *process) linkTo(to core.Peer, c wire.Class) *link {
 	if l := proc.index.links[linkKey{to.Entity, c}]; l != nil {
 		if to.GID == 0 || to.GID == l.to.GID {
@@ -45,8 +45,8 @@ func (proc *process) linkTo(to core.Peer, c wire.Class) *link {
 	return l
 }
 
-// closeLinks closes the links to an incarnation that has exited: all of them if its gid is known, and otherwise only
-// the link for class c.
+// closeLinks closes the links to a peer incarnation that has exited. If the peer's gid is known, it closes the links of
+// all classes; otherwise it closes only the link of class c.
 func (proc *process) closeLinks(to core.Peer, c wire.Class) {
 	for _, l := range append([]*link(nil), proc.links...) {
 		if l.to == to && (l.class == c || to.GID != 0) {
@@ -158,7 +158,8 @@ func (proc *process) forget(l *link) {
 	}
 }
 
-// open creates the session. The peer can use it immediately, and the dialer once the welcome arrives.
+// open creates the link's session. The accepting side can use it immediately, while the dialing side must wait for the
+// handshake reply (the welcome message).
 func (l *link) open(to *process) {
 	w := l.from.n.w
 	s := &session{w: w, id: w.nextID(), class: l.class, link: l, process: [2]*process{l.from, to}, gid: [2]wire.GID{l.from.gid, to.gid}}
@@ -187,7 +188,8 @@ func (l *link) open(to *process) {
 	})
 }
 
-// closeOlderSession closes any earlier session from the same incarnation and class, since there may be only one.
+// closeOlderSession closes any earlier session from the same peer incarnation and message class, because only one such
+// session may be open at a time.
 func (proc *process) closeOlderSession(by *session) {
 	if s := proc.index.diallers[diallerKey{by.process[dialler], by.class}]; s != nil && s.up[listener] {
 		s.close(listener, false)

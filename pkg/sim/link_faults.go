@@ -10,7 +10,7 @@ import (
 type linkFaults struct {
 	cut       wire.Classes  // messages of these classes are silently held until Heal
 	shrink    bool          // full-size packets are blocked, along with everything queued behind them
-	loseHints bool          // hints are dropped
+	loseHints bool          // hints (best-effort notices of new maps) are dropped
 	refuse    bool          // connections are closed and new ones refused
 	queueFull bool          // send queues are almost always full
 	delay     time.Duration // added to the latency
@@ -18,7 +18,8 @@ type linkFaults struct {
 	garble    int           // truncated messages per million
 }
 
-// alterLink modifies the current injection's layer of faults on a link; see overlap.go.
+// alterLink calls do to modify a link's faults. The change is recorded in the current injection's layer, so that it can
+// be undone independently of other faults; see overlap.go.
 func (w *World) alterLink(from, to *Node, do func(*linkFaults)) {
 	all := w.linkLayers[[2]*Node{from, to}]
 	if all == nil {
@@ -94,8 +95,8 @@ func (w *World) Reaches(from, to *Node, c wire.Class) bool {
 	return !r.cut.Has(c) && !r.refuse && !w.linkFaults[to.index][from.index].refuse
 }
 
-// passesLargePackets reports whether full-size packets of a class can get from one node to another. The replicated log
-// depends on such packets.
+// passesLargePackets reports whether full-size packets of a class can get from one node to another. The monitors cannot
+// replicate their log over a link that drops them.
 func (w *World) passesLargePackets(from, to *Node, c wire.Class) bool {
 	return w.Reaches(from, to, c) && !w.linkFaults[from.index][to.index].shrink
 }
@@ -106,7 +107,8 @@ func (w *World) isBlocked(from, to *Node, c wire.Class, queue []*message) bool {
 	return r.cut.Has(c) || r.shrink && len(queue) > 0 && queue[0].isLarge()
 }
 
-// resumePipes retries all stopped pipes. Any that are still blocked stop again.
+// resumePipes restarts delivery on every pipe (one direction of a session) that a fault had blocked. Pipes that are
+// still blocked stop again.
 func (w *World) resumePipes() {
 	still := w.stoppedPipes
 	w.stoppedPipes = nil

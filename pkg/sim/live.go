@@ -13,7 +13,7 @@ import (
 type Live struct {
 	*viewer
 	run     *Running
-	striker *striker          // ends the faults; nil until the cluster has started
+	striker *striker          // used to end the fault phase; nil until the cluster has started
 	first   scenario.Scenario // the scenario as it was before any step changed the pools
 	length  int               // the duration that the scenario specifies, in seconds
 	changed bool              // the user has taken a step, so the scenario's expectations no longer apply
@@ -26,10 +26,10 @@ const LongestLive = 10 * time.Minute
 
 // NewLive prepares a live run.
 //
-// Random faults are planned for the maximum duration, because the end of the run is not known yet. Health is polled
-// only in scenarios with steps, and those polls are part of the trace, so NewLive ensures that the scenario has at
-// least one step from the start. A step may wait for its condition until the end of the run, since the user's steps may
-// delay that condition.
+// Random faults are planned for the maximum duration, because the end of the run is not known yet. NewLive also ensures
+// that the scenario has at least one step. Health is polled only in scenarios with steps and the polls appear in the
+// trace, so a run that gained its first step later would differ from its replay. Finally, a conditional step may wait
+// until the end of the run, since the user's steps may delay its condition.
 func NewLive(o Options) *Live {
 	s := o.settings().Scenario
 	l := &Live{length: s.Seconds}

@@ -20,7 +20,7 @@ func (l *Live) Ask(request func(core.Token) core.Event) objecter.Done {
 	return *answer
 }
 
-// RestoreMonitors restores every monitor's data directory from a backup taken in the previous epoch.
+// RestoreMonitors simulates restoring every monitor's data directory from a backup that is one map epoch old.
 func (l *Live) RestoreMonitors() {
 	c := l.run.c
 	for _, m := range c.mons {

@@ -14,9 +14,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// LivePool gives access to the objects of a pool in a live run. It reads the OSDs' stores directly, because requests
-// would change the run, but like a client it fails while an object's PG is not serving. It is valid until the run
-// advances.
+// LivePool gives access to the objects of a pool in a live run. It reads the OSDs' stores directly, because sending
+// requests would change the run. Like a real client, however, it cannot read an object whose PG is not serving I/O. A
+// LivePool is valid only until the simulation advances.
 type LivePool struct {
 	Map  *osdmap.Map // the newest map
 	Pool osdmap.Pool
@@ -130,8 +130,8 @@ func (p *LivePool) List(after string) iter.Seq2[browse.StoredObject, error] {
 	}
 }
 
-// keysFrom returns the keys that any serving replica has from a position to the end of that position's PG, and the
-// position at which the next PG starts.
+// keysFrom returns the union of the keys on the serving replicas, starting at from and ending with the PG that contains
+// from. It also returns the key at which the next PG starts.
 func (p *LivePool) keysFrom(from store.Key) (keys []store.Key, next store.Key, err error) {
 	id := p.Pool.PGOf(from.Hash)
 	_, next = store.SpanOf(id, p.Pool.PGNum).Bounds()

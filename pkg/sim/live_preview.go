@@ -38,8 +38,8 @@ var errNoLeader = errors.New("the monitors have no leader, so the map cannot cha
 // replyTime is how long Try waits for the replies to a step's commands, in virtual time.
 const replyTime = 200 * time.Millisecond
 
-// Try is like Do, but also reports on the outcome. It returns an error without taking the step if the step's preview
-// finds an obstacle. setback says why a step that was taken has had no effect so far.
+// Try is like Do, but also reports the outcome. If the step's preview shows that it cannot succeed, Try returns an
+// error without executing it. If the step was executed but has had no effect so far, setback gives the reason.
 func (l *Live) Try(s scenario.Step) (setback string, err error) {
 	if preview.Supports(s.Do) {
 		p, err := l.Preview(s)

@@ -15,8 +15,8 @@ const stepDelay = time.Millisecond
 // Do executes a step immediately, ahead of the scenario's pending steps.
 //
 // Simultaneous events run in scheduling order, which differs between this run and its replay. The step is therefore
-// scheduled for an instant at which nothing else happens. That instant is never a whole second, because a run may end
-// on one.
+// scheduled for an instant at which nothing else happens. Whole seconds are avoided too, because runs end on a whole
+// second and the step must come before the end.
 func (l *Live) Do(s scenario.Step) error {
 	c, t := l.run.c, l.run.c.timeline
 	if err := l.checkStep(s); err != nil {
@@ -33,7 +33,9 @@ func (l *Live) Do(s scenario.Step) error {
 	}
 	for i := range waiting {
 		if waiting[i].At < s.At {
-			waiting[i].At = 0 // a condition delayed this step, so it immediately follows the previous one
+			// This step is overdue because an earlier one waited for a condition, so run it right after its
+			// predecessor.
+			waiting[i].At = 0
 		}
 	}
 	c.cfg.Steps = slices.Concat(c.cfg.Steps[:t.taken], []scenario.Step{s}, waiting)
@@ -56,7 +58,8 @@ func (l *Live) checkStep(s scenario.Step) error {
 	alone := l.first
 	alone.Expect = nil
 	s.At, s.After, s.When, s.Within = 0, 0, nil, 0
-	alone.Steps = append(slices.Clone(l.run.c.cfg.Steps[:l.run.c.timeline.taken]), s) // they may have added OSDs and pools
+	// Include the steps already executed, because they may have added OSDs or pools that s refers to.
+	alone.Steps = append(slices.Clone(l.run.c.cfg.Steps[:l.run.c.timeline.taken]), s)
 	return alone.Validate()
 }
 
@@ -78,11 +81,11 @@ func (l *Live) Done() scenario.Scenario {
 	}
 	s.Steps, s.Expect = s.Steps[:t.taken], nil
 	if t.taken == 0 {
-		s.Steps = []scenario.Step{{Do: "wait"}} // see NewLive
+		s.Steps = []scenario.Step{{Do: "wait"}} // a scenario without steps would produce a different trace; see NewLive
 	}
 	for i := range s.Steps {
 		if s.Steps[i].At == time.Duration(s.Seconds)*time.Second {
-			s.Seconds++ // a step must be taken before the end
+			s.Seconds++ // extend the run, because every step must come before its end
 		}
 	}
 	return s

@@ -16,10 +16,10 @@ import (
 
 // writeLog records the writes to objects for the web UI. Its maps are never iterated.
 type writeLog struct {
-	timed   map[objectID]*TimedWrite // the latest write to each object; filled only while there is a viewer
+	timed   map[objectID]*TimedWrite // latest write to each object; recorded only while a viewer is attached
 	puts    map[objectID]*putResult  // the latest put step for each object
 	content []byte                   // what the next put step writes instead of zeros
-	stored  int                      // total size of all contents so far, in bytes
+	stored  int                      // total size of the content passed to Put so far, in bytes
 }
 
 // objectID identifies an object in the default namespace.
@@ -40,7 +40,7 @@ type TimedWrite struct {
 	Version wire.PGVersion
 	Primary osdmap.OSDID
 	At      time.Duration // when the reply arrived; see Live.Now
-	Total   time.Duration // from the call to the reply
+	Total   time.Duration // latency as seen by the caller, including retries
 	Took    time.Duration // from the last attempt to the reply
 	Sends   int           // number of attempts
 	Times   *wire.Times   // the OSDs' latency breakdown
@@ -49,8 +49,9 @@ type TimedWrite struct {
 // maxContent limits the total size of the files that a live run stores, because every replica is held in memory.
 const maxContent = 64 << 20
 
-// Put takes a put step that writes the given content instead of zeros. The trace does not depend on the content, so the
-// step alone reproduces it. The write is still in flight when Put returns; see LivePool.Stored.
+// Put executes a scenario step of type put, writing the given content instead of the default zeros. The trace does not
+// depend on the content, so replaying the step without it produces the same trace. The write is still in flight when
+// Put returns; see LivePool.Stored.
 func (l *Live) Put(s scenario.Step, content []byte) error {
 	log := &l.run.c.writes
 	switch {
@@ -74,7 +75,7 @@ func (st *striker) put(s *scenario.Step) {
 		data = make([]byte, s.Bytes)
 	}
 	object := objecter.Object{Pool: objecter.Pool{Name: cmp.Or(s.Pool, c.pools[0].Name)}, Name: s.Object}
-	pool, _ := c.state().Map().PoolNamed(object.Pool.Name) // if there is none, the write fails
+	pool, _ := c.state().Map().PoolNamed(object.Pool.Name) // if the pool does not exist, the write fails
 	result, began := new(putResult), c.w.now
 	if log.puts == nil {
 		log.puts = make(map[objectID]*putResult)
@@ -116,7 +117,7 @@ func (v *viewer) timeWrite(from *Node, m *message, about subject) {
 			log.timed = make(map[objectID]*TimedWrite)
 		}
 		id := objectID{about.pg.Pool, about.object}
-		primary := osdmap.OSDID(slices.Index(c.osds, from)) // negative for a twin
+		primary := osdmap.OSDID(slices.Index(c.osds, from)) // -1 if the sender is an OSD's duplicate daemon (twin)
 		switch old := log.timed[id]; {
 		case refused(body), old != nil && old.Version.Compare(body.Version) >= 0:
 		case body.Times == nil, primary < 0: // a resent write has no timings if an earlier attempt executed it
@@ -128,7 +129,7 @@ func (v *viewer) timeWrite(from *Node, m *message, about subject) {
 	}
 }
 
-// complete adds what only the client knows to the timings of a write: how long it waited, and how often it resent.
+// complete adds the client-side data to a write's timings: the total latency and the number of attempts.
 func (log *writeLog) complete(name string, total time.Duration, d *objecter.Done) {
 	reply, _ := d.Body.(*wire.WriteReply)
 	if w := log.timed[objectID{d.PG.Pool, name}]; w != nil && reply != nil && w.Version == reply.Version {

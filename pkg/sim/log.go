@@ -14,9 +14,9 @@ type LogConfig struct {
 	Slow    time.Duration // maximum random addition to Commit; default 2 ms
 	Lag     time.Duration // maximum delay between a commit and a member applying it; default 5 ms
 	Refuse  int           // proposals per million that are spuriously rejected
-	Depose  int           // chance per million, every 50 ms, of a spurious leader change
+	Depose  int           // probability, in parts per million, of a spurious leader change every 50 ms
 	Skip    int           // leader announcements per million that are lost
-	Install int           // chance per million that a lagging member installs a snapshot
+	Install int           // probability, in parts per million, that a lagging member installs a snapshot
 }
 
 // Log models a replicated log, with no stronger guarantees than hashicorp/raft gives:
@@ -28,8 +28,8 @@ type LogConfig struct {
 //   - Members apply commands at different times, regress when they restart, and install snapshots.
 //   - Without a majority nothing is committed.
 //
-// The log does guarantee a total order of commands, and that a barrier covers everything acknowledged before the
-// barrier was proposed.
+// The log does guarantee that commands are totally ordered, and that a barrier completes only after every command
+// acknowledged before the barrier was proposed has been applied.
 type Log struct {
 	w               *World
 	cfg             LogConfig
@@ -159,8 +159,8 @@ func (l *Log) tick() {
 	l.commitDue()
 }
 
-// elect starts a new term with a different leader. The new leader is want or, if want is nil, any member that can reach
-// a majority.
+// elect starts a new term, with a different leader if possible. The new leader is the member given as want or, if that
+// is nil, any member that can reach a majority.
 func (l *Log) elect(want *member) {
 	var can []*member
 	for _, m := range l.members {
@@ -172,7 +172,7 @@ func (l *Log) elect(want *member) {
 		if l.leader == nil || !l.leader.hasMajority() || want != nil {
 			return
 		}
-		can = append(can, l.leader) // the same leader, in a new term
+		can = append(can, l.leader) // re-elect the current leader in a new term
 	}
 	l.endTerm()
 	next := can[l.rand.IntN(len(can))]
@@ -250,7 +250,8 @@ func (m *member) catchUp() {
 	})
 }
 
-// apply applies all committed commands, or some of them, or installs a snapshot.
+// apply advances the member's state, choosing at random between applying all committed commands, applying only some of
+// them, and installing a snapshot.
 func (m *member) apply() {
 	l := m.l
 	to := l.last()
@@ -355,7 +356,8 @@ func (m *member) crash() {
 	m.ledTerm, m.committed, m.stale = 0, nil, nil
 }
 
-// change transfers leadership. It rejects all changes to the membership itself.
+// change handles a ChangeMembers effect. Only leadership transfer is supported; requests to add or remove members are
+// rejected.
 func (m *member) change(e core.ChangeMembers) {
 	l := m.l
 	p := &proposal{m: m, run: m.n.process, token: e.Token}

@@ -39,7 +39,7 @@ func (c *Cluster) loseDisk(o *Node) {
 			continue
 		}
 		if info, err := o.Store().Stat(key); err != nil || !notOlder(info.Version, store.Version(w.version)) {
-			continue // already lost earlier
+			continue // this disk no longer has the write, so it was lost before now
 		}
 		lost := LostWrite{Object: name, OSD: o.name, At: c.w.now - c.began}
 		for i := range c.history {

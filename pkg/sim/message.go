@@ -60,7 +60,7 @@ type call struct {
 	began      time.Duration
 	then       func(core.Answered) // if set, receives the reply instead of the core
 
-	executed bool // the request was executed, and the caller knows that
+	executed bool // the caller has received a reply showing that the request was executed
 	ignored  bool // no core is waiting for the reply
 	typ      wire.Type
 	subject  subject // set when the request arrives
@@ -92,8 +92,9 @@ func (c *call) end(a core.Answered) {
 	}
 }
 
-// timeout returns the error for a call that has timed out. For pings on a class that carries data, the real messenger
-// can tell a lost ping from one that is queued behind a slow reader.
+// timeout returns the error for a call that has timed out. Like the real messenger, it distinguishes two cases for a
+// ping on a non-heartbeat class: core.ErrStill if the connection works but the peer is not reading, and core.ErrTimeout
+// if the connection is blocked or closed.
 func (c *call) timeout() error {
 	if c.typ == wire.TypePing && c.session != nil && c.session.class != wire.Heartbeat && c.session.up[dialler] && !c.session.pipe[dialler].stopped && !c.session.pipe[listener].stopped {
 		return core.ErrStill

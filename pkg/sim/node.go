@@ -15,10 +15,10 @@ type Spec struct {
 	Entity string // such as osd.3, mon.a or client.w1
 	Disk   bool   // whether it has a disk
 	Log    *Log   // the replicated log that it is a member of, or nil
-	Member string // its id in the log
-	Hints  bool   // whether it subscribes to hints
+	Member string // the node's member id in Log
+	Hints  bool   // whether the node subscribes to hints about new maps
 
-	Identity *Identity // its credentials; nil if it does not authenticate
+	Identity *Identity // the node's credentials; nil if it does not authenticate
 
 	// Make creates the core each time the node starts, and also returns the core's initial events.
 	Make func(Start) (core.Core, []core.Event)
@@ -82,7 +82,7 @@ type process struct {
 	tickets       tickets
 	requests      map[core.Request]*call // never iterated
 	lastReq       core.Request
-	event         func() // takeTurn as a func value, cached to avoid an allocation per turn
+	event         func() // takeTurn as a func value, cached so that scheduling it does not allocate
 }
 
 // Add adds a node, which is initially down.
@@ -344,7 +344,7 @@ func (proc *process) carryOut(e core.Effect) {
 		proc.setTimer(e)
 	case core.Continue:
 		proc.put(e)
-	case core.Measure: // nothing to measure in virtual time, since the cores' own timestamps are exact
+	case core.Measure: // ignored: the cores' own timestamps are exact in virtual time
 	case core.Submit:
 		n.disk.submit(e)
 	case core.Read:
@@ -359,8 +359,8 @@ func (proc *process) carryOut(e core.Effect) {
 		if w.trace != nil {
 			w.trace.begin(w.now, n.name, "log").text("message", e.Message).text("args", fmt.Sprint(e.Args...)).end(nil)
 		}
-	case core.Demand: // simulated sessions accept every peer; see Identity
-	case core.Recycle: // simulated processes share a message's memory, so it cannot be reused
+	case core.Demand: // ignored: simulated sessions never require authentication; see Identity
+	case core.Recycle: // ignored: sender and receiver share a message's buffer, so it cannot be reused
 	case core.NewMonmap: // the set of simulated monitors never changes
 	case core.Ready:
 		if n.disk != nil {

@@ -48,7 +48,9 @@ func (cl *client) scheduleGivenOperations() {
 		}
 		cl.ops++
 		r := cl.randOf(op.Number)
-		drawDuration(r, 0, cl.longestPause) // consume the random number that the preceding pause would have used
+		// Discard the random number that would have chosen the preceding pause, so that the operation gets the same
+		// numbers as in the original run.
+		drawDuration(r, 0, cl.longestPause)
 		cl.c.w.After(op.At, func() { cl.beginRandom(op.Number, r, false) })
 	}
 }

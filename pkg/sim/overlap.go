@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// Faults overlap: a link may be delayed by one fault and partitioned by another, and a hung process may be paused as
-// well. So each link and node keeps one layer for every injection that affects it, and the end of an injection removes
-// only its own layers. Heal, Resume, Unstick and the like end a kind of fault in all layers.
+// Faults can overlap: a link may be delayed by one fault and partitioned by another, and a hung process may also be
+// paused. Each link and node therefore keeps a separate record (a layer) for every injection that affects it, and
+// ending an injection removes only its own layers. In contrast, methods such as Heal, Resume and Unstick clear their
+// kind of fault from every layer.
 
 // injection is a group of faults that end together.
 type injection struct {
@@ -81,7 +82,7 @@ func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 // nodeFaults holds a node's ongoing faults. The zero value is a healthy node.
 type nodeFaults struct {
 	paused, hung    bool
-	stuck, logStuck bool          // the disk of an OSD, or of a monitor, is hung
+	stuck, logStuck bool          // whether the OSD disk (stuck) or the monitor disk (logStuck) is hung
 	slow, late      time.Duration // extra commit latency; maximum timer delay
 	size            uint64        // disk size limit in bytes
 }
@@ -99,7 +100,7 @@ func sumOfNodeFaults(all layers[nodeFaults]) (sum nodeFaults) {
 	return sum
 }
 
-// fault returns the node's layer for the current injection.
+// fault returns the record (layer) of the faults that the current injection applies to the node.
 func (n *Node) fault() *nodeFaults { return n.faults.of(n.w.injecting, n.faultsEnded) }
 
 // faultsEnded undoes a removed layer's faults, except those that another layer still applies.

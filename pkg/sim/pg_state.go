@@ -66,7 +66,8 @@ func (c *Cluster) allIntact() bool {
 	}
 	m := c.state().Map()
 	for _, id := range c.allPGs() {
-		if len(c.mapping(id).Acting) < 2 { // never destroy the only replica
+		// a PG with a single replica is not intact, so that no fault destroys that replica
+		if len(c.mapping(id).Acting) < 2 {
 			return false
 		}
 		for _, member := range c.mapping(id).Acting {

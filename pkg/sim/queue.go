@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// event is a scheduled function call or the timeout of a call.
+// event is either a scheduled function invocation or the timeout of a request (a call).
 type event struct {
 	at   time.Duration
 	seq  uint64 // insertion order, which breaks ties between simultaneous events
@@ -24,7 +24,7 @@ type queue struct {
 // add schedules a call of do.
 func (q *queue) add(at time.Duration, do func()) { q.push(event{at: at, do: do}) }
 
-// timeout makes a call time out at the given instant unless it completes first.
+// timeout schedules the request c to time out at the given instant, unless it completes first.
 func (q *queue) timeout(at time.Duration, c *call) {
 	c.hasTimeout = true
 	q.push(event{at: at, call: c})

@@ -6,8 +6,8 @@ import (
 )
 
 // A send queue fills up when the peer does not read or the network is slow. Messages are then dropped, and calls fail
-// with core.ErrQueueFull. Reserved messages and replies have extra queue space; if that fills up too, the session is
-// closed.
+// with core.ErrQueueFull. Replies and messages with the Reserved flag may use extra queue space; if that fills up too,
+// the session is closed.
 //
 // A full queue is simulated either for individual messages (Config.QueueFull) or for all messages from one node to
 // another over a period (Choke).
@@ -22,7 +22,7 @@ func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool 
 	}
 	share := w.cfg.QueueFull
 	if to != nil && w.linkFaults[from.index][to.index].queueFull {
-		share = 900_000 // occasionally a message leaves the queue and makes room for another
+		share = 900_000 // 90% rather than 100%, because even a slow queue occasionally has room
 	}
 	if reserved {
 		share /= reservedShare

@@ -2,9 +2,9 @@ package sim
 
 import "slices"
 
-// Rare lists rare states of the cores, as counted by core.Rare. A state that no seed reaches is untested, so a seed
-// search should reach all of them. The cores count other states as well, but the list omits those that a search of
-// about two hundred seeds does not reach.
+// Rare lists the rarely reached states of the daemons, as counted by core.Rare. A state that no seed reaches is
+// untested, so a search over many seeds should reach all of them. The daemons count other states too, but those are
+// omitted because a search of about 200 seeds does not reach them.
 var Rare = []string{
 	"osd is marked down while it runs",
 	"pg asks for writes again",

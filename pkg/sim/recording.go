@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// frameEvery is the interval between the frames of a recording. It divides a second evenly.
+// frameEvery is the interval between the frames of a recording. It must divide one second evenly.
 const frameEvery = 200 * time.Millisecond
 
 // Record makes Finish call add with each frame of the fault phase, for playback in the web UI. Frames after the first

@@ -29,8 +29,8 @@ type Options struct {
 	Objects int      // number of objects that clients use
 	Strikes []Strike // if not nil, replaces the generated random faults
 	Ops     []Op     // if not nil, replaces the generated client operations
-	// Steps lists the scenario steps to take, counted from 1; nil means all. Unlisted steps still wait for their time
-	// or condition, but do nothing.
+	// Steps lists the scenario steps to execute, numbered from 1; nil means all. An unlisted step still waits for its
+	// time or condition, which preserves the timing of later steps, but then does nothing.
 	Steps  []int
 	Trace  io.Writer // receives a line for each event
 	Detail bool      // include message contents in the lines of Trace
@@ -76,7 +76,7 @@ type Report struct {
 	BegunOps     []Op           `json:"-"`                 // client operations, in the order they started
 	Epochs       osdmap.Epoch   `json:"epochs"`
 	Virtual      time.Duration  `json:"virtual"`
-	Available    int            `json:"available"` // share of the fault phase with every PG active, per mille
+	Available    int            `json:"available"` // fraction of the fault phase with all PGs active, in thousandths
 	Gap          time.Duration  `json:"gap"`       // longest period in which some PG was inactive
 	Healing      time.Duration  `json:"healing"`   // time from the end of the faults until every PG was clean
 	Steps        uint64         `json:"steps"`
@@ -94,8 +94,8 @@ type Report struct {
 	Begun []Op `json:"-"`
 }
 
-// Run executes one simulation. A panic in a core propagates to the caller, and Running.Last then shows what led up to
-// it.
+// Run executes one simulation. A panic in a core propagates to the caller. To see the events that led up to a panic,
+// use NewRunning instead and call Running.Last.
 func Run(o Options) *Report { return NewRunning(o).Finish() }
 
 // Running is a run in progress.
@@ -216,7 +216,8 @@ func (c *Cluster) endAndJudge(st *striker) {
 	}
 }
 
-// repairAll repairs all corrupt objects, each of which still has intact replicas.
+// repairAll repairs all corrupt objects. Within the fault budget, each of them still has an intact replica to repair
+// from.
 func (c *Cluster) repairAll() {
 	for range 6 {
 		if c.forgetRepaired(); len(c.damaged) == 0 {

@@ -12,7 +12,8 @@ import (
 func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
 	isIndirect := func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }
-	if s.Do == "add" || !slices.ContainsFunc(s.Selectors(), isIndirect) { // add leaves the host's existing OSDs alone
+	// An add step does not act on the selected host's existing OSDs, so do not list them.
+	if s.Do == "add" || !slices.ContainsFunc(s.Selectors(), isIndirect) {
 		return ""
 	}
 	return ": " + strings.Join(namesOf(nodes), ", ")

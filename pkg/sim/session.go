@@ -14,8 +14,8 @@ const (
 	listener = 1
 )
 
-// session is a connection that has completed its hello. Its two ends close independently, and some in-flight messages
-// may still arrive after one end has closed.
+// session is a connection that has completed its handshake. Its two ends close independently, and some in-flight
+// messages may still arrive after one end has closed.
 type session struct {
 	w       *World
 	id      uint64
@@ -25,7 +25,7 @@ type session struct {
 	gid     [2]wire.GID  // the gids of both processes when the session opened
 	who     [2]*core.Who // each side's authenticated identity
 	up      [2]bool      // whether each side's end is open
-	pipe    [2]pipe      // by sending side
+	pipe    [2]pipe      // one per direction, indexed by the sending side
 	calls   []*call      // the dialer's outstanding requests, in order
 }
 
@@ -53,7 +53,7 @@ func (s *session) send(side int, m *message) {
 		return
 	}
 	if m.kind == requested {
-		if m.call.ended { // it timed out before the session was open
+		if m.call.ended { // the call timed out while waiting for the session to open
 			return
 		}
 		m.call.session = s
@@ -99,7 +99,8 @@ func (p *pipe) deliver() {
 		if w.isBlocked(from.n, to.n, s.class, p.queue) {
 			break
 		}
-		p.queue = slices.Delete(p.queue, 0, 1) // the queue is usually short, and this reuses its memory
+		// Shift instead of reslicing: the queue is usually short, and shifting reuses its backing array.
+		p.queue = slices.Delete(p.queue, 0, 1)
 		if m.kind == ended {
 			s.close(1-p.from, true)
 			p.queue = nil
@@ -214,8 +215,8 @@ func (s *session) close(side int, peerKnows bool) {
 	}
 }
 
-// abandon closes a crashed process's end without notifying its core. Unless tellPeers is set, the peer is not notified
-// either and has to detect the silence.
+// abandon closes a crashed process's end of the session without notifying its core. Unless tellPeers is set, the peer
+// is not notified either and finds out only through a timeout.
 func (s *session) abandon(proc *process, tellPeers bool) {
 	for side := range s.process {
 		if s.process[side] == proc && s.up[side] {
@@ -230,7 +231,8 @@ func (s *session) abandon(proc *process, tellPeers bool) {
 	}
 }
 
-// sendEnd drops some of the in-flight messages and queues the session's end marker behind the rest.
+// sendEnd drops a random suffix of the in-flight messages and queues the end-of-session marker behind the remaining
+// ones.
 func (s *session) sendEnd(side int) {
 	p := &s.pipe[side]
 	keep := s.w.rand.IntN(len(p.queue) + 1)
@@ -305,7 +307,7 @@ func (w *World) resetBetween(from, to *Node) {
 	}
 }
 
-// ResetSome closes each session with a probability of perMillion in a million.
+// ResetSome closes each session with the given probability, in parts per million.
 func (w *World) ResetSome(perMillion int) {
 	for _, n := range w.nodes {
 		if n.process == nil {

@@ -22,7 +22,8 @@ func drawSettings(o Options) settings {
 	s.OSDs = cmp.Or(o.OSDs, pick(r, 3, 4, 5, 5, 5, 6, 7))
 	s.PGs = cmp.Or(o.PGs, pick(r, 1, 1, 2, 4, 8, 16))
 	s.Hosts = s.OSDs
-	if shared := r.IntN(4) == 0; shared && s.OSDs > 4 { // always consume the number, so later choices do not shift
+	// Always consume the random number, so that later random choices do not depend on the OSD count.
+	if shared := r.IntN(4) == 0; shared && s.OSDs > 4 {
 		s.Hosts = (s.OSDs + 1) / 2
 	}
 	s.Size = min(s.Hosts, pick(r, 2, 3, 3, 3, 3, 4))
@@ -73,7 +74,7 @@ func drawSettings(o Options) settings {
 	if s.MinLog < 1000 {
 		s.PG.DegradedLog = s.MinLog * pick(r, 1, 2, 10)
 	}
-	if r.IntN(3) == 0 { // keep very few records for detecting duplicate requests
+	if r.IntN(3) == 0 { // keep very few duplicate-detection records, so that they are evicted quickly
 		s.PG.MinDups, s.PG.MaxDups = 3, pick(r, 5, 30)
 	}
 	s.MinMaps = pick(r, 3, 20, 500)
@@ -137,8 +138,8 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 	}
 }
 
-// scenarioSettings returns the settings for a scenario. Unset values default to those of a new cluster on a quiet
-// network. In swarm mode they are instead generated from the seed, as for a run without a scenario.
+// scenarioSettings returns the settings for a scenario. Unset values take the defaults of a new cluster on a healthy
+// network. If the scenario sets Swarm, they are instead generated from the seed, as for a run without a scenario.
 func scenarioSettings(o Options) settings {
 	given := *o.Scenario
 	if given.Swarm {

@@ -11,9 +11,10 @@ import (
 
 // Shrinking minimizes a failing run while preserving its violation.
 //
-// It first makes all strikes (random faults) and operations explicit, so that each can be dropped without affecting the
-// others. It then reduces the cluster and the duration, and drops scenario steps, strikes and operations by halves,
-// quarters and so on (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
+// It first lists all strikes (random faults) and operations explicitly, so that each can be dropped without affecting
+// the others. It then reduces the cluster size and the duration, and uses delta debugging to drop scenario steps,
+// strikes and operations in ever smaller chunks (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing
+// Input, 2002).
 //
 // Dropping an event shifts message timing, which may hide a timing-dependent bug, so each candidate is tried several
 // times with different random numbers for everything except the planned faults and operations (Options.Luck).
@@ -33,9 +34,9 @@ type Shrinking struct {
 // ErrNothingWrong is returned for a run without violations.
 var ErrNothingWrong = errors.New("nothing is wrong in this run")
 
-// Shrink minimizes a failing run. It passes candidate runs to the try callback in batches of at most jobs. The callback
-// may execute a batch in parallel without affecting the result. After each batch Shrink calls tell; if that returns
-// false, Shrink stops and returns the smallest run so far.
+// Shrink minimizes a failing run. It passes candidate runs to the try callback in batches, whose size is limited by the
+// jobs argument. The callback may execute a batch in parallel without affecting the result. After each batch, Shrink
+// reports progress to the tell callback; if tell returns false, Shrink stops and returns the smallest run so far.
 func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrinking) bool) (*Shrinking, error) {
 	o.upgrade()
 	s := &Shrinking{Best: o, try: try, progress: tell, jobs: jobs}
@@ -136,7 +137,8 @@ func (s *Shrinking) cutAfter(o Options, end time.Duration) Options {
 	return o
 }
 
-// smallerCluster tries fewer daemons, placement groups and objects. It also tries ending the run without losing an OSD.
+// smallerCluster tries to reproduce the failure with fewer daemons, placement groups and objects. It also tries
+// omitting the permanent loss of an OSD at the end of the run.
 func (s *Shrinking) smallerCluster() {
 	s.Step = "cluster"
 	try := func(change func(*Options)) {
@@ -208,7 +210,7 @@ func (s *Shrinking) fewerOps() {
 func reduce[T any](s *Shrinking, all []T, set func(*Options, []T)) {
 	without := func(from, size int) Options {
 		o := s.Best
-		// The list must not be nil, because nil means that the events are generated.
+		// Pass an empty list rather than nil, because nil would make the simulator generate events from the seed.
 		set(&o, append(append([]T{}, all[:from]...), all[min(len(all), from+size):]...))
 		return o
 	}

@@ -24,7 +24,8 @@ type splits struct {
 	index     map[osdmap.PGID]int // position in children; never iterated
 }
 
-// children returns the PGs that splits and create steps have added to the scenario's PGs.
+// children returns the PGs that were added after the scenario's initial PGs, either by a split or by a step that
+// created a pool.
 func (c *Cluster) children() []osdmap.PGID {
 	s := &c.splits
 	for s.nextState < len(c.log.states) {
@@ -37,8 +38,8 @@ func (c *Cluster) children() []osdmap.PGID {
 	return s.children
 }
 
-// noteSplits records the PGs that a map adds by a split or for a create step, and checks that the children of a split
-// start on their parents' OSDs.
+// noteSplits records the PGs that are new in map m, whether from a split or from a pool that a step created. It also
+// checks that the children of a split start on their parents' OSDs.
 func (c *Cluster) noteSplits(before, m *osdmap.Map) {
 	s := &c.splits
 	for pool := range m.Pools() {

@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// staleDisk is a clone of an OSD's disk, used by a second daemon. The cluster must not lose data, provided that each PG
-// has a complete replica on another OSD that is up. Otherwise no running OSD has the PG's later writes, and the PG has
-// to rely on the stale disk, which exceeds the fault budget (protocol 18).
+// staleDisk is an outdated clone of an OSD's disk, used by a second daemon. The cluster must not lose data as long as
+// each PG has a complete replica on another OSD that is up. Without such a replica, no running OSD has the writes made
+// since the disk was cloned, and the PG has to rely on the stale disk, which exceeds the fault budget (protocol 18).
 type staleDisk struct {
 	osd       osdmap.OSDID
 	others    [][]osdmap.OSDID // by PG index, the other OSDs that had all of the PG's data
@@ -26,8 +26,8 @@ func (c *Cluster) watchStaleDisk(id int) {
 	c.staleDisks = append(c.staleDisks, d)
 }
 
-// judgeStaleDisks checks whether any placement group had to rely on a stale disk alone. It checks every map, however
-// short-lived.
+// judgeStaleDisks checks whether any placement group had to rely on a stale disk alone. It examines every map epoch,
+// including those that lasted less than one polling interval.
 func (c *Cluster) judgeStaleDisks() {
 	for _, d := range c.staleDisks {
 		for ; d.nextState < len(c.log.states) && !c.isBeyondBudget(); d.nextState++ {

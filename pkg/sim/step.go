@@ -20,7 +20,7 @@ func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 	return stepFuncs[s.Do](st, s, nodes)
 }
 
-// stepFunc implements a verb; see takeStep.
+// stepFunc implements one type of scenario step (a verb); see takeStep.
 type stepFunc func(st *striker, s *scenario.Step, nodes []*Node) (undo func())
 
 // stepFuncs implements each verb in scenario.Verbs that is not an operator command.
@@ -185,8 +185,9 @@ func (n *Node) stickDisk() {
 	}
 }
 
-// fill shrinks disks until their data takes up the percentage that the step specifies. It keeps readjusting the sizes,
-// because a few writes would fill such a small disk. It returns a function that restores the sizes.
+// fill shrinks disks until their data takes up the percentage that the step specifies. It keeps readjusting the sizes
+// to hold that percentage, because a few more writes would otherwise fill such a small disk. It returns a function that
+// restores the sizes.
 func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	share := uint64(s.Share())
 	full := true
@@ -285,7 +286,7 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 		c.startLister()
 	}
 	if s.Min > 0 {
-		p.MinSize = min(p.MinSize, s.Min) // from now on the checkers require only this min_size
+		p.MinSize = min(p.MinSize, s.Min) // the checkers assume the lowest min_size that the pool has had
 	}
 	c.longestSetLease = max(c.longestSetLease, s.Lease)
 	if p == &c.pools[0] {
@@ -293,7 +294,7 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 	}
 }
 
-// noEffect notes in the story why a step did nothing.
+// noEffect records in the run's narrative why a step had no effect.
 func (c *Cluster) noEffect(why string) {
 	c.setback = why
 	c.narrate("sim", why)

@@ -9,7 +9,7 @@ import (
 // partition is a link fault that a step has injected, and that has not ended yet.
 type partition struct {
 	side  []string // the nodes that the step's `on` key selected, sorted
-	drops bool     // false for a delay
+	drops bool     // whether messages are blocked, rather than only delayed
 	end   func()
 }
 
@@ -24,7 +24,8 @@ func (c *Cluster) trackPartition(s *scenario.Step, nodes []*Node, end func()) fu
 	return p.end
 }
 
-// heal ends the link faults of the steps that selected exactly these nodes, or all link faults if the step has no `on`.
+// heal ends the link faults of earlier steps that selected exactly these nodes. If the heal step selects no nodes (it
+// has no `on` key), it ends all link faults.
 func (st *striker) heal(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	if len(s.Selectors()) == 0 {

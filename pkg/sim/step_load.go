@@ -8,7 +8,8 @@ func (st *striker) switchLoad(s *scenario.Step, _ []*Node) (undo func()) {
 	return func() { st.c.setIdle(s.To == "on") }
 }
 
-// setIdle sets whether the clients refrain from starting operations. Operations in flight are not affected.
+// setIdle pauses or resumes the workload. Idle clients start no new operations, but operations in flight are not
+// affected.
 func (c *Cluster) setIdle(idle bool) {
 	c.idle = idle
 	for _, cl := range c.clients {

@@ -22,13 +22,13 @@ type StoryLine struct {
 	Text string        `json:"text"`
 }
 
-// Share is the availability attributed to one kind of fault, measured from each occurrence until the next fault of any
-// kind.
+// Share holds the availability statistics for one kind of fault. The time from each occurrence of that kind until the
+// next fault of any kind is attributed to it.
 type Share struct {
 	Fault     string        `json:"fault"` // the kind of fault, or the verb of a step
 	Times     int           `json:"times"`
 	For       time.Duration `json:"for"`       // total time attributed to this kind
-	Available int           `json:"available"` // per mille of For in which every PG was active
+	Available int           `json:"available"` // fraction of For with every PG active, in thousandths
 	Gap       time.Duration `json:"gap"`       // longest period in which some PG was inactive
 	inactive  time.Duration // part of For in which some PG was inactive
 	openGap   time.Duration // duration of the current gap, or 0
@@ -51,7 +51,7 @@ type narrator struct {
 		pending  bool
 		codes    []string // nil if there was no reply
 		known    bool
-		claimMet []bool // by expectation, whether its health code was reported at the expected time
+		claimMet []bool // for each expectation, whether its health code was reported at the expected time
 	}
 }
 
@@ -63,7 +63,7 @@ func (c *Cluster) narrate(source, text string) {
 	}
 }
 
-// countFault counts a fault and attributes the time from now on to its kind.
+// countFault counts a fault and attributes the availability from now until the next fault to this fault's kind.
 func (c *Cluster) countFault(kind string) {
 	t := &c.story
 	i := slices.IndexFunc(t.shares, func(s Share) bool { return s.Fault == kind })

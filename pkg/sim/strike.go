@@ -26,8 +26,8 @@ type Strike struct {
 // String formats the strike for ParseStrike, such as isolate/3@2.51s.
 func (s *Strike) String() string { return eventName(s.Kind, s.Number, s.At) }
 
-// id identifies the strike in the trace and names its random generator. If a fault kind has two names, both give the
-// same id.
+// id identifies the strike in the trace and names its random generator. A fault kind's alias yields the same id as its
+// canonical name.
 func (s *Strike) id() string { return scenario.KindName(s.Kind) + "/" + strconv.Itoa(s.Number) }
 
 // ParseStrike parses a strike that String formatted.
@@ -125,7 +125,7 @@ func (st *striker) record(node, what, text string) {
 	s.actions = append(s.actions, action{after, node, what, []string{text}})
 }
 
-// describe renders the actions into Did. Nodes that did the same thing share a line.
+// describe formats the strike's actions as text and stores them in s.Did. Nodes that did the same thing share a line.
 func (s *Strike) describe() {
 	s.Did = nil
 	for i := 0; i < len(s.actions); i++ {

@@ -12,16 +12,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tenant is a client whose caps allow only some of what it attempts. The operator keeps changing the caps of some
-// tenants.
+// tenant is a client with restricted caps, so some of its operations are denied. The simulated operator repeatedly
+// changes the caps of some tenants.
 type tenant struct {
 	*client
 	grants []grantedCaps // in the order granted; the last entry is in force, or soon will be
 	rand   *core.Rand
 }
 
-// grantedCaps is one grant of caps to a tenant. From the monitors' point of view, the grant can be in force only
-// between the two times recorded here.
+// grantedCaps is one grant of caps to a tenant. The begin and ended times bound the period in which the monitors may
+// have had this grant in effect.
 type grantedCaps struct {
 	*caps.Caps
 	begin, ended time.Duration // ended is 0 for the latest grant
@@ -30,7 +30,8 @@ type grantedCaps struct {
 // hasKeys reports whether the cluster requires authentication.
 func (c *Cluster) hasKeys() bool { return c.cfg.Workload.Tenants > 0 }
 
-// secretOf returns an entity's key as text, and its public key, which is the second half of the key.
+// secretOf returns an entity's secret key as text, and its public key, which is the second half of the secret key's
+// bytes.
 func (c *Cluster) secretOf(entity string) (text string, public wire.PublicKey) {
 	r := core.RandFor(c.cfg.Seed, "key/"+entity)
 	var b [64]byte

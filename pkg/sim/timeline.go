@@ -48,7 +48,8 @@ func (t *timeline) scheduleNext() {
 	switch {
 	case s.When != nil:
 		t.await(s.When, s.Patience(), take, t.unlessReplanned(func() {
-			t.taken = len(t.c.cfg.Steps) // avoid reporting the later steps as well
+			// mark all steps as taken, so that judgeUntaken does not report a second violation
+			t.taken = len(t.c.cfg.Steps)
 			t.c.violation("not as expected", "step "+s.String()+": its condition did not hold within "+s.Patience().String()+": "+s.When.String())
 		}))
 	case s.At > 0:
