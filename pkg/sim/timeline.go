@@ -128,7 +128,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	t.scheduleNext()
 }
 
-// endSteps cleans up after the steps by releasing held nodes, resuming the workload, unsetting flags and turning the
+// endSteps cleans up after a scenario's steps: it releases held nodes, resumes the workload, unsets flags and turns the
 // balancer off.
 func (c *Cluster) endSteps() {
 	c.timeline.judgeUntaken()

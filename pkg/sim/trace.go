@@ -15,9 +15,9 @@ import (
 //
 //	{"t":2113904,"node":"osd.1","event":"call","peer":"osd.0","type":"write","sent":2113801,"pg":"1.0","object":"reg.3"}
 //
-// Each line starts with t, node and event, followed by other fields in a fixed order for each event. Nearly every run
-// computes the hash, so lines are formatted by hand, which is faster than encoding/json. All methods are no-ops on a
-// nil trace.
+// Each line starts with the fields t, node and event; the remaining fields follow in a fixed order for each kind of
+// event. Because nearly every run formats these lines to compute the hash, they are built by hand, which is faster than
+// encoding/json. All methods are no-ops on a nil trace.
 type trace struct {
 	line   []byte // the current line, which is also the newest entry in the ring buffer
 	hashed int    // how many bytes of line have been hashed or skipped
@@ -59,7 +59,7 @@ func (t *trace) word(name, value string) *trace {
 	return t
 }
 
-// str appends a string.
+// str appends a string field to the current line.
 func (t *trace) str(name, value string) *trace {
 	if t == nil {
 		return nil
@@ -80,7 +80,7 @@ func (t *trace) text(name, value string) *trace {
 	return t
 }
 
-// num appends a number.
+// num appends a numeric field to the current line.
 func (t *trace) num(name string, n uint64) *trace {
 	if t == nil {
 		return nil
@@ -100,7 +100,7 @@ func (t *trace) hex(name string, n uint64) *trace {
 	return t
 }
 
-// end finishes the line. The value of detail is written but not hashed.
+// end finishes the current line. If detail is non-nil, its result is added to the output as a field that is not hashed.
 func (t *trace) end(detail func() string) {
 	if t == nil {
 		return
@@ -117,7 +117,7 @@ func (t *trace) end(detail func() string) {
 		t.str("detail", detail())
 		t.line = append(t.line, "}\n"...)
 	}
-	t.out.Write(t.line) // the writer is responsible for remembering errors
+	t.out.Write(t.line) // errors are ignored here; the writer must record them itself
 }
 
 // sum returns the hash of all lines so far.

@@ -17,7 +17,7 @@ func Around(o Options, v *Violation, n int) []string {
 
 // around keeps the most recent lines that are relevant to a violation.
 type around struct {
-	pg, object []byte // the fields as they appear in a line; nil matches any value
+	pg, object []byte // JSON fields to look for in a trace line; nil matches any value
 	until      time.Duration
 	n          int
 	lines      []string

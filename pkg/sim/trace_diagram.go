@@ -65,8 +65,8 @@ func (d *Diagram) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// merge folds a cut, refuse or heal event into a simultaneous one that differs only in its peer, so that a single mark
-// shows them all. It reports whether it found such an event.
+// merge folds a "cut", "refuse" or "heal" event into a simultaneous event that differs only in its peer, so that the
+// diagram draws a single mark for all the peers. It reports whether it found an event to merge with.
 func (d *Diagram) merge(e *traceLine) bool {
 	for i := len(d.events) - 1; i >= 0 && d.events[i].T == e.T; i-- {
 		if o := &d.events[i]; o.Node == e.Node && o.Event == e.Event && (e.Event == "cut" || e.Event == "refuse" || e.Event == "heal") {
@@ -85,8 +85,8 @@ var stateEvents = []string{"cut", "crash", "delay", "disk", "exit", "hang", "hea
 // isMessage reports whether an event is the arrival of a message.
 func (e *traceLine) isMessage() bool { return e.Peer != "" && e.Type != "" }
 
-// shows reports whether the diagram includes an event. Events that start or end a fault are always included; see
-// isState.
+// shows reports whether an event passes the diagram's filters. Events that start or end a fault are included regardless
+// of the result; see isState.
 func (d *Diagram) shows(e *traceLine) bool {
 	switch {
 	case e.Event == "session", e.Event == "reset", e.Event == "durable", e.Type == "ping":
@@ -103,7 +103,7 @@ func (d *Diagram) shows(e *traceLine) bool {
 	return d.Object == ""
 }
 
-// label describes a message or mark in a few words.
+// label returns a short caption for a message arrow or an event mark.
 func (e *traceLine) label() string {
 	words := []string{e.Type}
 	switch {

@@ -59,7 +59,8 @@ func (t *trace) token(token core.Token) *trace {
 	return t.num("token", token.N)
 }
 
-// traceEvent writes a line for an event that a core handles. Messages also get a line of their own when they arrive.
+// traceEvent writes a trace line for an event when the node's core handles it. A message is also traced separately when
+// it arrives; see traceMessage.
 func (n *Node) traceEvent(ev core.Event) {
 	if n.w.trace == nil {
 		return

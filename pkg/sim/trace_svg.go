@@ -15,7 +15,7 @@ const (
 	svgRow    = 17
 )
 
-// svgStyle suits light and dark backgrounds.
+// svgStyle is the diagram's style sheet, which supports both light and dark color schemes.
 const svgStyle = `<style>
 :root{color-scheme:light dark}
 svg{background:#fff;font:11px ui-monospace,monospace}
@@ -30,8 +30,9 @@ text{fill:#222}.t{fill:#888;text-anchor:end}.h{font-weight:bold;text-anchor:midd
 </style>
 `
 
-// picture draws a diagram as SVG, with one lane per node and time running downward. Each event gets its own row, so a
-// busy moment has enough room and an idle second takes none. Each arrow starts at its message's send time.
+// picture draws a diagram as SVG, with one lane per node and time running downward. The time axis is not linear: each
+// event gets its own row, so bursts of events stay readable and idle periods take no space. Each arrow starts at its
+// message's send time.
 type picture struct {
 	strings.Builder
 	lanes []string
@@ -122,7 +123,7 @@ func (p *picture) event(row int, e *traceLine) {
 func (p *picture) arrow(y int, e *traceLine) {
 	from, to := p.x(p.lane(e.Peer)), p.x(p.lane(e.Node))
 	sent := min(y-2, p.y(e.Sent))
-	if y-sent > 6*svgRow { // a steeper arrow would cross everything
+	if y-sent > 6*svgRow { // limit the slope, so that the arrow does not cross too many rows
 		sent = y - 6*svgRow
 	}
 	back := 7
@@ -138,7 +139,7 @@ func (p *picture) arrow(y int, e *traceLine) {
 	p.text((from+to)/2, (sent+y)/2-1, "m", label)
 }
 
-// bar draws a period next to its node's lane.
+// bar draws a vertical bar next to a node's lane for the period that the node spends in a state.
 func (p *picture) bar(b bar, bottom int) {
 	lane := p.lane(b.node)
 	if lane < 0 || len(p.rows) == 0 {

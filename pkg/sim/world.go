@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes a world. Most runs generate these values from the seed.
+// Config configures a simulated World. Most runs generate these values from the seed.
 type Config struct {
 	Seed           uint64
 	Trace          io.Writer // receives each event as a JSON line; if nil, lines are only hashed
@@ -19,12 +19,12 @@ type Config struct {
 
 	Latency        time.Duration // minimum message latency; default 50 µs
 	Jitter         time.Duration // maximum random addition to Latency; default 200 µs
-	SlowMessages   int           // messages per million that take up to a hundred times as long
-	QueueFull      int           // sends per million that hit a full queue
-	HintLoss       int           // hints per million that are lost
+	SlowMessages   int           // rate, per million, of messages that are delayed up to 100 times longer
+	QueueFull      int           // rate, per million, of sends that hit a full queue
+	HintLoss       int           // rate, per million, at which hint messages are lost
 	Commit         time.Duration // minimum disk commit latency; default 300 µs
 	DriftPPM       int           // maximum clock drift, in parts per million
-	SameWallClocks bool          // start all wall clocks at the same time
+	SameWallClocks bool          // start every node's wall clock at the same value
 
 	// Deprecated: use NoTrace.
 	Blind bool
@@ -44,17 +44,18 @@ func (c *Config) defaults() {
 
 // World is a set of nodes running in virtual time. It is not safe for concurrent use.
 type World struct {
-	cfg          Config
-	now          time.Duration
-	queue        queue
-	trace        *trace
-	nodes        []*Node
-	byEntity     map[wire.Entity]*Node            // the same nodes; never iterated
-	linkFaults   [][]linkFaults                   // by sender index, then by receiver index
-	linkLayers   map[[2]*Node]*layers[linkFaults] // the layers that make up linkFaults; never iterated
-	injecting    *injection                       // the call to inject in progress, if any
-	stoppedPipes []*pipe                          // pipes blocked until resumePipes, in the order they stopped
-	lastID       uint64                           // last session or request id; ids are never reused
+	cfg        Config
+	now        time.Duration
+	queue      queue
+	trace      *trace
+	nodes      []*Node
+	byEntity   map[wire.Entity]*Node // index of nodes; never iterated, to keep runs deterministic
+	linkFaults [][]linkFaults        // by sender index, then by receiver index
+	// per-injection faults that are combined into linkFaults; never iterated
+	linkLayers   map[[2]*Node]*layers[linkFaults]
+	injecting    *injection // faults of the World.inject call in progress, if any
+	stoppedPipes []*pipe    // pipes blocked until resumePipes, in the order they stopped
+	lastID       uint64     // last session or request id; ids are never reused
 	rand         *core.Rand
 	stopped      bool
 	steps        uint64
@@ -90,7 +91,7 @@ func (w *World) Last(n int) []string { return w.trace.newest(uint64(n)) }
 // Nodes returns all nodes, in the order in which they were added.
 func (w *World) Nodes() []*Node { return w.nodes }
 
-// After calls do once d has passed.
+// After schedules the callback do to run after d of virtual time.
 func (w *World) After(d time.Duration, do func()) { w.queue.add(w.now+max(0, d), do) }
 
 // Run advances virtual time to until, or until Stop is called.

@@ -4,15 +4,17 @@ import "zeph/pkg/osdmap"
 
 // AuthEntity is an entry in the auth database: a client or daemon and its caps.
 type AuthEntity struct {
-	Entity   string            `json:"entity"`              // such as client.app
-	Key      string            `json:"key,omitempty"`       // secret; only in replies to commands that request it
-	Cluster  string            `json:"cluster,omitempty"`   // the cluster's public key; sent along with Key
-	Caps     map[string]string `json:"caps"`                // by service: mon, osd
-	HasKey   bool              `json:"has_key"`             // false for a login-only entity
-	Trust    []AuthRule        `json:"trust,omitempty"`     // rules for logging in as this entity
-	Changed  int64             `json:"changed,omitempty"`   // time of the last change, in milliseconds since 1970
-	By       string            `json:"by,omitempty"`        // who made that change
-	LastUsed int64             `json:"last_used,omitempty"` // milliseconds since 1970, to the hour; 0 if never used
+	Entity  string            `json:"entity"`            // such as client.app
+	Key     string            `json:"key,omitempty"`     // secret key; only set if the command asks for it
+	Cluster string            `json:"cluster,omitempty"` // the cluster's public key; sent along with Key
+	Caps    map[string]string `json:"caps"`              // by service: mon, osd
+	// false if the entity has no key and can only be used by logging in
+	HasKey  bool       `json:"has_key"`
+	Trust   []AuthRule `json:"trust,omitempty"`   // rules for logging in as this entity
+	Changed int64      `json:"changed,omitempty"` // time of the last change, in milliseconds since 1970
+	By      string     `json:"by,omitempty"`      // who made that change
+	// time of last use, in ms since 1970, accurate to the hour; 0 if never used
+	LastUsed int64 `json:"last_used,omitempty"`
 }
 
 // AuthRule is a login rule: anyone whose token has all of the rule's claims may log in as the entity.
@@ -28,12 +30,13 @@ type AuthList struct {
 
 // Identity is the reply to "auth whoami". It describes the sender's authenticated identity.
 type Identity struct {
-	Entity string            `json:"entity"`
-	Proof  string            `json:"proof"`           // authentication method: key, login, cluster key or none
-	Login  string            `json:"login,omitempty"` // person or role that logged in
-	Caps   map[string]string `json:"caps"`            // by service; the anonymous caps if Proof is none
-	Until  int64             `json:"until,omitempty"` // login expiry, in milliseconds since 1970; 0 if none
-	Auth   string            `json:"auth"`            // who must authenticate: none, daemons or all
+	Entity string `json:"entity"`
+	Proof  string `json:"proof"`           // authentication method: key, login, cluster key or none
+	Login  string `json:"login,omitempty"` // person or role that logged in
+	// keyed by service; if Proof is "none", the caps granted to anonymous clients
+	Caps  map[string]string `json:"caps"`
+	Until int64             `json:"until,omitempty"` // login expiry, in milliseconds since 1970; 0 if none
+	Auth  string            `json:"auth"`            // who must authenticate: none, daemons or all
 }
 
 // PoolKeys is the reply to "auth pool-keys": the keys with which a gateway encrypts the secrets that it stores in a

@@ -6,11 +6,13 @@ import "zeph/pkg/osdmap"
 type Balancer struct {
 	Active    bool    `json:"active"`
 	Mode      string  `json:"mode"`            // upmap or upmap-read
-	Tolerance Decimal `json:"tolerance_share"` // how far an OSD may exceed its fair share
+	Tolerance Decimal `json:"tolerance_share"` // fraction by which an OSD may exceed its fair share
 
-	State     string           `json:"state"`                // one of the constants below
-	Reason    string           `json:"reason,omitempty"`     // last action, or why it is waiting or resting
-	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"` // when this leader last looked for moves
+	State string `json:"state"` // one of the constants below
+	// the balancer's last action, or why it is waiting or resting
+	Reason string `json:"reason,omitempty"`
+	// when the current monitor leader last ran the balancer's planner
+	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"`
 
 	Upmaps         int `json:"upmaps"`          // PGs with an upmap, whether or not the balancer set it
 	UpmapPrimaries int `json:"upmap_primaries"` // PGs with an entry in pg_upmap_primaries
@@ -24,7 +26,7 @@ const (
 	BalancerResting = "resting" // the OSDs are balanced, or no move helps
 )
 
-// Upmapped is the reply to osd upmap.
+// Upmapped is the reply to the "osd upmap" command.
 type Upmapped struct {
 	Epoch osdmap.Epoch `json:"epoch"` // epoch of a map that includes the upmaps
 }

@@ -5,7 +5,7 @@ import "zeph/pkg/osdmap"
 // Flags lists the flags that are set for the whole cluster.
 type Flags struct {
 	Flags  []string    `json:"flags"`
-	Groups []FlagGroup `json:"groups,omitempty"` // flags of single OSDs and buckets
+	Groups []FlagGroup `json:"groups,omitempty"` // flags set on individual OSDs and CRUSH buckets
 }
 
 // FlagGroup is an OSD or a CRUSH bucket that has flags of its own.
@@ -58,7 +58,7 @@ type Mon struct {
 	Voter   bool              `json:"voter"`
 	Leader  bool              `json:"leader"`
 	Heard   bool              `json:"heard"`         // the leader has heard from this monitor in the last few seconds
-	Seconds int64             `json:"heard_seconds"` // seconds since the leader last heard from it; -1 if never
+	Seconds int64             `json:"heard_seconds"` // time since the leader last heard from this monitor; -1 if never
 	Epoch   osdmap.Epoch      `json:"epoch"`         // epoch of the monitor's osdmap
 	SkewMS  int64             `json:"skew_ms"`       // clock offset from the leader, in milliseconds
 
@@ -75,21 +75,23 @@ type LogLine struct {
 	Seq     uint64           `json:"seq"`
 	TimeMS  osdmap.UnixMilli `json:"time_ms"`
 	Level   string           `json:"level"`   // info, warn, error
-	Channel string           `json:"channel"` // cluster, or audit for a command that changed something
+	Channel string           `json:"channel"` // "cluster", or "audit" for a command that changed something
 	Who     string           `json:"who"`
 	Login   string           `json:"login,omitempty"` // the person or role that was logged in as Who
 	Proof   string           `json:"proof,omitempty"` // how Who authenticated: key, login, cluster key or none
 	Text    string           `json:"text"`
 	Epoch   osdmap.Epoch     `json:"epoch,omitempty"`
-	Head    string           `json:"head,omitempty"` // hex SHA-256 of the previous head and this line, excluding Head
+	// Head is this line's link in the log's hash chain: the hex SHA-256 of the previous line's Head and this line's
+	// other fields.
+	Head string `json:"head,omitempty"`
 
-	// Prev and PrevTimeMS are the preceding line's Head and timestamp. They are zero in a chain's first line, and in
-	// lines written by release 0.2.
+	// Prev and PrevTimeMS are the preceding line's Head and timestamp. They are zero in the first line of a hash chain,
+	// and in lines written by release 0.2.
 	Prev       string           `json:"prev,omitempty"`
 	PrevTimeMS osdmap.UnixMilli `json:"prev_time_ms,omitempty"`
 }
 
-// MonOkToStop is the reply to mon ok-to-stop.
+// MonOkToStop is the reply to the "mon ok-to-stop" command.
 type MonOkToStop struct {
 	OK  bool   `json:"ok_to_stop"`
 	Mon string `json:"mon"`

@@ -27,7 +27,7 @@ func Share(part, whole uint64) Decimal {
 	if whole == 0 {
 		return 0
 	}
-	for part > 1<<43 || whole > 1<<43 { // keep the product below 2^63
+	for part > 1<<43 || whole > 1<<43 { // scale both down so that part*Unit stays below 2^63
 		part, whole = part>>1, whole>>1
 	}
 	return Decimal(part * uint64(Unit) / max(whole, 1))

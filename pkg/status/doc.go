@@ -11,8 +11,8 @@
 //	heartbeat matrix Heartbeats  features      Features      crush dump          as Ceph prints it
 //	balancer status Balancer     osd upmap       Upmapped      pool io             PoolsIO
 //
-// JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds; timestamps count from 1970),
-// _per_second. Shares and weights are decimals. Lists are never null and have a stable order. A number that is not
-// known yet is absent, which the Known or Waiting field indicates. Later releases may add names, but never remove one
-// or change its meaning.
+// JSON field names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds; timestamps count from
+// 1970), _per_second. Fractions and weights are decimals. Lists are never null and have a stable order. A number that
+// is not known yet is absent, and the reply's Known or Waiting field indicates when that is the case. Later releases
+// may add fields, but never remove one or change its meaning.
 package status

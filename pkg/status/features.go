@@ -6,11 +6,12 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Features lists the features of the leader's release, and the daemons and clients that do not support them.
+// Features lists the features that the monitor leader's release supports, and the daemons and clients that do not
+// support them.
 type Features struct {
 	Features   []Feature   `json:"features"`
 	Daemons    []Supporter `json:"daemons"`     // all monitors, and the OSDs that are up
-	OldClients []Supporter `json:"old_clients"` // clients that lack a client feature and were seen within the last hour
+	OldClients []Supporter `json:"old_clients"` // clients seen in the last hour that are missing a client-level feature
 }
 
 // Feature describes a capability that older releases do not support.
@@ -23,9 +24,10 @@ type Feature struct {
 
 // Supporter describes a daemon or client and the features that it supports.
 type Supporter struct {
-	Name     string   `json:"name"`               // such as osd.3 or client.admin
-	Software string   `json:"software,omitempty"` // software name and version, if reported
-	Known    bool     `json:"known"`              // it has reported to this leader; if false, Features is empty
+	Name     string `json:"name"`               // such as osd.3 or client.admin
+	Software string `json:"software,omitempty"` // software name and version, if reported
+	// whether it has reported to the current leader; if not, Features is empty
+	Known    bool     `json:"known"`
 	Features []string `json:"features"`
 	Seconds  int64    `json:"seen_seconds_ago,omitempty"` // clients only: time since the last request
 }
@@ -41,7 +43,7 @@ type Resize struct {
 	// Waits describes what the resize is waiting for, such as "for 3 PGs to become active".
 	Waits   string `json:"waits,omitempty"`
 	Next    string `json:"next,omitempty"` // the command that resumes the resize, if an operator paused it
-	Seconds int64  `json:"seconds"`        // time since the resize last advanced or this leader was elected
+	Seconds int64  `json:"seconds"`        // time since the resize last advanced or the current leader was elected
 }
 
 // Progress describes the progress of the resize, such as "growing to 128 PGs: 128 split, 71 placed".

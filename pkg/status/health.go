@@ -34,9 +34,10 @@ type Check struct {
 	Why      string           `json:"why"`  // what the problem means and its possible consequences
 	Next     []string         `json:"next"` // recommended actions, in order
 	SinceMS  osdmap.UnixMilli `json:"since_ms"`
-	Seconds  int64            `json:"since_seconds"` // how long this leader has known of the problem
+	Seconds  int64            `json:"since_seconds"` // how long the current leader has known of the problem
 	Count    int              `json:"count"`         // number of affected items, such as OSDs or PGs
-	Muted    bool             `json:"muted"`         // listed last; does not affect the overall status
+	// muted checks are listed last and do not affect the overall status
+	Muted bool `json:"muted"`
 }
 
 // Codes lists all health check codes, sorted.

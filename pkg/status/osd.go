@@ -45,10 +45,10 @@ type OSD struct {
 	Goodbye   bool              `json:"goodbye"`
 	Destroyed bool              `json:"destroyed"`
 	AutoOut   bool              `json:"auto_out"`
-	Location  []string          `json:"location"` // type=name, innermost first
+	Location  []string          `json:"location"` // CRUSH location as type=name pairs, innermost bucket first
 	Addrs     map[string]string `json:"addrs"`
-	// CommitUS is the lower quartile of the OSD's recent commit latencies, in microseconds. It is 0 if unknown, and
-	// always 0 in osd dump.
+	// CommitUS is the 25th percentile of the OSD's recent commit latencies, in microseconds. It is 0 if unknown, and
+	// always 0 in the reply to "osd dump".
 	CommitUS int64  `json:"commit_us,omitempty"`
 	Software string `json:"software,omitempty"` // name and version of the running binary; only in osd ls
 }
@@ -73,19 +73,19 @@ type OSDUse struct {
 	PGs         int          `json:"pgs"`     // number of PGs that CRUSH maps to the OSD
 	Primary     int          `json:"primary"` // number of PGs for which the OSD is primary
 	Up          bool         `json:"up"`
-	Known       bool         `json:"known"` // the OSD has reported to this leader
+	Known       bool         `json:"known"` // whether the OSD has reported to the current monitor leader
 
 	// Deviation compares the total size of the OSD's PGs with its fair share by weight: 0.2 means 20 % above its share.
 	// It is nil if no pool can use the OSD, or if some OSDs have not reported yet.
 	Deviation *Decimal `json:"deviation_share,omitempty"`
 }
 
-// OSDNew is the reply to osd new.
+// OSDNew is the reply to the "osd new" command.
 type OSDNew struct {
 	ID osdmap.OSDID `json:"id"`
 }
 
-// OkToStop reports whether every PG would keep serving if the given OSDs stopped.
+// OkToStop reports whether every PG would keep serving I/O if the given OSDs stopped.
 type OkToStop struct {
 	OK       bool           `json:"ok_to_stop"`
 	OSDs     []osdmap.OSDID `json:"osds"`
@@ -115,7 +115,7 @@ type Heartbeats struct {
 	OSDs  []Heartbeat    `json:"osds"`    // sorted by OSD, then peer
 	Mons  []MonHeartbeat `json:"mons"`    // sorted by monitor, then peer
 	Words []string       `json:"words"`   // human-readable descriptions of any problems
-	Slow  uint32         `json:"slow_us"` // round-trip time that counts as slow, in microseconds
+	Slow  uint32         `json:"slow_us"` // threshold for a slow round trip, in microseconds
 	Known bool           `json:"known"`
 }
 
@@ -124,9 +124,9 @@ type Heartbeat struct {
 	OSD         osdmap.OSDID `json:"osd"`  // the OSD that sends the pings
 	Peer        osdmap.OSDID `json:"peer"` // the OSD that replies
 	Heard       bool         `json:"heard"`
-	RoundTripUS uint32       `json:"round_trip_us"`      // smoothed, in microseconds
+	RoundTripUS uint32       `json:"round_trip_us"`      // smoothed round-trip time, in microseconds
 	LastUS      uint32       `json:"last_round_trip_us"` // latest round-trip time, in microseconds
-	// AgeMS is the time since the last reply or, if Heard is false, since the failure.
+	// AgeMS is the time since the peer's last reply or, if Heard is false, since the pings started to fail.
 	AgeMS  int64  `json:"age_ms"`
 	Reason string `json:"reason,omitempty"` // if Heard is false: silent, connection refused or no progress
 }

@@ -19,7 +19,7 @@ type PG struct {
 	State     string           `json:"state"` // "unknown" if its primary has not reported to this leader
 	Up        []osdmap.OSDID   `json:"up"`
 	Acting    []osdmap.OSDID   `json:"acting"`
-	MinSize   int              `json:"min_size,omitempty"` // minimum number of acting OSDs needed to serve
+	MinSize   int              `json:"min_size,omitempty"` // minimum number of acting OSDs needed to serve I/O
 	Primary   osdmap.OSDID     `json:"primary"`            // -1 if none
 	Objects   uint64           `json:"objects"`
 	Bytes     uint64           `json:"bytes"`
@@ -28,11 +28,11 @@ type PG struct {
 	Unfound   uint64           `json:"unfound_objects"`
 	Damaged   uint64           `json:"inconsistent_objects"`
 	ToRecover uint64           `json:"left_bytes"`
-	Recovered uint64           `json:"recovered_bytes"` // bytes recovered by the primary's current incarnation
+	Recovered uint64           `json:"recovered_bytes"` // bytes recovered since the primary last started
 	Cause     string           `json:"cause,omitempty"` // why data is moving
 	Version   string           `json:"version"`
 	Log       uint64           `json:"log_entries"`
-	Interval  osdmap.Epoch     `json:"interval"` // first epoch of the interval
+	Interval  osdmap.Epoch     `json:"interval"` // first epoch of the PG's current peering interval
 	Clean     osdmap.Epoch     `json:"last_epoch_clean"`
 	Epoch     osdmap.Epoch     `json:"reported_epoch"`
 	Blocked   []osdmap.OSDID   `json:"blocked_by"` // OSDs that peering is waiting for
@@ -42,7 +42,7 @@ type PG struct {
 
 	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
 
-	// Client operations that the primary's current incarnation has served.
+	// Client I/O that the primary has served for this PG since it last started.
 	ReadOps    uint64 `json:"read_ops,omitempty"`
 	ReadBytes  uint64 `json:"read_bytes,omitempty"`
 	WriteOps   uint64 `json:"write_ops,omitempty"`
@@ -65,11 +65,12 @@ type PGMap struct {
 	Primary     osdmap.OSDID      `json:"primary"`    // the OSD that serves clients; -1 if none
 	PrimaryGID  string            `json:"primary_gid,omitempty"`
 	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
-	// PGNum is the pool's pg_num in this epoch. Monitors that cannot split PGs omit it.
+	// PGNum is the pool's pg_num in this epoch. Older monitors, which do not support PG splitting, omit it.
 	PGNum uint32 `json:"pg_num"`
 }
 
-// Query is a primary's reply to pg query. Detail is for humans and may change in any release.
+// Query is a primary's reply to the "pg query" command. Its Detail field is meant for humans and may change in any
+// release.
 type Query struct {
 	PG      string          `json:"pg"`
 	State   string          `json:"state"`
@@ -86,7 +87,7 @@ type Unfound struct {
 	PG      string         `json:"pg"`
 	Objects []UnfoundOne   `json:"objects"`
 	Asked   []osdmap.OSDID `json:"asked"`  // OSDs that were queried and do not have the objects
-	ToAsk   []osdmap.OSDID `json:"to_ask"` // unreachable OSDs that may have them
+	ToAsk   []osdmap.OSDID `json:"to_ask"` // unreachable OSDs that may have the objects
 	More    bool           `json:"more"`
 }
 
@@ -101,7 +102,7 @@ type UnfoundOne struct {
 // Inconsistent lists objects whose replicas differ.
 type Inconsistent struct {
 	PG      string            `json:"pg"`
-	ScrubMS osdmap.UnixMilli  `json:"scrub_ms"` // time of the scrub that found them
+	ScrubMS osdmap.UnixMilli  `json:"scrub_ms"` // time of the scrub that found the inconsistencies
 	Objects []InconsistentOne `json:"objects"`
 }
 

@@ -19,13 +19,13 @@ type PoolUse struct {
 	ID          osdmap.PoolID `json:"id"`
 	Name        string        `json:"name"`
 	PGs         uint32        `json:"pgs"`
-	StoredBytes uint64        `json:"stored_bytes"`    // size of the objects and their omaps, each counted once
+	StoredBytes uint64        `json:"stored_bytes"`    // size of the objects and their omaps, before replication
 	UsedBytes   uint64        `json:"used_bytes"`      // size of all replicas
-	Objects     uint64        `json:"objects"`         // including the chunks of striped objects
+	Objects     uint64        `json:"objects"`         // object count; each chunk of a striped object counts as one
 	Used        Decimal       `json:"used_share"`      // fraction of the pool's capacity that is in use
 	MaxAvail    uint64        `json:"max_avail_bytes"` // how much more can be stored before an OSD fills up
 	QuotaBytes  uint64        `json:"quota_bytes"`     // 0 for no quota
-	QuotaCount  uint64        `json:"quota_objects"`   // 0 for no quota
+	QuotaCount  uint64        `json:"quota_objects"`   // maximum number of objects; 0 for no quota
 
 	OmapBytes uint64 `json:"omap_bytes,omitempty"` // the part of StoredBytes that is omap keys and values
 }
@@ -79,7 +79,8 @@ type Pool struct {
 	Autoscale    string `json:"pg_autoscale_mode,omitempty"` // warn or on; empty for off
 }
 
-// ClusterMap is a display form of the osdmap. Clients that compute placement use the map itself (wire.GetMaps).
+// ClusterMap is the osdmap in a form meant for display. Clients that compute placement fetch the real osdmap with
+// wire.GetMaps instead.
 type ClusterMap struct {
 	Epoch          osdmap.Epoch     `json:"epoch"`
 	FSID           string           `json:"fsid"`

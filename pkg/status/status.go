@@ -15,15 +15,15 @@ type Status struct {
 	PGs    PGCounts         `json:"pgs"`
 	IO     IO               `json:"io"`
 	Moving []Moving         `json:"moving"` // data movement by cause, largest first
-	// Recovery is the average recovery throughput while data was moving, since this leader was elected. It is 0 if
-	// unknown.
+	// Recovery is the recovery throughput, averaged over the time that data has been moving since the current leader
+	// was elected. It is 0 if unknown.
 	Recovery uint64 `json:"recovery_bytes_per_second,omitempty"`
 	// Auth indicates which peers must authenticate: none, daemons or all.
 	Auth    string           `json:"auth"`
 	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was created
-	// Known is set once every OSD that is up has sent a complete report to this leader.
+	// Known is set once every OSD that is up has sent a complete report to the current monitor leader.
 	Known bool `json:"known"`
-	// Waiting lists the OSDs that are up and have not sent a complete report to this leader.
+	// Waiting lists the OSDs that are up but have not yet sent a complete report to the current monitor leader.
 	Waiting []osdmap.OSDID `json:"waiting"`
 
 	Resizing []Resize `json:"resizing,omitempty"` // pools with a pg_num or pgp_num change in progress
@@ -58,7 +58,7 @@ type Going struct {
 	In         bool         `json:"in"`
 	OutSeconds int64        `json:"out_seconds"`       // time until it is marked out; -1 if it stays in
 	Held       string       `json:"held,omitempty"`    // why the OSD is not being marked out
-	Seconds    int64        `json:"down_seconds"`      // how long this leader has known that it is down
+	Seconds    int64        `json:"down_seconds"`      // how long the current leader has known that the OSD is down
 	Why        string       `json:"reason,omitempty"`  // why it was marked down
 	Waits      string       `json:"waits,omitempty"`   // why the OSD, though running, has not yet asked to be marked up
 	Goodbye    bool         `json:"goodbye,omitempty"` // the OSD shut down gracefully
@@ -66,15 +66,16 @@ type Going struct {
 	// Silent is set if the OSD may have stopped responding without exiting, as when it is paused or its host is down.
 	Silent bool `json:"silent,omitempty"`
 
-	// Maintenance names the OSD or bucket whose own noout flag keeps this OSD in; empty if there is none.
+	// Maintenance names the OSD or CRUSH bucket with a noout flag that prevents this OSD from being marked out. It is
+	// empty if there is none, and does not reflect the cluster-wide noout flag.
 	Maintenance string `json:"maintenance,omitempty"`
 }
 
 // Data summarizes the cluster's stored data and capacity.
 type Data struct {
 	Pools       int    `json:"pools"`
-	Objects     uint64 `json:"objects"`      // including the chunks of striped objects
-	StoredBytes uint64 `json:"stored_bytes"` // size of the objects and their omaps, each counted once
+	Objects     uint64 `json:"objects"`      // object count; each chunk of a striped object counts as one
+	StoredBytes uint64 `json:"stored_bytes"` // size of the objects and their omaps, before replication
 	UsedBytes   uint64 `json:"used_bytes"`   // total space used across all disks
 	SizeBytes   uint64 `json:"size_bytes"`   // total capacity of all disks
 	AvailBytes  uint64 `json:"avail_bytes"`
@@ -89,9 +90,10 @@ type PGCounts struct {
 	Misplaced uint64       `json:"misplaced_copies"` // replicas that are not yet where CRUSH maps them
 	Unfound   uint64       `json:"unfound_objects"`
 	Damaged   uint64       `json:"inconsistent_objects"`
-	LastCopy  int          `json:"last_copy_pgs,omitempty"` // replicated PGs that are down to one OSD
+	LastCopy  int          `json:"last_copy_pgs,omitempty"` // replicated PGs that have only one OSD left
 
-	// PrimaryFull counts the PGs that cannot be listed, because the primary is missing objects that it has no space for.
+	// PrimaryFull counts the PGs whose objects cannot be listed, because the primary is missing some objects and is too
+	// full to recover them.
 	PrimaryFull int `json:"primary_full_pgs,omitempty"`
 }
 
@@ -113,7 +115,7 @@ type IO struct {
 type Moving struct {
 	Cause      string `json:"cause"`
 	PGs        int    `json:"pgs"`
-	DoneBytes  uint64 `json:"done_bytes"` // bytes copied since this leader was elected
+	DoneBytes  uint64 `json:"done_bytes"` // bytes copied since the current leader was elected
 	LeftBytes  uint64 `json:"left_bytes"`
 	Rate       uint64 `json:"bytes_per_second"`
 	ETASeconds int64  `json:"eta_seconds"` // -1 if unknown, as when nothing is moving

@@ -64,6 +64,6 @@ func CopiesText(n uint64) string {
 	return fmt.Sprintf("%d copies", n)
 }
 
-// WithChunks follows a count of a pool's objects in text. OSDs count each chunk of a striped object as an object, so
-// the figure can be higher than the number of names in a listing.
+// WithChunks is the suffix that text output appends to a pool's object count. OSDs count each chunk of a striped object
+// as an object, so the count can be higher than the number of names in a listing.
 const WithChunks = " including chunks"

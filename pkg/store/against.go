@@ -7,10 +7,10 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// State is the view of a store that Txn.Against validates a transaction against. Its methods return zero values for
-// anything that does not exist, and whatever is still readable for anything that is corrupt.
+// State is the view of a store that Txn.Against uses to validate a transaction. Its methods return zero values for
+// items that do not exist. For corrupt items, they return whatever is still readable.
 type State interface {
-	Span(pg osdmap.PGID) (Span, bool) // the span of an existing PG
+	Span(pg osdmap.PGID) (Span, bool) // the PG's span, and whether the PG exists
 	Overlaps(s Span) bool             // whether the span of any PG overlaps s
 	Owner(k Key) bool                 // whether the object belongs to an existing PG
 	Head(pg osdmap.PGID) Version      // version of the PG's newest log entry

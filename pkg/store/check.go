@@ -2,8 +2,8 @@ package store
 
 import "fmt"
 
-// Check returns ErrTooBig or ErrInvalid for a transaction that no store would accept in any state. Submit calls it for
-// every transaction.
+// Check returns ErrTooBig or ErrInvalid for a transaction that every store must reject, regardless of the store's
+// contents. Submit calls it for every transaction.
 func (t *Txn) Check() error {
 	if len(t.Ops) > MaxTxnOps {
 		return fmt.Errorf("the transaction has %d operations, the limit is %d: %w", len(t.Ops), MaxTxnOps, ErrTooBig)
@@ -116,8 +116,8 @@ func checkEntries(entries []LogEntry) error {
 	return nil
 }
 
-// limit returns ErrTooBig if n > most. what describes the quantity for the error message, such as "a write" or "an
-// attribute".
+// limit returns ErrTooBig if n > most. The argument named what is the subject of the error message, such as "a write"
+// or "an attribute".
 func limit(what string, n, most uint64) error {
 	if n > most {
 		return fmt.Errorf("%s of %d, the limit is %d: %w", what, n, most, ErrTooBig)

@@ -19,7 +19,7 @@ type blockFile struct {
 	*blockio.File
 	space
 	held      heldBlocks
-	readOnly  bool // the store was opened through a Folder
+	readOnly  bool // the store was opened offline with OpenFolder
 	ownsSpace bool // free blocks are preallocated, so writing them works even on a full disk
 }
 
@@ -60,8 +60,8 @@ type piece struct {
 }
 
 // place writes object data to free blocks, bypassing the page cache. The blocks only become part of the object when a
-// batch refers to them. block is the index of the first block within the object, and allocate is one of space's
-// allocators.
+// batch refers to them. block is the index of the first block within the object, and allocate is either space.allocate
+// or space.allocateReserved.
 func (b *blockFile) place(seed, block uint64, data []byte, allocate func(n uint64) (extent, error)) (pieces []piece, err error) {
 	for len(data) > 0 {
 		free, err := allocate(uint64(len(data) / store.BlockSize))
@@ -88,7 +88,8 @@ func (b *blockFile) place(seed, block uint64, data []byte, allocate func(n uint6
 // longRead is the read size, in bytes, at which kernel readahead is enabled.
 const longRead = 128 << 10
 
-// read reads adjacent blocks. total is the size of the whole read that they belong to.
+// read reads a run of adjacent blocks. total is the size in bytes of the caller's entire read, of which this run may be
+// only a part.
 func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	if at >= lostBlock {
 		return errors.New("its address is no longer known")

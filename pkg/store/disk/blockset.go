@@ -31,7 +31,8 @@ func (b blockSet) resized(size uint64) blockSet {
 	return append(b, make(blockSet, words-len(b))...)
 }
 
-// differing returns the word that contains a block, with the bits set that differ from value.
+// differing returns a mask for the 64-bit word that contains block. A bit in the mask is set if the corresponding bit
+// in the word differs from value.
 func (b blockSet) differing(block uint64, value bool) uint64 {
 	if value {
 		return ^b[block/64]
@@ -49,7 +50,8 @@ func (b blockSet) skip(from, end uint64, value bool) uint64 {
 	return end
 }
 
-// skipBack returns the block after the last one in [from, end) whose bit differs from value, or from if there is none.
+// skipBack finds the last block in [from, end) whose bit differs from value, and returns its address plus one. If there
+// is no such block, it returns from.
 func (b blockSet) skipBack(from, end uint64, value bool) uint64 {
 	for ; end > from; end -= (end-1)%64 + 1 {
 		if rest := b.differing(end-1, value) << (63 - (end-1)%64); rest != 0 {

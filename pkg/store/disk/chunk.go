@@ -6,9 +6,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// Format 1 kept object data in bbolt, one row per chunk, with the chunk's block hashes in a second row. Such an object
-// stays in that format until its data changes or the background migration (the "mover", see mover.go) converts it. Both
-// formats use the same hashes.
+// On-disk format 1 kept object data in bbolt, one row per chunk, with the chunk's block hashes in a second row. An
+// object written in format 1 stays in that format until its data changes or the background migration (the "mover", see
+// mover.go) converts it. Format 1 and the current format use the same block hashes.
 const (
 	chunkSize      = 16 << 10
 	blocksPerChunk = chunkSize / store.BlockSize
@@ -17,7 +17,7 @@ const (
 // chunk is a format 1 chunk in memory. Past the end of its data it reads as zeros, up to chunkSize.
 type chunk struct {
 	data    []byte
-	damaged [blocksPerChunk]bool // blocks that are corrupt and have not been fully overwritten since
+	damaged [blocksPerChunk]bool // blocks that were found corrupt and have not been fully overwritten
 }
 
 // sumsLength returns how many data bytes a row of hashes covers, or -1 if the row is invalid.
@@ -74,7 +74,8 @@ func (c *chunk) grow(length int) {
 	}
 }
 
-// damagedFrom returns the number of consecutive corrupt blocks from block i up to byte offset to.
+// damagedFrom counts the consecutive corrupt blocks that start at block i, ignoring blocks that start at or after the
+// byte offset given by to.
 func (c *chunk) damagedFrom(i, to int) (n int) {
 	for i+n < blocksPerChunk && (i+n)*store.BlockSize < to && c.damaged[i+n] {
 		n++

@@ -88,7 +88,7 @@ func mayCompact(dir string) error {
 	if err != nil {
 		return err
 	}
-	old := uint64(0) // format 1 data, which is moved out before the copy is made
+	old := uint64(0) // bytes of format 1 data, which leave the index before the index is copied
 	for _, b := range u.Buckets {
 		if b.Bucket == string(bucketData) {
 			old = b.Values
@@ -100,7 +100,7 @@ func mayCompact(dir string) error {
 // checkSpace returns an error if the disk has no room for a copy of the index. used is the number of bytes in use in
 // the index.
 func (f *Folder) checkSpace(used uint64) error {
-	need := used + used/4 + 4<<20 // the copy's pages are not quite full, and each commit rewrites some pages
+	need := used + used/4 + 4<<20 // add slack for partly filled pages and for pages that each commit rewrites
 	free, err := durable.FreeSpace(f.dir)
 	if err == nil && free < need {
 		err = fmt.Errorf("directory %s: a copy of %s needs up to %d bytes, but only %d are free: free some space first", f.dir, dbName, need, free)
@@ -133,14 +133,14 @@ func moveAll(ctx context.Context, dir string, progress func(string, uint64, uint
 	return errors.Join(ctx.Err(), s.Close())
 }
 
-// packBlockFile performs the second step of Compact.
+// packBlockFile checks the store and shrinks its block file, which is step 2 of Compact.
 func packBlockFile(ctx context.Context, dir string, progress func(string, uint64, uint64)) (err error) {
 	s, err := openLocked(dir, Config{checkWhole: math.MaxInt64})
 	if err != nil {
 		return err
 	}
 	defer func() {
-		go s.commitAll() // Close waits for the committer
+		go s.commitAll() // start the committer, because Close waits for it to exit
 		err = errors.Join(err, s.Close())
 	}()
 	found := 0
@@ -154,7 +154,7 @@ func packBlockFile(ctx context.Context, dir string, progress func(string, uint64
 	return s.pack(ctx, progress)
 }
 
-// compact performs the last step of Compact. The directory must be locked.
+// compact replaces the index with a compacted copy, which is step 3 of Compact. The directory must be locked.
 func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint64)) error {
 	if len(f.problems) > 0 {
 		return errors.New(f.problems[0])

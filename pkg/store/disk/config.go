@@ -30,31 +30,32 @@ type Config struct {
 	QueueBytes uint64 // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int    // number of queued transactions at which Submit returns ErrBusy; default 4,096
 
-	// Strict should be set if transactions depend on earlier ones. Once one transaction fails with ErrFull, every
-	// transaction that is not yet durable fails too, until the store is reopened. This keeps gaps out of the stored
-	// history.
+	// Strict should be set if transactions depend on earlier ones. In strict mode, once one transaction fails with
+	// ErrFull, every transaction that is not yet durable fails too, until the store is reopened. This ensures that no
+	// transaction is stored without its predecessors.
 	Strict bool
 
-	// ReplaceIndex, if set, wraps the rename with which a running store replaces kv.db with a compacted copy. It lets a
-	// caller that watches the file tell this apart from an outside change. An error kills the store.
+	// ReplaceIndex, if set, is called to perform the rename when a running store replaces kv.db with a compacted copy.
+	// A caller that watches kv.db can use it to distinguish this rename from a change by another process. An error is
+	// fatal to the store.
 	ReplaceIndex func(rename func() error) error
 
-	acceptLoss bool // see AcceptLoss
+	acceptLoss bool // open the store even if the journal has lost transactions; see AcceptLoss
 
 	freeSpace func(path string) (uint64, error)                // for tests: free bytes; default durable.FreeSpace
 	openFile  func(string, int, os.FileMode) (*os.File, error) // for tests: how bbolt opens its file
 	// For tests: largest index that Open checks in full, in bytes; default 256 MiB.
 	checkWhole int64
-	// For tests: how long the format 1 mover waits for space; default 10 s.
+	// For tests: how long the migration of format 1 objects pauses when the store is full; default 10 s.
 	fullPause time.Duration
 	// For tests: bytes of changed rows that trigger a checkpoint; default 16 MiB.
 	dirtyLimit int
 	sliceRows  int // for tests: rows per index commit; default 4,096
-	// For tests: maximum time that Close spends purging; default 1 s.
+	// For tests: maximum time that Close spends purging deleted rows; default 1 s.
 	closePurge time.Duration
 	eagerBytes int // for tests: bytes of rows deleted per transaction without a tombstone; default 32 KiB
 	mostPurged int // for tests: maximum bytes of rows purged per batch; default 4 MiB
-	// For tests: how often the store looks for space to return; default 1 s.
+	// For tests: how often the store looks for unused space to return to the file system; default 1 s.
 	reviewEvery time.Duration
 	// For tests: size of the index's memory map; default from mapSize.
 	mapBytes int

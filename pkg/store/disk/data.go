@@ -5,11 +5,12 @@ import (
 )
 
 // Data reaches the block file in one of two ways. Large writes go to free blocks before the batch that refers to them
-// is committed; see blockFile.place. For small writes and partial blocks, the new block contents are part of the batch.
-// They are written in place after the batch is durable, so that replaying the journal repairs a write torn by a crash.
+// is committed; see blockFile.place. For small writes and partial blocks, the new block contents are journaled as part
+// of the batch. These blocks are written in place only after the batch is durable, so that replaying the journal
+// repairs a write torn by a crash.
 
-// directBlocks is the number of whole blocks (32 KiB) at which a write goes directly to free blocks. Smaller writes go
-// through the journal, which is faster for them because it takes one sync instead of two.
+// directBlocks is the minimum number of whole blocks (32 KiB) for a write to go directly to free blocks. Smaller writes
+// are faster through the journal, because that takes one sync instead of two.
 const directBlocks = 8
 
 // wholeBlocks returns the range of blocks that a write sends directly to free space, bypassing the journal. The range

@@ -94,7 +94,7 @@ func (f *Folder) open() {
 	if f.store == nil {
 		return
 	}
-	if f.format == 0 { // the index has a copy of the super file
+	if f.format == 0 { // the super file is unreadable, so use the copy of the identity in the index
 		f.id = f.store.id
 	}
 	if f.format != oldFormat {
@@ -131,7 +131,7 @@ func (f *Folder) openIndex() error {
 		return err
 	}
 	if f.format == oldFormat {
-		return nil // format 1 is missing a bucket that checkSelf requires
+		return nil // skip checkSelf, which requires a bucket that format 1 does not have
 	}
 	if err := s.checkSelf(); err != nil {
 		return fmt.Errorf("%s: %w", dbName, err)
@@ -158,7 +158,8 @@ func (f *Folder) openJournal() error {
 	if err == nil && s.journal.Size() == 0 {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start will recreate it"))
 	}
-	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // grow, as a replay would
+	// Extend the in-memory block count to cover the journaled blocks, as a real replay would extend the file.
+	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd()))
 	return err
 }
 
@@ -184,7 +185,8 @@ func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.
 	return f.store.fsck(ctx, depth, report, f.store.outOfAllObjects(progress))
 }
 
-// outOfAllObjects returns a function that passes its argument to progress, together with the number of objects.
+// outOfAllObjects adapts a progress callback: the returned function calls progress with done and the store's total
+// number of objects.
 func (s *Store) outOfAllObjects(progress func(done, all uint64)) func(done uint64) {
 	all := uint64(0)
 	for _, p := range s.pgs.all {

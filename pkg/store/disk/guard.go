@@ -25,7 +25,7 @@ const replaceAdvice = "if other OSDs have replicas of its objects, replace this 
 func (s *Store) checkFile(name string) error {
 	info, err := os.Stat(name)
 	if err != nil {
-		return err // bbolt would create an empty file
+		return err // fail here, because bbolt would silently create a missing file
 	}
 	noted := isSuspect(s.dir)
 	repaired, err := boltmeta.Repair(name, noted || info.Size() <= s.cfg.checkWhole, asWritten)
@@ -65,9 +65,9 @@ func isSuspect(dir string) bool {
 	return err == nil
 }
 
-// asWritten reports whether a row's value matches its key; see boltmeta.Rows.
+// asWritten reports whether a row is intact, by verifying the hash that covers its key and value; see boltmeta.Rows.
 func asWritten(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool {
-	if bytes.Equal(bucket, bucketData) { // the hashes of data are in separate rows
+	if bytes.Equal(bucket, bucketData) { // data rows have no hash, so check their length against the sums row
 		sums, err := unsealed(bucketSums, key, get(bucketSums, key))
 		return err == nil && sumsLength(sums) == len(value)
 	}

@@ -11,10 +11,10 @@ import (
 	"zeph/pkg/store"
 )
 
-// heldBlocks keeps blocks in memory that are durable in the journal but could not be written to the block file, because
-// the file is read-only or the disk is full. Overwrites can fail on a full disk if the file system is copy-on-write or
-// the block is in a hole. Reads of these blocks are served from memory, and a checkpoint must write these blocks before
-// it trims the journal.
+// heldBlocks is an in-memory copy of blocks that are durable in the journal but could not be written to the block file,
+// because the file is read-only or the disk is full. Even an overwrite can fail on a full disk if the file system is
+// copy-on-write or the block is in a hole. Reads of held blocks are served from memory, and a checkpoint must write
+// them to the file before it trims the journal.
 type heldBlocks struct {
 	any atomic.Bool // fast check for whether any block is held
 

@@ -6,13 +6,14 @@ import (
 	"zeph/pkg/store"
 )
 
-// Free blocks go back to the file system in two ways: the file is truncated if they are at its end, and otherwise they
-// become a hole. The allocator treats a hole as used until it has preallocated the space again, so every block that it
-// hands out can be written on a full disk. It sheds the highest free blocks first and fills the lowest holes first.
+// The store sheds free blocks, that is, returns them to the file system, in two ways: it truncates the file if they are
+// at its end, and otherwise it punches a hole. The allocator treats a hole as used until the space has been
+// preallocated again, so every block that it hands out can be written even on a full disk. The highest free blocks are
+// shed first, and the lowest holes are filled first.
 
 const (
 	slackShare = 7    // the file keeps one free block for every 7 in use, which limits fragmentation
-	shedBlocks = 1024 // most blocks (4 MiB) shed per system call, because writes to the file wait for it
+	shedBlocks = 1024 // maximum blocks (4 MiB) released per system call, because the call blocks writes to the file
 )
 
 // backed returns the number of blocks that take disk space. mu must be held.
@@ -63,9 +64,10 @@ func (s *space) forgetHoles() {
 
 // excess returns how many free blocks the file does not need. demand is the number of blocks allocated recently.
 //
-// The file keeps the slack below which allocate grows it, two growth steps, and twice the demand. Half of the steps and
-// of the demand is for blocks that are waiting for a checkpoint (see holdsBack), so a steady workload never makes the
-// file shrink and grow in turn. The configured size takes precedence.
+// The number of free blocks to keep is the sum of the slack (below which allocate would grow the file), two growth
+// steps, and twice the demand. Blocks that are waiting for a checkpoint count towards this amount, up to one growth
+// step plus the demand (see holdsBack). As a result, a steady workload never makes the file alternately shrink and
+// grow. Fewer blocks are kept if the file would otherwise exceed the store's configured size.
 func (s *space) excess(demand uint64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,7 +79,8 @@ func (s *space) excess(demand uint64) uint64 {
 	return free - min(free, max(keep, s.reserve))
 }
 
-// holdsBack reports whether so many blocks are waiting for a checkpoint that the file takes more space than it should.
+// holdsBack reports whether so many freed blocks are waiting for a checkpoint that they keep the file larger than it
+// should be.
 func (s *space) holdsBack(demand uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,8 +115,9 @@ func (s *space) shed(end, n uint64) (next uint64) {
 
 // findHoles determines which free blocks are holes, once Open has marked the blocks in use.
 //
-// Preallocated blocks that were never written look like holes too, but they count towards the file's disk usage, which
-// shows how many there are. They come before the real holes, because of the order in which blocks are shed and filled.
+// The file system also reports preallocated blocks that were never written as holes. Unlike real holes, they count
+// towards the file's disk usage, so their number is the disk usage minus the written blocks. They have lower addresses
+// than the real holes, because the highest blocks are shed first and the lowest holes are filled first.
 func (b *blockFile) findHoles() error {
 	info, err := os.Stat(b.Name())
 	if err != nil {
@@ -135,7 +139,9 @@ func (b *blockFile) findHoles() error {
 		n := min(unwritten, e.n)
 		unwritten -= n
 		for free := range b.used.gaps(extent{e.start, n}) {
-			_ = b.Fill(free.bytes()) // needs no space, unless the file system's own metadata has inflated the count
+			// These blocks should already be allocated, so Fill needs no space, unless file system metadata inflated
+			// the disk usage from which they were counted.
+			_ = b.Fill(free.bytes())
 		}
 		for free := range b.used.gaps(between(e.start+n, e.end())) {
 			b.setHole(free, true)

@@ -10,9 +10,9 @@ import (
 )
 
 // Another process can fill the disk at any moment, so the index preallocates space past its last page (reserveIndex).
-// When that reserve runs low the store reports itself full, which stops client writes and leaves the rest of the
-// reserve for removals. If even a small commit does not fit, the checkpoint waits for space (commitSome) while the
-// changed rows stay in memory and in the journal.
+// When that reserve runs low, the store reports itself full, which stops client writes and leaves the rest of the
+// reserve for deleting objects. If even a small commit does not fit, the checkpoint waits for space (commitSome) while
+// the changed rows stay in memory and in the journal.
 
 const (
 	reserveShare  = 80       // the index reserves 1/80 of the store's size
@@ -70,8 +70,8 @@ func (s *Store) awaitSpace() bool {
 	}
 }
 
-// indexReserve returns how many bytes should be preallocated past the index's last page. It is 0 while format 1 objects
-// remain, because migrating them needs that space, and ends up freeing more than it uses.
+// indexReserve returns how many bytes should be preallocated past the index's last page. It returns 0 while format 1
+// objects remain, because their migration needs the disk space and eventually frees more than it uses.
 func (s *Store) indexReserve() uint64 {
 	if s.chunked > 0 && !s.allMoved.Load() {
 		return 0

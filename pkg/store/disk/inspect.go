@@ -142,7 +142,7 @@ type ObjectRecord struct {
 // AttrValue is an attribute of an object.
 type AttrValue struct {
 	Name  string `json:"name"`
-	Value []byte `json:"value"` // in JSON: base64
+	Value []byte `json:"value"` // base64-encoded in JSON
 }
 
 // BlockRun is a range of an object's data that is contiguous in the block file. All values are in bytes.
@@ -159,7 +159,9 @@ func (f *Folder) Objects(pool osdmap.PoolID, name string) (found []ObjectRecord,
 	}
 	err = f.store.look(func(r *reader) error {
 		found = nil
-		c := r.cursor(bucketObjects) // scan, because the name's hash depends on pool settings that are unknown here
+		// Scan all objects, because computing the name's hash would require pool settings that are not available
+		// offline.
+		c := r.cursor(bucketObjects)
 		end := objectBound(store.Key{Pool: pool + 1})
 		for k, _ := c.seek(objectBound(store.Key{Pool: pool})); k != nil && string(k) < string(end); k, _ = c.next() {
 			key, rest, err := splitObject(k)

@@ -10,11 +10,12 @@ import (
 	"zeph/pkg/durable"
 )
 
-// location identifies where a directory is, by its lock file and its machine. The lock restricts a store to one
-// process, but a copy of the directory, or the same disk in another machine, has a different lock.
+// location identifies a store's directory by its lock file and its machine. It is needed because the lock alone cannot
+// stop two processes from running the same store: a copy of the directory, or the same disk in another machine, has a
+// different lock.
 //
-// Until the machine reboots, a location can be identified reliably, even from a container. Device numbers may change
-// across reboots, so after a reboot the machine ids are compared instead, if they are known.
+// Within one boot of the machine, locations can be compared reliably, even from inside a container. Device numbers may
+// change across reboots, so after a reboot the machine ids are compared instead, if they are known.
 type location struct {
 	boot     string // kernel boot id
 	machine  string // /etc/machine-id
@@ -40,7 +41,7 @@ func currentLocation(lock *os.File) (location, error) {
 	return p, nil
 }
 
-// line returns the content of a one-line file, or "".
+// line returns the content of a one-line file, or "" if the file cannot be read.
 func line(name string) string {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -63,7 +64,7 @@ func (p location) is(other location) bool {
 // differ reports whether a and b are both known (non-empty) and unequal.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
-// text returns the content of the "place" file. Unknown values are written as dashes.
+// text formats the location as it is stored in the file named "place". Unknown values are written as dashes.
 func (p location) text() string {
 	known := func(s string) string {
 		if s == "" {
@@ -102,7 +103,8 @@ func writeLocation(dir string, lock *os.File) error {
 }
 
 // findLocation determines whether the directory has moved. If it has not, the stored location is refreshed after each
-// reboot, so that later copies can still be detected by device number. On a full disk the old file is kept.
+// reboot, so that later copies can still be detected by device number. If the disk is too full for the update, the old
+// location file is kept.
 func (s *Store) findLocation(dir string) error {
 	now, err := currentLocation(s.lock)
 	if err != nil {

@@ -55,14 +55,14 @@ func lockForReading(dir string) (*os.File, error) {
 	return file, nil
 }
 
-// unlock releases the lock immediately. Closing the file would not be enough, because a freshly forked child also has
-// it open and would keep the lock.
+// unlock releases the lock immediately. Closing the file would not be enough, because a child process that has forked
+// but not yet called exec shares the descriptor and would keep the lock held.
 func unlock(file *os.File) error {
 	return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close())
 }
 
-// writePID overwrites the file in place, so that it keeps its block. The pid only improves an error message, so a full
-// disk is not treated as an error.
+// writePID writes the process id to the lock file, overwriting it in place so that no new disk block is needed. The pid
+// is only used in an error message, so a full disk is not treated as an error.
 func writePID(file *os.File) error {
 	n, err := fmt.Fprintln(file, os.Getpid())
 	if err = errors.Join(err, file.Truncate(int64(n))); diskspace.IsFull(err) {
@@ -71,8 +71,8 @@ func writePID(file *os.File) error {
 	return err
 }
 
-// holder returns the lock holder's pid, formatted for an error message. The file has a stale pid while the directory is
-// only locked for reading; see lockForReading.
+// holder returns the lock holder's pid, formatted for an error message. The pid is stale if the holder is only a
+// reader, because lockForReading does not update the file.
 func holder(file *os.File) string {
 	var text [20]byte
 	n, _ := file.ReadAt(text[:], 0)

@@ -68,8 +68,8 @@ func (s *Store) knownJournal(covered uint64) journal.Known {
 	st := s.state
 	known := journal.Known{Durable: max(st.Durable, s.started())}
 	if covered <= max(st.Covered, s.started()) {
-		// These fields are only valid if release 0.2, which does not update them, has not used the store since the
-		// state was saved. A higher checkpoint number shows that it has.
+		// Segments and Closed are stale if release 0.2, which does not update the state file, has used the store since
+		// the state was saved. In that case the index would have a higher checkpoint number than the ones recorded.
 		known.Segments, known.Closed = st.Segments[:st.Count], st.Closed
 	}
 	return known
@@ -105,7 +105,7 @@ func (s *Store) coverLoss() error {
 	}
 	s.working.set(numberRow(stopsKey, s.uncleanStops))
 	s.show(s.working.copy())
-	close(s.committerEnded) // so that the checkpoint fails on a full disk instead of waiting
+	close(s.committerEnded) // makes the checkpoint fail on a full disk instead of waiting for space
 	s.beginCheckpoint(nil)
 	if err := s.endCheckpoint(<-s.running); err != nil {
 		return err

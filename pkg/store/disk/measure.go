@@ -8,7 +8,7 @@ import (
 
 const (
 	measureEvery = 100 * time.Millisecond // minimum interval between free space queries
-	staleAfter   = 500 * time.Millisecond // Stats makes an idle store remeasure once the last result is this old
+	staleAfter   = 500 * time.Millisecond // age of the last measurement at which Stats triggers a new one
 )
 
 // headroom is the free space, in bytes, that the store keeps in reserve if overwrites need free space, which is the
@@ -32,7 +32,7 @@ func (s *Store) measure() {
 	free, err := s.cfg.freeSpace(s.dir)
 	if err != nil {
 		s.size.CompareAndSwap(0, s.cfg.Size)
-		return // keep the last value
+		return // keep the previously measured capacity
 	}
 	if s.isOverQuota(free) {
 		free = 0
@@ -50,19 +50,19 @@ func (s *Store) measure() {
 	keep := min(most/keptShare, mostKept)
 	s.blocks.setKeep((margin + keep - min(keep, s.indexSpare.Load())) / store.BlockSize)
 	if s.cfg.Size > 0 {
-		most = min(most, s.cfg.Size) // other processes may have filled the disk
+		most = min(most, s.cfg.Size) // the capacity is less than the configured size if the disk is filling up
 	}
 	s.size.Store(max(1, most)) // 0 would mean no limit
 }
 
-// The block file leaves part of the disk to the index and the journal, because without space for them a full store
-// could not even remove objects. This amount fits within the space that store.FullAt already keeps free.
+// The block file must leave part of the disk free for the index and the journal, because otherwise a full store could
+// not even remove objects. The amount left free fits within the margin that store.FullAt already provides.
 const (
-	keptShare = 40        // 1/40 of the capacity
+	keptShare = 40        // leave 1/40 of the capacity free
 	mostKept  = 256 << 20 // upper bound, in bytes
 )
 
-// noteIndexSize updates the figures about the index that measure uses. It must not be called during a checkpoint.
+// noteIndexSize refreshes the cached index sizes that measure uses. It must not be called during a checkpoint.
 func (s *Store) noteIndexSize() {
 	s.indexBytes.Store(s.measureIndex())
 	if info, err := s.indexFile.Stat(); err == nil {

@@ -13,7 +13,7 @@ type meter struct {
 	syncing     atomic.Int64 // total time spent making batches durable, in nanoseconds
 	longest     atomic.Int64 // longest time spent on one batch
 	checkpoints atomic.Uint64
-	journal     atomic.Int64 // see journal.Bytes
+	journal     atomic.Int64 // size of the journal in bytes; see journal.Bytes
 }
 
 // synced records that a batch became durable.

@@ -64,7 +64,7 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 	return writeSuper(dir, id) // last, because this file marks the directory as a store
 }
 
-// Keys of the bucket S.
+// Keys in bucketSelf, which holds the store's own metadata.
 var (
 	identityKey   = []byte("identity")   // contents of the super file, as written by Mkfs
 	journalKey    = []byte("journal")    // u64: journal ID
@@ -109,12 +109,12 @@ func makeFiles(dir string, cfg Config) error {
 	return errors.Join(blocks.Close(), durable.SyncDir(dir))
 }
 
-// numberRow returns a row of bucket S that stores n under key.
+// numberRow returns a row of bucketSelf that stores n under key.
 func numberRow(key []byte, n uint64) row {
 	return row{bucketSelf[0], key, sealed(bucketSelf, key, binary.LittleEndian.AppendUint64(nil, n))}
 }
 
-// number reads a number from the bucket S.
+// number reads the integer stored under key in bucketSelf.
 func (v *view) number(key []byte) (uint64, error) {
 	value, err := v.get(bucketSelf, key)
 	if err != nil {

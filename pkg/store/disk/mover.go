@@ -8,8 +8,8 @@ import (
 )
 
 // moveChunked migrates the data of format 1 objects to the block file, one object at a time. Each move is an ordinary
-// transaction, so a crash leaves every object intact. It returns when all objects are migrated or the store is closed,
-// and resumes after the next Open.
+// transaction, so a crash leaves every object intact. It returns when all objects are migrated or the store is closed;
+// an unfinished migration resumes after the next Open.
 func (s *Store) moveChunked() {
 	for from, refused := []byte(nil), false; ; {
 		k, next, err := s.nextChunked(from)
@@ -20,7 +20,7 @@ func (s *Store) moveChunked() {
 		}
 		from = next
 		if next == nil {
-			refused = false // start over, as there may be space now
+			refused = false // rescan for objects that were skipped while the store was full
 			continue
 		}
 		began, before := time.Now(), s.txns.Load()
@@ -60,8 +60,8 @@ func (s *Store) nextChunked(from []byte) (k store.Key, next []byte, err error) {
 	return k, next, err
 }
 
-// move converts an object using a transaction that changes nothing else. It is a no-op if the object has since been
-// removed.
+// move converts an object from format 1 by submitting a transaction that leaves its content unchanged. It is a no-op if
+// the object has been removed in the meantime.
 func (s *Store) move(k store.Key) error {
 	t, outcome := new(store.Txn), make(chan error, 1)
 	t.Zero(k, 0, 0)

@@ -51,8 +51,8 @@ func loadObject(v *view, k store.Key) (*object, error) {
 }
 
 // object returns the value of an object's row, or nil. lost is set if the row is missing but may once have existed. A
-// row whose key has been corrupted keeps its position in the index and could be the one being looked for, so "not
-// found" is certain only if both neighboring rows are intact.
+// row whose key is corrupt keeps its position in the index, so a corrupt neighbor of the requested key could be the
+// requested row itself. "Not found" is therefore certain only if both neighboring rows are intact.
 func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	if r, changed := v.changed(bucketObjects, key); changed {
 		return r.value, false, nil
@@ -106,7 +106,8 @@ func (o *object) group(v *view, n uint32) (*blockGroup, error) {
 	return g, nil
 }
 
-// lostBlock is an address beyond any file. Reads of such a block fail until it is overwritten.
+// lostBlock is a sentinel address, past the end of any file, for a block whose real address was lost. Reads of such a
+// block fail until it is overwritten.
 const lostBlock = 1 << 62
 
 // lose marks all blocks as corrupt, because their addresses are no longer known.

@@ -2,19 +2,20 @@ package disk
 
 import "zeph/pkg/store"
 
-// The size of an omap is not stored, so that release 0.2 can still read and write the same records. Instead, a large
-// omap is measured once after the store opens, and batches then keep the result up to date.
+// The size of an omap is not stored on disk, because the record format must stay compatible with release 0.2. Instead,
+// a large omap is measured on the first request after the store opens, and batches then keep the cached size up to
+// date.
 
-// smallOmap is the number of entries up to which an omap is measured again on every request.
+// smallOmap is the largest number of entries for which an omap's size is not cached but measured on every request.
 const smallOmap = 64
 
 // omapSize is the size of an omap in the state that readers see.
 type omapSize struct {
-	bytes    int64 // until measured is set, only the change since the measurement started
+	bytes    int64 // total size if measured is set; otherwise the change since measuring started
 	measured bool
 }
 
-// omapChange is the effect of unpublished transactions on the size of an omap.
+// omapChange is the change in an omap's size from transactions that readers cannot see yet.
 type omapChange struct {
 	bytes   int64
 	cleared bool // the omap was removed as a whole, so bytes is meaningless
@@ -30,7 +31,9 @@ func (s *Store) OmapBytes(k store.Key) (uint64, error) {
 	}
 	v, err := s.acquireLocked()
 	first := size == nil && err == nil
-	if first { // registered together with the view, so that it collects exactly the changes that the view is missing
+	// Register the size entry atomically with taking the view, so that the entry accumulates exactly the changes that
+	// the view does not include.
+	if first {
 		size = new(omapSize)
 		if s.omapSizes == nil {
 			s.omapSizes = make(map[store.Key]*omapSize)

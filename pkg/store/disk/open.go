@@ -75,10 +75,10 @@ func (s *Store) openIndex(isOld bool) (err error) {
 	name := filepath.Join(s.dir, dbName)
 	info, err := os.Stat(name)
 	if err != nil {
-		return err // bbolt would create an empty file
+		return err // fail here, because bbolt would silently create a missing file
 	}
 	if err := os.Remove(name + durable.Suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err // the file was left by an interrupted Compact or rebuild
+		return err // could not remove the temporary file left by an interrupted Compact or rebuild
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err
@@ -202,7 +202,7 @@ func (s *Store) openData(isOld bool) error {
 	}
 	name := filepath.Join(s.dir, blockName)
 	if _, err := os.Stat(name); err != nil {
-		return err // openBlocks would create an empty file
+		return err // fail here, because openBlocks would silently create a missing file
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err
@@ -220,8 +220,9 @@ func (s *Store) readAll() (err error) {
 	if err != nil {
 		return err
 	}
-	if end := int64(s.blocks.heldEnd()) * blockio.Align; end > size { // a power failure undid the file's growth
-		if err := os.Truncate(s.blocks.Name(), end); err != nil { // a hole needs no disk space
+	// The journal has blocks past the end of the file, because a power failure lost an extension of the file.
+	if end := int64(s.blocks.heldEnd()) * blockio.Align; end > size {
+		if err := os.Truncate(s.blocks.Name(), end); err != nil { // a sparse extension needs no disk space
 			return err
 		}
 		size, s.blocks.ownsSpace = end, false

@@ -15,12 +15,12 @@ import (
 type packer struct {
 	s          *Store
 	end        uint64 // the size that the file will have, in blocks
-	moved, all uint64 // in blocks
-	needsSpace bool   // writing to a free block may take disk space
+	moved, all uint64 // blocks moved so far, and total blocks to move
+	needsSpace bool   // writing to a free block may consume disk space, as it may not be preallocated
 	buffer     []byte
 }
 
-// A batch of the packer ends with the object that reaches either limit.
+// The packer closes a batch as soon as an object takes it to either of these limits.
 const (
 	packBlocks  = 8192 // blocks moved (32 MiB)
 	packObjects = 1024 // objects examined
@@ -63,7 +63,7 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 // commit moves a batch of objects, starting at a key. It returns the key to continue from, or nil when it is done.
 func (p *packer) commit(from []byte) (next []byte, err error) {
 	b := p.s.newBatch()
-	defer func() { p.s.release(b.view) }() // a checkpoint may have replaced the view
+	defer func() { p.s.release(b.view) }() // read b.view late, as a checkpoint may replace it
 	c := b.view.cursor(bucketObjects)
 	k, _ := c.seek(from)
 	for limit := p.moved + packBlocks; k != nil && p.moved < limit && len(b.objects) < packObjects; k, _ = c.next() {
@@ -82,7 +82,7 @@ func (p *packer) commit(from []byte) (next []byte, err error) {
 		err = p.s.persist(b)
 	}
 	if err != nil {
-		_ = p.s.kill(err) // the changed rows in memory include a batch that is not durable
+		_ = p.s.kill(err) // fatal, because the in-memory rows now include a batch that is not durable
 		return nil, err
 	}
 	return next, p.s.checkpointIfDue()
@@ -112,7 +112,7 @@ func (p *packer) moveObject(b *batch, row []byte) error {
 			}
 			o.dirty, b.placed = true, true
 			if pg := b.owner(key); pg != nil {
-				pg.dirty = true // it stores the sum of its records' hashes
+				pg.dirty = true // the PG's record holds the sum of its objects' record hashes, which changes
 			}
 		}
 	}

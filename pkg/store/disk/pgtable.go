@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// pgTable holds a store's PGs. It finds an object's PG without scanning: the PGs of a pool have only a few different
-// span sizes, and for each size only one PG could own the object.
+// pgTable holds a store's PGs. It finds an object's PG without scanning, because the PGs of a pool cover hash ranges
+// (spans) of only a few different sizes, and for each size only one PG could own the object.
 type pgTable struct {
 	all   map[osdmap.PGID]*pgRecord
 	sizes map[osdmap.PoolID]uint64 // per pool, a bit for each Span.Bits value that has been used
@@ -35,8 +35,8 @@ func (t *pgTable) update(pgs map[osdmap.PGID]*pgState) {
 // note registers the span's size, so that owner will look for PGs of that size.
 func (t *pgTable) note(span store.Span) { t.sizes[span.PG.Pool] |= 1 << span.Bits }
 
-// owner returns the PG that owns an object, or nil. It looks up each candidate with get, and its last call to get is
-// for the PG that it returns.
+// owner returns the PG that owns an object, or nil. It looks up each candidate PG by calling get. Callers may rely on
+// the last call to get being for the PG that is returned.
 func (t *pgTable) owner(k store.Key, get func(osdmap.PGID) *pgRecord) *pgRecord {
 	sizes := t.sizes[k.Pool]
 	for bits := uint8(0); sizes != 0; bits, sizes = bits+1, sizes>>1 {

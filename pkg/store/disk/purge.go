@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// All transactions share one committer, so no transaction may delete an unbounded number of rows. Large ranges get a
-// tombstone instead, and their rows are purged in slices. The limits are in bytes, as counted by row.bytes.
+// All transactions share one committer goroutine, so a transaction that deleted an unbounded number of rows would stall
+// the others. A large range is covered by a tombstone instead, and its rows are purged incrementally. The limits below
+// are in bytes, as counted by row.bytes.
 const (
-	defaultEagerBytes = 32 << 10  // most that one transaction may delete without a tombstone
+	defaultEagerBytes = 32 << 10  // maximum that one transaction may delete without a tombstone
 	purgeBytes        = 256 << 10 // how much one batch purges, in addition to its own changes
 )
 
@@ -75,8 +76,9 @@ func (s *Store) purgeBeforeClose() error {
 	return nil
 }
 
-// purge deletes a slice of the rows under tombstones. It purges at least as much as the batch has changed, so that it
-// keeps up with a continuous write load. room is the number of bytes that the batch may still add to the journal.
+// purge deletes some of the rows that tombstones cover. It purges at least as many bytes as the batch has changed, so
+// that purging keeps up with a continuous write load. room is the number of bytes that the batch may still add to the
+// journal.
 func (b *batch) purge(room int) error {
 	limit := b.bytes + len(b.changed)*rowOverhead
 	if b.s.isPurgeDue() {

@@ -18,9 +18,9 @@ const (
 	probeEvery = time.Second
 )
 
-// isOverQuota reports whether a quota keeps the store from growing. It probes when the store opens, and afterwards only
-// while the store is over quota. That is sufficient because a write that hits the quota forces a strict store (see
-// Config.Strict) to be reopened.
+// isOverQuota reports whether a disk quota keeps the store from growing. It probes when the store opens, and afterwards
+// only while the store is over quota. That is sufficient because a strict store (see Config.Strict) must be reopened
+// after a write hits the quota, and reopening probes again.
 func (s *Store) isOverQuota(free uint64) bool {
 	if s.cfg.Strict && (s.probedAt.IsZero() || s.overQuota && time.Since(s.probedAt) >= probeEvery) {
 		s.probedAt = time.Now()

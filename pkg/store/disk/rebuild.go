@@ -15,13 +15,13 @@ import (
 	"zeph/pkg/store"
 )
 
-// bbolt never shrinks its file, so an index that consists mostly of free pages is replaced with a copy. Punching holes
-// into it would be cheaper, but bbolt uses free pages before the reserve at the end of the file, and would then be
-// unable to commit on a full disk.
+// bbolt never shrinks its file, so an index that consists mostly of free pages is replaced with a compacted copy.
+// Punching holes in the free pages would be cheaper, but is unsafe: bbolt reuses free pages before it uses the space
+// preallocated at the end of the file, and writing to a hole fails on a full disk.
 
 const (
 	mostRebuilt  = 256 << 20 // largest index that is copied online, in bytes; checkpoints wait for the copy
-	rebuildPause = 100       // the pause after a rebuild, as a multiple of its duration
+	rebuildPause = 100       // the pause after a rebuild is this many times the rebuild's duration
 )
 
 // isRebuildDue reports whether the index should be replaced with a copy. It must not be called during a checkpoint.
@@ -61,7 +61,8 @@ func (s *Store) rebuildIndex() error {
 	return s.renewIndex(false)
 }
 
-// prepareIndex copies the newest commit to a file and preallocates the reserve. It returns where the reserve ends.
+// prepareIndex copies the index's newest commit to the file named copied, and preallocates the index's reserve space
+// after it. It returns the file offset at which the reserve ends.
 func (s *Store) prepareIndex(copied string) (owned int64, err error) {
 	v, err := s.acquire()
 	if err != nil {
@@ -146,7 +147,7 @@ func copyRows(ctx context.Context, from *view, db *bbolt.DB, progress func(done 
 				if err != nil {
 					return err
 				}
-				b.FillPercent = 0.9 // keys are inserted in order
+				b.FillPercent = 0.9 // pack pages densely, because keys are inserted in order
 				for n := 0; k != nil && n < copyBytes; k, v = c.next() {
 					if err := b.Put(k, bytes.Clone(v)); err != nil {
 						return err

@@ -5,38 +5,42 @@ import (
 	"time"
 )
 
-// Between batches, the committer returns unused space to the file system. Once a second it reviews how much space
-// recent writes have needed, and then sheds the excess blocks in short slices. Only free blocks are shed, so the rules
-// that protect a block from reuse also protect it from being shed.
+// Between batches, the committer returns unused space to the file system. Once a second it runs a review, which
+// measures how much space recent writes have needed. It then sheds (releases) the excess blocks in short time slices.
+// Only free blocks are shed, so the rules that protect a block from reuse also protect it from being shed.
 
 const (
-	demandReviews = 5                    // the demand is the number of blocks allocated during this many reviews
-	quietTxns     = 50                   // the store is quiet if it committed fewer transactions during those reviews
-	quietDeleted  = 1 << 20              // a quiet store checkpoints once this many bytes of rows have been deleted
-	shedSlice     = 2 * time.Millisecond // a slice ends with the first system call that exceeds this time
-	shedPause     = 4                    // the pause after a slice, as a multiple of its duration
+	// number of recent space reviews over which block allocations are summed to estimate demand
+	demandReviews = 5
+	// the store is quiet if it committed fewer transactions than this over the last demandReviews space reviews
+	quietTxns    = 50
+	quietDeleted = 1 << 20 // a quiet store checkpoints once this many bytes of rows have been deleted
+	// time budget for one slice of returning blocks to the file system, checked after each system call
+	shedSlice = 2 * time.Millisecond
+	shedPause = 4 // the pause after a time slice is this many times the slice's duration
 )
 
-// releaser is the committer's state for returning space.
+// releaser is the committer's state for returning unused space to the file system.
 type releaser struct {
-	due      time.Time               // when to run the next review or slice
+	due      time.Time               // when to run the next space review or time slice of shedding
 	reviewAt time.Time               // when to run the next review
-	history  [demandReviews]activity // totals at the latest reviews, oldest first
-	demand   uint64                  // in blocks
+	history  [demandReviews]activity // activity totals at the most recent space reviews, oldest first
+	demand   uint64                  // blocks allocated over the last demandReviews space reviews
 	deleted  int                     // approximate bytes of rows deleted since the last checkpoint started
 	below    uint64                  // address below which the next slice sheds blocks; 0 if there is nothing to shed
 
-	// replayed is set until a checkpoint covers the batches that Open replayed. Open finds the blocks that these batches
-	// freed unreferenced, but they are needed again if the end of the journal turns out to be lost.
+	// replayed is set until a checkpoint covers the batches that Open replayed. The blocks that those batches freed
+	// look unused to Open, but must not be returned to the file system yet: if the end of the journal is later lost,
+	// objects will refer to those blocks again.
 	replayed bool
-	// corrupt is set if Open found an unreadable record, whose blocks look free although they still hold its data.
+	// corrupt is set if Open found an unreadable object record. That object's blocks look free but still hold its data.
 	corrupt bool
 }
 
 // activity is the amount of work done since the store was opened.
 type activity struct{ blocks, txns uint64 }
 
-// releaseIfDue runs a review or a slice if it is time for one.
+// releaseIfDue reviews space usage or returns some excess blocks to the file system, if either is due.
 func (s *Store) releaseIfDue() {
 	r, began := &s.releaser, time.Now()
 	if began.Before(r.due) {
@@ -60,8 +64,8 @@ func (s *Store) releaseIfDue() {
 	r.due = r.reviewAt
 }
 
-// reviewSpace measures the demand, starts a pass over the free blocks, and starts a checkpoint if that would allow more
-// space to be returned.
+// reviewSpace measures recent block allocations (the demand) and starts a pass that returns excess free blocks to the
+// file system. It also starts a checkpoint if that would allow more space to be returned.
 func (s *Store) reviewSpace() {
 	r := &s.releaser
 	then, now := r.history[0], activity{s.blocks.allocatedSoFar(), s.txns.Load()}
@@ -82,7 +86,7 @@ func (s *Store) reviewSpace() {
 	}
 }
 
-// shedSome sheds one run of excess blocks, and reports whether there may be more.
+// shedSome returns one run of excess blocks to the file system, and reports whether there may be more.
 func (s *Store) shedSome() bool {
 	r := &s.releaser
 	if r.below > 0 {

@@ -28,7 +28,7 @@ func (b *batch) splitPG(p *pgState) error {
 		id := half.state.Span.PG
 		b.s.lostWrites.Delete(id)
 		if lost {
-			half.seals++ // deliberately wrong, so that every later Open detects the loss too
+			half.seals++ // make the hash sum wrong on purpose, so that every later Open still detects the lost write
 			b.s.lostWrites.Store(id, true)
 		}
 		b.pgs[id] = &pgState{pgRecord: half, dirty: true}
@@ -46,7 +46,7 @@ func (b *batch) countObjects(span store.Span) (p pgRecord, intact bool, err erro
 	for k, value := c.seek(objectBound(first)); k != nil; k, value = c.next() {
 		intact = p.add(k, value) && intact
 		if p.state.Stats.Objects%1024 == 0 {
-			b.s.progress() // a large PG must not look like a hung disk
+			b.s.progress() // so that counting a large PG is not mistaken for a hung disk
 		}
 	}
 	return p, intact, c.err()

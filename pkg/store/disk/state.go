@@ -14,13 +14,13 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// The state file records two facts that cannot be read from the journal itself: whether it was closed cleanly, and
-// where it ends. The file is overwritten in place, so updates need no free space. It has three pages:
+// The state file records two facts that cannot be read from the journal itself: whether the journal was closed cleanly,
+// and where it ends. The file is overwritten in place, so updates need no free space. It has three pages:
 //
 //	0, 1  two copies of a state, each within one sector, which a disk writes completely or not at all
 //	2     the number of the newest durable batch, written after every batch and never synced
 //
-// Page 2 survives a crash of the process. After a power failure it is out of date, but still a lower bound.
+// Page 2 survives a process crash. After a power failure its batch number may be stale, but is still a lower bound.
 const (
 	stateName   = "state"
 	stateCopies = 2
@@ -28,7 +28,8 @@ const (
 	stateBytes  = durableAt + blockio.Align
 )
 
-// state is saved when the store opens and closes, and after the first batch in each segment of the journal.
+// state is the content of the state file. It is saved when the store opens and closes, and after the first batch in
+// each journal segment.
 type state struct {
 	Generation   uint64 // incremented on each save
 	UncleanStops uint64
@@ -96,7 +97,7 @@ func (f *stateFile) encode(value any) []byte {
 // disk is full.
 func (f *stateFile) save(st state) (err error) {
 	st.Generation = f.Generation + 1
-	f.state = st // even if the save fails, because one copy may have been written
+	f.state = st // update even if the save fails, because one of the two copies may have been written
 	if f.file == nil {
 		if f.file, err = blockio.Open(f.name, f.recorder); err != nil {
 			return err

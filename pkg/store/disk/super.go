@@ -18,11 +18,11 @@ import (
 
 // Errors for a directory that cannot be opened. They are wrapped with the directory's path and details.
 var (
-	ErrNoStore     = errors.New("no store")                  // Mkfs creates one
-	ErrExists      = errors.New("a store exists already")    // Mkfs did nothing
+	ErrNoStore     = errors.New("no store")                  // create one with Mkfs
+	ErrExists      = errors.New("a store exists already")    // returned by Mkfs, which then changes nothing
 	ErrInUse       = errors.New("directory is in use")       // another process has it open
 	ErrOtherFormat = errors.New("unknown format")            // written by another release
-	ErrOtherStore  = errors.New("belongs to another store")  // another cluster, OSD or disk
+	ErrOtherStore  = errors.New("belongs to another store")  // wrong cluster, OSD or disk
 	ErrBadSuper    = errors.New("the super file is corrupt") // the file's content is not trusted
 )
 
@@ -52,8 +52,8 @@ func (id Identity) text() string {
 
 func superHash(s string) string { return fmt.Sprintf("hash %016x\n", xxhash.Sum64String(s)) }
 
-// parseSuper parses the output of text. It checks the format first, because everything else may differ in another
-// format. isOld is set for format 1.
+// parseSuper parses a super file, as written by Identity.text. It checks the format version first, because the rest of
+// the file may differ between versions. isOld is set for format 1.
 func parseSuper(s string) (id Identity, isOld bool, err error) {
 	lines := strings.SplitN(s, "\n", 3)
 	if len(lines) < 3 || lines[0] != "zeph-store" {

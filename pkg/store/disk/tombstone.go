@@ -18,7 +18,7 @@ type tombstone struct {
 	from, to []byte // to is exclusive
 }
 
-// tombstones indexes a view's tombstones by bucket and end key.
+// tombstones is a view's set of range tombstones, indexed by bucket and end key.
 type tombstones struct{ byEnd *table }
 
 func newTombstones() tombstones { return tombstones{newTable()} }
@@ -55,8 +55,8 @@ func successor(key []byte) []byte { return append(slices.Clip(key), 0) }
 // would ignore the tombstone and serve the deleted rows.
 var tombstonePrefix = []byte{0xff, 't'}
 
-// key returns the tombstone's key. It contains the end of the range, so that purging from the front rewrites a single
-// row.
+// key returns the key under which the tombstone is stored. It is derived from the end of the range, so that purging,
+// which advances the start of the range, only has to overwrite one row.
 func (t tombstone) key() []byte { return slices.Concat(tombstonePrefix, []byte{t.bucket}, t.to) }
 
 // loadTombstones reads all tombstones. A corrupt one is an error, because deleted rows would reappear without it.

@@ -4,10 +4,11 @@ import (
 	"fmt"
 )
 
-// After an unclean stop, the newest durable batch may be missing without a trace, because a corrupt batch looks like a
-// torn one. The store counts such stops so that peering knows to confirm this store's PG logs against another replica.
+// After an unclean stop, the newest durable batch may be lost undetectably, because a corrupt batch at the end of the
+// journal looks like a torn write. The store counts unclean stops so that peering knows to confirm this store's PG logs
+// against another replica.
 
-// Warnings describes what Open has recovered from, for logging.
+// Warnings returns messages, meant for logging, about the problems that Open recovered from.
 func (s *Store) Warnings() []string { return s.warnings }
 
 // countStops returns the number of unclean stops, and whether the last stop was one of them.

@@ -12,7 +12,7 @@ type Usage struct {
 	Folder  string       `json:"folder"`
 	Block   SpaceUse     `json:"block"`
 	Index   SpaceUse     `json:"index"`
-	Journal SpaceUse     `json:"journal"` // Used is what a restart would replay
+	Journal SpaceUse     `json:"journal"` // for the journal, Used is the number of bytes that a restart would replay
 	Buckets []BucketSize `json:"buckets"` // index buckets, including the changes in the journal
 }
 
