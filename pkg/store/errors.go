@@ -7,13 +7,14 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Sentinel errors. All but ErrDead mean that the operation had no effect.
+// Sentinel errors. Every error except ErrDead means that the operation had no effect.
 var (
-	ErrNotFound = errors.New("not found")                        // the object or PG does not exist
-	ErrFull     = errors.New("store is full")                    // only operations that need no more space are accepted
-	ErrTooBig   = errors.New("beyond a limit")                   // retrying will not help
-	ErrBusy     = errors.New("store queue is full")              // retry after the next outcome
-	ErrUncached = errors.New("the disk is needed")               // only from Cached's Reader; retry on the Store
+	ErrNotFound = errors.New("not found")           // the object or PG does not exist
+	ErrFull     = errors.New("store is full")       // only operations that need no more space are accepted
+	ErrTooBig   = errors.New("beyond a limit")      // retrying will not help
+	ErrBusy     = errors.New("store queue is full") // retry after a pending transaction completes
+	// Only the Reader from Store.Cached returns ErrUncached; repeat the call on the Store itself.
+	ErrUncached = errors.New("the disk is needed")
 	ErrInvalid  = errors.New("invalid operation")                // a bug in the caller
 	ErrConflict = errors.New("conflicts with the store's state") // such as a missing PG, or log entries out of order
 	// The store has failed or been closed. Transactions that were pending may or may not be durable.

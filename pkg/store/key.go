@@ -19,7 +19,7 @@ type Key struct {
 
 // Compare compares keys by pool, bit-reversed hash, namespace and name.
 func (k Key) Compare(other Key) int {
-	switch { // most keys differ in their hash
+	switch { // compare field by field; the hash usually decides
 	case k.Pool != other.Pool:
 		return cmp.Compare(k.Pool, other.Pool)
 	case k.Hash != other.Hash:

@@ -1,7 +1,7 @@
 package store
 
-// Limits of a store. Sizes are in bytes. Txn.Check enforces the limits for transactions, and
-// Txn.Against those for whole objects.
+// Limits of a store. Sizes are in bytes. Txn.Check enforces the per-transaction limits, and Txn.Against enforces the
+// per-object limits.
 const (
 	BlockSize = 4 << 10 // granularity at which corrupt data is detected and replaced
 
@@ -9,8 +9,10 @@ const (
 	MaxWrite  = 16 << 20  // maximum data in one operation
 
 	MaxTxnBytes = 32 << 20 // maximum size of a transaction; see Txn.Bytes
-	MaxTxnOps   = 16 << 10 // operations per transaction; merging a log may remove one object per log entry
-	MaxTxnRows  = 64 << 10 // key-value pairs and log entries in a whole transaction
+	// MaxTxnOps is the maximum number of operations in a transaction. It is large because merging a PG log may remove
+	// one object per log entry.
+	MaxTxnOps  = 16 << 10
+	MaxTxnRows = 64 << 10 // key-value pairs and log entries in a whole transaction
 
 	MaxName      = 1024
 	MaxNamespace = 255
@@ -22,8 +24,8 @@ const (
 	MaxLogEntry  = 64 << 10
 	MaxInfo      = 1 << 20
 
-	CachedBytes = 64 << 10 // Cached always serves reads up to this size if the data is in memory
+	CachedBytes = 64 << 10 // Store.Cached always serves reads up to this size if the data is in memory
 
-	MaxPage      = 1000    // items in a page, even if more are requested
-	MaxPageBytes = 1 << 20 // a page ends after the item that reaches this size
+	MaxPage      = 1000    // maximum items in a page of a listing, even if more are requested
+	MaxPageBytes = 1 << 20 // a page ends with the item that brings its total size to this limit
 )

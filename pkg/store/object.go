@@ -39,15 +39,15 @@ type LogEntry struct {
 	Entry   []byte
 }
 
-// PGState describes a PG without its objects, log and rows.
+// PGState describes a PG, excluding its objects, log and key-value pairs.
 type PGState struct {
 	Span  Span
 	Info  []byte  // as set by the last SetInfo
-	Head  Version // version of the newest log entry; the next one must be newer
+	Head  Version // version of the newest log entry; appended entries must be newer
 	Stats PGStats
 
-	// LostWrites is set if the object records are intact but differ from what was last written. The disk has then lost
-	// a write, so objects may be stale or missing. MakePG clears the flag.
+	// LostWrites is set if the PG's object records are intact but differ from what was last written. This means that
+	// the disk has lost a write, so objects may be stale or missing. MakePG clears the flag.
 	LostWrites bool
 }
 

@@ -18,12 +18,12 @@ type Op struct {
 	Rows     []Row
 	Entries  []LogEntry
 	Version  Version          // version of an object's last write, or of a log entry
-	Modified osdmap.UnixMilli // when an object's last write was ordered
-	Count    uint32           // pg_num, or number of objects to remove
+	Modified osdmap.UnixMilli // when the primary ordered the object's last write
+	Count    uint32           // pg_num for OpMakePG and OpSplitPG; object count for OpRemovePG
 }
 
-// OpKind is the type of an operation. An operation creates its object if necessary, unless it is marked "removing"
-// below. Those operations do nothing if their target does not exist.
+// OpKind is the type of an operation. An operation on an object creates the object if necessary, except for the kinds
+// marked "removing" below, which do nothing if the object does not exist.
 type OpKind uint8
 
 // The operations.
@@ -44,10 +44,10 @@ const (
 	OpAppendLog                    // appends Entries, which must be in order and newer than the log's head
 	OpTrimLog                      // removes the log entries up to and including Version
 	OpRewindLog                    // removes the log entries after Version, and moves the head back to it
-	OpSetRows                      // sets Rows of the PG; they must be sorted
-	OpDeleteRows                   // deletes a range of the PG's rows
+	OpSetRows                      // sets the PG's own key-value pairs from Rows, which must be sorted
+	OpDeleteRows                   // deletes a range of the PG's own key-value pairs
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
-	OpSplitPG                      // splits the PG in two; Count is a pg_num that yields the PG's current span
+	OpSplitPG                      // splits the PG in two; Count is the pool's pg_num before the split
 	opKinds
 )
 

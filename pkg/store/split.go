@@ -6,19 +6,19 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// SplitPG divides a PG into the two Halves of its span. pgNum gives the current span, as for MakePG; if the PG has a
-// different span, the result is ErrConflict.
+// SplitPG divides a PG in two; see Span.Halves. pgNum is the pool's PG count before the split, and determines the PG's
+// expected span as in MakePG. If the PG has a different span, the result is ErrConflict.
 //
 // No object moves, but the store reads every object's record to compute the statistics of the two halves. If a record
 // is corrupt, or the records do not add up to the PG's previous totals, both halves report LostWrites, because either
 // may be missing an object.
 //
-// The parent keeps its log and rows, and the child starts with neither. Both are left with an empty info, so the caller
-// should set both infos in the same transaction.
+// The parent keeps its log and key-value pairs, and the child starts with neither. The info of both PGs is left empty,
+// so the caller should call SetInfo for each in the same transaction.
 func (t *Txn) SplitPG(pg osdmap.PGID, pgNum uint32) { t.add(Op{Kind: OpSplitPG, PG: pg, Count: pgNum}) }
 
-// Halves returns the spans that result from a split. The parent keeps the id and the first half of the keys. Bits must
-// be below 32.
+// Halves returns the spans that result from a split. The parent keeps the PG id and the first half of the key range.
+// s.Bits must be below 32.
 func (s Span) Halves() (parent, child Span) {
 	parent = Span{PG: s.PG, Bits: s.Bits + 1}
 	child = parent

@@ -22,11 +22,12 @@ type Store interface {
 	// for listings and for reads larger than CachedBytes.
 	Cached() Reader
 
-	// Stats returns current statistics. It must be cheap, because callers invoke it for every acknowledgment.
+	// Stats returns current statistics. It must be cheap, because the OSD calls it for every write that it
+	// acknowledges.
 	Stats() Stats
 
 	// Fsck reads the whole store and reports each inconsistency, in order. It returns an error only if it could not
-	// read the store. Transactions may run concurrently with Fsck, but need more space until it finishes.
+	// read the store. Transactions may run concurrently with Fsck, but they use extra disk space until Fsck finishes.
 	Fsck(ctx context.Context, depth Depth, report func(Finding)) error
 
 	// Close waits until all submitted transactions are durable and their outcomes delivered. Every later call returns
@@ -50,8 +51,8 @@ type Reader interface {
 	// Omap lists an object's omap entries with from <= key < to. If to is empty, there is no upper limit.
 	Omap(k Key, from, to string, max int) (rows []Row, more bool, err error)
 
-	// List lists the objects with from <= key < to. See Span.Bounds. It does not fail because of a corrupt object or a
-	// missing PG.
+	// List lists the objects with from <= key < to; Span.Bounds gives the range for a PG. A corrupt object or a missing
+	// PG does not make List fail.
 	List(from, to Key, max int) (items []Item, more bool, err error)
 
 	// PGs returns the ids of all PGs, sorted.
@@ -86,7 +87,7 @@ type Verified struct {
 type Stats struct {
 	Size     uint64        // space that the store may use; 0 if unlimited
 	Used     uint64        // space in use; reflects at least the transactions counted in Txns
-	Queued   int           // number of transactions waiting for their outcome
+	Queued   int           // number of submitted transactions that have not completed
 	InFlight uint64        // total size of the queued transactions; see Txn.Bytes
 	Txns     uint64        // transactions that became durable since the store was opened
 	Damaged  uint64        // reads that found corruption since the store was opened
@@ -107,8 +108,8 @@ type Stats struct {
 	Journal       uint64        // journal bytes that a restart would replay
 }
 
-// FullAt is the usage, in parts per million, at which a store starts returning ErrFull. This is only a last line of
-// defense for the store, since an OSD stops client writes and recovery much earlier.
+// FullAt is the fraction of its capacity, in parts per million, at which a store starts returning ErrFull. This is only
+// a last line of defense, since an OSD stops client writes and recovery much earlier.
 const FullAt = 970_000
 
 // Full reports whether the store has no space for n more bytes.

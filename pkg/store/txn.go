@@ -2,8 +2,8 @@ package store
 
 import "zeph/pkg/osdmap"
 
-// Txn is a list of operations that are applied in order, atomically. The zero Txn is empty and can be submitted as a
-// barrier: its outcome means that all earlier transactions are durable.
+// Txn is a list of operations that are applied atomically and in order. The zero Txn is empty and can be submitted as a
+// barrier: when it succeeds, all earlier transactions are durable.
 //
 // The methods do not copy their byte slices, so callers must not modify them until the outcome is known.
 type Txn struct {
@@ -49,7 +49,7 @@ func (t *Txn) DeleteOmap(k Key, from, to string) {
 	t.add(Op{Kind: OpDeleteOmap, Key: k, From: from, To: to})
 }
 
-// SetVersion records the version of the object's last write and the time at which the write was ordered.
+// SetVersion records the version of the object's last write and the time at which the primary ordered that write.
 func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified})
 }
@@ -88,9 +88,9 @@ func (t *Txn) DeleteRows(pg osdmap.PGID, from, to string) {
 	t.add(Op{Kind: OpDeleteRows, PG: pg, From: from, To: to})
 }
 
-// RemovePG removes the first n objects of a PG and, if none are left, the PG itself with its log, rows and info.
-// Removing a large PG thus takes several transactions: keep submitting them until PG returns ErrNotFound. RemovePG must
-// be the only operation in its transaction.
+// RemovePG removes the first n objects of a PG and, if none are left, the PG itself with its log, key-value pairs and
+// info. Removing a large PG thus takes several transactions: keep submitting them until Reader.PG returns ErrNotFound.
+// RemovePG must be the only operation in its transaction.
 func (t *Txn) RemovePG(pg osdmap.PGID, n uint32) {
 	t.add(Op{Kind: OpRemovePG, PG: pg, Count: n})
 }
@@ -115,8 +115,8 @@ func (t *Txn) Bytes() uint64 {
 }
 
 // Growth returns an upper bound on the bytes that the transaction adds to objects. It is 0 for transactions that even a
-// full store accepts: removals, changes to PG logs, infos and rows, and the OSD's own metadata. The metadata is exempt
-// because an OSD that could not store new osdmaps could not free space either.
+// full store accepts: removals, changes to a PG's log, info or key-value pairs, and writes of the OSD's own metadata.
+// That metadata is exempt because an OSD that could not store new osdmaps could not free space either.
 func (t *Txn) Growth() uint64 {
 	var sum uint64
 	for i := range t.Ops {

@@ -30,14 +30,14 @@ type Trace struct {
 	TimeMS   int64          `json:"time_ms"` // wall clock time at which the operation started
 	TotalUS  int64          `json:"total_us"`
 	Sends    int            `json:"sends"`
-	Slowest  Stage          `json:"slowest"`          // the longest stage that the reply waited for
+	Slowest  Stage          `json:"slowest"`          // the longest stage on the critical path
 	Text     string         `json:"text"`             // human-readable description of Slowest
 	Silent   []osdmap.OSDID `json:"silent,omitempty"` // OSDs that report no timings because they run an older release
 	Stages   []Stage        `json:"stages"`
 	Messages []view.Message `json:"messages"`           // times are relative to the start of the operation
 	Left     []osdmap.OSDID `json:"left,omitempty"`     // OSDs that stopped serving the PG during the operation
 	TriesUS  []int64        `json:"tries_us,omitempty"` // total time of each try, in order; this trace is the median
-	Worst    string         `json:"worst,omitempty"`    // the Text of the slowest try
+	Worst    string         `json:"worst,omitempty"`    // description of the slowest try's slowest stage
 }
 
 // Stage is a part of the operation. Stages of different OSDs overlap.
@@ -45,8 +45,8 @@ type Stage struct {
 	At      string `json:"at"`           // the client or OSD on which the stage ran
 	To      string `json:"to,omitempty"` // for a Wire stage, the other end
 	Kind    Kind   `json:"kind"`
-	StartUS int64  `json:"start_us"` // since the start of the operation
-	TookUS  int64  `json:"took_us"`  // for a Wire stage, the round trip
+	StartUS int64  `json:"start_us"` // microseconds since the operation started
+	TookUS  int64  `json:"took_us"`  // duration in microseconds; for Wire, the round trip
 	Awaited bool   `json:"awaited"`  // whether the stage is on the critical path
 }
 
@@ -56,12 +56,12 @@ type Kind string
 // The kinds of stage.
 const (
 	Sending Kind = "sending" // time in the client, including resent requests
-	Wire    Kind = "wire"    // between two processes: the network, and the queues of the connection
-	Inbox   Kind = "inbox"   // the OSD was handling earlier events
-	Waiting Kind = "waiting" // in the PG: for earlier operations on the object, a lease, recovery or free space
+	Wire    Kind = "wire"    // in transit between two processes, including connection queues
+	Inbox   Kind = "inbox"   // queued while the OSD was handling earlier events
+	Waiting Kind = "waiting" // blocked in the PG on earlier operations on the object, a lease, recovery or free space
 	Reading Kind = "reading" // disk read
 	Storing Kind = "storing" // disk write, until it is durable
-	Busy    Kind = "busy"    // the OSD handled other events before it sent the reply
+	Busy    Kind = "busy"    // the reply was delayed while the OSD handled other events
 )
 
 // asker is the name of the requesting process.
@@ -77,7 +77,7 @@ type Timings struct {
 	Acting  []osdmap.OSDID // the primary first; must not be empty
 	Left    []osdmap.OSDID // OSDs that stopped serving the PG during the operation
 	Total   time.Duration  // from the call to the reply
-	Took    time.Duration  // from the last attempt to the reply
+	Took    time.Duration  // from sending the last attempt to receiving the reply
 	Sends   int            // number of attempts
 	Primary *wire.Times    // nil if the primary reported no timings
 }
@@ -123,7 +123,7 @@ func (b *builder) build(c *Timings) {
 	b.message(asker, primary, b.op, sent, arrived, arrived+int64(p.Total), total)
 	ordered := b.stages(primary, arrived, true, Stage{Kind: Inbox, TookUS: int64(p.Inbox)}, Stage{Kind: Waiting, TookUS: int64(p.Wait)},
 		Stage{Kind: Reading, TookUS: int64(p.Read)})
-	end := ordered // when all the work that the reply depends on was done
+	end := ordered // time at which all work needed for the reply had finished
 	last := last(p)
 	if p.Commit > 0 {
 		b.add(Stage{At: primary, Kind: Storing, StartUS: ordered, TookUS: int64(p.Commit), Awaited: last < 0})
@@ -188,7 +188,7 @@ func (b *builder) message(from, to, typ string, sent, arrived, answered, back in
 		view.Message{From: to, To: from, Type: typ, Reply: true, Object: b.Object, Request: n, SentUS: answered, AtUS: back})
 }
 
-// slowest returns the longest stage that the reply waited for.
+// slowest returns the longest stage on the critical path.
 func (b *builder) slowest() (s Stage) {
 	for _, one := range b.Stages {
 		if one.Awaited && one.TookUS > s.TookUS {
@@ -233,7 +233,7 @@ func join(osds []osdmap.OSDID) string {
 	return strings.Join(names, " and ")
 }
 
-// Duration formats a number of microseconds as milliseconds, with three digits.
+// Duration formats a number of microseconds as milliseconds, with about three significant digits.
 func Duration(us int64) string {
 	ms := float64(us) / 1000
 	switch {

@@ -85,8 +85,8 @@ var durations = []struct {
 const longest = 36_500 * 24 * time.Hour
 
 // ParseDuration parses a duration: 300ms, 1.5s, 1m30s, 7d, or a number of seconds. It accepts whatever
-// time.Duration.String returns, except for negative durations. Pure packages use it because they cannot use
-// time.ParseDuration.
+// time.Duration.String returns, except for negative durations. The deterministic, I/O-free packages use it because they
+// are not allowed to call time.ParseDuration.
 func ParseDuration(text string) (time.Duration, error) {
 	bad := fmt.Errorf("%q: expected a duration, such as 500ms, 2s or 1m30s", text)
 	rest := strings.TrimSpace(text)

@@ -10,8 +10,8 @@ import (
 
 // This file covers OSDs that are down: the headline about them, and how to bring them back.
 
-// failureHeadline returns the headline for down OSDs of which at least one is not in maintenance. The failure comes
-// first, because the operator already knows about the maintenance.
+// failureHeadline returns the headline for when at least one down OSD is not in maintenance. It mentions the failure
+// before any maintenance, because the operator already knows about the maintenance.
 func failureHeadline(s *status.Status, down []status.Going) Verdict {
 	failed := unplanned(down)
 	hosts := slices.DeleteFunc(slices.Clone(s.OSDs.HostsDown), func(host string) bool {
@@ -25,8 +25,8 @@ func failureHeadline(s *status.Status, down []status.Going) Verdict {
 	return v
 }
 
-// stillDown returns the OSDs that are down and have been marked out. No health check reports them, as in Ceph, because
-// they no longer hold data. It returns nil if the operator has muted OSD_DOWN.
+// stillDown returns the OSDs that are down and have been marked out. As in Ceph, no health check reports these OSDs,
+// because they no longer hold data. stillDown returns nil if the operator has muted OSD_DOWN.
 func stillDown(s *status.Status) []status.Going {
 	if slices.ContainsFunc(s.Health.Mutes, func(m status.Mute) bool { return m.Code == "OSD_DOWN" }) {
 		return nil
@@ -56,13 +56,15 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	default:
 		return
 	}
-	if strings.HasPrefix(v.Data.Text, "Safe") && v.Clients.Level != Bad { // an inactive PG may not know what it is missing
+	// Claim that the data is safe only if clients are being served, because an inactive PG may not know which objects
+	// it is missing.
+	if strings.HasPrefix(v.Data.Text, "Safe") && v.Clients.Level != Bad {
 		v.Headline += ", but the data is safe"
 	}
 }
 
-// orWaiting returns an answer that names the first down OSD that is running and waiting to rejoin, or a if there is
-// none.
+// orWaiting returns an answer that names the first down OSD that is running and waiting to rejoin. If there is no such
+// OSD, it returns the fallback answer a.
 func orWaiting(down []status.Going, a Answer) Answer {
 	for _, g := range down {
 		if g.Waits != "" {
@@ -72,14 +74,14 @@ func orWaiting(down []status.Going, a Answer) Answer {
 	return a
 }
 
-// startOSDs asks the operator to bring back the OSDs that are down. why explains why the cluster is not rebuilding
-// their replicas.
+// startOSDs returns an answer that asks the operator to bring back the down OSDs. The argument why gives the reason
+// that the cluster is not rebuilding their replicas.
 func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
 	return orWaiting(down, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
 }
 
-// revive says how to bring back OSDs that are down, such as "resume osd.1, start osd.2". The monitors cannot tell a
-// paused process from a dead host, so the advice covers both unless daemons has the state of the process.
+// revive returns advice on how to bring back down OSDs, such as "resume osd.1, start osd.2". The monitors cannot tell a
+// paused process from a dead host, so the advice covers both cases unless the process's state is listed in daemons.
 func revive(down []status.Going, daemons []Daemon) string {
 	var resume, either, start []string
 	for _, g := range down {

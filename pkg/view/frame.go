@@ -13,7 +13,7 @@ type Frame struct {
 	// Gap is set if the cluster was not polled since the previous frame, so nothing is known about that period.
 	Gap bool `json:"gap,omitempty"`
 
-	// Replies from the leading monitor; nil while there is no leader.
+	// Status, Tree and PGs are replies from the monitor leader; they are nil while there is no leader.
 	Status *status.Status  `json:"status,omitempty"`
 	Tree   *status.OSDTree `json:"tree,omitempty"`
 	PGs    *status.PGList  `json:"pgs,omitempty"`
@@ -25,16 +25,17 @@ type Frame struct {
 	// since the previous frame.
 	Home map[string][]osdmap.OSDID `json:"home,omitempty"`
 
-	// Log holds the lines since the previous frame. The channel "step" records actions that were taken on the cluster.
+	// Log holds the cluster log lines added since the previous frame. Lines in the "step" channel record actions that
+	// were taken on the cluster.
 	Log  []status.LogLine `json:"log,omitempty"`
 	Mons []string         `json:"mons,omitempty"` // names of all monitors, such as a
 	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set only in labs and the
 	// simulator.
 	Daemons []Daemon `json:"daemons,omitempty"`
-	// Partitions lists the partitions that can be healed separately, each as the sorted names on one of its sides. Like
-	// Load and Balancer, it is set only in labs and the simulator.
+	// Partitions lists the network partitions that can be healed separately. Each is given as the sorted names of the
+	// daemons on one side. Like Load and Balancer, it is set only in labs and the simulator.
 	Partitions [][]string       `json:"partitions,omitempty"`
-	Load       bool             `json:"load,omitempty"` // whether the load that the web UI controls is running
+	Load       bool             `json:"load,omitempty"` // whether the web UI's load generator is running
 	Balancer   *status.Balancer `json:"balancer,omitempty"`
 
 	Clients []Client `json:"clients,omitempty"` // only in the simulator
@@ -58,7 +59,7 @@ const (
 	Runs   State = "runs"
 	Dead   State = "dead"
 	Paused State = "paused"
-	Hung   State = "hung" // its loop is stalled, but it replies to pings
+	Hung   State = "hung" // the event loop is stalled, but the process still replies to pings
 )
 
 // Client describes a client and its oldest in-flight operation.

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// downForMaintenance starts the headline if all down OSDs are in maintenance.
+// downForMaintenance is the headline prefix used when all down OSDs are in maintenance.
 const downForMaintenance = "Down for maintenance: "
 
 // duringMaintenance returns a headline suffix that names what is down for maintenance, or "" if nothing is.

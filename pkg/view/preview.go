@@ -2,14 +2,15 @@ package view
 
 import "zeph/pkg/osdmap"
 
-// Preview describes the data movement that a step would cause.
+// Preview describes the data movement that a proposed change to the cluster (a step) would cause.
 type Preview struct {
 	Text     string `json:"text"`               // such as "14 of 32 PGs would be remapped, moving 21 MiB"
 	Warning  string `json:"warning,omitempty"`  // what the step would break
 	Obstacle string `json:"obstacle,omitempty"` // why the step is rejected, and what to do first
 
 	Changes []Change `json:"changes,omitempty"` // ordered by OSD
-	// Up holds the new OSDs of each remapped PG. It is empty for a split, because the new PGs are not on the map yet.
+	// Up holds the new up set of each remapped PG. It is empty for a PG split, because the new PGs are not in the
+	// osdmap yet.
 	Up map[string][]osdmap.OSDID `json:"up,omitempty"`
 }
 

@@ -47,7 +47,7 @@ func stallHeadline(s *status.Status) (Verdict, bool) {
 func stallNext(s *status.Status) (Answer, bool) {
 	a := Answer{Level: Warn, Text: "Needs your action"}
 	if c := activeCheck(s, "OSD_WRITEFULL", "PG_RECOVERY_FULL", "PG_BACKFILL_FULL"); c != nil && len(c.Next) > 1 {
-		a.Detail = c.Next[1] // the first step only inspects the problem
+		a.Detail = c.Next[1] // skip Next[0], which is only a diagnostic command
 	} else if mv := stalled(s); mv != nil {
 		a.Detail = mv.Next
 	}

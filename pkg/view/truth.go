@@ -36,7 +36,7 @@ func JudgeFrame(f *Frame) Verdict {
 	if len(t.unnoticed) > 0 {
 		known := ""
 		if len(missing(f.Status)) > 0 {
-			known = headline(f.Status).Headline // without the claim that the data is safe
+			known = headline(f.Status).Headline // unlike Judge's headline, this omits "the data is safe"
 		}
 		v.Level, v.Headline, v.Detail, v.Next = Warn, t.headline(known), "The map does not show this yet", t.next()
 	} else if v.Level == Good {
@@ -62,7 +62,7 @@ func (d *Daemon) trouble(all int) string {
 	return ""
 }
 
-// truth holds what a frame reveals beyond the monitors' replies.
+// truth holds the actual state of the daemons in a frame, which the monitors may not have noticed yet.
 type truth struct {
 	*Frame
 	unnoticed map[osdmap.OSDID]string // the fault of each OSD that is not working although the map shows it as up
@@ -71,8 +71,8 @@ type truth struct {
 // maxParts is the maximum number of different problems that a headline names.
 const maxParts = 2
 
-// headline returns a headline that names the OSDs whose faults the map does not show. known is the headline for the
-// OSDs that the map shows as down, and may be empty.
+// headline returns a headline that names the faulty OSDs that the osdmap still shows as up. The argument known is the
+// headline for the OSDs that are already marked down, and may be empty.
 func (t *truth) headline(known string) string {
 	byTrouble := make(map[string][]string)
 	for _, d := range t.Daemons {
@@ -97,7 +97,7 @@ func (t *truth) headline(known string) string {
 	return strings.Join(parts, ", ")
 }
 
-// next describes what will happen to the OSDs whose faults the map does not show.
+// next describes what will happen to the faulty OSDs that the osdmap still shows as up.
 func (t *truth) next() Answer {
 	switch {
 	case len(t.unnoticed) >= t.Status.OSDs.Up:
@@ -154,7 +154,8 @@ func (t *truth) addFaults(v *Verdict) {
 	}
 }
 
-// listOf formats a list of names. A long list is replaced by its length and the plural noun many.
+// listOf joins names with commas. A list longer than maxNamed is replaced by a count, such as "5 OSDs", where the
+// argument many is the plural noun.
 func listOf(names []string, many string) string {
 	if len(names) > maxNamed {
 		return fmt.Sprintf("%d %s", len(names), many)
@@ -162,7 +163,7 @@ func listOf(names []string, many string) string {
 	return strings.Join(names, ", ")
 }
 
-// withoutLeader returns the verdict while no monitor leads.
+// withoutLeader returns the verdict for when the monitors have no leader.
 func (t *truth) withoutLeader() Verdict {
 	var broken []string
 	mons := 0
@@ -238,7 +239,8 @@ func (t *truth) longestWait() string {
 	return fmt.Sprintf("for %s, such as %s: %s", units.SecondsText(c.WaitsMS/1000), c.Name, c.Op)
 }
 
-// clients adjusts the answer to "are clients served?" using what the frame shows beyond the monitors' replies.
+// clients adjusts the answer to "are clients served?" for faults and waiting clients that the monitors do not know
+// about.
 func (t *truth) clients(a Answer) Answer {
 	waiting := 0
 	for i := range t.PGs.PGs {
@@ -258,7 +260,8 @@ func (t *truth) clients(a Answer) Answer {
 	return a
 }
 
-// waits reports whether operations in a PG are blocked. A write needs all acting OSDs.
+// waits reports whether operations in a PG are blocked. One failed OSD in the acting set is enough, because a write
+// needs all of them.
 func (t *truth) waits(p *status.PG) bool {
 	words := strings.Split(p.State, "+")
 	return !slices.Contains(words, "active") || slices.Contains(words, "wait") || slices.Contains(words, "laggy") ||

@@ -42,7 +42,8 @@ const (
 	Unknown Level = "unknown"
 )
 
-// NoLeader returns the verdict for a cluster with no responding leader. why is the error from the failed request.
+// NoLeader returns the verdict for a cluster whose monitor leader does not respond. The argument why is the error from
+// the failed request.
 func NoLeader(why string) Verdict {
 	unknown := Answer{Level: Unknown, Text: "Not known"}
 	return Verdict{
@@ -52,10 +53,10 @@ func NoLeader(why string) Verdict {
 	}
 }
 
-// Judge returns the verdict for the status that the leading monitor reported.
+// Judge returns the verdict for the status that the monitor leader reported.
 func Judge(s *status.Status) Verdict { return judge(s, nil) }
 
-// judge is Judge with the state of the daemons' processes, which only labs and the simulator know.
+// judge is like Judge, but also uses the state of the daemon processes, which is known only in labs and the simulator.
 func judge(s *status.Status, daemons []Daemon) Verdict {
 	v := headline(s)
 	v.Data, v.Clients, v.Next = dataOf(s), clientsOf(s), nextOf(s, daemons)
@@ -140,7 +141,7 @@ func isMuted(s *status.Status, code string) bool {
 	return c != nil && c.Muted
 }
 
-// missing returns the OSDs that are down but still in, longest down first.
+// missing returns the OSDs that are down but still marked in, starting with the one that has been down longest.
 func missing(s *status.Status) []status.Going {
 	var down []status.Going
 	for _, g := range s.OSDs.Down {
@@ -301,7 +302,7 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 	}
 	switch {
 	case len(down) > 0 && len(failed) == 0 && waitingPGs(&s.PGs) == peeringPGs(&s.PGs):
-		if !hasError(checksOf(s)) { // otherwise the error's advice is more urgent
+		if !hasError(checksOf(s)) { // a health error takes priority, because its advice is more urgent
 			return afterMaintenance(down)
 		}
 	case len(down) > 0 && s.OSDs.NoPlace && !isMuted(s, "OSD_DOWN"):
@@ -324,7 +325,7 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 	for i := range checks {
 		next := checks[i].Next
 		if len(next) > 1 && strings.HasPrefix(next[0], "zeph ") {
-			next = next[1:] // the first suggested step only inspects the problem
+			next = next[1:] // skip the first suggestion, which is only a diagnostic command
 		}
 		if len(next) > 0 {
 			return Answer{Level: Warn, Text: "Needs your action", Detail: next[0]}

@@ -24,7 +24,7 @@ type Claims struct {
 	Entity string    `cbor:"1,keyasint"`           // such as client.app
 	Key    PublicKey `cbor:"2,keyasint"`           // the entity's public key, or the key used for a login
 	OSD    string    `cbor:"3,keyasint,omitempty"` // OSD caps
-	// Auth database version at signing; 0: self-signed with the cluster key.
+	// Auth database version when the ticket was signed; 0: self-signed with the cluster key.
 	Version uint64 `cbor:"4,keyasint,omitzero"`
 	Until   uint32 `cbor:"5,keyasint,omitzero"`  // ticket time at which it expires; 0: never
 	Login   string `cbor:"6,keyasint,omitempty"` // the person or role that logged in; empty: the entity's own key
@@ -36,13 +36,13 @@ type Who struct {
 	Claims Claims    `cbor:"2,keyasint,omitzero"` // claims of the ticket that it presented; zero: none
 }
 
-// HelloProof is the payload of the first Noise message, which is the bulk of a hello.
+// HelloProof is the payload of the first Noise handshake message, which is sent as the bulk data of a Hello.
 type HelloProof struct {
 	Salt   []byte `cbor:"1,keyasint,omitempty"` // combined with the sender's key to derive its gid
 	Ticket []byte `cbor:"2,keyasint,omitempty"` // empty: the sender proves only that it holds its key
 }
 
-// WelcomeProof is the payload of the second Noise message, which is the bulk of a welcome.
+// WelcomeProof is the payload of the second Noise handshake message, which is sent as the bulk data of a Welcome.
 type WelcomeProof struct {
 	Ticket []byte   `cbor:"1,keyasint,omitempty"`
 	Digest [32]byte `cbor:"2,keyasint"` // SHA-256 of the welcome's header and body
@@ -51,7 +51,7 @@ type WelcomeProof struct {
 // TicketAsk requests a ticket for the entity and key that the session has authenticated.
 type TicketAsk struct {
 	Token  string `cbor:"1,keyasint,omitempty"` // OIDC token of a login
-	Begin  bool   `cbor:"2,keyasint,omitzero"`  // start a device login
+	Begin  bool   `cbor:"2,keyasint,omitzero"`  // start an OAuth device-code login
 	Device string `cbor:"3,keyasint,omitempty"` // device code of a login in progress
 }
 
@@ -61,7 +61,7 @@ type TicketReply struct {
 	Time    uint32 `cbor:"2,keyasint,omitzero"`  // current ticket time
 	Daemons bool   `cbor:"3,keyasint,omitzero"`  // daemons must authenticate
 	URL     string `cbor:"4,keyasint,omitempty"` // where the user confirms the login
-	Code    string `cbor:"5,keyasint,omitempty"` // code that the user enters there
+	Code    string `cbor:"5,keyasint,omitempty"` // code that the user enters at URL
 	Device  string `cbor:"6,keyasint,omitempty"` // device code to send in the next TicketAsk
 	Every   Millis `cbor:"7,keyasint,omitzero"`  // polling interval, in milliseconds
 }
@@ -79,10 +79,10 @@ type AuthNews struct {
 // the OSD last reported.
 type AuthChanged struct {
 	Entity  string `cbor:"1,keyasint"`
-	Version uint64 `cbor:"2,keyasint"` // tickets with a lower version are revoked
+	Version uint64 `cbor:"2,keyasint"` // the entity's tickets with a lower version are revoked
 }
 
-// Use counts what a client did in a pool since the OSD's last accepted beacon.
+// Use counts a client's operations in a pool since the last beacon that the monitors accepted from the OSD.
 type Use struct {
 	Entity string        `cbor:"1,keyasint"`
 	Login  string        `cbor:"2,keyasint,omitempty"`
@@ -91,8 +91,8 @@ type Use struct {
 	Writes uint64        `cbor:"5,keyasint,omitzero"`
 }
 
-// Refusal counts the requests from one client that an OSD has rejected since its last accepted beacon, because of a
-// missing key or insufficient caps.
+// Refusal counts one client's requests that an OSD rejected for a missing key or insufficient caps, since the last
+// beacon that the monitors accepted from the OSD.
 type Refusal struct {
 	Entity string `cbor:"1,keyasint"`           // empty: unauthenticated senders, whose names cannot be trusted
 	Login  string `cbor:"2,keyasint,omitempty"` // the person or role that logged in, if any

@@ -27,7 +27,8 @@ type Welcome struct {
 	Copy osdmap.UUID `cbor:"8,keyasint,omitzero"`
 }
 
-// FeatureSealed is set in Welcome.Features if all further messages in the session are sealed.
+// FeatureSealed is set in Welcome.Features if all further messages in the session are sealed (encrypted and
+// authenticated).
 const FeatureSealed = 1
 
 // Credit is a flow-control message that lets the peer send more data. Done is the number of bytes processed since the
@@ -45,8 +46,8 @@ type Ping struct {
 	Sent uint64 `cbor:"1,keyasint"` // sender's monotonic clock in microseconds, echoed in the reply
 }
 
-// Pong is the reply to a Ping. A daemon whose event loop or disk is hung still replies, but the value of Turn or Commit
-// grows with each reply.
+// Pong is the reply to a Ping. A daemon whose event loop or disk is hung still replies; the hang shows as a Turn or
+// Commit value that grows with each reply.
 type Pong struct {
 	Sent uint64 `cbor:"1,keyasint"`
 	Turn uint64 `cbor:"2,keyasint,omitzero"` // microseconds spent in the current event loop iteration; 0: idle
@@ -57,10 +58,10 @@ type Pong struct {
 	Key []byte `cbor:"5,keyasint,omitempty"`
 }
 
-// Echo asks the receiver to send the message back, including the bulk.
+// Echo asks the receiver to send the message back, including its bulk data.
 type Echo struct {
 	Text  string `cbor:"1,keyasint,omitzero"`
-	Reply uint32 `cbor:"2,keyasint,omitzero"` // 0: reply with the same bulk; n: reply with n-1 zero bytes
+	Reply uint32 `cbor:"2,keyasint,omitzero"` // 0: echo the bulk data; n > 0: reply with n-1 zero bytes
 }
 
 // Note is a line of text that the receiver may show.

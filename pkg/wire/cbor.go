@@ -33,7 +33,8 @@ func must[T any](mode T, err error) T {
 	return mode
 }
 
-// hot is implemented by the most frequent bodies, which are encoded and decoded without reflection; see scan.go.
+// hot is implemented by the most frequently sent message bodies, which are encoded and decoded without reflection; see
+// scan.go.
 type hot interface {
 	AppendCBOR(b []byte) []byte
 	scan(b []byte) bool
@@ -65,7 +66,7 @@ func ParseBody(b []byte, body any, mustUnderstand bool) error {
 }
 
 func parseByLibrary(b []byte, body any, mustUnderstand bool) error {
-	if len(b) > 0 && b[0]>>5 != majorMap>>5 { // the library would accept null as a no-op
+	if len(b) > 0 && b[0]>>5 != majorMap>>5 { // reject non-maps here, because the CBOR library silently accepts null
 		return Malformed.Errorf("the body is not a CBOR map")
 	}
 	v := reflect.ValueOf(body).Elem()

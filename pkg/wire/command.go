@@ -18,15 +18,16 @@ func (c *Command) Arg(name string) (string, bool) {
 	return "", false
 }
 
-// CommandReply is the reply to a Command. Its bulk is the result as JSON, if there is one.
+// CommandReply is the reply to a Command. Its bulk data holds the result, if any, as JSON.
 type CommandReply struct {
 	Text  string       `cbor:"1,keyasint,omitempty"` // human-readable result
 	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"`  // first osdmap epoch that includes the change
-	// Total length of the JSON; fetch the rest by repeating the command with "offset".
+	// Total length of the JSON result. If the bulk data is shorter, fetch the rest by repeating the command with an
+	// "offset" argument.
 	Size uint64 `cbor:"3,keyasint,omitzero"`
 }
 
-// Forward wraps a request that a monitor relays to the leader, along with the request's bulk.
+// Forward wraps a request that a monitor relays to the leader. The request's bulk data is forwarded with it.
 type Forward struct {
 	Type   Type   `cbor:"1,keyasint"`
 	Body   []byte `cbor:"2,keyasint"`
@@ -52,27 +53,27 @@ type Claim struct {
 	Values []string `cbor:"2,keyasint"`
 }
 
-// Forwarded carries the leader's reply and its bulk back to the original sender.
+// Forwarded carries the leader's reply, including its bulk data, back to the original sender.
 type Forwarded struct {
 	Body []byte `cbor:"1,keyasint"`
 }
 
-// LogCall is a Raft request between monitors. Its bulk is the request.
+// LogCall is a Raft request between monitors. Its bulk data holds the request's payload.
 type LogCall struct {
 	Kind uint8  `cbor:"1,keyasint"`           // request kind, as numbered by package consensus
-	Part uint64 `cbor:"2,keyasint,omitzero"`  // snapshots only: offset of the bulk
+	Part uint64 `cbor:"2,keyasint,omitzero"`  // snapshots only: offset of this part in the snapshot
 	ID   uint64 `cbor:"3,keyasint,omitzero"`  // snapshots only: snapshot id
 	Last bool   `cbor:"4,keyasint,omitzero"`  // snapshots only: this is the last part
-	Body []byte `cbor:"5,keyasint,omitempty"` // request fields; large payloads go in the bulk
+	Body []byte `cbor:"5,keyasint,omitempty"` // request fields; large payloads go in the bulk data
 	Pad  []byte `cbor:"6,keyasint,omitempty"` // zeros that pad a heartbeat to a full packet
 
 	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // required features; if nonzero, MustUnderstand is set
 }
 
-// MaxLogAnswer is the maximum size of a LogReply's bulk, in bytes.
+// MaxLogAnswer is the maximum size of a LogReply's bulk data, in bytes.
 const MaxLogAnswer = 2 << 10
 
-// LogReply is the reply to a LogCall. Its bulk holds the result.
+// LogReply is the reply to a LogCall. Its bulk data holds the result.
 type LogReply struct {
 	Text string `cbor:"1,keyasint,omitempty"` // error message; empty: the request succeeded
 	Pad  []byte `cbor:"2,keyasint,omitempty"` // zeros that pad the reply to a full packet

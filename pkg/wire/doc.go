@@ -34,7 +34,8 @@
 // Decoding is tolerant: integers need not use the shortest encoding, keys may come in any order, and unknown keys are
 // ignored unless the request has the MustUnderstand flag. Encoding is canonical: each value has exactly one encoding.
 //
-// Types, codes, steps and body keys may be added, but never removed or reused. testdata records the numbers in use.
+// Message types, error codes, step kinds and body keys may be added, but are never removed or reused. The testdata
+// directory records the numbers in use.
 package wire
 
 //go:generate go run ../../scripts/wiredoc -root ../..

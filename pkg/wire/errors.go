@@ -164,7 +164,7 @@ type Error struct {
 	Text string `cbor:"2,keyasint,omitzero"` // human-readable explanation
 	Keys bool   `cbor:"3,keyasint,omitzero"` // the request was rejected because the sender has not authenticated
 
-	Confirm bool `cbor:"4,keyasint,omitzero"` // the command succeeds if it is repeated with the argument "yes"
+	Confirm bool `cbor:"4,keyasint,omitzero"` // the command needs confirmation: repeat it with the argument "yes"
 }
 
 // WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1

@@ -11,7 +11,8 @@ import (
 // HeaderSize is the length of a message's header in bytes.
 const HeaderSize = 128
 
-// TopicSize is the length of a hint's topic: the leading bytes of the header, which include the message type.
+// TopicSize is the length of the pub/sub topic of a hint message. The topic is the leading bytes of the header, which
+// include the message type.
 const TopicSize = 8
 
 // Version is the version of the message format. Only one version exists so far.
@@ -25,7 +26,7 @@ const magic = "ZEPH"
 type Header struct {
 	Mode    Mode         // how the payload is protected
 	Type    Type         // what the body holds
-	Payload uint32       // bytes of body and bulk together
+	Payload uint32       // combined length of the body and the bulk data, in bytes
 	Need    Need         // permissions that the request requires
 	Kind    Kind         // the sender's kind
 	Flags   Flags        // reply, error, …
@@ -36,7 +37,7 @@ type Header struct {
 	GID     GID          // the sender's incarnation
 	Entity  Entity       // the sender's name
 	Epoch   osdmap.Epoch // the sender's map epoch
-	Body    uint32       // bytes of the CBOR part of the payload; the rest is bulk
+	Body    uint32       // length of the CBOR body, in bytes; the rest of the payload is bulk data
 	Trace   uint64       // 0: not traced
 	Caps    CapsDigest   // digest of the sender's ticket
 }
@@ -92,9 +93,9 @@ func (h *Header) put(b *[HeaderSize]byte) {
 	copy(b[offCaps:], h.Caps[:])
 }
 
-// ParseHeader decodes the header of a message whose total length is frame bytes. It rejects a wrong magic, an unknown
-// version or mode, inconsistent lengths, an invalid name and, last of all, unknown flags. Any error is an *Error. Even
-// then it returns the fields that could be decoded, so that the caller can send a reply.
+// ParseHeader decodes the header of a message; frame is the message's total length in bytes. It rejects a wrong magic
+// number, an unknown version or mode, inconsistent lengths and an invalid name, and checks for unknown flags last. Any
+// error is an *Error. Even on error it returns the fields that could be decoded, so that the caller can send a reply.
 func ParseHeader(b []byte, frame int) (Header, error) {
 	var h Header
 	err := h.Parse(b, frame)
@@ -166,7 +167,7 @@ const (
 func (m Mode) known() bool { return m == None || m == Sealed || m == Published }
 
 // TagSize is the length in bytes of an authentication tag. In a sealed message, one tag follows the body and another
-// follows the bulk, if any.
+// follows the bulk data, if any.
 const TagSize = 16
 
 // Tags returns the total size of the frame's authentication tags, in bytes.
@@ -180,7 +181,7 @@ func (h *Header) Tags() int {
 	return TagSize
 }
 
-// Parts returns the lengths of the frame's body and bulk, each including its tag.
+// Parts returns the lengths of the frame's body and bulk data, each including its authentication tag.
 func (h *Header) Parts() (body, bulk int) {
 	body, bulk = int(h.Body), int(h.Payload-h.Body)
 	if h.Mode == Sealed {
@@ -219,8 +220,8 @@ const (
 // SessionID identifies a session. The side that receives the hello chooses it at random.
 type SessionID [16]byte
 
-// PublisherSession returns the session id of the hints that a daemon publishes: its gid in little-endian order, padded
-// with zeros.
+// PublisherSession returns the session id that a daemon uses in the hint messages it publishes: the daemon's gid in
+// little-endian order, padded with zeros.
 func PublisherSession(gid GID) SessionID {
 	var id SessionID
 	binary.LittleEndian.PutUint64(id[:], uint64(gid))

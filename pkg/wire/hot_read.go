@@ -2,14 +2,14 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Read reads one object. Its bulk holds the values that the steps compare against, in order.
+// Read reads one object. Its bulk data holds the values that its conditional steps compare against, in order.
 type Read struct {
 	Target
 	Timeout Millis `cbor:"5,keyasint,omitzero"`  // client's remaining timeout, in milliseconds; 0: the daemon's default
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // reads and conditions
 }
 
-// ReadReply is the reply to a Read. Its bulk holds the results of the steps, in order.
+// ReadReply is the reply to a Read. Its bulk data holds the results of the steps, in order.
 type ReadReply struct {
 	Version  PGVersion        `cbor:"1,keyasint,omitzero"`  // version of the object's last write
 	Size     uint64           `cbor:"2,keyasint,omitzero"`  // object size, in bytes

@@ -7,23 +7,24 @@ import (
 )
 
 // SubWrite replicates a write from the primary to a replica, which stores the change and its log entry in one
-// transaction. The header carries the primary's gid, and the bulk holds the data of the steps.
+// transaction. The header carries the primary's gid, and the bulk data holds the payloads of the steps.
 type SubWrite struct {
 	Target
 	Interval osdmap.Epoch `cbor:"5,keyasint"` // the first epoch of the interval
 	Round    uint64       `cbor:"6,keyasint"` // peering round within that interval
-	To       GID          `cbor:"7,keyasint"` // incarnation that the message is for
+	To       GID          `cbor:"7,keyasint"` // incarnation of the replica that the message is for
 	Version  PGVersion    `cbor:"8,keyasint"` // version of this write
 	// PG version before this write; a replica with an older version has missed writes.
 	Previous PGVersion `cbor:"9,keyasint"`
 	// Object version before this write; zero: the object is new.
-	Prior     PGVersion        `cbor:"10,keyasint,omitzero"`
-	Asker     Asker            `cbor:"11,keyasint"`           // the client's request, for detecting resends
-	Modified  osdmap.UnixMilli `cbor:"12,keyasint"`           // when the primary ordered it, in milliseconds since 1970
-	Steps     []Step           `cbor:"13,keyasint,omitempty"` // changes only: the primary has checked the conditions
-	EntryOnly bool             `cbor:"14,keyasint,omitzero"`  // backfill has not reached the object: only log the write
-	Code      Code             `cbor:"15,keyasint,omitzero"`  // result for the client; 0: success
-	Trim      PGVersion        `cbor:"16,keyasint,omitzero"`  // the log may be trimmed up to this version
+	Prior    PGVersion        `cbor:"10,keyasint,omitzero"`
+	Asker    Asker            `cbor:"11,keyasint"` // identifies the client's request, to detect resends
+	Modified osdmap.UnixMilli `cbor:"12,keyasint"` // when the primary ordered it, in milliseconds since 1970
+	// mutations only; the primary already checked the conditions
+	Steps     []Step    `cbor:"13,keyasint,omitempty"`
+	EntryOnly bool      `cbor:"14,keyasint,omitzero"` // backfill has not reached the object: only log the write
+	Code      Code      `cbor:"15,keyasint,omitzero"` // result for the client; 0: success
+	Trim      PGVersion `cbor:"16,keyasint,omitzero"` // the log may be trimmed up to this version
 	// All acting replicas have stored all writes up to this version.
 	Complete  PGVersion `cbor:"17,keyasint,omitzero"`
 	MayRefuse bool      `cbor:"18,keyasint,omitzero"` // the primary understands AckRefused
@@ -32,15 +33,16 @@ type SubWrite struct {
 // SubWriteReply acknowledges a SubWrite, or reports that earlier writes are missing.
 type SubWriteReply struct {
 	PG       PG           `cbor:"1,keyasint"`
-	Interval osdmap.Epoch `cbor:"2,keyasint"`           // as in the SubWrite
-	Round    uint64       `cbor:"3,keyasint"`           // as in the SubWrite
-	To       GID          `cbor:"4,keyasint"`           // the primary's incarnation
-	Ack      Ack          `cbor:"5,keyasint"`           // result of the SubWrite
-	Version  PGVersion    `cbor:"6,keyasint"`           // applied: the stored write; resend: the replica's last write
-	Complete PGVersion    `cbor:"7,keyasint,omitzero"`  // the replica has stored all writes up to this version
-	Used     uint64       `cbor:"8,keyasint,omitzero"`  // bytes in use on the replica's store
-	Size     uint64       `cbor:"9,keyasint,omitzero"`  // size of the store in bytes
-	Coming   uint64       `cbor:"10,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
+	Interval osdmap.Epoch `cbor:"2,keyasint"` // as in the SubWrite
+	Round    uint64       `cbor:"3,keyasint"` // as in the SubWrite
+	To       GID          `cbor:"4,keyasint"` // the primary's incarnation
+	Ack      Ack          `cbor:"5,keyasint"` // result of the SubWrite
+	// AckApplied: version of the stored write; AckResend: version of the replica's last write.
+	Version  PGVersion `cbor:"6,keyasint"`
+	Complete PGVersion `cbor:"7,keyasint,omitzero"`  // the replica has stored all writes up to this version
+	Used     uint64    `cbor:"8,keyasint,omitzero"`  // bytes in use on the replica's store
+	Size     uint64    `cbor:"9,keyasint,omitzero"`  // size of the store in bytes
+	Coming   uint64    `cbor:"10,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
 	// Replica's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
 	At uint64 `cbor:"11,keyasint,omitzero"`
 	// With AckApplied: only the log entry was stored, because the replica is missing the object's prior version.

@@ -9,7 +9,7 @@ func (t *Target) append(m *mapAppender) {
 	m.text(4, t.Object)
 }
 
-// scan decodes the field with a key from 1 to 4.
+// scan decodes the Target field with the given CBOR map key, which is 1 to 4.
 func (t *Target) scan(s *scanner, key uint64) {
 	switch key {
 	case 1:
@@ -43,7 +43,7 @@ func (s *scanner) pg() (pg PG) {
 	return pg
 }
 
-// two appends a CBOR map holding two integers.
+// two appends key k, with a nested CBOR map of two integers as its value.
 func (m *mapAppender) two(k byte, one, two uint64) {
 	m.key(k)
 	m.b = appendHead(append(m.b, majorMap|2, 1), majorUint, one)

@@ -10,14 +10,14 @@ type Millis uint32
 // Duration converts ms to a time.Duration.
 func (ms Millis) Duration() time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// Write changes one object. Its bulk holds the data of the steps, in order.
+// Write changes one object. Its bulk data holds the payloads of the steps, in order.
 type Write struct {
 	Target
 	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
 	Timeout Millis `cbor:"5,keyasint,omitzero"`
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // changes and conditions
-	// Lower bound on the write's version: the greater of the newest PG version seen and (map epoch, 0) at the first
-	// send.
+	// Lower bound on the version that this write can be assigned. It is fixed when the request is first sent, as the
+	// greater of (the client's map epoch, 0) and the newest PG version that the client has seen.
 	Floor  PGVersion `cbor:"7,keyasint"`
 	Resend bool      `cbor:"8,keyasint,omitzero"` // the request was sent before and got no reply
 }

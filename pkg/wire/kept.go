@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Kept is the cluster information held in an OSD's store. If all monitors are lost, their state can be rebuilt from it.
+// Kept is the cluster information held in an OSD's store. If all monitors are lost, their state can be rebuilt from
+// this information.
 type Kept struct {
 	FSID   osdmap.UUID  `cbor:"1,keyasint"`
 	OSD    osdmap.OSDID `cbor:"2,keyasint"`
@@ -19,10 +20,11 @@ type Kept struct {
 
 	Base    []byte   `cbor:"5,keyasint,omitempty"` // oldest osdmap, encoded; empty if it is missing or corrupt
 	Changes [][]byte `cbor:"6,keyasint,omitempty"` // changes after Base, up to the first missing or corrupt one
-	Damage  string   `cbor:"7,keyasint,omitempty"` // if Base and Changes stop short of Newest, the reason
+	Damage  string   `cbor:"7,keyasint,omitempty"` // why Base and Changes do not reach Newest; empty if they do
 
-	Settings *AllSettings `cbor:"8,keyasint,omitempty"` // nil if written by an older release, which did not store them
-	Monmap   Monmap       `cbor:"9,keyasint,omitzero"`  // the monitors; the daemon saves this list outside the store
+	// nil if the store was written by an older release that did not save settings
+	Settings *AllSettings `cbor:"8,keyasint,omitempty"`
+	Monmap   Monmap       `cbor:"9,keyasint,omitzero"` // the monitors; the daemon saves this list outside the store
 }
 
 // keptMagic starts an export file.
@@ -49,8 +51,8 @@ func DecodeKept(b []byte) (*Kept, error) {
 	return k, keptMode.Unmarshal(body[len(keptMagic):], k)
 }
 
-// keptMode allows longer arrays than messages may have, because a cluster that has not been clean for weeks keeps many
-// osdmaps.
+// keptMode is the CBOR decoding mode for Kept. It allows longer arrays than in messages, because a cluster that has not
+// been clean for weeks keeps many osdmaps.
 var keptMode = must(func() cbor.DecOptions {
 	o := decOptions
 	o.MaxArrayElements = 1 << 24

@@ -20,8 +20,8 @@ const (
 )
 
 // FullPacket is the size in bytes, including the header, to which pings are padded with zeros. It exceeds the Ethernet
-// MTU because a faulty link may drop full-size packets while passing small ones. If the receiver's limit is lower,
-// pings are padded to that instead.
+// MTU because a faulty link may drop full-size packets while passing small ones. If the receiver's maximum message size
+// is lower, pings are padded to that size instead.
 const FullPacket = 2000
 
 // Padding returns the zeros that pad a message with a payload of n bytes to FullPacket.
@@ -45,7 +45,7 @@ func (c Class) MaxFrame() int {
 	return 0
 }
 
-// The limits of a body.
+// Structural limits on a CBOR message body.
 const (
 	maxDepth    = 8       // nesting of arrays and maps, including the body itself
 	maxElements = 1 << 16 // elements in an array, or pairs in a map

@@ -4,11 +4,12 @@ import "zeph/pkg/osdmap"
 
 // Maps carries the osdmap changes that a peer is missing, as encoded by package osdmap.
 type Maps struct {
-	Oldest  osdmap.Epoch `cbor:"1,keyasint,omitzero"`  // oldest change that the sender still has
+	Oldest  osdmap.Epoch `cbor:"1,keyasint,omitzero"`  // epoch of the oldest change that the sender still has
 	Newest  osdmap.Epoch `cbor:"2,keyasint"`           // epoch of the sender's map
 	Changes [][]byte     `cbor:"3,keyasint,omitempty"` // one per epoch, in order and without gaps
 
-	Made osdmap.UnixMilli `cbor:"4,keyasint,omitzero"` // creation time of the map before Changes, in ms since 1970
+	// Creation time of the map that the first of Changes applies to, in milliseconds since 1970.
+	Made osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
 }
 
 // GetMaps requests the changes after an epoch, or a full map.
@@ -20,10 +21,10 @@ type GetMaps struct {
 	Mons   uint64       `cbor:"5,keyasint,omitzero"` // version of the requester's monmap
 }
 
-// GetMapsReply is the reply to a GetMaps. It carries as many changes as fit or, in its bulk, part of a full map. If the
-// requested changes have been trimmed, Changes is empty and Oldest is greater than After+1.
+// GetMapsReply is the reply to a GetMaps. It carries either as many changes as fit, or part of a full map as bulk data.
+// If the requested changes have been trimmed, Changes is empty and Oldest is greater than GetMaps.After+1.
 type GetMapsReply struct {
-	Oldest  osdmap.Epoch `cbor:"1,keyasint,omitzero"`  // oldest change that this daemon still has
+	Oldest  osdmap.Epoch `cbor:"1,keyasint,omitzero"`  // epoch of the oldest change that this daemon still has
 	Newest  osdmap.Epoch `cbor:"2,keyasint"`           // epoch of this daemon's map
 	Changes [][]byte     `cbor:"3,keyasint,omitempty"` // one per epoch, in order and without gaps
 	Epoch   osdmap.Epoch `cbor:"4,keyasint,omitzero"`  // epoch of the full map
@@ -36,15 +37,15 @@ type GetMapsReply struct {
 	Made osdmap.UnixMilli `cbor:"7,keyasint,omitzero"`
 }
 
-// MapHint announces a newer osdmap and the leading monitor.
+// MapHint announces a newer osdmap epoch and the current monitor leader.
 type MapHint struct {
 	Epoch  osdmap.Epoch `cbor:"1,keyasint"`
 	Leader string       `cbor:"2,keyasint,omitzero"` // entity name; empty: unknown
 	Mons   uint64       `cbor:"3,keyasint,omitzero"` // version of the monmap, which changes independently of the osdmap
 }
 
-// Monmap lists the monitors. As in Ceph it is not part of the osdmap, because a client needs the monitors to get the
-// osdmap.
+// Monmap lists the monitors. As in Ceph, it is separate from the osdmap, because a client must know the monitors before
+// it can fetch the osdmap.
 type Monmap struct {
 	Version uint64    `cbor:"1,keyasint,omitzero"`  // a newer monmap has a higher version
 	Mons    []MonInfo `cbor:"2,keyasint,omitempty"` // sorted by name
@@ -56,8 +57,8 @@ func (m Monmap) IsZero() bool { return m.Version == 0 && len(m.Mons) == 0 }
 // MonInfo is one monitor of a Monmap.
 type MonInfo struct {
 	Name    string      `cbor:"1,keyasint"`           // monitor name, such as "a"
-	Store   osdmap.UUID `cbor:"2,keyasint"`           // name and store together identify the monitor
-	Control string      `cbor:"3,keyasint"`           // endpoint of class control
-	Bulk    string      `cbor:"4,keyasint,omitempty"` // endpoint of class bulk
+	Store   osdmap.UUID `cbor:"2,keyasint"`           // store id; with Name, it identifies the monitor
+	Control string      `cbor:"3,keyasint"`           // endpoint for control-class messages
+	Bulk    string      `cbor:"4,keyasint,omitempty"` // endpoint for bulk-class messages
 	Hints   string      `cbor:"5,keyasint,omitempty"` // endpoint that publishes hints
 }

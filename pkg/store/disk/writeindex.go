@@ -6,8 +6,9 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// writeIndex writes rows to the index in several commits. Only the last commit records the newest batch that the
-// checkpoint covers, so if the store crashes before that commit, the next Open replays all of the batches.
+// writeIndex writes the frozen table to the index in several commits. Only the last commit records the newest journal
+// batch that the checkpoint covers, so if the store crashes before that commit, the next Open replays all of the
+// checkpoint's batches.
 func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	if err := s.writeHeldBlocks(); err != nil {
 		return err
@@ -17,7 +18,8 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	}
 	it := frozen.tree.Iter()
 	defer it.Release()
-	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2))) // each row may need a new page
+	// Limit the commit size by the reserved disk space, because each entry may need a new index page.
+	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2)))
 	slice := append(make([]row, 0, most+1), numberRow(startedKey, covering))
 	for more, last := it.First(), false; !last; {
 		for ; more && len(slice) < most; more = it.Next() {
@@ -73,8 +75,9 @@ func (s *Store) commitRows(rows []row) error {
 	return explainMap(err)
 }
 
-// shrinkIndex returns the space of deleted format 1 chunks to the file system, since bbolt would only reuse it for new
-// rows. If a reader still has an older commit open, it may need those pages, so shrinking is deferred to a later call.
+// shrinkIndex returns the index pages freed by deleting object data (which store format 1 kept in the index) to the
+// file system, since bbolt would only reuse them for new entries. If a reader still has an older commit open, it may
+// need those pages, so shrinking is deferred to a later call.
 func (s *Store) shrinkIndex() error {
 	s.mu.Lock()
 	used := s.openIndexes > 1
@@ -95,8 +98,8 @@ func (s *Store) keepAlive() {
 	}
 }
 
-// renewIndex switches readers to the newest index commit. After a checkpoint's last commit, readers no longer need the
-// frozen rows.
+// renewIndex switches readers to the newest index commit. If that is the checkpoint's last commit, it also drops the
+// frozen table, whose entries are now all in the index.
 func (s *Store) renewIndex(last bool) error {
 	newest, err := openIndexCommit(s.db, s.indexFile)
 	if err != nil {
@@ -115,8 +118,8 @@ func (s *Store) renewIndex(last bool) error {
 	return nil
 }
 
-// indexWriter writes rows to bbolt. It first validates the pages that bbolt will replace, because a corrupt page could
-// make bbolt overwrite others.
+// indexWriter writes entries to bbolt. It first validates the pages that bbolt will replace, because a corrupt page
+// could make bbolt overwrite unrelated pages.
 type indexWriter struct {
 	tx     *bbolt.Tx
 	paths  *boltmeta.Paths

@@ -28,6 +28,6 @@
 //   - the journal ends before a batch that is known to have been durable;
 //   - the segment that was being written is missing, truncated or replaced.
 //
-// The last two checks need information stored outside the journal; see Known. Missing segments that held no needed
-// batch are recreated.
+// The last two checks need information stored outside the journal; see Known. If a segment file is missing but none of
+// its batches are needed, Open recreates it.
 package journal

@@ -47,8 +47,8 @@ type Journal struct {
 	name   uint32 // highest segment file number so far
 	buffer []byte // reused to build the next batch
 
-	torn bool       // see Torn
-	loss *LossError // see Loss
+	torn bool       // Open discarded an incomplete last batch
+	loss *LossError // the loss that Open accepted, or nil; see Config.AcceptLoss
 }
 
 // made is the result of creating a segment.

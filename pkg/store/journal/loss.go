@@ -12,9 +12,9 @@ import (
 // Known is what the journal's owner has recorded about the journal elsewhere. Without this information, a journal that
 // has lost its newest batches is indistinguishable from one that never had them.
 type Known struct {
-	Durable  uint64    // every batch up to this number was durable, and possibly later ones
+	Durable  uint64    // all batches up to this number were durable; later ones may have been too
 	Segments []Segment // an earlier result of InUse, or just its newest entries
-	Closed   bool      // no batch was written after Durable
+	Closed   bool      // the journal was closed with Durable as its last batch
 }
 
 // Segment describes a file of the journal.
@@ -33,7 +33,7 @@ type LossError struct {
 	Tail  bool   // all files exist and no later batch is readable, just as after a torn write
 }
 
-// Error names the file and the batches.
+// Error describes the loss, naming the affected file and the lost batches.
 func (e *LossError) Error() string {
 	lost := fmt.Sprintf("batches %d to %d are lost", e.First, e.Last)
 	switch {
@@ -103,10 +103,12 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	}
 	want := known.Segments[at-1]
 	if !isCertain && (known.Closed || slices.ContainsFunc(segments, func(s *segment) bool { return s.first > want.First })) {
-		// Either nothing was written after the last batch, or the journal has advanced since Known was recorded.
+		// No batch is missing: either the journal was closed after its last batch, or it has moved on to a newer
+		// segment since Config.Known was recorded.
 		return nil, nil
 	}
-	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First }) // whatever its name
+	// Find the segment by its first batch number, and fall back to its file name.
+	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First })
 	if i < 0 {
 		i = slices.IndexFunc(segments, func(s *segment) bool { return s.name == want.Name })
 	}
@@ -176,8 +178,8 @@ func (j *Journal) findTorn() (bool, error) {
 	return false, nil
 }
 
-// skipLost makes the journal continue in another segment, after the lost batches. Their numbers are never reused, so
-// any of them that are still intact on disk cannot be mistaken for new batches.
+// skipLost makes the journal continue in another segment, numbering new batches from after the lost ones. Batch numbers
+// are never reused, so a lost batch that is still intact on disk cannot be mistaken for a new one.
 func (j *Journal) skipLost(loss *LossError) {
 	j.loss, j.last, j.hash, j.torn = loss, loss.Last, 0, false
 	j.used, j.free = nil, append(j.free, j.used...)

@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/durable"
 )
 
-// fewestSegments is the number of segments that a journal always has. With a second segment, a store on a full disk can
-// keep writing after Trim.
+// fewestSegments is the minimum number of segments in a journal. With two segments, a store on a full disk can keep
+// writing by reusing the one that Trim has freed.
 const fewestSegments = 2
 
 // Create creates dir and an empty journal in it.
@@ -39,8 +39,9 @@ func Create(dir string, cfg Config) error {
 	return durable.SyncDir(dir)
 }
 
-// Open opens a journal. It calls replay for the body of each batch with a number above covered, in order, since these
-// may not have reached their final location. If durable batches are lost, it returns a *LossError.
+// Open opens a journal. It calls replay, in order, with the body of each batch numbered above covered (the last
+// checkpointed batch), since the store may not have applied those batches yet. If durable batches are lost, it returns
+// a *LossError.
 func Open(dir string, cfg Config, covered uint64, replay func(body []byte) error) (*Journal, error) {
 	j := &Journal{dir: dir, cfg: cfg.withDefaults(), last: covered}
 	segments, err := j.openSegments()
@@ -113,7 +114,7 @@ func (j *Journal) prepare() error {
 	return durable.SyncDir(j.dir)
 }
 
-// HasBatches reports whether a directory may contain batches of any journal.
+// HasBatches reports whether dir may contain batches, regardless of which journal wrote them.
 func HasBatches(dir string) (bool, error) {
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -136,7 +137,7 @@ func HasBatches(dir string) (bool, error) {
 	return false, err
 }
 
-// openSegments opens the files, and reads the first batch of each.
+// openSegments opens the segment files and reads the first batch of each.
 func (j *Journal) openSegments() (segments []*segment, err error) {
 	files, err := os.ReadDir(j.dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -164,7 +165,7 @@ func (j *Journal) openSegments() (segments []*segment, err error) {
 		if s.size, err = file.Size(); err != nil {
 			return segments, err
 		}
-		s.size &^= blockio.Align - 1 // a crash may have left an incomplete file
+		s.size &^= blockio.Align - 1 // round down to whole blocks, since a crash may have left a partial file
 		if s.first, err = j.firstOf(s); err != nil {
 			return segments, fmt.Errorf("%s: %w", name, err)
 		}
@@ -205,7 +206,8 @@ func (j *Journal) replay(segments []*segment, replay func(body []byte) error) er
 		}
 		j.used = append(j.used, s)
 	}
-	if s := j.active(); s != nil && s.last < j.last { // the newest batches are lost but checkpointed: use a new segment
+	// If the newest batches are missing from the active segment but already checkpointed, continue in a new segment.
+	if s := j.active(); s != nil && s.last < j.last {
 		j.used, j.hash = nil, 0
 	}
 	for _, s := range segments {
@@ -244,7 +246,7 @@ func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []b
 		}
 		if h.number > covered {
 			if j.hash != 0 && h.before != j.hash {
-				return nil // the hash chain is broken, which findStranded reports
+				return nil // the hash chain is broken; findStranded will detect the unreplayed batches
 			}
 			if err := replay(body); err != nil {
 				return fmt.Errorf("batch %d: %w", h.number, err)

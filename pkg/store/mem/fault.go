@@ -8,7 +8,7 @@ import (
 )
 
 // Crash simulates a power failure and reopens the store. The first keep pending transactions become durable and the
-// rest are lost. No outcomes are delivered.
+// rest are lost. None of their done callbacks are called.
 func (s *Store) Crash(keep int) {
 	for i := 0; i < keep && len(s.waiting) > 0; i++ {
 		_ = s.carryOut(s.take().txn) // the outcome is never delivered
@@ -17,8 +17,8 @@ func (s *Store) Crash(keep int) {
 	s.Restart()
 }
 
-// Fail simulates a disk that can no longer write. The first keep pending transactions become durable, but every outcome
-// is ErrDead, as is the result of every call until Restart.
+// Fail simulates a disk that can no longer write. The first keep pending transactions become durable, but all pending
+// transactions complete with ErrDead. Every later call also returns ErrDead, until Restart.
 func (s *Store) Fail(keep int) {
 	lost := slices.Clone(s.waiting)
 	s.Crash(keep)
@@ -59,9 +59,9 @@ func (s *Store) DamageRecord(k store.Key) bool {
 	return o != nil
 }
 
-// DamageKey corrupts the key of object k's record, so that the record appears, as a corrupt one, under a different key
-// in the same PG. The "as" argument is that key. If it is zero, the key becomes unreadable instead. DamageKey returns
-// false if the corruption cannot be injected.
+// DamageKey corrupts the key of object k's record, so that the record appears as a corrupt object under the key "as",
+// which must be in the same PG. If "as" is zero, the record's key becomes unreadable instead. DamageKey returns false
+// if the corruption cannot be injected.
 func (s *Store) DamageKey(k, as store.Key) bool {
 	o, none := s.object(k), as == store.Key{}
 	to, taken := s.find(as)
@@ -72,7 +72,7 @@ func (s *Store) DamageKey(k, as store.Key) bool {
 	if !none {
 		s.objects = slices.Insert(s.objects, to, &object{key: as, broken: true})
 	}
-	if len(o.data) == 0 && len(o.omap) == 0 { // the object consisted only of its record
+	if len(o.data) == 0 && len(o.omap) == 0 { // with no data or omap, nothing remains under the original key
 		s.objects = slices.DeleteFunc(s.objects, func(other *object) bool { return other == o })
 	}
 	return true
@@ -113,7 +113,8 @@ func (s *Store) DamageLog(id osdmap.PGID, v store.Version) bool {
 	return there
 }
 
-// LoseLog removes an entry from the log of a PG, as a corrupt key would. It returns false if there is no such entry.
+// LoseLog removes an entry from a PG's log, simulating corruption of the entry's key. It returns false if there is no
+// such entry.
 func (s *Store) LoseLog(id osdmap.PGID, v store.Version) bool {
 	p := s.pg(id)
 	if p == nil {

@@ -8,7 +8,7 @@ import (
 
 // Config configures the store. Zero limits select the defaults.
 type Config struct {
-	Stepped    bool   // transactions wait for Commit
+	Stepped    bool   // transactions stay pending until Commit is called
 	Size       uint64 // capacity in bytes; 0 for no limit
 	QueueBytes uint64 // size of waiting transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int    // number of waiting transactions at which Submit returns ErrBusy; default 4,096
@@ -20,9 +20,9 @@ type Store struct {
 	objects    []*object // sorted by key
 	pgs        []*pg     // sorted by id
 	waiting    []waiting // submitted transactions that are not durable, in order
-	delivering bool      // outcomes are being delivered, so new transactions are only queued
+	delivering bool      // Commit is running done callbacks, so Submit only queues new transactions
 
-	used    uint64 // total cost of all objects, in bytes; see object.cost
+	used    uint64 // total space used by all objects, in bytes; see object.cost
 	queued  uint64 // bytes of all waiting transactions, see Txn.Bytes
 	growth  uint64 // upper bound on the bytes that the waiting transactions add; see Txn.Growth
 	txns    uint64 // transactions that became durable
@@ -85,7 +85,7 @@ func (s *Store) Pending() int { return len(s.waiting) }
 // outcomes.
 func (s *Store) Commit(n int) {
 	if s.delivering {
-		return // the outer call will also apply the new transactions
+		return // called from a done callback; the outer Commit continues with the queue
 	}
 	s.delivering = true
 	for ; len(s.waiting) > 0 && (n > 0 || !s.cfg.Stepped); n-- {

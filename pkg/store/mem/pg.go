@@ -16,7 +16,7 @@ type pg struct {
 
 	damagedRows damagedRows     // corrupt key-value pairs
 	damagedLog  []store.Version // corrupt log entries
-	lostLog     uint64          // number of lost entries
+	lostLog     uint64          // number of log entries removed by LoseLog
 }
 
 func (p *pg) append(entries []store.LogEntry) {

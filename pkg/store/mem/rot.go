@@ -43,8 +43,8 @@ func (r *damagedRows) healRange(from, to string) {
 	})
 }
 
-// intactPage returns a page of key-value pairs. If one of them is corrupt, it returns an error built from the template
-// e.
+// intactPage returns a page of key-value pairs. If any pair in the page is corrupt, it returns a CorruptError, using e
+// as the template.
 func (s *Store) intactPage(bad damagedRows, e store.CorruptError, rows []store.Row, from, to string, max int) ([]store.Row, bool, error) {
 	page, more := pageOfRows(rows, from, to, max)
 	end := to

@@ -24,7 +24,7 @@ func rowsBetween(rows []store.Row, from, to string) (lo, hi int) {
 	return lo, max(lo, hi)
 }
 
-// setRows merges copies of set into rows.
+// setRows inserts or overwrites the entries of set in the sorted slice rows, copying their values.
 func setRows(rows, set []store.Row) []store.Row {
 	for _, r := range set {
 		r.Value = slices.Clone(r.Value)

@@ -96,8 +96,8 @@ func (f *fixture) wantLost(k store.Key) {
 	f.wantCorrupt(err, store.PartObject)
 }
 
-// testCountAfterLoss loses an object that consisted only of its record. The statistics of its PG
-// must still count it, so that the loss is noticed, until MakePG updates them.
+// testCountAfterLoss corrupts the key of an object with no data or omap, so that the object disappears. The PG's
+// statistics must still count the object, which reveals the loss, until MakePG recomputes them.
 func testCountAfterLoss(f *fixture) {
 	f.withPool()
 	a, b := key("a"), key("b")

@@ -76,7 +76,7 @@ func (f *fixture) omap(k store.Key, from, to string, max int) []store.Row {
 	return rows
 }
 
-// rows returns a PG's key-value pairs in a range, read in pages of max.
+// rows returns a PG's key-value pairs in a range, read in pages of at most max entries.
 func (f *fixture) rows(pg osdmap.PGID, from, to string, max int) []store.Row {
 	f.Helper()
 	rows, err := allRows(from, max, func(from string) ([]store.Row, bool, error) { return f.Store.Rows(pg, from, to, max) })
@@ -154,7 +154,8 @@ func (f *fixture) keys(pool osdmap.PoolID) []store.Key {
 	return keys
 }
 
-// log returns a log, read forwards in pages of max entries. It checks that reading backwards gives the same result.
+// log returns a PG's log, read forwards in pages of at most max entries. It checks that reading backwards gives the
+// same entries.
 func (f *fixture) log(pg osdmap.PGID, max int) []store.LogEntry {
 	f.Helper()
 	var forwards, backwards []store.LogEntry

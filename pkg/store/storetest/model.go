@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// model is the simplest possible store: maps, and a copy of everything for each transaction. It
-// shares no code with the stores that it is compared with, not even store.Txn.Against.
+// model is the simplest possible store: it keeps its state in maps and copies that state for each transaction. It
+// shares no code with the stores under test, not even store.Txn.Against.
 type model struct {
 	objects map[store.Key]modelObject
 	pgs     map[osdmap.PGID]modelPG

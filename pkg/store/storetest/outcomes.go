@@ -32,7 +32,7 @@ func testRefusedWhole(f *fixture) {
 	refused.SetRows(pgOne, store.Row{Key: "k"})
 	refused.MakePG(osdmap.PGID{Pool: 2}, 1)
 	refused.AppendLog(pgOne, entry(1, 6))
-	refused.AppendLog(pgOne, entry(1, 6)) // not newer than the entry above
+	refused.AppendLog(pgOne, entry(1, 6)) // invalid: same version as the previous entry
 	after.AppendLog(pgOne, entry(1, 6))
 	for _, t := range []*store.Txn{&before, &refused, &after} {
 		if err := f.Store.Submit(t, done); err != nil {
@@ -120,7 +120,7 @@ func testRefusedAtOnce(f *fixture) {
 			f.Errorf("%s: got error %v, want %v", tt.name, err, tt.want)
 		}
 	}
-	f.do(func(*store.Txn) {}) // the outcome of an empty transaction comes after all earlier ones
+	f.do(func(*store.Txn) {}) // barrier: an empty transaction completes after all earlier ones
 	if got := f.keys(1); len(got) > 0 {
 		f.Errorf("objects: %v", got)
 	}
@@ -179,7 +179,7 @@ func testOrder(f *fixture) {
 	}
 }
 
-// testReadInDone checks that a read in done sees the transaction.
+// testReadInDone checks that a read from inside a done callback sees the completed transaction.
 func testReadInDone(f *fixture) {
 	f.withPool()
 	const n = 20
@@ -205,7 +205,7 @@ func testReadInDone(f *fixture) {
 	}
 }
 
-// testBytesOwned checks that the caller may reuse its buffers after the outcome.
+// testBytesOwned checks that the caller may reuse its buffers once the transaction has completed.
 func testBytesOwned(f *fixture) {
 	f.withPool()
 	k := key("a")
@@ -236,7 +236,8 @@ func testBytesOwned(f *fixture) {
 	}
 }
 
-// testBusy submits transactions from inside a done callback, during which the store starts no other transaction.
+// testBusy checks that Submit returns ErrBusy when the queue is full. It submits from inside a done callback, because
+// the store does not drain the queue while the callback runs.
 func testBusy(f *fixture) {
 	const limit = 4 // must match this test's Options.QueueTxns
 	var accepted int

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// Random submits random transactions to a store and to a model. After each step it compares
-// everything that can be read. Each seed is a subtest. Run uses a few seeds.
+// Random submits random transactions to a store and to a model, and compares their full contents after each step. Each
+// seed runs as a subtest. Run calls Random with only a few seeds.
 func Random(t *testing.T, open Open, seeds, steps int) {
 	for seed := range seeds {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
@@ -153,7 +153,7 @@ func (w *walk) pgOp(t *store.Txn) {
 		t.MakePG(pg, pools[pg.Pool])
 	case 2:
 		t.SetInfo(pg, w.bytes(w.below(300)))
-	case 3, 4: // usually entries newer than the head; the store may reject the others
+	case 3, 4: // append log entries; occasionally they are not newer than the head, and must be rejected
 		head := w.model.pgs[pg].head
 		if !w.chance(10) {
 			at = head

@@ -11,12 +11,12 @@ import (
 	"zeph/pkg/store"
 )
 
-// DamagedCopy opens a copy of a store with one bit flipped. The seed selects the bit, and where describes the bit's
-// location. It may return an error if the copy cannot be opened.
+// DamagedCopy opens a copy of a store with one bit flipped. The seed selects the bit, and the result "where" describes
+// its location. DamagedCopy may return an error if the copy cannot be opened.
 type DamagedCopy func(t *testing.T, seed uint64) (copied *Subject, where string, err error)
 
-// Rot fills a store and flips one bit in each of many copies of it. It then writes to each copy that can still be
-// opened. Everything that was still readable after the corruption must be unaffected by those writes.
+// Rot simulates bit rot. It fills a store, makes many copies with one bit flipped in each, and writes to every copy
+// that can still be opened. Data that was readable after the bit flip must be unaffected by those writes.
 //
 // The leave callback must close the store and return a function that opens corrupt copies of it.
 func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCopy, seeds int) {
@@ -78,15 +78,15 @@ type rot struct{ keys []store.Key }
 
 const (
 	rotObjects = 300
-	rotPGs     = 4 // PGs in pool 1; the first half get new log entries
+	rotPGs     = 4 // number of PGs in pool 1; the test appends log entries to the first half
 )
 
 func rotKey(name string, i int) store.Key {
 	return store.Key{Pool: 1, Hash: uint32(i) * 0x9e3779b9, Name: fmt.Sprint(name, i)}
 }
 
-// fill creates objects of all sizes, logs and rows. It removes some objects, so that the store has
-// free pages.
+// fill creates objects of various sizes, plus PG logs and key-value pairs. It then removes some objects, so that the
+// store has free pages.
 func (r *rot) fill(f *fixture) {
 	draw := rng(1)
 	f.do(func(t *store.Txn) {
