@@ -47,7 +47,7 @@ const (
 	OpSetRows                      // sets the PG's own key-value pairs from Rows, which must be sorted
 	OpDeleteRows                   // deletes a range of the PG's own key-value pairs
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
-	OpSplitPG                      // splits the PG in two; Count is the pool's pg_num before the split
+	OpSplitPG                      // splits the PG in two; Count is any pg_num that yields the PG's span before the split
 	opKinds
 )
 

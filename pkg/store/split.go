@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// SplitPG divides a PG in two; see Span.Halves. pgNum is the pool's PG count before the split, and determines the PG's
-// expected span as in MakePG. If the PG has a different span, the result is ErrConflict.
+// SplitPG divides a PG in two; see Span.Halves. pgNum determines the span that the PG is expected to have before the
+// split, as in MakePG. If the PG has a different span, the result is ErrConflict.
 //
 // No object moves, but the store reads every object's record to compute the statistics of the two halves. If a record
 // is corrupt, or the records do not add up to the PG's previous totals, both halves report LostWrites, because either

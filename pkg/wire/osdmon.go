@@ -50,7 +50,7 @@ type Reason uint8
 const (
 	Silent     Reason = 1 // no reply to pings
 	Refused    Reason = 2 // two of its ports refuse connections
-	NoProgress Reason = 3 // the OSD refuses connections on two of its ports
+	NoProgress Reason = 3 // the OSD replies, but its event loop or disk is hung
 	Blocked    Reason = 4 // the OSD replies to pings, but messages of the class named in the report do not get through
 )
 
