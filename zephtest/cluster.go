@@ -85,7 +85,7 @@ func Start(t testing.TB, mons, osds int, opts ...Option) *Cluster {
 	for range osds {
 		c.AddOSD()
 	}
-	if osds < 3 { // otherwise the cluster reports that it has too few OSDs
+	if osds < 3 { // with fewer than three OSDs, the default settings would raise a health warning
 		c.Command(nil, "config set", client.Args{"who": "mon", "name": "osd_pool_default_size", "value": fmt.Sprint(osds)})
 	}
 	c.WaitHealthy()
@@ -186,7 +186,8 @@ func (c *Cluster) WaitHealthy() {
 }
 
 // Wait waits until wanted returns true for the cluster's status, every running OSD is up, and all OSDs have reported to
-// the leader. The argument what describes the wanted status for the failure message, such as "healthy".
+// the monitor leader. The argument "what" describes the expected status, such as "healthy", for use in the failure
+// message.
 func (c *Cluster) Wait(what string, wanted func(*status.Status) bool) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
@@ -252,7 +253,7 @@ func (c *Cluster) daemon(name string) *daemon {
 	return c.daemons[i]
 }
 
-// Leader returns the name of the leading monitor, such as mon.a.
+// Leader returns the name of the monitor that is currently the leader, such as mon.a.
 func (c *Cluster) Leader() string {
 	c.t.Helper()
 	var st status.Status

@@ -24,7 +24,7 @@ import (
 type daemon struct {
 	name string
 	// make creates the runtime (world) and the state machine (core) each time the daemon starts. It also returns a
-	// function that closes their store.
+	// function that closes the daemon's store.
 	make func() (*world.World, core.Core, func() error, error)
 	// discard releases resources shared across the daemon's incarnations, such as an in-memory store.
 	discard func()
@@ -113,9 +113,9 @@ func (c *Cluster) newMon(m world.ClusterMon) *daemon {
 	return c.createMon(m, first, mons)
 }
 
-// createMon creates a monitor. For a new cluster, first and mons describe the initial monitors. If they are empty, the
-// monitor waits until it is added to the running cluster. Its Raft log skips fsync, which only matters if the machine
-// crashes.
+// createMon creates a monitor. For a new cluster, the arguments "first" and "mons" describe the initial monitors. If
+// they are empty, the monitor waits until it is added to the running cluster. The monitor's Raft log skips fsync,
+// because tests do not need to survive a machine crash.
 func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.Mon) *daemon {
 	c.t.Helper()
 	dir := filepath.Join(c.dir, "mon."+m.Name)
@@ -191,8 +191,8 @@ func (c *Cluster) AddOSD() string {
 // storeSize is the capacity of an OSD's in-memory store, in bytes.
 const storeSize = 1 << 30
 
-// newStore creates an OSD's store, which all incarnations of the OSD share. open opens it for one incarnation, and
-// discard releases it at the end of the test.
+// newStore creates an OSD's store, which all incarnations of the OSD share. It returns two functions: open opens the
+// store for one incarnation, and discard releases it at the end of the test.
 func (c *Cluster) newStore(id osdmap.OSDID) (open func() (store.Store, func() error, error), discard func(), err error) {
 	if !c.opts.disk {
 		st := lock(mem.New(mem.Config{Size: storeSize}))

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// Auth makes the cluster require authentication from all daemons and clients. By default it also serves clients without
-// a key.
+// Auth makes the cluster require authentication from all daemons and clients. Without this option, the cluster also
+// serves clients that have no key.
 func Auth() Option { return func(o *options) { o.strict = true } }
 
 // keys holds a cluster's keys. The key of client.admin is in the cluster file.
@@ -67,7 +67,7 @@ func (k *keys) osdAuth(id osdmap.OSDID) *world.Auth {
 	return &world.Auth{Key: k.ofOSD(id), Cluster: []auth.ClusterPublic{k.signer.Public()}, Demand: untilTold}
 }
 
-// demands returns the settings that make a new cluster require authentication, if Auth was requested.
+// demands returns the settings that make a new cluster require authentication, or nil if the Auth option was not given.
 func (o *options) demands() []wire.Setting {
 	if !o.strict {
 		return nil

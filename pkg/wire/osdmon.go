@@ -233,19 +233,19 @@ type PGStat struct {
 	Anew       []osdmap.OSDID `cbor:"26,keyasint,omitempty"` // OSDs whose replica was unreadable and is being rebuilt
 	// Objects and Bytes are underestimates, because the primary is missing objects or has not counted them yet.
 	Uncounted bool `cbor:"27,keyasint,omitzero"`
-	// The PG is down because these OSDs' logs are unconfirmed after an unclean stop.
+	// OSDs that keep the PG down because an unclean stop may have lost the newest writes in their logs.
 	Unconfirmed []osdmap.OSDID `cbor:"28,keyasint,omitempty"`
 	// OSDs on which recovery or backfill is waiting for space.
 	TooFull []osdmap.OSDID `cbor:"29,keyasint,omitempty"`
 
-	Omap      OmapCount `cbor:"30,keyasint,omitzero"` // whether OmapBytes is valid: 1 not yet, 2 yes; 0 from releases up to 0.2
+	Omap      OmapCount `cbor:"30,keyasint,omitzero"` // whether OmapBytes is valid yet; releases up to 0.2 leave it 0
 	OmapBytes uint64    `cbor:"31,keyasint,omitzero"` // length of all omap keys and values, which Bytes does not include
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
 type OmapCount uint8
 
-// The stages of counting.
+// The OmapCount values: the primary is still measuring the omaps, or has finished.
 const (
 	OmapCounting OmapCount = 1
 	OmapCounted  OmapCount = 2
@@ -269,13 +269,16 @@ type BeaconReply struct {
 	// Oldest osdmap that any OSD may need; older ones can be trimmed.
 	Oldest osdmap.Epoch `cbor:"2,keyasint,omitzero"`
 	// The leader's term; when it changes, the OSD reports all its PGs again.
-	Term     uint64      `cbor:"3,keyasint,omitzero"`
-	Config   uint64      `cbor:"4,keyasint,omitzero"`  // version of the settings
-	Settings []Setting   `cbor:"5,keyasint,omitempty"` // all settings for this OSD, if its version differs
-	Grace    []PeerGrace `cbor:"6,keyasint,omitempty"` // OSDs with a longer grace than usual
-	Monmap   Monmap      `cbor:"7,keyasint,omitzero"`  // the monitors, if the OSD has an older version
-	All      AllSettings `cbor:"8,keyasint,omitzero"`  // sent with Settings: OSDs keep them in case all monitors are lost
-	Auth     AuthNews    `cbor:"9,keyasint,omitzero"`  // zero: the cluster has no auth database
+	Term   uint64 `cbor:"3,keyasint,omitzero"`
+	Config uint64 `cbor:"4,keyasint,omitzero"` // version of the settings
+	// all of this OSD's settings; sent only if the beacon reported a different version
+	Settings []Setting   `cbor:"5,keyasint,omitempty"`
+	Grace    []PeerGrace `cbor:"6,keyasint,omitempty"` // OSDs whose heartbeat grace period is longer than configured
+	Monmap   Monmap      `cbor:"7,keyasint,omitzero"`  // current monmap; sent only if the OSD has an older version
+	// settings of all daemons, sent with Settings; OSDs keep a backup in case all monitors are lost
+	All AllSettings `cbor:"8,keyasint,omitzero"`
+	// authentication policy and revocations; zero if the cluster has no auth database
+	Auth AuthNews `cbor:"9,keyasint,omitzero"`
 }
 
 // AllSettings holds a cluster's settings for all daemons.

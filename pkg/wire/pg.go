@@ -2,8 +2,8 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Messages between the OSDs of a PG, other than sub-writes. They are one-way and may be repeated. The receiver ignores
-// any that belong to another interval, round or incarnation.
+// This file defines the messages between the OSDs of a PG, other than sub-writes. They are one-way and may be delivered
+// more than once. The receiver ignores a message that belongs to another interval, peering round or OSD incarnation.
 
 // PGHead is the common prefix of all bodies that the OSDs of a PG exchange. The message's header names the sender.
 type PGHead struct {
@@ -28,7 +28,7 @@ type PGInterval struct {
 	First   osdmap.Epoch   `cbor:"1,keyasint"`
 	Last    osdmap.Epoch   `cbor:"2,keyasint,omitzero"` // 0: the interval is still open
 	Up      []osdmap.OSDID `cbor:"3,keyasint,omitempty"`
-	Acting  []PGMember     `cbor:"4,keyasint,omitempty"` // the OSDs that were up, the primary first
+	Acting  []PGMember     `cbor:"4,keyasint,omitempty"` // acting OSDs that were up, with the primary first
 	Primary osdmap.OSDID   `cbor:"5,keyasint,omitzero"`  // acting primary; meaningless if Acting is empty
 	Size    uint32         `cbor:"6,keyasint,omitzero"`
 	MinSize uint32         `cbor:"7,keyasint,omitzero"`
@@ -48,32 +48,35 @@ type PGInfo struct {
 	LES osdmap.Epoch `cbor:"5,keyasint,omitzero"`
 	// First epoch of the last interval in which all members are known to have activated.
 	HistoryLES osdmap.Epoch `cbor:"6,keyasint,omitzero"`
-	LEC        osdmap.Epoch `cbor:"7,keyasint,omitzero"`   // last_epoch_clean: earlier intervals no longer matter
+	// last_epoch_clean: peering ignores intervals before this epoch
+	LEC        osdmap.Epoch `cbor:"7,keyasint,omitzero"`
 	Incomplete bool         `cbor:"8,keyasint,omitzero"`   // the replica is being backfilled
 	Cursor     Cursor       `cbor:"9,keyasint,omitzero"`   // backfill cursor: objects up to here match the log
 	Interval   PGInterval   `cbor:"10,keyasint"`           // current interval
 	Past       []PGInterval `cbor:"11,keyasint,omitempty"` // intervals since last_epoch_clean, oldest first
-	Cleared    osdmap.Epoch `cbor:"12,keyasint,omitzero"`  // Past omits intervals that ended before this
-	DupTail    PGVersion    `cbor:"13,keyasint,omitzero"`  // newest entry whose result is no longer kept
+	Cleared    osdmap.Epoch `cbor:"12,keyasint,omitzero"`  // Past omits intervals that ended before this epoch
+	// newest write whose result is no longer kept for duplicate detection
+	DupTail PGVersion `cbor:"13,keyasint,omitzero"`
 	// Number of logged objects that the replica is missing; set only in messages.
 	Missing      uint64 `cbor:"14,keyasint,omitzero"`
 	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num that determines the replica's hash range
-	Objects      uint64 `cbor:"16,keyasint,omitzero"` // only in messages
-	Bytes        uint64 `cbor:"17,keyasint,omitzero"` // only in messages
+	Objects      uint64 `cbor:"16,keyasint,omitzero"` // number of objects; set only in messages
+	Bytes        uint64 `cbor:"17,keyasint,omitzero"` // total size of the objects; set only in messages
 	Scrubbed     uint64 `cbor:"18,keyasint,omitzero"` // time of the last scrub, in milliseconds since 1970
 	DeepScrubbed uint64 `cbor:"19,keyasint,omitzero"` // time of the last deep scrub, in milliseconds since 1970
 	Inconsistent uint64 `cbor:"20,keyasint,omitzero"` // number of inconsistent objects in the last scrub
 	BeingRemoved bool   `cbor:"21,keyasint,omitzero"` // the replica's objects are being deleted
 	// The replica was unreadable; until it is rebuilt, peering does not count it as a survivor of past intervals.
-	Damaged     bool   `cbor:"22,keyasint,omitzero"`
-	Unsure      bool   `cbor:"23,keyasint,omitzero"` // its store may have lost objects; only in messages
-	Confirmed   uint64 `cbor:"24,keyasint,omitzero"` // the store's count of unclean stops when peering last confirmed the log; only in the store
+	Damaged bool `cbor:"22,keyasint,omitzero"`
+	Unsure  bool `cbor:"23,keyasint,omitzero"` // the replica's store may have lost objects; set only in messages
+	// the store's count of unclean stops when peering last confirmed the log; stored, but never sent
+	Confirmed   uint64 `cbor:"24,keyasint,omitzero"`
 	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // an unclean stop may have lost the log's newest writes; only in messages
-	// Every missing object is missing only because an interval change interrupted a write to it; only in messages.
+	// The replica is missing only objects whose writes were interrupted by an interval change. Set only in messages.
 	Interrupted bool `cbor:"26,keyasint,omitzero"`
 }
 
-// PGBound is an upper bound on how much longer an incarnation may use a lease.
+// PGBound is an upper bound on how much longer an OSD incarnation may hold a read lease.
 type PGBound struct {
 	Holder PGMember `cbor:"1,keyasint"`
 	Left   uint64   `cbor:"2,keyasint"` // in microseconds, counted from receipt of this message
@@ -103,7 +106,8 @@ type PGDup struct {
 	Version  PGVersion        `cbor:"2,keyasint"`
 	Code     Code             `cbor:"3,keyasint,omitzero"`
 	Modified osdmap.UnixMilli `cbor:"4,keyasint,omitzero"` // when the primary ordered the write, in milliseconds since 1970
-	Hash     uint32           `cbor:"5,keyasint,omitzero"` // object hash, used to divide results in a split; 0: unknown
+	// object hash, which assigns the result to a PG after a split; 0: unknown
+	Hash uint32 `cbor:"5,keyasint,omitzero"`
 }
 
 // PGMissing is an object that a replica is missing.

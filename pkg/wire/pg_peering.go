@@ -32,11 +32,12 @@ type PGActivate struct {
 	Info    PGInfo    `cbor:"5,keyasint"`           // info of the authoritative replica
 	Since   PGVersion `cbor:"6,keyasint,omitzero"`  // version before the first entry
 	Entries []PGEntry `cbor:"7,keyasint,omitempty"` // oldest first
-	Dups    []PGDup   `cbor:"8,keyasint,omitempty"` // for replicas that start from scratch
+	// results of trimmed writes, for a replica that is backfilled from scratch
+	Dups []PGDup `cbor:"8,keyasint,omitempty"`
 	// The replica's log ends before Entries starts, so backfill it from scratch.
 	Restart bool      `cbor:"9,keyasint,omitzero"`
 	Target  bool      `cbor:"10,keyasint,omitzero"`  // the replica is a backfill target outside the acting set
-	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` // upper bounds on older leases
+	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` // time limits on read leases from earlier intervals
 	Lease   PGLease   `cbor:"12,keyasint,omitempty"` // the interval's first lease request
 	// Entries is the whole log; the replica finds the last common entry itself.
 	Full bool `cbor:"13,keyasint,omitzero"`
@@ -48,15 +49,15 @@ type PGActivated struct {
 	Info    PGInfo      `cbor:"5,keyasint"`
 	Missing []PGMissing `cbor:"6,keyasint,omitempty"`
 	Apart   bool        `cbor:"7,keyasint,omitzero"`  // the logs have no entry in common, so nothing was changed
-	Bounds  []PGBound   `cbor:"8,keyasint,omitempty"` // upper bounds on older leases
+	Bounds  []PGBound   `cbor:"8,keyasint,omitempty"` // time limits on read leases from earlier intervals
 	Lease   PGLease     `cbor:"9,keyasint,omitempty"` // acknowledges the first lease request
-	Used    uint64      `cbor:"10,keyasint,omitzero"` // bytes in use on its store
+	Used    uint64      `cbor:"10,keyasint,omitzero"` // bytes in use on the sender's store
 	Size    uint64      `cbor:"11,keyasint,omitzero"` // size of the store in bytes
 	Coming  uint64      `cbor:"12,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
 	// Sender's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
 	At uint64 `cbor:"13,keyasint,omitzero"`
-	// The replica can apply the steps "remove omap range" and "set modified", and writes with more than 16,000 steps.
-	// Releases 0.1 and 0.2 never send it.
+	// The replica supports the steps "remove omap range" and "set modified", as well as writes with more than 16,000
+	// steps. Releases 0.1 and 0.2 never set this flag.
 	Extended bool `cbor:"14,keyasint,omitzero"`
 }
 
@@ -78,12 +79,12 @@ type PGLease struct {
 	Interval osdmap.Epoch `cbor:"2,keyasint"`
 	Round    uint64       `cbor:"3,keyasint,omitzero"` // peering round
 	Number   uint64       `cbor:"4,keyasint,omitzero"` // lease number within that interval; 0: no lease
-	// Duration in microseconds, counted from when the primary sent it.
+	// Lease duration in microseconds, counted from when the primary sent the request.
 	Length uint64 `cbor:"5,keyasint,omitzero"`
 	Ack    bool   `cbor:"6,keyasint,omitzero"` // this is the replica's acknowledgment
 }
 
-// PGHistory reports the PG's progress to its replicas.
+// PGHistory carries a PG's peering and scrub history from the primary to the replicas.
 type PGHistory struct {
 	PGHead
 	HistoryLES osdmap.Epoch `cbor:"5,keyasint,omitzero"`

@@ -12,16 +12,17 @@ type PGPull struct {
 	Row    string    `cbor:"9,keyasint,omitempty"` // omap key at which the part starts
 }
 
-// PGPush sends one part of an object to a replica that is missing it, with the data in the bulk. Parts are sent in
-// sequence, and after the last one the object is no longer missing.
+// PGPush sends one part of an object to a replica that is missing the object. The data travels in the message's bulk
+// payload. Parts are sent in sequence, and the object is recovered once the last part is stored.
 type PGPush struct {
 	PGHead
-	Object   PGObject         `cbor:"5,keyasint"`
-	Version  PGVersion        `cbor:"6,keyasint"`            // applied only if the replica is missing this version
+	Object PGObject `cbor:"5,keyasint"`
+	// object version; the push is applied only if the replica is missing this version
+	Version  PGVersion        `cbor:"6,keyasint"`
 	Batch    uint64           `cbor:"7,keyasint,omitzero"`   // backfill batch; 0: log-based recovery
 	Delete   bool             `cbor:"8,keyasint,omitzero"`   // the object should not exist
 	Part     uint64           `cbor:"9,keyasint,omitzero"`   // number of the part, from 0
-	Offset   uint64           `cbor:"10,keyasint,omitzero"`  // offset of the bulk in the object
+	Offset   uint64           `cbor:"10,keyasint,omitzero"`  // offset of this part's data in the object
 	Attrs    []Pair           `cbor:"11,keyasint,omitempty"` // attributes; only in part 0
 	Rows     []Pair           `cbor:"12,keyasint,omitempty"` // omap entries
 	Last     bool             `cbor:"13,keyasint,omitzero"`  // this is the last part
@@ -32,7 +33,8 @@ type PGPush struct {
 	Damaged  bool             `cbor:"18,keyasint,omitzero"`  // reply to a pull: this replica is corrupt
 	Pulled   bool             `cbor:"19,keyasint,omitzero"`  // this is the reply to a pull
 	Go       uint64           `cbor:"20,keyasint,omitzero"`  // attempt number; each new attempt restarts from part 0
-	Urgent   bool             `cbor:"21,keyasint,omitzero"`  // a client is waiting, so a higher space limit applies
+	// a client is waiting for the object, so the store may be filled further than usual
+	Urgent bool `cbor:"21,keyasint,omitzero"`
 }
 
 // PGPushed acknowledges one part of a push once it is stored.
@@ -42,13 +44,14 @@ type PGPushed struct {
 	Version PGVersion `cbor:"6,keyasint"`
 	Batch   uint64    `cbor:"7,keyasint,omitzero"`
 	Part    uint64    `cbor:"8,keyasint,omitzero"`
-	Last    bool      `cbor:"9,keyasint,omitzero"`  // the object is complete
-	Refused bool      `cbor:"10,keyasint,omitzero"` // the version was not missing, or the batch is not in progress
-	NoRoom  bool      `cbor:"11,keyasint,omitzero"` // the store is too full
-	Go      uint64    `cbor:"12,keyasint,omitzero"` // attempt, as in the PGPush
+	Last    bool      `cbor:"9,keyasint,omitzero"` // the object is complete
+	// rejected: the replica is not missing this version, or the batch is not in progress
+	Refused bool   `cbor:"10,keyasint,omitzero"`
+	NoRoom  bool   `cbor:"11,keyasint,omitzero"` // the store is too full
+	Go      uint64 `cbor:"12,keyasint,omitzero"` // attempt, as in the PGPush
 }
 
-// Reserving is the action that a PGReserve performs: ask, grant, refuse or release.
+// Reserving is the kind of a PGReserve message: a reservation request, grant, rejection or release.
 type Reserving uint8
 
 // The steps of a reservation.
@@ -88,7 +91,7 @@ type PGScan struct {
 	Batch uint64 `cbor:"5,keyasint"` // batch number; this message starts the batch
 	From  Cursor `cbor:"6,keyasint,omitzero"`
 	To    Cursor `cbor:"7,keyasint,omitzero"`
-	End   bool   `cbor:"8,keyasint,omitzero"` // to the end of the PG; To is ignored
+	End   bool   `cbor:"8,keyasint,omitzero"` // scan to the end of the PG, ignoring To
 }
 
 // PGScanned is the reply to a PGScan.
@@ -99,7 +102,7 @@ type PGScanned struct {
 	NoRoom  bool        `cbor:"7,keyasint,omitzero"`  // the store is too full
 	Upto    Cursor      `cbor:"8,keyasint,omitzero"`  // the last listed object
 	More    bool        `cbor:"9,keyasint,omitzero"`  // the batch has more objects after Upto
-	From    Cursor      `cbor:"10,keyasint,omitzero"` // as in the PGScan
+	From    Cursor      `cbor:"10,keyasint,omitzero"` // start of the scanned range, echoed from the PGScan
 }
 
 // PGScanObj is an object in a scan.

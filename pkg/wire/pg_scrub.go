@@ -7,7 +7,7 @@ type PGScrub struct {
 	Chunk uint64 `cbor:"5,keyasint"` // chunk number; this message starts the chunk
 	From  Cursor `cbor:"6,keyasint,omitzero"`
 	To    Cursor `cbor:"7,keyasint,omitzero"`
-	End   bool   `cbor:"8,keyasint,omitzero"` // to the end of the PG; To is ignored
+	End   bool   `cbor:"8,keyasint,omitzero"` // scrub to the end of the PG, ignoring To
 	Deep  bool   `cbor:"9,keyasint,omitzero"` // read and compare all data, too
 }
 
@@ -38,7 +38,8 @@ type PGDamage struct {
 	Length uint64 `cbor:"3,keyasint,omitzero"`
 }
 
-// PGRepair tells a replica that its copy of an object is bad. It is sent while the chunk is being scrubbed.
+// PGRepair tells a replica that its copy of an object is inconsistent. It is sent while the chunk that contains the
+// object is being scrubbed.
 type PGRepair struct {
 	PGHead
 	Chunk  uint64    `cbor:"5,keyasint"`
@@ -50,7 +51,8 @@ type PGRepair struct {
 // PGRepaired acknowledges that the replica has stored a PGRepair.
 type PGRepaired struct {
 	PGHead
-	Chunk   uint64   `cbor:"5,keyasint"`
-	Object  PGObject `cbor:"6,keyasint"`
-	Refused bool     `cbor:"7,keyasint,omitzero"` // the scrub of the chunk has ended, or the object was written to
+	Chunk  uint64   `cbor:"5,keyasint"`
+	Object PGObject `cbor:"6,keyasint"`
+	// rejected: the chunk's scrub has ended, or the object has been modified
+	Refused bool `cbor:"7,keyasint,omitzero"`
 }

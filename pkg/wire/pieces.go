@@ -15,12 +15,13 @@ const generationSize = 32
 // PieceNameExtra is how much longer a chunk's name is than its object's name.
 const PieceNameExtra = generationSize + 1 + 8 + 1
 
-// PieceName returns the name of a chunk. The generation has 32 hexadecimal digits.
+// PieceName returns the name of chunk i of a large object. generation is the id of the object's generation, as 32
+// hexadecimal digits.
 func PieceName(generation string, i uint64, object string) string {
 	return fmt.Sprintf("%s.%08x.%s", generation, i, object)
 }
 
-// Piece identifies what a chunk belongs to: one generation of a large object.
+// Piece identifies the large object that a chunk belongs to, and the generation of that object.
 type Piece struct {
 	Namespace, Object string
 	Generation        string

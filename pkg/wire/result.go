@@ -3,7 +3,7 @@ package wire
 // Result is the result of a step.
 type Result struct {
 	Code Code `cbor:"1,keyasint,omitzero"` // error code; 0: success
-	// Length of this step's data in the reply's bulk, where it follows earlier steps' data.
+	// Length of this step's data in the reply's bulk payload, which concatenates the data of all steps in order.
 	Length uint64 `cbor:"2,keyasint,omitzero"`
 }
 

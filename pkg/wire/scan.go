@@ -74,7 +74,7 @@ func (m *mapAppender) text(k byte, s string) {
 	m.b = append(appendHead(m.b, majorText, uint64(len(s))), s...)
 }
 
-// The following methods omit zero values.
+// unlessZero and the methods below it omit a field whose value is zero.
 func (m *mapAppender) unlessZero(k byte, n uint64) {
 	if n != 0 {
 		m.uint(k, n)
@@ -100,7 +100,8 @@ func (m *mapAppender) ifTrue(k byte, is bool) {
 	}
 }
 
-// scanner decodes CBOR. After the first unexpected item it declines the input and returns only zero values.
+// scanner decodes CBOR. After the first unexpected item it gives up: it sets declined, and all further reads return
+// zero values.
 type scanner struct {
 	b        []byte
 	at       int

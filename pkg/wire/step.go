@@ -4,9 +4,10 @@ import "fmt"
 
 // Step is one operation on an object. The steps of a request are applied in order, atomically.
 type Step struct {
-	Op      StepOp    `cbor:"1,keyasint"`
-	Offset  uint64    `cbor:"2,keyasint,omitzero"` // offset in the object, in bytes
-	Length  uint64    `cbor:"3,keyasint,omitzero"` // in bytes; for list omap, the number of keys
+	Op     StepOp `cbor:"1,keyasint"`
+	Offset uint64 `cbor:"2,keyasint,omitzero"` // offset in the object, in bytes
+	// length in bytes; for a step that lists the omap, the number of keys
+	Length  uint64    `cbor:"3,keyasint,omitzero"`
 	Name    string    `cbor:"4,keyasint,omitzero"` // attribute name or omap key
 	Version PGVersion `cbor:"5,keyasint,omitzero"` // expected version
 }
@@ -14,7 +15,7 @@ type Step struct {
 // StepOp is the operation of a step. Operations may be added, but a number never changes its meaning.
 type StepOp uint8
 
-// The operations. If one fails, the whole request fails.
+// The step operations. If one step fails, the whole request fails.
 const (
 	StepCreate      StepOp = 1  // creates an empty object unless it exists
 	StepWrite       StepOp = 2  // writes at the offset; a hole before it reads as zeros
@@ -54,12 +55,12 @@ type Uses uint8
 const (
 	InWrite     Uses = 1 << iota // may be part of a write
 	InRead                       // may be part of a read
-	UsesOffset                   // the field Offset
-	UsesLength                   // the field Length
-	UsesName                     // the field Name
-	UsesVersion                  // the field Version
-	SendsBulk                    // Length bytes of the request's bulk belong to the step
-	GetsBulk                     // part of the reply's bulk belongs to the step
+	UsesOffset                   // the step uses Step.Offset
+	UsesLength                   // the step uses Step.Length
+	UsesName                     // the step uses Step.Name
+	UsesVersion                  // the step uses Step.Version
+	SendsBulk                    // the step consumes Step.Length bytes of the request's bulk payload
+	GetsBulk                     // the step returns data in the reply's bulk payload
 )
 
 // stepOps holds each operation's name and what it uses.
@@ -126,8 +127,9 @@ func (op StepOp) Compares() bool {
 	return false
 }
 
-// CheckSteps returns an *Error if a step is unknown or not allowed in the request (in is InWrite or InRead), or if the
-// steps do not use exactly the bytes of the bulk.
+// CheckSteps validates the steps of a request. The parameter "in" gives the kind of request, InWrite or InRead, and
+// bulk is the size of its payload in bytes. CheckSteps returns an *Error if a step is unknown or not allowed in that
+// kind of request, or if the steps do not consume exactly the whole payload.
 func CheckSteps(steps []Step, in Uses, bulk int) error {
 	left := uint64(bulk)
 	for i, step := range steps {

@@ -1,11 +1,12 @@
 package wire
 
-// Subject is what a message is about, for display in a message tap. It never includes object data or keys.
+// Subject summarizes what a message is about, for display when message traffic is monitored. It never includes object
+// data or keys.
 type Subject struct {
 	PG        PG
 	HasPG     bool
 	Namespace string // the object's namespace
-	Object    string // for a chunk, the large object that it belongs to
+	Object    string // object name; for a chunk, the name of the large object that it belongs to
 	Command   string // name of an operator command
 	Code      Code   // error code of a failed reply; 0: success
 }

@@ -41,6 +41,7 @@ type Asker struct {
 type Target struct {
 	PG        PG     `cbor:"1,keyasint"`          // the object's PG, according to the sender
 	Namespace string `cbor:"2,keyasint,omitzero"` // namespace within the pool; empty: the default
-	Key       string `cbor:"3,keyasint,omitzero"` // hashed instead of the name; empty: the name is hashed
-	Object    string `cbor:"4,keyasint"`          // name of the object
+	// locator key, hashed for placement instead of the name; empty: the name is hashed
+	Key    string `cbor:"3,keyasint,omitzero"`
+	Object string `cbor:"4,keyasint"` // name of the object
 }

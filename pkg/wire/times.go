@@ -15,7 +15,7 @@ func MicrosOf(d time.Duration) Micros {
 	return Micros(min(max(0, d.Microseconds()), math.MaxUint32))
 }
 
-// Duration converts us to a time.Duration.
+// Duration returns the value as a time.Duration.
 func (us Micros) Duration() time.Duration { return time.Duration(us) * time.Microsecond }
 
 // Times is the latency breakdown of a traced request on the OSD that serves it, in microseconds by that OSD's clock.
@@ -23,24 +23,26 @@ func (us Micros) Duration() time.Duration { return time.Duration(us) * time.Micr
 type Times struct {
 	Total Micros `cbor:"1,keyasint"`          // from the request's arrival to the reply
 	Inbox Micros `cbor:"2,keyasint,omitzero"` // queued in the OSD's inbox
-	// Blocked in its PG on earlier operations, a lease, recovery or free space.
-	Wait   Micros      `cbor:"3,keyasint,omitzero"`
-	Read   Micros      `cbor:"4,keyasint,omitzero"`  // reading the object or, before a write, its state
+	// Time spent in the PG waiting for earlier operations, a lease, recovery or free space.
+	Wait Micros `cbor:"3,keyasint,omitzero"`
+	// time to read the object or, for a write, the object's current state
+	Read   Micros      `cbor:"4,keyasint,omitzero"`
 	Commit Micros      `cbor:"5,keyasint,omitzero"`  // making the write durable
-	Copies []CopyTimes `cbor:"6,keyasint,omitempty"` // writes only: the other acting OSDs
+	Copies []CopyTimes `cbor:"6,keyasint,omitempty"` // timings of the sub-writes to the other acting OSDs; writes only
 }
 
 // CopyTimes is the latency breakdown of a sub-write. The primary measures Sent and Took, and the replica measures the
 // rest.
 type CopyTimes struct {
-	OSD    osdmap.OSDID `cbor:"1,keyasint"`
-	Sent   Micros       `cbor:"2,keyasint"`          // from the arrival of the client's request until the primary sent the sub-write
-	Took   Micros       `cbor:"3,keyasint"`          // from then until the replica's reply
-	Total  Micros       `cbor:"4,keyasint,omitzero"` // 0: the replica runs an older release, which reports no timings
-	Inbox  Micros       `cbor:"5,keyasint,omitzero"`
-	Wait   Micros       `cbor:"6,keyasint,omitzero"`
-	Commit Micros       `cbor:"7,keyasint,omitzero"`
-	Read   Micros       `cbor:"8,keyasint,omitzero"`
+	OSD  osdmap.OSDID `cbor:"1,keyasint"`
+	Sent Micros       `cbor:"2,keyasint"` // from the arrival of the client's request until the primary sent the sub-write
+	Took Micros       `cbor:"3,keyasint"` // from sending the sub-write until the replica's reply arrived
+	// total time on the replica; 0 if it runs an older release, which reports no timings
+	Total  Micros `cbor:"4,keyasint,omitzero"`
+	Inbox  Micros `cbor:"5,keyasint,omitzero"`
+	Wait   Micros `cbor:"6,keyasint,omitzero"`
+	Commit Micros `cbor:"7,keyasint,omitzero"`
+	Read   Micros `cbor:"8,keyasint,omitzero"`
 }
 
 // times appends the timings of a traced request, or nothing if t is nil.

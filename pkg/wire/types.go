@@ -8,7 +8,7 @@ import (
 // Type identifies the body of a message. Types may be added, but a number never changes its meaning.
 type Type uint16
 
-// The types.
+// The message types.
 const (
 	TypeHello    Type = 1 // opens a session
 	TypeCredit   Type = 2 // flow control: allows the peer to send more data
@@ -67,10 +67,10 @@ const (
 	TypePGRepaired   Type = 70 // confirms that the replica has recorded its copy as bad
 )
 
-// row describes a type.
+// row describes one message type in the types table.
 type row struct {
 	name    string
-	classes Classes    // classes in which it may be sent
+	classes Classes    // traffic classes in which the message may be sent
 	request func() any // allocates the body of a request or one-way message
 	reply   func() any // allocates the body of the reply; nil for a one-way type
 }
@@ -185,7 +185,7 @@ func (t Type) NewBody(f Flags) any {
 // other.
 type Class uint8
 
-// The classes.
+// The traffic classes.
 const (
 	Control   Class = iota // maps, peering, administration
 	Data                   // client reads and writes, and replication

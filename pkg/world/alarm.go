@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// alarm wakes the loop at a given time. The alarm causes most of an idle daemon's wakeups, so it must be cheap. On
-// Linux a time.Timer is expensive, because the runtime waits for it with millisecond precision, and its monitoring
-// thread keeps waking up in the meantime. So on Linux the alarm uses a timerfd instead, which the kernel makes readable
-// at the right time.
+// alarm wakes the loop at a given time. It causes most of an idle daemon's wakeups, so it must be cheap. On Linux a
+// time.Timer is expensive, because the Go runtime waits for it with millisecond precision while the runtime's sysmon
+// thread keeps waking up. On Linux the alarm therefore uses a timerfd, which the kernel makes readable at the deadline.
 type alarm struct {
 	at    time.Duration // when the alarm fires, on the loop's clock
 	rung  atomic.Bool   // the alarm has fired and has not been set again
-	file  *timerFile    // if nil, timer is used
+	file  *timerFile    // the timerfd; nil if the alarm uses a time.Timer instead
 	timer *time.Timer
 }
 

@@ -49,7 +49,7 @@ func (t *timerFile) watch(file syscall.RawConn, ring func()) {
 // set arms the timer to fire after the given duration, which must not be 0.
 func (t *timerFile) set(in time.Duration) {
 	spec := [2]syscall.Timespec{1: syscall.NsecToTimespec(int64(in))} // interval and initial expiration
-	// Use RawSyscall, because an ordinary system call would wake the runtime's monitoring thread.
+	// Use RawSyscall, because an ordinary system call would wake the Go runtime's sysmon thread.
 	_, _, _ = syscall.RawSyscall6(syscall.SYS_TIMERFD_SETTIME, t.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
 

@@ -16,8 +16,8 @@ type Auth struct {
 	Key     auth.Key             // the key of the core's entity
 	Cluster []auth.ClusterPublic // the cluster's public keys
 
-	// Signer is the cluster key, which monitors hold. A process that holds it signs its own ticket and does not need to
-	// obtain one.
+	// Signer is the cluster's signing key, which the monitors hold. A process that has this key signs its own ticket
+	// instead of requesting one.
 	Signer auth.ClusterKey
 
 	// Login returns the ticket obtained by logging in, which may be renewed between calls. If Login is nil, tickets
@@ -71,7 +71,7 @@ func newIdentity(w *World, a *Auth) *identity {
 	return id
 }
 
-// gid returns the gid of the first incarnation.
+// gid returns the global id (GID) for the core's first incarnation.
 func (id *identity) gid() wire.GID {
 	if id.w.cfg.Entity.Kind() == wire.Client {
 		return auth.GID(id.Key.Public(), id.salt)
@@ -87,8 +87,8 @@ func (id *identity) party() *messenger.Party {
 	}
 }
 
-// insists reports whether a peer that this process dials must authenticate. A monitor accepts unauthenticated monitors
-// until the cluster has an auth database, because they may not have their keys yet.
+// insists reports whether a peer that this process dials must authenticate. Until the cluster has an auth database, a
+// monitor does not require other monitors to authenticate, because they may not have their keys yet.
 func (id *identity) insists(peer wire.Entity) bool {
 	switch {
 	case id.w.cfg.Entity.Kind() == wire.Mon:
@@ -128,7 +128,7 @@ func (w *World) setDemand(d core.Demand) {
 }
 
 // checkLogCaller rejects calls to the replicated log unless the sender is authenticated as a monitor, because such
-// calls can replace the state. Without an auth database, the network is trusted.
+// calls can overwrite the monitors' replicated state. If the cluster has no auth database, every caller is accepted.
 func (w *World) checkLogCaller(m *messenger.Message) error {
 	if w.identity == nil || !w.identity.demand.Load().Mons {
 		return nil

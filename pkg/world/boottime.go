@@ -6,11 +6,12 @@ import (
 )
 
 // bootTime tracks the time since the machine booted, including time spent suspended, because leases must expire during
-// a suspend too (protocol 6.2). Reading it takes a system call, whereas Go's two clocks need none. bootTime therefore
-// extrapolates from Go's monotonic clock, and makes the system call only if the machine may have been suspended since
-// the previous call. A suspend shows up as a jump of the wall clock relative to the monotonic clock.
+// a suspend too (protocol 6.2). Reading the kernel's boot clock takes a system call, whereas reading Go's wall and
+// monotonic clocks does not. bootTime therefore extrapolates from the monotonic clock, and makes the system call only
+// if the machine may have been suspended since the previous call. A suspend shows up as a jump of the wall clock
+// relative to the monotonic clock.
 type bootTime struct {
-	ask    func() (time.Duration, bool) // the system call; returns false if it is not supported
+	ask    func() (time.Duration, bool) // reads the boot clock with a system call; returns false if unsupported
 	mono   func() time.Duration         // Go's monotonic clock
 	synced atomic.Pointer[syncedTime]
 }

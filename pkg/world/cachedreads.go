@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// readCached runs a read on this goroutine. It returns false, with no side effects, if the read needs disk I/O or more
-// memory.
+// readCached tries to serve a read from the store's cache on the calling goroutine. It returns false, with no side
+// effects, if the read needs disk I/O or exceeds the memory budget.
 func (r *readers) readCached(e core.Read) bool {
 	c := &cachedReader{Reader: r.cached}
 	m := &meteredReader{Reader: c, r: r, readMemory: readMemory{budget: r.budgetOf(&e)}}

@@ -21,8 +21,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// This file parses cluster files. python/zeph/_cluster.py accepts the same files, and the tests of both run
-// testdata/cluster_files.txt. All scalars are read as text, because YAML 1.1 and 1.2 give them different types.
+// This file parses cluster files. The Python parser, python/zeph/_cluster.py, must accept the same files, so both
+// parsers are tested against testdata/cluster_files.txt. All scalars are read as strings, because YAML 1.1 and 1.2
+// infer different types for some values.
 
 // unportable matches control characters, and the characters that are line breaks only in YAML 1.1.
 var unportable = regexp.MustCompile(`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]`)
@@ -169,8 +170,9 @@ func (c *Cluster) checkEndpoints() error {
 // yamlFields holds the values of a YAML mapping, by key.
 type yamlFields map[string]ast.Node
 
-// fieldsOf returns the values of a mapping, including those that a merge key (<<) adds. If known keys are given, it
-// rejects all others. what names the mapping in errors, and example is one of its lines.
+// fieldsOf returns the values of a mapping, including those that a merge key (<<) adds. If known is not empty, any key
+// outside it is rejected. Two parameters are for error messages: "what" names the mapping, and "example" is a
+// sample line of it.
 func fieldsOf(n ast.Node, what, example string, known ...string) (yamlFields, error) {
 	mapping, ok := n.(ast.MapNode)
 	if !ok {
@@ -196,7 +198,7 @@ func fieldsOf(n ast.Node, what, example string, known ...string) (yamlFields, er
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(more, fields) // the mapping's own keys and those of earlier sources take precedence
+		maps.Copy(more, fields) // the mapping's own keys, and keys merged earlier, take precedence
 		fields = more
 	}
 	return fields, nil

@@ -24,7 +24,7 @@ type Config struct {
 	// GID is the gid of the first incarnation. If it is 0, New generates one. For a client with a key, the gid is
 	// derived from the key.
 	GID       wire.GID
-	Auth      *Auth       // the core's keys; if nil, it does not authenticate and serves everyone
+	Auth      *Auth       // the core's keys; if nil, the core neither authenticates itself nor verifies its peers
 	FSID      osdmap.UUID // the cluster's id; zero if unknown
 	Copy      osdmap.UUID // distinguishes a copy of a cluster from the original: see messenger.Config
 	Transport messenger.Transport
@@ -39,15 +39,15 @@ type Config struct {
 
 	Monitors []core.Dest        // the monitors to subscribe to, until the core learns a newer monmap
 	Hear     []wire.Type        // the types of hints to subscribe to
-	Monmap   func(*wire.Monmap) // optional; called on the loop with each newer monmap
+	Monmap   func(*wire.Monmap) // optional; called on the loop goroutine whenever the core learns a newer monmap
 
 	Store   store.Store   // nil if the core submits no transactions and reads nothing
 	Readers int           // number of concurrent reads of the store; default 4
 	Goodbye time.Duration // how long the core may take to stop once Run's context is done; default 5 s
 
 	// Log is called by New to open this monitor's member of the replicated log; it is nil if there is no log. LogDests
-	// extracts the monitors' endpoints from the replicated state. It is needed because Monitors comes from the cluster
-	// file, which may be out of date.
+	// extracts the monitors' endpoints from the replicated state. LogDests is needed because the Monitors field comes
+	// from the cluster file, which may be out of date.
 	Log      func(LogEnv) (LogMember, error)
 	LogDests func(core.State) []core.Dest
 
@@ -56,8 +56,8 @@ type Config struct {
 	Other func(core.Effect)
 
 	// Memory limits the bytes that an OSD holds for received messages and for data in flight to its peers. The default
-	// is 128 MiB. At the limit, further messages wait at their senders and further data stays in the store. Monitors
-	// and clients ignore this field and are bounded only by Limits.
+	// is 128 MiB. At the limit, flow control stops peers from sending more, and the OSD delays reading more data from
+	// the store. Monitors and clients ignore this field and are bounded only by Limits.
 	Memory int64
 
 	Limits   messenger.Limits

@@ -1,5 +1,5 @@
-// Package world runs one core on the wall clock: with a messenger, a store and, for monitors, a
-// replicated log.
+// Package world runs one core (an event-driven state machine that does no I/O) in real time. It connects the core to a
+// messenger, a store and, for monitors, a replicated log.
 //
 //	                 ┌──────────── World ────────────┐
 //	messenger ──▶ decode ──▶ mailbox ──▶ loop ──▶ core.Step
@@ -17,11 +17,12 @@
 // # Connections
 //
 // A core.Dest carries the endpoints of a peer, by name, as in the osdmap. An OSD connects to another OSD at
-// cluster.control, cluster.data and so on. Everything else connects to an OSD at its public endpoints, and to a monitor
-// at control, bulk and hints. There is one link for each entity and class. A message for another incarnation of the
-// entity, or for another endpoint, replaces the link. A message for any incarnation (gid 0) uses the existing link,
-// because two links to the same peer would keep closing each other's sessions. A message to a peer without a known
-// endpoint goes back over a session that the peer has opened, if there is one.
+// cluster.control, cluster.data and so on. All other connections to an OSD use its public endpoints, and connections to
+// a monitor use its control, bulk and hints endpoints. There is one link for each entity and class. Sending to a
+// different incarnation of the entity, or to a different endpoint, replaces the link. A message that names no
+// particular incarnation (gid 0) uses the existing link, because two links to the same peer would keep closing each
+// other's sessions. A message to a peer without a known endpoint goes back over a session that the peer has opened, if
+// there is one.
 //
 // # Memory
 //

@@ -17,8 +17,8 @@ import (
 // Keyrings lists the locations to search for entity keys.
 type Keyrings struct {
 	Ring *auth.Keyring // optional in-memory keys, which take precedence
-	// Path is a keyring file, or a directory of keyring files. If it is empty, Find looks beside the cluster file and
-	// in the login keyrings.
+	// Path is a keyring file, or a directory of keyring files. If it is empty, Find searches the keyrings next to the
+	// cluster file and those written by "zeph login".
 	Path string
 
 	cluster string // path of the cluster file, if any
@@ -76,8 +76,8 @@ func joinErrors(errs []error) string {
 	return strings.Join(texts, "; ")
 }
 
-// Find returns an entity's section from the first keyring that has it. If there is none, the error is a *NoKeyError. An
-// unparsable keyring or a key of a Ceph cluster results in a different error.
+// Find returns an entity's section from the first keyring that has it. If no keyring has it, the error is a
+// *NoKeyError. A different error is returned if a keyring cannot be parsed or the key belongs to a Ceph cluster.
 func (k *Keyrings) Find(name string) (*auth.Entry, error) { return k.find(name, false) }
 
 // FindComplete is like Find, but also rejects a section that is missing a line needed to authenticate.
@@ -112,7 +112,7 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 			continue
 		}
 		why := fmt.Errorf("%s: %s has no key, so log in first: zeph login %s", files[i], name, name)
-		if len(e.Cluster) == 0 { // not a keyring for logins
+		if len(e.Cluster) == 0 { // a section meant for "zeph login" would list the cluster's public keys
 			why = fmt.Errorf(`%s: [%s] has no line "key = …"`, files[i], name)
 		}
 		missing.Tried = append(missing.Tried, why)
@@ -124,8 +124,8 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 }
 
 // ClusterKeys returns the public keys that an entity uses to authenticate the monitors. They come from the entity's
-// keyring section, which need not contain a key of its own. If there is no such section, client.admin's section is
-// used, because both entities belong to the same cluster file.
+// keyring section, which need not contain a key of its own. If there is no such section, ClusterKeys falls back to
+// client.admin's section, which was found for the same cluster file and so lists the same public keys.
 func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	var first error
 	for _, entity := range []string{name, auth.AdminName} {

@@ -71,8 +71,8 @@ func (r *run) probe(e wire.Entity, addr string, c wire.Class) (link *messenger.L
 	return link, link.Close
 }
 
-// closeRun closes the links to an incarnation that has exited or moved to another endpoint. If its gid is known, the
-// links of all classes are closed, because they are all affected.
+// closeRun closes the link of class c to a peer incarnation that has exited or moved to another endpoint. If the
+// incarnation's gid is known, closeRun closes its links of all other classes too, because they are equally stale.
 func (ls *links) closeRun(e wire.Entity, gid wire.GID, c wire.Class) {
 	for class := range wire.NumClasses {
 		key := linkKey{entity: e, class: class}

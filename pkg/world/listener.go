@@ -12,8 +12,9 @@ import (
 )
 
 // sharedListeners are a daemon's listeners. They stay open when the daemon starts a new incarnation and replaces its
-// messengers, so that no other process can take a port in between. This also keeps inherited sockets usable, since they
-// can be opened only once. A messenger uses them as a transport whose endpoints are the listeners' names.
+// messengers, so that no other process can take a port in between. This also keeps inherited sockets usable, since such
+// a socket can be opened only once. To a messenger, sharedListeners is a transport whose endpoints are the listeners'
+// names.
 type sharedListeners struct {
 	messenger.Transport
 	byName    map[string]*sharedListener

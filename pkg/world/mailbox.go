@@ -19,7 +19,7 @@ type mailbox struct {
 	in   core.Inbox
 	held map[core.Request]*messenger.Message // received messages that the core has not processed yet
 	last core.Request                        // number of the newest message
-	mark core.Request                        // b.last as of the previous call to takeStanding
+	mark core.Request                        // value of the field "last" at the previous call to takeStanding
 }
 
 // oneWay is a flag bit that marks the core.Request number of a one-way message. Such numbers are never passed to the
@@ -108,7 +108,8 @@ func (b *mailbox) takeStanding() map[*messenger.Session][]uint64 {
 	defer b.mu.Unlock()
 	all := make(map[*messenger.Session][]uint64)
 	for r, m := range b.held {
-		if s := m.Session(); r <= b.mark && s != nil && s.Class() == wire.Data { // one-way messages have larger numbers
+		// the comparison with mark also skips one-way messages, whose numbers have the top bit set
+		if s := m.Session(); r <= b.mark && s != nil && s.Class() == wire.Data {
 			all[s] = append(all[s], m.Request)
 		}
 	}
@@ -116,7 +117,7 @@ func (b *mailbox) takeStanding() map[*messenger.Session][]uint64 {
 	return all
 }
 
-// empty releases all messages.
+// empty releases all messages that the mailbox still holds.
 func (b *mailbox) empty() {
 	b.mu.Lock()
 	held := b.held

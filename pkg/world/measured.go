@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// measured tracks the effects that the core has asked to time. Usually there are none, in which case calling end costs
-// one atomic load.
+// measured tracks the effects whose duration the core has asked to measure. Usually there are none, in which case the
+// end method costs only one atomic load.
 type measured struct {
-	count atomic.Int32 // length of began
+	count atomic.Int32 // number of entries in the map "began", readable without the lock
 
 	mu    sync.Mutex
 	began map[core.Token]time.Duration

@@ -27,14 +27,15 @@ func (w *World) limits() messenger.Limits {
 		return l
 	}
 	if data := &l.Class[wire.Data]; data.Window == 0 && data.Reserve == 0 {
-		const more = 4 << 20 // if the window fit only one maximum-size message, every release would send a Credit
+		// headroom: if the window held only one maximum-size message, freeing each message would send a Credit
+		const more = 4 << 20
 		data.Window = max(wire.MaxDataFrame+more, int(w.cfg.Memory/8))
 		data.Reserve = max(wire.MaxDataFrame, int(w.cfg.Memory/8))
 	}
 	return l
 }
 
-// dataEffect is an effect whose bulk data is held in a read's memory. free releases that memory.
+// dataEffect is an effect whose payload references the memory of a store read. free releases that memory.
 type dataEffect struct {
 	core.Effect
 	free func()
@@ -78,8 +79,8 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	l.readers.release(taken, left)
 }
 
-// onlyUser returns the index of the reply that references a client read's memory, or -1 if there are no such replies or
-// more than one. The core sends such data once and does not retain it.
+// onlyUser returns the index of the one reply in effects that references the memory of a client read. It returns -1 if
+// no reply or several replies do. The core sends the data of a client read once and keeps no reference to it.
 func onlyUser(effects []core.Effect, memory []byte) int {
 	found := -1
 	for i, e := range effects {

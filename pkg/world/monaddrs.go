@@ -9,9 +9,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monAddrs tracks a monitor's candidate addresses for the other monitors. The sources may disagree: the cluster file
-// may be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor
-// therefore tries the addresses of each source in turn, and stays with the first address that responds.
+// monAddrs tracks the addresses at which this monitor may reach the other monitors. They come from three sources, which
+// may disagree: the cluster file, the monmap that the monitors agreed on, and Raft's own configuration. The cluster
+// file may be newer or older than the monmap. A monitor therefore tries each source's address in turn, and keeps using
+// the first one that responds.
 type monAddrs struct {
 	mu sync.Mutex
 	by map[wire.Entity]*knownAddrs
@@ -72,8 +73,8 @@ func (a *monAddrs) current(d core.Dest) core.Dest {
 	return d
 }
 
-// switchFrom moves on to a monitor's next address after a call to d got no response. It does nothing if another address
-// is already in use.
+// switchFrom moves on to a monitor's next address after a call to d got no response. It does nothing if d's address is
+// no longer the one in use.
 func (a *monAddrs) switchFrom(d core.Dest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -99,8 +100,8 @@ func (k *knownAddrs) all() (all []core.Dest) {
 
 func (k *knownAddrs) isInUse(d core.Dest) bool { return findAddr(d.Addrs, "", wire.Control) == k.inUse }
 
-// choose returns the addresses to use. It remembers the choice, so that a newer list does not replace an address that
-// works.
+// choose returns the addresses to use for the monitor. It remembers the choice, so that an update from one of the
+// sources does not displace an address that works.
 func (k *knownAddrs) choose() core.Dest {
 	all := k.all()
 	if len(all) == 0 {

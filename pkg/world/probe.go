@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// timeoutExplainer returns a function that refines the timeout error of a ping about to be sent. On a class that
-// carries data, a ping may be queued behind many megabytes, or wait until the peer has memory to read more. No packets
-// are lost in that case, so the function replaces the timeout with core.ErrBusy or core.ErrStill.
+// timeoutExplainer returns a function that refines the timeout error of a ping that is about to be sent on l. On a
+// connection that carries data, a ping may be queued behind many megabytes, or wait until the peer has memory to read
+// more. Such a timeout does not indicate packet loss, so the function replaces it with core.ErrBusy or core.ErrStill.
 func timeoutExplainer(l *messenger.Link) func(error) error {
 	before, began := l.Session(), l.Session().Transit()
 	return func(err error) error {
@@ -20,7 +20,8 @@ func timeoutExplainer(l *messenger.Link) func(error) error {
 		}
 		now := before.Transit()
 		switch {
-		case now.Open && now.Moved > began.Moved+2*wire.FullPacket: // more than the ping's own bytes
+		// the connection transferred more than just the ping
+		case now.Open && now.Moved > began.Moved+2*wire.FullPacket:
 			return core.ErrBusy
 		case now.Open && !now.Lost:
 			return core.ErrStill

@@ -10,19 +10,19 @@ import (
 	"zeph/pkg/store"
 )
 
-// readers runs store reads off the loop, a few at a time, in request order. The data that they read occupies memory
-// until it has been sent, and that memory is limited. A read that would exceed the limit is retried once enough memory
-// is free.
+// readers runs store reads outside the loop goroutine, a few at a time, in request order. The data that was read counts
+// against a memory budget until it has been sent. A read that would exceed the budget is retried once enough memory is
+// free.
 type readers struct {
 	w      *World
 	store  store.Reader
-	cached store.Reader // used for reads that the loop may run itself
+	cached store.Reader // cache-only reader, for reads that run directly on the loop goroutine
 
 	mu       sync.Mutex
 	more     sync.Cond
 	queue    []reading
 	finished map[core.Token]*readMemory // memory of finished reads, until the core has processed the result
-	budgets  [2]readBudget              // for clients, and for everything else
+	budgets  [2]readBudget              // one budget for client reads and one for all other reads
 	last     uint64
 	stopped  bool
 }
@@ -62,7 +62,7 @@ func (r *readers) budgetOf(e *core.Read) *readBudget {
 	return &r.budgets[1]
 }
 
-// add runs a read immediately if it need not wait for the disk, and queues it otherwise. The loop calls it.
+// add runs a read immediately if it needs no disk I/O, and queues it otherwise. It is called on the loop goroutine.
 func (r *readers) add(e core.Read) {
 	if r.readCached(e) {
 		return
@@ -214,7 +214,7 @@ type meteredReader struct {
 const fewBytes = 64 << 10
 
 func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
-	if n > fewBytes { // most callers ask for more than the object contains
+	if n > fewBytes { // reserve only the object's actual size, since most callers ask for more
 		info, err := m.Reader.Stat(k)
 		if err != nil {
 			return dst, store.Info{}, err
@@ -227,7 +227,8 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	if n < buffers.Shortest || m.budget != &m.r.budgets[0] || m.buffer != nil {
 		return m.Reader.Read(dst, k, off, n)
 	}
-	into := append(buffers.Get(len(dst) + int(n) + 2*store.BlockSize)[:0], dst...) // stores read whole blocks
+	// leave extra room, because stores read whole blocks
+	into := append(buffers.Get(len(dst) + int(n) + 2*store.BlockSize)[:0], dst...)
 	got, info, err := m.Reader.Read(into, k, off, n)
 	if err != nil {
 		buffers.Put(into)
@@ -237,7 +238,8 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, nil
 }
 
-// OmapBytes implements store.OmapSizer, which embedding a store.Reader would otherwise hide.
+// OmapBytes implements store.OmapSizer by forwarding to the wrapped reader. Embedding store.Reader does not promote
+// this optional method.
 func (m *meteredReader) OmapBytes(k store.Key) (uint64, error) { return store.OmapBytes(m.Reader, k) }
 
 // take tries to reserve n bytes of memory, and reports whether it succeeded.

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// replog runs a member of the replicated log. The member's calls use the same links as all other
-// messages.
+// replog runs this monitor's member of the replicated log. Its calls to the other members share the links that carry
+// all other messages.
 type replog struct {
 	w       *World
 	node    LogMember
@@ -23,8 +23,9 @@ type replog struct {
 	cancel  context.CancelFunc
 	serving sync.WaitGroup
 
-	mons     *monAddrs
-	requires atomic.Uint64 // osdmap.Features that the newest state requires of members
+	mons *monAddrs
+	// the osdmap.Features that log members must support, according to the latest replicated state
+	requires atomic.Uint64
 
 	mu     sync.Mutex
 	closed bool // no further calls are served
@@ -117,8 +118,8 @@ func (l *replog) call(ctx context.Context, to core.Member, c wire.Class, call *w
 }
 
 func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
-	// Pad to a full packet, because otherwise small heartbeats could let a leader keep its leadership while its appends
-	// are being lost.
+	// Pad the call to a full-size packet. Otherwise, on a network that drops only large packets, small heartbeats could
+	// keep a leader in place while its appends are being lost.
 	full := *call
 	full.Pad = wire.Padding(len(call.Body) + len(bulk))
 	header := wire.Header{Type: wire.TypeLog}

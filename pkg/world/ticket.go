@@ -25,7 +25,7 @@ type tickets struct {
 	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
 }
 
-// ticketTick is the time that one unit of ticket time represents.
+// ticketTick is the length of one unit of the coarse clock that tickets use (ticket time).
 const ticketTick = 10 * time.Minute
 
 // noMonitorFor is how long an old ticket remains in use when no monitor replies.
@@ -41,8 +41,8 @@ func (e *ticketError) Error() string { return "no ticket: " + e.why.Error() }
 
 func (e *ticketError) Unwrap() error { return e.why }
 
-// forPeer returns the ticket to present to a peer. Monitors know every entity's key, so they need a ticket only for a
-// login.
+// forPeer returns the ticket to present to a peer. Monitors know every entity's key, so a ticket is presented to a
+// monitor only if this process authenticated by logging in.
 func (t *tickets) forPeer(ctx context.Context, peer wire.Entity) ([]byte, error) {
 	switch {
 	case t.id.own != nil:
@@ -71,7 +71,7 @@ func (t *tickets) current(ctx context.Context) ([]byte, error) {
 			defer t.mu.Unlock()
 			if asking == nil {
 				t.asking = make(chan struct{})
-				go t.request(background) // if it fails, the next caller requests another one
+				go t.request(background) // if the request fails, the next caller retries
 			}
 			return t.ticket, nil
 		}
@@ -162,8 +162,8 @@ func askOne(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
 	return reply, a.Parse(reply)
 }
 
-// renew replaces a ticket that an OSD did not accept for a request, along with the session on which the ticket was
-// presented. The began argument is when the request was sent. Other requests may already have triggered a renewal, so a
+// renew replaces a ticket that an OSD rejected during a request, along with the session on which the ticket was
+// presented. began is the time at which the request was sent. Other requests may already have triggered a renewal, so a
 // newer ticket or session is left in place.
 func (t *tickets) renew(l *messenger.Link, s *messenger.Session, began time.Duration) {
 	t.mu.Lock()

@@ -34,8 +34,8 @@ type World struct {
 	tap           messenger.Tap // captures the messages of all incarnations
 	tapReads      sync.WaitGroup
 	ready         sync.Once
-	open          sync.Once // guards the warning that the cluster serves everyone
-	cheapAlarm    bool      // see newAlarm
+	open          sync.Once // ensures that the warning about unauthenticated access is logged only once
+	cheapAlarm    bool      // the loop's alarm may use a timerfd; see newAlarm
 
 	killed     chan struct{} // closed when the loop must stop
 	killOnce   sync.Once
@@ -51,7 +51,8 @@ type World struct {
 
 const noTurn = -1
 
-// New opens the listeners, so that Addrs knows their endpoints. It starts no goroutine.
+// New creates a World. It opens the listeners immediately, so that Addrs can report their endpoints, but starts no
+// goroutines.
 func New(cfg Config) (*World, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("world: %w", err)
@@ -72,8 +73,8 @@ func New(cfg Config) (*World, error) {
 		w.readers = newReaders(w, cfg.Store)
 	}
 	var err error
-	// Open the log first. If another process is using the data directory, that is the error to report; its ports being
-	// in use is only a consequence.
+	// Open the log before the listeners. If another process is using the data directory, we want to report that, rather
+	// than the "address in use" error that it would also cause.
 	if cfg.Log != nil {
 		if w.log, err = newReplog(w, cfg.Log); err != nil {
 			return nil, fmt.Errorf("world: %w", err)
@@ -126,8 +127,8 @@ func (w *World) fail(cause error) {
 	})
 }
 
-// Run runs the core until it asks to exit, something fails, or ctx is done and the core has stopped. It closes the
-// world before returning.
+// Run runs the core. It returns when the core asks to exit, when a fatal error occurs, or when ctx is done and the core
+// has stopped. It closes the World before returning.
 func (w *World) Run(ctx context.Context, c core.Core) error {
 	defer w.Close()
 	w.listeners.run()

@@ -26,7 +26,7 @@ func ScalarText(n ast.Node) string {
 	return n.GetToken().Value
 }
 
-// plainName matches names that mean the same thing in YAML with and without quotes, except for yamlWords.
+// plainName matches names that need no quotes in YAML, unless they are listed in yamlWords.
 var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
 // yamlWords are the words that YAML 1.1 or 1.2 does not read as strings.

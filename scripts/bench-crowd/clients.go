@@ -23,7 +23,7 @@ type answers struct {
 	Cause  string          // one of their errors, as a sample
 }
 
-// member is one client of the crowd.
+// member is one of the benchmark's clients.
 type member struct {
 	config client.Config
 	client *client.Client // nil if it could not connect
@@ -60,7 +60,7 @@ func serve(ctx context.Context, clusterFile string, n int, every time.Duration) 
 	return in.Err() // the clients' connections close when the process exits
 }
 
-// askAll calls do for all members at once, and collects the results.
+// askAll calls do for all members concurrently, and collects the results.
 func askAll(members []*member, do func(*member) error) answers {
 	var mu sync.Mutex
 	var all sync.WaitGroup

@@ -4,10 +4,10 @@
 //	make bench-crowd                        3,000 clients
 //	make bench-crowd ARGS='-clients 500'
 //
-// It starts a lab and a few processes with many clients each. Every client reads a small object periodically, and one
-// more client writes at a steady pace. The command prints how long it takes until the clients are served, the slowest
-// write, and the CPU time of daemons and clients. The exit code is 1 if a client gave up, a write failed, or an OSD was
-// marked down.
+// It starts a lab (a local cluster) and a few processes with many clients each. Every client reads a small object
+// periodically, and one more client writes at a steady rate. The command prints how long the clients wait to be served,
+// the latency of the slowest write, and the CPU time of daemons and clients. The exit code is 1 if a client gave up, a
+// write failed, or an OSD was marked down.
 package main
 
 import (
@@ -124,7 +124,7 @@ func restart(ctx context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// measure runs a phase and prints its figures.
+// measure runs one phase of the benchmark and prints its results.
 func measure(ctx context.Context, name string, do func(context.Context) (answers, error), l *lab.Lab, c *crowd, w *writer) error {
 	w.Lap()
 	before, began := processorTimes(l, c), time.Now()

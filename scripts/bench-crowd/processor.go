@@ -17,7 +17,7 @@ const (
 	clients  = "clients"
 )
 
-// usage is the CPU time of each process, by pid. It is 0 on systems without /proc.
+// usage maps each pid to the CPU time that the process has used. The times are 0 on systems without /proc.
 type usage map[int]used
 
 type used struct {
@@ -58,7 +58,7 @@ func processorTime(pid int) time.Duration {
 	if len(fields) < 13 {
 		return 0
 	}
-	const tick = time.Second / 100 // USER_HZ, which is independent of the kernel's internal tick
+	const tick = time.Second / 100 // /proc reports CPU time in USER_HZ ticks, regardless of the kernel's own tick rate
 	user, _ := strconv.Atoi(fields[11])
 	system, _ := strconv.Atoi(fields[12])
 	return time.Duration(user+system) * tick

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// bench is a lab together with the client that measures it.
+// bench holds the local cluster under test and the client that takes the measurements.
 type bench struct {
 	lab    *lab.Lab
 	client *client.Client
@@ -39,8 +39,8 @@ func (b *bench) prepare(ctx context.Context) error {
 		return err
 	}
 	b.client = c
-	// This benchmark fails OSDs more often than a real cluster would in a year. The monitors must not extend their
-	// grace period in response (protocol 15.7).
+	// This benchmark injects more OSD failures than a real cluster sees in a year. Stop the monitors from extending the
+	// heartbeat grace period in response (protocol 15.7).
 	if _, err := c.MonCommand(ctx, "config set", client.Args{"who": "mon", "name": "mon_osd_adjust_heartbeat_grace", "value": "false"}); err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (b *bench) pauseOSD(ctx context.Context, i int) (sample, error) {
 	return b.faultOSD(ctx, i, b.lab.Pause, b.lab.Resume)
 }
 
-// cutOSD drops all packets from and to an OSD.
+// cutOSD partitions an OSD by dropping all packets to and from it, and measures the impact.
 func (b *bench) cutOSD(ctx context.Context, i int) (sample, error) {
 	return b.faultOSD(ctx, i, func(ctx context.Context, name string) error {
 		return b.lab.Cut(ctx, lab.Cut{Daemon: name})
@@ -135,7 +135,8 @@ func (b *bench) hangOSD(ctx context.Context, i int) (sample, error) {
 	return b.faultOSD(ctx, i, b.lab.Hang, b.lab.Unhang)
 }
 
-// victim returns the next OSD in turn, and two objects that it serves. It first waits until the cluster has recovered.
+// victim picks the OSD to fail in round i, in round-robin order, and returns it with two objects for which it is
+// primary. It first waits until the cluster has recovered from the previous fault.
 func (b *bench) victim(ctx context.Context, i int) (osdmap.OSDID, []string, error) {
 	id := osdmap.OSDID(i % osds)
 	if err := b.settled(ctx); err != nil {
@@ -181,7 +182,7 @@ func (b *bench) faultOSD(ctx context.Context, i int, fault, mend func(context.Co
 	return s, errors.Join(err, mend(ctx, id.String()))
 }
 
-// use returns two tasks for measure: writing one object and reading another.
+// use returns two tasks to pass to the measure function: one writes an object and the other reads a second object.
 func (b *bench) use(names []string) map[string]func(context.Context) error {
 	return map[string]func(context.Context) error{
 		"first write": func(ctx context.Context) error { return b.put(ctx, names[0]) },
@@ -204,7 +205,7 @@ func (b *bench) down(ctx context.Context, id osdmap.OSDID) error {
 	})
 }
 
-// measure runs several tasks in parallel. It returns each task's completion time, measured from the time began.
+// measure runs several tasks in parallel. It returns how long after the start time (began) each task completed.
 func measure(ctx context.Context, began time.Time, todo map[string]func(context.Context) error) (sample, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -271,7 +272,7 @@ func (b *bench) faultMon(ctx context.Context, leads bool, fault, mend func(conte
 	return s, errors.Join(err, writes.Err(), mend(ctx, victim))
 }
 
-// command sets a flag and clears it again. That succeeds only if the monitors have a leader.
+// command sets a cluster flag and clears it again, which succeeds only if the monitors have a leader.
 func (b *bench) command(ctx context.Context) error {
 	return until(ctx, "a command completes", func(ctx context.Context) (bool, error) {
 		_, err := b.client.MonCommand(ctx, "flag set", client.Args{"flag": "noscrub"})

@@ -13,8 +13,8 @@
 // A restarted OSD shuts down gracefully (SIGTERM) and starts again immediately. In that case the command also measures
 // the time until all PGs are clean.
 //
-// For a monitor, it measures the time until the next monitor command completes, and the longest wait of a client that
-// writes continuously. It prints the median and the worst of each figure.
+// For a monitor fault, the command measures the time until the next monitor command completes, and the longest stall of
+// a client that writes continuously. It prints the median and the worst value of each measurement.
 package main
 
 import (
@@ -63,7 +63,7 @@ func run(ctx context.Context) (err error) {
 		name        string
 		times       int
 		do          func(context.Context, int) (sample, error)
-		unsupported error // why this machine cannot inject it; nil if it can
+		unsupported error // why this fault cannot be injected on this machine; nil if it can
 	}{
 		{"OSD killed (SIGKILL)", *n, b.killOSD, nil},
 		{"OSD paused (SIGSTOP)", *n, b.pauseOSD, nil},

@@ -34,7 +34,7 @@ type bench struct {
 	ctx   context.Context
 	tools tools
 	dir   string
-	draws int // approximate budget of bucket draws per implementation
+	draws int // approximate limit on CRUSH bucket draws for each of Ceph and Zeph
 }
 
 // mismatch is an output line on which Ceph and Zeph differ.
@@ -80,14 +80,14 @@ func (b *bench) trial(c *testCase) (counts, int, error) {
 	return compared, 0, err
 }
 
-// reread returns the case's map. Trials rotate between using the map itself, reading it back from our text form, and
-// reading it from crushtool's dump.
+// reread returns the test case's CRUSH map. To exercise the parsers too, trials rotate between using the map directly,
+// parsing it from Zeph's text output, and parsing it from crushtool's dump.
 func (b *bench) reread(c *testCase, text []byte) (*crush.Map, error) {
 	switch c.number % 3 {
 	case 0:
 		return c.m, nil
 	case 1:
-		m, _, err := crush.ParseText(text) // warnings only concern ineffective weight sets
+		m, _, err := crush.ParseText(text) // ignore the warnings, which only report weight sets that have no effect
 		if err != nil {
 			return nil, fmt.Errorf("read the map back from our text: %w", err)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The axes of the table.
+// The axes of the coverage table, which counts the mappings compared for each combination.
 var (
 	kinds    = []string{"uniform", "list", "tree", "straw", "straw2", "mixed"}
 	profiles = []string{"argonaut", "bobtail", "firefly", "hammer", "jewel", "custom"}
@@ -15,7 +15,7 @@ var (
 	shapes   = []string{"choose firstn", "chooseleaf firstn", "choose indep", "chooseleaf indep", "multi-step"}
 )
 
-// These are the indexes of the names in shapes.
+// The CRUSH rule shapes, as indexes into the shapes slice.
 const (
 	chooseFirstn = iota
 	chooseleafFirstn

@@ -64,7 +64,8 @@ func (c *testCase) osds(cl *cephmap.Map) {
 			o.Affinity = []crush.Weight{0, crush.One / 4, 1, crush.Weight(c.rand.IntN(int(crush.One)))}[c.rand.IntN(4)]
 		}
 		if !o.Exists {
-			o = cephmap.OSD{Affinity: crush.One} // the dump of an OSD that does not exist has no other values
+			// Ceph's dump has no attributes for a nonexistent OSD, so use the defaults
+			o = cephmap.OSD{Affinity: crush.One}
 		}
 		cl.OSDs = append(cl.OSDs, o)
 	}
@@ -96,7 +97,7 @@ func (c *testCase) poolFor(r *crush.Rule, id osdmap.PoolID, pgs int) osdmap.Pool
 	return p
 }
 
-// tables generates upmaps and temporary mappings for most PGs.
+// tables generates random upmap and temporary-mapping entries for a PG. The PG may get none.
 func (c *testCase) tables(cl *cephmap.Map, pg osdmap.PGID, raw []crush.ItemID) cephmap.PG {
 	t := cephmap.PG{ID: pg}
 	if c.feature == "upmap" {
@@ -116,7 +117,8 @@ func (c *testCase) tables(cl *cephmap.Map, pg osdmap.PGID, raw []crush.ItemID) c
 	return t
 }
 
-// upmapItems generates upmap items that remap some of the OSDs that CRUSH chose and, occasionally, one that it did not.
+// upmapItems generates upmap items that remap some of the OSDs that CRUSH chose. Occasionally an item remaps an OSD
+// that CRUSH did not choose.
 func (c *testCase) upmapItems(cl *cephmap.Map, raw []crush.ItemID) []osdmap.UpmapItem {
 	var items []osdmap.UpmapItem
 	for range c.between(1, 3) {
@@ -155,7 +157,7 @@ func (c *testCase) anyOSD(cl *cephmap.Map) osdmap.OSDID {
 	return osdmap.OSDID(c.rand.IntN(len(cl.OSDs)))
 }
 
-// readBack compares the osdmap that was read with the one that was written.
+// readBack checks that the osdmap m, as parsed by Zeph, matches the generated cluster cl.
 func readBack(cl *cephmap.Map, m *osdmap.Map) error {
 	if m.MaxOSD() != len(cl.OSDs) {
 		return fmt.Errorf("max_osd %d, expected %d", m.MaxOSD(), len(cl.OSDs))

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// testCase is a random map, and the inputs to compare.
+// testCase is a random CRUSH map, together with the inputs on which Ceph and Zeph are compared.
 type testCase struct {
 	trialID
 	rand *rand.Rand
@@ -23,7 +23,7 @@ type testCase struct {
 
 	count    int // number of devices that the current rule should return
 	classes  bool
-	weights  int                           // how weights are generated; see weight
+	weights  int                           // weight distribution, such as equalWeights; see the weight method
 	lie      bool                          // a bucket's weight may differ from the sum of its items
 	sparse   bool                          // ids have gaps
 	types    []crush.TypeID                // levels of the hierarchy, from the bottom
@@ -71,7 +71,7 @@ func (c *testCase) build() {
 	c.m = c.m.RebuildShadows()
 	if c.feature == "weight-sets" || c.pgs() && c.chance(25) {
 		c.weightSets()
-		c.m = c.m.RebuildShadows() // the weight sets now have entries for shadows
+		c.m = c.m.RebuildShadows() // rebuild, because the weight sets now have entries for shadow buckets
 	}
 	c.rules()
 	c.reweight = nil
@@ -140,7 +140,8 @@ func (c *testCase) bucket(level int) crush.ItemID {
 		case level == 0 || c.chance(4):
 			item = c.device(inClass, b.Alg)
 		case len(c.byLevel[level-1]) > 0 && c.chance(6):
-			item = c.byLevel[level-1][c.rand.IntN(len(c.byLevel[level-1]))] // this item is in two buckets
+			// reuse an existing bucket, so that it has two parents
+			item = c.byLevel[level-1][c.rand.IntN(len(c.byLevel[level-1]))]
 		default:
 			item = c.bucket(level - 1)
 		}
@@ -155,7 +156,7 @@ func (c *testCase) bucket(level int) crush.ItemID {
 	return id
 }
 
-// newID returns the next device id if which is 0, or the next bucket id if it is 1.
+// newID returns the next device id for which == 0, and the next bucket id for which == 1.
 func (c *testCase) newID(which int) crush.ItemID {
 	id := c.nextItem[which]
 	step := 1
@@ -171,7 +172,7 @@ func (c *testCase) newID(which int) crush.ItemID {
 }
 
 // size returns the number of items for a bucket; some buckets are empty. Tree buckets with device classes are kept
-// small, because crushtool 16 builds incorrect shadow buckets for tree buckets with three or more items, with
+// small because of a bug in crushtool 16: if a tree bucket has three or more items, its shadow buckets get
 // uninitialized weights.
 func (c *testCase) size(level int) int {
 	const manyDevices = 150
@@ -211,7 +212,8 @@ func (c *testCase) device(inClass map[string]int, alg crush.Alg) crush.ItemID {
 	if c.classes && c.chance(90) {
 		class := []string{"hdd", "ssd", "nvme"}[c.rand.IntN(3)]
 		if len(inClass) > 0 && c.chance(50) {
-			class = c.m.Devices[len(c.m.Devices)-1].Class // so that some buckets are missing a class
+			// repeat the previous class, so that some buckets have no device of some class
+			class = c.m.Devices[len(c.m.Devices)-1].Class
 		}
 		if inClass[class] < 2 || alg != crush.Tree {
 			d.Class = class

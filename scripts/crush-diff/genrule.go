@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// rules generates two rules of each shape. All rules end in devices: crushtool counts mappings by device, and a
-// bucket's id would be out of range.
+// rules generates two rules of each shape. Every rule emits devices rather than buckets, because crushtool counts
+// mappings per device and a bucket id would be an out-of-range index.
 func (c *testCase) rules() {
 	clear(c.shapes)
 	id := crush.RuleID(0)
@@ -67,7 +67,7 @@ func (c *testCase) single(shape int) []crush.Step {
 	return []crush.Step{c.choose(crush.OpChooseleafIndep, c.levelBelow(len(c.types)-1))}
 }
 
-// several returns two or three choose steps, each below the one before.
+// several returns two or three choose steps, each at a lower level of the hierarchy than the previous one.
 func (c *testCase) several() []crush.Step {
 	var steps []crush.Step
 	level := len(c.types) - 1
@@ -82,7 +82,7 @@ func (c *testCase) several() []crush.Step {
 	return append(steps, c.single(c.rand.IntN(multiStep))...)
 }
 
-// levelBelow returns a type below a level, occasionally the device type.
+// levelBelow returns a CRUSH type that is lower in the hierarchy than the given level, occasionally the device type.
 func (c *testCase) levelBelow(level int) crush.TypeID {
 	if level == 0 || c.chance(10) {
 		return 0
@@ -91,12 +91,12 @@ func (c *testCase) levelBelow(level int) crush.TypeID {
 }
 
 func (c *testCase) choose(op crush.Op, t crush.TypeID) crush.Step {
-	n := 0 // 0 means the rule's full count
+	n := 0 // 0 means as many items as the requested replica count
 	switch {
 	case c.chance(30):
 		n = c.between(1, 6)
 	case c.chance(20):
-		n = -c.between(1, min(3, c.count)) // a negative count is subtracted from the rule's full count
+		n = -c.between(1, min(3, c.count)) // a negative count means that many fewer than the requested replica count
 	}
 	return crush.Step{Op: op, Arg1: int32(n), Arg2: int32(t)}
 }
@@ -118,7 +118,7 @@ func (c *testCase) take() crush.Step {
 	return crush.Step{Op: crush.OpTake, Arg1: int32(id)}
 }
 
-// shadow returns a shadow of the bucket, of any class.
+// shadow returns one of the bucket's shadow buckets, for an arbitrary device class.
 func (c *testCase) shadow(of crush.ItemID) crush.ItemID {
 	var shadows []crush.ItemID
 	for i := range c.m.Buckets {

@@ -47,9 +47,9 @@ func (c *testCase) itemWeight(id crush.ItemID) crush.Weight {
 	return c.sums[id]
 }
 
-// mendWeights fixes weights that Ceph rejects or whose behavior is undefined. A uniform bucket needs equal weights
-// above zero. In a tree bucket whose weights are all zero, Ceph's walk may end outside the items, unless their number
-// is a power of two.
+// mendWeights fixes weights that Ceph rejects or whose behavior is undefined. A uniform bucket needs equal, positive
+// weights. If all weights in a tree bucket are zero, Ceph's tree descent may end at an index past the last item, unless
+// the number of items is a power of two.
 func (c *testCase) mendWeights(b *crush.Bucket) {
 	switch b.Alg {
 	case crush.Uniform:
@@ -76,7 +76,8 @@ func (c *testCase) reweights() {
 			0, crush.One, crush.One / 2, 1, crush.Weight(c.rand.IntN(int(crush.One))),
 		}[c.rand.IntN(5)]
 	}
-	c.reweight[c.m.Devices[0].ID] = crush.One // crushtool maps nothing when all devices are out
+	// keep one device in, because crushtool maps nothing if all devices are out
+	c.reweight[c.m.Devices[0].ID] = crush.One
 }
 
 // deviceWeights returns the device weights that crushtool uses: the explicit reweights, and 1.0 for every other device
@@ -94,8 +95,8 @@ func (c *testCase) deviceWeights() []crush.Weight {
 	return weights
 }
 
-// weightSets generates one weight set that takes effect (the default set or pool 0's) and one that does not. They have
-// entries for buckets of all algorithms, though only straw2 uses them.
+// weightSets generates two weight sets: one that takes effect (the default set or pool 0's) and one that does not. Both
+// have entries for buckets of every algorithm, although only straw2 buckets use weight sets.
 func (c *testCase) weightSets() {
 	applies := []int64{crush.DefaultChooseArgs, 0}[c.rand.IntN(2)]
 	for _, id := range []int64{applies, int64(c.between(1, 9))} {
@@ -130,8 +131,8 @@ func (c *testCase) chooseArg(b *crush.Bucket) crush.ChooseArg {
 	return arg
 }
 
-// exactSets reports whether the text form can represent the weight sets. The weight sets of shadow buckets contain
-// sums, which may need more than 24 bits.
+// exactSets reports whether the CRUSH text format can represent the weight sets exactly. That format holds 24
+// significant bits, and the weight sets of shadow buckets contain sums that may need more.
 func (c *testCase) exactSets() bool {
 	for _, set := range c.m.ChooseArgs {
 		for _, arg := range set.Args {

@@ -106,8 +106,9 @@ const (
 	manyInputs = 6_000
 )
 
-// affordable returns how many inputs the map's rules can process within the given budget of bucket draws. If items are
-// missing, a mapping may cost hundreds of times more than usual.
+// affordable returns how many inputs the map's rules can process within the given budget of bucket draws. The cost
+// varies widely: if CRUSH cannot find enough items, its retries can make a mapping hundreds of times more expensive
+// than usual.
 func (q *query) affordable(m *crush.Map, draws int) int {
 	const samples = 8
 	var spent drawCounter
@@ -119,7 +120,7 @@ func (q *query) affordable(m *crush.Map, draws int) int {
 	return min(max(draws*samples/(1+int(spent)), fewInputs), manyInputs)
 }
 
-// drawCounter counts the draws of mappings.
+// drawCounter counts the CRUSH bucket draws made while computing mappings.
 type drawCounter int
 
 func (n *drawCounter) Step(crush.Step)       {}

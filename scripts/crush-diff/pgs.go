@@ -129,7 +129,8 @@ func appendStage(dst []byte, name string, osds []osdmap.OSDID, primary osdmap.OS
 	return append(strconv.AppendInt(dst, int64(primary), 10), ')')
 }
 
-// compareObjects compares the PGs of a few objects. Each object needs one run of osdmaptool.
+// compareObjects checks that Ceph and Zeph map a few random objects to the same PGs. Each object needs one run of
+// osdmaptool.
 func (b *bench) compareObjects(c *testCase, cl *cephmap.Map, table *placement.Table) (int, error) {
 	const objects = 2
 	for range objects {
@@ -137,7 +138,8 @@ func (b *bench) compareObjects(c *testCase, cl *cephmap.Map, table *placement.Ta
 		o := c.object()
 		name := o.Name
 		if o.Namespace != "" {
-			name = o.Namespace + "\x1f" + o.Name // osdmaptool has no namespaces; this is how Ceph hashes them
+			// osdmaptool does not support namespaces, so build the string that Ceph hashes for a namespaced object
+			name = o.Namespace + "\x1f" + o.Name
 		}
 		args := []string{"osdmap", "--pool", fmt.Sprint(pool.ID), "--test-map-object", name}
 		theirs, err := b.run(b.tools.osdmaptool, args...)

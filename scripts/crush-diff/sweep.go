@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// sweep runs trials until the table is full.
+// sweep runs trials until every cell of the coverage table has reached the target number of mappings.
 type sweep struct {
 	seed     uint64
 	target   int // mappings wanted in each cell
@@ -89,7 +89,7 @@ func (s *sweep) report(finished <-chan struct{}) {
 	}
 }
 
-// one repeats a single trial.
+// The method one reruns the single trial with the given id.
 func (s *sweep) one(ctx context.Context, id trialID) error {
 	compared, objects, err := s.trial(ctx, id)
 	if err == nil {

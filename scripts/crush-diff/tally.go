@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// tally is the table of compared mappings. It decides what to compare next.
+// tally counts the mappings compared so far in each cell of the coverage table, and picks the next trial.
 type tally struct {
 	mu      sync.Mutex
 	corners []corner

@@ -1,8 +1,9 @@
 //go:build unix
 
 // Command crush-speed measures how many mappings Zeph and Ceph's crushtool compute per CPU second, in one run, with the
-// same maps and inputs. Neither prints mappings; both count how many each device gets. The figures are medians of
-// several rounds in which the two take turns. They measure user CPU time, excluding crushtool's startup.
+// same maps and inputs. Neither prints the mappings; both only count how many go to each device. The results are
+// medians of several rounds that alternate between the two implementations, and are based on user CPU time, excluding
+// crushtool's startup.
 package main
 
 import (
@@ -55,7 +56,8 @@ func run(inputs, rounds int) error {
 	return nil
 }
 
-// grid is a cluster of racks, hosts and disks. Its rule places three replicas on different hosts, if there are several.
+// grid is a cluster of racks, hosts and disks. Its CRUSH rule places three replicas, on different hosts if the cluster
+// has more than one host.
 type grid struct {
 	name                string
 	racks, hosts, disks int

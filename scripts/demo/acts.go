@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// outAfter is how long an OSD may be down before its data is copied elsewhere. The default setting is a minute.
+// outAfter is how long an OSD may be down in the demo before it is marked out and its data is copied elsewhere. The
+// cluster's default is one minute.
 const outAfter = 8 * time.Second
 
 // moving returns the timeout for data movement. A loaded machine may move only a few MiB per second.
@@ -64,7 +65,7 @@ func pace(bytes uint64, took time.Duration) string {
 	return fmt.Sprintf("%.1f s, %s/s", took.Seconds(), size(uint64(float64(bytes)/took.Seconds())))
 }
 
-// victim is the OSD that is killed, and other is the one that is drained.
+// The OSDs used in the demo: "victim" is killed and "other" is drained.
 const (
 	victim osdmap.OSDID = 3
 	other  osdmap.OSDID = 4

@@ -28,7 +28,8 @@ type contents struct {
 	bytes   uint64
 }
 
-// content describes what an object contains. If the outcome of its write is unknown, the object may also not exist.
+// content describes the expected contents of an object. If the outcome of the write is unknown, the object is also
+// allowed to be absent.
 type content struct {
 	sum    sum
 	size   uint64

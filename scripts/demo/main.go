@@ -4,9 +4,9 @@
 //	make demo                        the project's own tree, and a file of 256 MiB
 //	make demo ARGS='-size 1G DIR'    another directory and size; SIZE=1G does the same
 //
-// The demo never marks a daemon down itself; the cluster has to detect the failures. The exit code is 1 if anything was
-// lost or took too long. All processes and data are removed on exit, even after Ctrl-C. The demo's lab is not
-// registered as running, so the user's commands keep finding their own lab.
+// The demo never marks a daemon down itself; the cluster has to detect the failures. The exit code is 1 if data was
+// lost or a step took too long. All processes and data are removed on exit, even after Ctrl-C. The demo's lab (local
+// cluster) is not registered as running, so the user's zeph commands still connect to the user's own lab.
 package main
 
 import (
@@ -45,7 +45,8 @@ func run(ctx context.Context) (err error) {
 	dir := flag.String("dir", "", "`DIR` for the cluster (default: a temporary one)")
 	keep := flag.Bool("keep", false, "keep the cluster's directory, with the logs")
 	flag.Parse()
-	os.Unsetenv(world.KeyringVariable) // it selects a key of the user's own cluster
+	// if set, the variable names a keyring for the user's own cluster, not the demo's
+	os.Unsetenv(world.KeyringVariable)
 	folder := "."
 	if flag.NArg() > 0 {
 		folder = flag.Arg(0)

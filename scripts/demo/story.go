@@ -45,7 +45,7 @@ func (s *story) line(format string, args ...any) {
 	fmt.Printf("  %6.1f s  %s\n", time.Since(s.began).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// tell runs all parts of the story. An error names the part that failed.
+// tell runs all parts of the demo. If a part fails, the returned error names it.
 func (s *story) tell(ctx context.Context, dir string) error {
 	for _, c := range []struct {
 		title string

@@ -47,7 +47,7 @@ func (s *story) startWriter(ctx context.Context) error {
 // write writes object i. The client retries automatically until it times out.
 func (s *story) write(ctx context.Context, pool client.Pool, i int) error {
 	data := make([]byte, writeSize)
-	io.ReadFull(noise(uint64(i)), data) // it never fails
+	io.ReadFull(noise(uint64(i)), data) // reading from noise never fails
 	name := fmt.Sprintf("writer/%06d", i)
 	c := content{sum: sha256.Sum256(data), size: writeSize}
 	switch _, err := pool.Put(ctx, name, bytes.NewReader(data), client.PutOptions{}); {

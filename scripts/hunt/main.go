@@ -1,4 +1,5 @@
-// hunt simulates seeds in sequence until a checker finds a violation. scripts/mutants builds it with planted bugs.
+// hunt runs the simulator on successive seeds until a checker finds a violation. scripts/mutants builds it with
+// deliberately injected bugs (mutants), to verify that the simulator detects them.
 //
 //	hunt -scenario FILE [-seeds 1-1000] [-limit 60s]
 //
@@ -77,7 +78,8 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// judge simulates one run. It returns the name and text of the first violation, which may be a panic in a core.
+// judge runs one simulation. For the first violation, it returns the checker's name and message. A panic in a core also
+// counts as a violation.
 func judge(o sim.Options) (who, what string) {
 	defer func() {
 		if e := recover(); e != nil {

@@ -16,7 +16,7 @@ const certificatesPath = "etc/ssl/certs/ca-certificates.crt"
 func certificates() []byte {
 	var text []byte
 	for root := range bundle.Roots() {
-		if root.Constraint == nil { // PEM cannot express a root's trust constraints
+		if root.Constraint == nil { // skip roots with trust constraints, which PEM cannot express
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}
 	}

@@ -151,7 +151,8 @@ func sum(b []byte) string {
 	return hex.EncodeToString(s[:])
 }
 
-// archive returns a tar file in the format of docker save: a list of images, and the files that it names.
+// archive returns a tar file in the format of "docker save": a manifest, plus the config and layer files that the
+// manifest references.
 func archive(name string, layer, config []byte) ([]byte, error) {
 	layerName, configName := sum(layer)+"/layer.tar", sum(config)+".json"
 	list, err := json.Marshal([]map[string]any{{"Config": configName, "RepoTags": []string{name}, "Layers": []string{layerName}}})

@@ -2,8 +2,8 @@
 //
 //	go run ./scripts/module-copy example.org/storage/zeph DIR
 //
-// It rewrites the path in imports, go.mod files, linker flags, scripts and documents. The directory must be new or
-// empty. The path of the released module stays "zeph", because programs import it.
+// It rewrites the module path in imports, go.mod files, linker flags, scripts and documents. DIR must be new or empty.
+// The original module keeps the path "zeph", because existing programs import it under that path.
 package main
 
 import (
@@ -75,7 +75,8 @@ func copyModule(module, folder string) error {
 	}
 }
 
-// paths match the places where the module path appears. The second group is the path.
+// paths holds patterns for the contexts in which the module path appears. In each pattern, the second capture group is
+// the module path.
 var paths = []*regexp.Regexp{
 	regexp.MustCompile(`(^|[^\w./-])(zeph)/(?:pkg|cmd|internal|scripts|test|bench|gateway|zephtest)\b`), // a package
 	regexp.MustCompile("(?m)((?:module|replace|-replace) [\"`]?)(zeph)(?:$|[ =`])"),                     // go.mod and its commands

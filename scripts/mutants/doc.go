@@ -14,10 +14,12 @@
 // An edit starts with === and a file name; a mutant may have several. The lines prefixed with a space or minus must
 // occur in the file exactly once, and are replaced by the lines prefixed with a space or plus.
 //
-// "script - because" marks a harmless mutant, which no script can detect. It is not run.
+// The header line "script - REASON" marks a harmless mutant, which no script test can detect, and gives the reason.
+// Such a mutant is not run.
 //
-// "sim leases 12 1.5s not linearizable (I1, I5)" records that the simulator detects the mutant, too. It names the
-// scenario in pkg/sim/testdata/mutants, the first seed, the CPU time to reach it from seed 1, and the violation.
+// A header line such as "sim leases 12 1.5s not linearizable (I1, I5)" records that the simulator also detects the
+// mutant. Its fields are the scenario in pkg/sim/testdata/mutants, the first seed that exposes the bug, the CPU time
+// needed to reach that seed from seed 1, and the violation.
 //
 // The shipped code has no trace of mutants. Edited files replace the originals through go test -overlay and go build
 // -overlay.

@@ -60,8 +60,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	return err
 }
 
-// writeMutant writes the edited files of a mutant, and prints the name of the overlay file. It does not delete
-// them, so that simulations and daemons can be built with the mutant.
+// writeMutant writes the edited files of a mutant, and prints the name of the overlay file. The files are left on disk,
+// so that the user can build simulations and daemons with the mutant.
 func writeMutant(out io.Writer, all []mutant, name string) error {
 	for _, m := range all {
 		if m.name != name {

@@ -15,7 +15,7 @@ type mutant struct {
 	name    string
 	pkg     string // directory relative to the root, such as pkg/pg
 	hazards []string
-	script  string // such as TestScripts/h01_stale_primary, or another test; empty if none can detect it
+	script  string // test that detects the mutant, such as TestScripts/h01_stale_primary; empty if no test can
 	sim     simRecord
 	why     string
 	edits   []edit

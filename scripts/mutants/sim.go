@@ -16,15 +16,16 @@ import (
 // simRecord records how the simulator detects a mutant.
 type simRecord struct {
 	scenario string        // a file in scenarioDir; empty if the simulator does not detect the mutant
-	seed     uint64        // first seed that exposes it
-	took     time.Duration // last measured CPU time from seed 1 to that seed
+	seed     uint64        // first seed that exposes the mutant
+	took     time.Duration // CPU time to search from seed 1 to the exposing seed, as last measured
 	judge    string        // the first violation
 }
 
 // scenarioDir holds the scenarios that expose mutants.
 const scenarioDir = "pkg/sim/testdata/mutants"
 
-// These limit the search for a mutant. The time is CPU time, so that other work on the machine does not count.
+// Limits on the search for a seed that exposes a mutant. maxTime is CPU time, so that other load on the machine does
+// not affect it.
 const (
 	maxSeeds = 1000
 	maxTime  = time.Minute
@@ -108,8 +109,8 @@ type simulated struct {
 	err error
 }
 
-// simulate searches for a seed that exposes the mutant, or, if known is set, tries the recorded seed. If the known seed
-// no longer exposes it, the search restarts from seed 1.
+// simulate searches for a seed that exposes the mutant. If known is set, it first tries the recorded seed, and searches
+// from seed 1 only if that seed no longer exposes the mutant.
 func (m *mutant) simulate(ctx context.Context, root string, known bool) (s simulated) {
 	dir, err := os.MkdirTemp("", "mutant")
 	if err != nil {

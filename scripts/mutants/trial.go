@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// trial tries mutants, several at a time, with their scripts and in the simulator.
+// trial tests mutants, several at a time, against their script tests and the simulator.
 type trial struct {
 	root     string
 	jobs     int
@@ -66,7 +66,7 @@ func (t *trial) run(ctx context.Context, chosen []mutant) error {
 			bad++
 		} else if m.sim.scenario != "" {
 			if !t.known || o.sim.Seed != m.sim.seed {
-				// Running only the known seed does not measure how long a full search takes.
+				// Update the time only after a full search, because running just the recorded seed does not measure it.
 				m.sim.took = o.sim.took.Round(100 * time.Millisecond)
 			}
 			m.sim.seed, m.sim.judge = o.sim.Seed, o.sim.Judge

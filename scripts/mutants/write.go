@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// simPage is the page with the table of mutants that the simulator detects.
+// simPage is the documentation page that lists the mutants that the simulator detects.
 const simPage = "docs/internals/planted-bugs.md"
 
 var table = regexp.MustCompile(`(?s)(<!-- planted bugs: made by make mutants -->\n\n).*?(\n<!-- end of planted bugs -->)`)

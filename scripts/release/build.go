@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// program is the zeph binary for one platform, along with zeph-s3 except on Windows.
+// program holds the release binaries for one platform: zeph and, except on Windows, zeph-s3.
 type program struct {
 	os, arch string
 	path     string // path of zeph; zeph-s3 is next to it
@@ -60,7 +60,8 @@ func modulesOf(programs []*program) []debug.Module {
 				if m.Replace != nil {
 					m = m.Replace
 				}
-				if m.Sum != "" { // otherwise it is Zeph itself, which zeph-s3 uses from a local directory
+				// a module without a checksum is Zeph itself, which zeph-s3 imports from a local directory
+				if m.Sum != "" {
 					all = append(all, debug.Module{Path: m.Path, Version: m.Version, Sum: m.Sum})
 				}
 			}

@@ -70,7 +70,7 @@ func (r *release) packDebian(p *program) error {
 		}
 		files = append(files, f)
 	}
-	for _, f := range r.pages { // left uncompressed, because compression would break the links
+	for _, f := range r.pages { // not compressed, because a .gz suffix would break the links between the pages
 		if f.name == "LICENSE" {
 			f = file{name: f.name, link: "../../common-licenses/Apache-2.0"} // as Debian policy requires
 		}

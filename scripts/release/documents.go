@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/osddaemon"
 )
 
-// manual is a command and its entry in the man pages.
+// manual describes the man page of a command.
 type manual struct {
 	command *cobra.Command
 	section int
@@ -31,7 +31,8 @@ func manuals() []manual {
 	}
 }
 
-// documents returns the files that are the same on all platforms: license notices, units, man pages and completions.
+// documents returns the files that are the same on all platforms: license notices, systemd units, man pages and shell
+// completions.
 func (r *release) documents(modules []debug.Module) ([]file, error) {
 	notices, err := r.notices(modules)
 	if err != nil {
@@ -70,7 +71,8 @@ func (r *release) documents(modules []debug.Module) ([]file, error) {
 	return all, nil
 }
 
-// notices returns the licenses of all modules in the binaries. These licenses must be included with every copy.
+// notices returns the license texts of all modules linked into the binaries. The licenses require that they be
+// distributed with every copy of the binaries.
 func (r *release) notices(modules []debug.Module) ([]byte, error) {
 	var all bytes.Buffer
 	for _, m := range modules {

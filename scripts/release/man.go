@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// manPage returns a single man page with all of a binary's subcommands, so that one search finds everything.
+// manPage returns a single man page that documents all of a binary's subcommands, so that users can search them all in
+// one place.
 func manPage(m manual, version string, at time.Time) []byte {
 	p, root := new(page), m.command
 	root.InitDefaultHelpFlag()

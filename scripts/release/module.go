@@ -18,8 +18,9 @@ func (r *release) checkModule() error {
 	return nil
 }
 
-// copyModule creates a git repository with a single commit: the same files under a different module path, with the same
-// tag. Pushing it to the URL given by that path makes it available to go get.
+// copyModule creates a git repository with a single commit, which holds the release's files under a different module
+// path and carries the release's tag. Pushing the repository to the URL given by that module path makes it available to
+// "go get".
 func (r *release) copyModule(module string) error {
 	folder := filepath.Join(r.out, "module")
 	if _, err := command(r.ctx, nil, "go", "run", "./scripts/module-copy", module, folder); err != nil {

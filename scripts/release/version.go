@@ -39,8 +39,9 @@ func (r *release) identify() error {
 // later matches what git describe adds to a tag: the number of commits since then, and the revision.
 var later = regexp.MustCompile(`-(\d+)-(g[0-9a-f]+)$`)
 
-// versionOf returns the version for the output of git describe: 1.2.0, or 1.2.0+3.g88fa0ca three commits later. Without
-// a tag, the version is made of the time and revision, like a Go pseudo-version.
+// versionOf converts the output of git describe to a version: 1.2.0 for a tagged commit, or 1.2.0+3.g88fa0ca for the
+// third commit after that tag. Without a tag, the version is built from the commit time and revision, like a Go
+// pseudo-version.
 func versionOf(described, revision string, at time.Time) string {
 	if described == "" {
 		return "0.0.0-" + at.Format("20060102150405") + "-" + revision[:12]

@@ -68,7 +68,8 @@ func run(ctx context.Context) (err error) {
 	return errors.Join(r.Err(), after.compare(before))
 }
 
-// sight is a snapshot of the cluster state that a false failure report would change.
+// sight is a snapshot of the OSD list and the cluster log, the two places where a false OSD failure report would show
+// up.
 type sight struct {
 	osds status.OSDList
 	log  status.LogLines

@@ -18,7 +18,9 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		Name: "soak-lab", Mons: 3, OSDs: osds, Hosts: 3, Racks: 2, PGs: pgs, DownOut: 5 * time.Second, Heal: int(healTime / time.Second),
 		Workload: scenario.Workload{
 			Writers: 4, Readers: 4, Lanes: 4, Objects: 40, Think: 300 * time.Millisecond,
-			Append: 10, // only 0.1 %, since every read of such an object records all earlier appends
+			// only 0.1% appends, because the history entry for each read of an appended object lists all earlier
+			// appends
+			Append: 10,
 		},
 	}
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -27,12 +29,14 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		fault := drawFault(r)
 		fault.At = at
 		at += between(r, 50*time.Millisecond, 9*time.Second)
-		// The undo is a separate step, so that, unlike with `for`, it finishes before the next fault starts.
+		// Undo the fault in a separate step rather than with the scenario's `for` key, so that the undo finishes before
+		// the next fault starts.
 		s.Steps = append(s.Steps, fault, scenario.Step{At: at, Do: scenario.VerbNamed(fault.Do).Undo, On: fault.On})
 		at += between(r, 200*time.Millisecond, 3*time.Second)
 	}
 	s.Seconds = int(at/time.Second) + 1
-	// The runner itself requires only clean PGs, and it marks OSDs in before it checks.
+	// Check health and OSD states explicitly, because the runner's own final check requires only clean PGs and first
+	// marks all OSDs in.
 	s.Steps = append(s.Steps, scenario.Step{Do: "wait", When: &scenario.Condition{Of: "health", Is: "ok"}, Within: healTime})
 	for id := range osds {
 		s.Steps = append(s.Steps, scenario.Step{Do: "check", That: &scenario.Condition{Of: "osd", OSD: id, Is: "in"}})

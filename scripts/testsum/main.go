@@ -26,7 +26,7 @@ import (
 )
 
 func main() {
-	// With two jobs, one can compile while the other waits for its last tests.
+	// The default is two jobs, so that one can compile while the other waits for its last tests to finish.
 	workers := flag.Int("j", 2, "number of jobs that run at a time")
 	flag.Parse()
 	all := jobs(append([]string{"--"}, flag.Args()...)) // flag.Parse consumes the first "--"
@@ -77,7 +77,8 @@ func jobs(args []string) (all [][]string) {
 	return all
 }
 
-// command returns the arguments of the go command. -C must be its first flag.
+// command returns the arguments for running "go test". If the job has a -C flag, that flag is placed first, as the go
+// command requires.
 func command(args []string) []string {
 	command := []string{"test"}
 	if len(args) > 1 && args[0] == "-C" {

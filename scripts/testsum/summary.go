@@ -21,7 +21,7 @@ type event struct {
 	Elapsed float64 // seconds
 }
 
-// shortReason starts the message of a test that -short skips; see internal/testenv.
+// shortReason is the prefix of the skip message of a test that is skipped under -short; see internal/testenv.
 const shortReason = "not with -short: "
 
 // tally holds the test counts for one job or for all jobs.
@@ -138,8 +138,8 @@ func (s *summary) settle(e event, t *test) {
 	s.notes = append(s.notes, fmt.Sprintf("skipped: %s %s: %s", e.Package, e.Test, reason))
 }
 
-// fail counts a failure, unless a failed subtest was counted already, and prints the output. A failed package may leave
-// tests unfinished; their output shows how far it got.
+// fail counts a failure, unless a failed subtest was already counted, and prints the output. If a failed package leaves
+// tests unfinished, their output is printed too, to show how far the package got.
 func (s *summary) fail(e event, t *test) {
 	if !t.hasFailed {
 		s.failed++

@@ -31,7 +31,7 @@ func cddl(src *source) string {
 	c.add(reflect.TypeFor[wire.Pairs]())
 	c.add(reflect.TypeFor[wire.HelloProof]())
 	c.add(reflect.TypeFor[wire.WelcomeProof]())
-	for i := 0; i < len(c.todo); i++ { // rule appends to todo
+	for i := 0; i < len(c.todo); i++ { // todo grows during the loop, because c.rule appends to it
 		c.rule(c.todo[i])
 	}
 	return cddlHeader + strings.TrimSpace(c.text.String()) + "\n"

@@ -16,8 +16,8 @@ import (
 // source holds the comments and constants of packages wire and osdmap.
 type source struct {
 	header string                // the package comment of wire
-	types  map[string]string     // by type: its comment
-	fields map[string]string     // by Type.Field: the comment beside it
+	types  map[string]string     // type comments, keyed by type name
+	fields map[string]string     // field comments, keyed by "Type.Field"
 	consts map[string][]constDoc // wire's exported constants by type; "" holds the untyped ones that have a comment
 }
 
@@ -41,7 +41,7 @@ func (src *source) read(dir string) error {
 	var files []*ast.File
 	for _, name := range names {
 		if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "deprecated.go" {
-			// Old names are not part of the format.
+			// Skip tests and deprecated aliases, which are not part of the wire format.
 			continue
 		}
 		file, err := parser.ParseFile(fset, name, nil, parser.ParseComments)

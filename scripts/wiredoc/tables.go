@@ -165,8 +165,8 @@ func ackTable(src *source) string {
 	return t.String()
 }
 
-// limitTable returns the constants of limits.go. It takes durations from package wire, since the source is evaluated
-// without package time.
+// limitTable returns a table of the constants in limits.go. Duration values come from the compiled package wire,
+// because the source is type-checked without imports and so cannot evaluate time.Duration constants.
 func limitTable(src *source) string {
 	times := map[string]fmt.Stringer{"HelloTimeout": wire.HelloTimeout, "StallTimeout": wire.StallTimeout}
 	t := newTable("limit", "value", "meaning")

@@ -12,7 +12,8 @@
 //	http://127.0.0.1:40001/token?user=alice                      members of groups: alice (app-writers), bob (none)
 //	http://127.0.0.1:40002/token?role=backup&audience=zeph
 //
-// The first server also supports the device authorization flow: a user opens the page, types the code, and approves.
+// The Okta server also supports the device authorization flow: a user opens the verification page, enters the code, and
+// approves the login.
 package main
 
 import (

@@ -11,12 +11,12 @@ import (
 	"zeph/pkg/client"
 )
 
-// write stores a note, changes it in several ways, and reads it each time. Every ninth one is removed.
+// write stores a note, modifies it in several ways, and reads it back after each change. Every ninth note is removed.
 func write(ctx context.Context, pool client.Pool, round int) error {
 	name := fmt.Sprint("note ", round%20)
 	text := strings.Repeat(fmt.Sprintln("round", round), 1+round%200)
 	if round%50 == 49 {
-		text = strings.Repeat(text, 1+client.PieceSize/len(text)) // more than one piece
+		text = strings.Repeat(text, 1+client.PieceSize/len(text)) // large enough to span more than one chunk
 	}
 	number := fmt.Append(nil, round)
 	info, err := pool.Put(ctx, name, strings.NewReader(text), client.PutOptions{Xattrs: map[string][]byte{"round": number}})
