@@ -18,7 +18,7 @@ import (
 	"zeph/zephtest"
 )
 
-// strict is a running cluster that requires authentication, with two pools.
+// strict is a running cluster that requires authentication and has two pools.
 type strict struct {
 	*zephtest.Cluster
 	t *testing.T

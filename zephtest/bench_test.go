@@ -35,7 +35,7 @@ func BenchmarkOperation(b *testing.B) {
 //	store      the last store has made it durable, or the data is read
 //	reply     the client has the result
 //
-// Watching the stores is not free, so only BenchmarkOperation counts allocations.
+// Instrumenting the stores adds overhead, so only BenchmarkOperation counts allocations.
 func BenchmarkStages(b *testing.B) {
 	t := new(timelines)
 	c := zephtest.Start(b, 1, 3, zephtest.Disk(), zephtest.Fast(), zephtest.Watch(func(s store.Store) store.Store { return &watched{s, t} }))
@@ -54,7 +54,7 @@ type user struct {
 	pool      client.Pool
 	data      []byte
 	threads   int
-	timelines *timelines // nil: nothing is watched
+	timelines *timelines // nil if stage timing is disabled
 }
 
 func newUser(p client.Pool, size, threads int) *user {
@@ -115,7 +115,7 @@ type timeline struct {
 	began, requested, replicated, stored time.Time
 }
 
-// begin returns a new timeline, or nil if nothing is watched.
+// begin returns a new timeline, or nil if stage timing is disabled.
 func (t *timelines) begin(name string) *timeline {
 	if t == nil {
 		return nil
@@ -125,7 +125,7 @@ func (t *timelines) begin(name string) *timeline {
 	return l
 }
 
-// stage is what a store does with an operation.
+// stage identifies how far a store has progressed with an operation.
 type stage uint8
 
 const (

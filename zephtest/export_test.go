@@ -40,7 +40,7 @@ func (c *Cluster) Open() []string {
 // Dir returns the directory of an OSD's store.
 func (c *Cluster) Dir(osd string) string { return filepath.Join(c.dir, osd) }
 
-// Held returns the largest number of bytes that an OSD holds in its memory budget.
+// Held returns the highest current memory budget usage among the OSDs, in bytes.
 func (c *Cluster) Held() int {
 	most := 0
 	for _, d := range c.daemons {

@@ -127,7 +127,7 @@ func TestSwitchUnderLoad(t *testing.T) {
 		})
 	}
 	set := func(name, value string) {
-		for i := range clients { // each client works before and after each change
+		for i := range clients { // wait for each client to complete an operation between changes
 			for range 20 {
 				<-done[i]
 			}
@@ -138,7 +138,8 @@ func TestSwitchUnderLoad(t *testing.T) {
 	set("auth_service_required", "cephx")
 	set("auth_service_required", "none")
 	set("auth_cluster_required", "none")
-	set("auth_cluster_required", "none") // waits until the clients have worked after the last change
+	// changes nothing, but waits for each client to complete an operation after the last change
+	set("auth_cluster_required", "none")
 	stop()
 	busy.Wait()
 	c.WaitHealthy()

@@ -84,8 +84,8 @@ func clean(c *zephtest.Cluster) {
 	})
 }
 
-// flipKey flips a bit in the key of an object's record, everywhere in a store's file, even in pages that are not used
-// any more. Other places may contain the same name, but only the key of a record is followed by the number 2.
+// flipKey flips a bit in every copy of an object's record key in a store's file, including copies in free pages. The
+// name may also occur elsewhere, but only in a record key is it followed by the number 2.
 func flipKey(t *testing.T, file, name string, at int) {
 	t.Helper()
 	data, err := os.ReadFile(file)

@@ -11,9 +11,9 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCrowdInLittleMemory checks the memory budget. Many clients write and read much more at a time than the OSDs may
-// hold. All operations must succeed, small ones too, and no OSD may exceed its budget. Senders wait while a receiver's
-// budget is used up, and OSDs must not wait for each other forever.
+// TestCrowdInLittleMemory checks the memory budget. Many clients concurrently write and read far more data than the
+// OSDs may buffer. All operations must succeed, including small ones, and no OSD may exceed its budget. Senders block
+// while a receiver's budget is exhausted, which must not cause a deadlock between OSDs.
 func TestCrowdInLittleMemory(t *testing.T) {
 	t.Parallel()
 	const (

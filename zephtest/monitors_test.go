@@ -11,7 +11,7 @@ import (
 )
 
 // TestMonitorsReplaced replaces the only monitor that the daemons were configured with. Running OSDs and clients must
-// receive the new monitors, and restarted OSDs must remember them.
+// learn the new monitors' addresses, and OSDs must remember them across a restart.
 func TestMonitorsReplaced(t *testing.T) {
 	c := zephtest.Start(t, 1, 3)
 	pool := c.Pool("demo")
@@ -37,7 +37,7 @@ func TestMonitorsReplaced(t *testing.T) {
 	if _, err := pool.Put(ctx, "after", strings.NewReader("two"), client.PutOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	later := c.Client() // uses the monitors that the first client has received
+	later := c.Client() // uses the monitor addresses that the first client has learned
 	if names := later.Cluster().Mons; len(names) != 3 || names[0].Name != "b" {
 		t.Errorf("monitors: %+v", names)
 	}

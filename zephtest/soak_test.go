@@ -23,8 +23,8 @@ var (
 	onDisk = flag.Bool("soak.disk", false, "run TestSoak with stores on disk")
 )
 
-// TestSoak kills, partitions and restores daemons while clients write and read. After a write was acknowledged, all
-// clients must read this write or a later one.
+// TestSoak kills, partitions and restores daemons while clients write and read. Once a write is acknowledged, every
+// client must read that write or a later one.
 func TestSoak(t *testing.T) {
 	testenv.Long(t, "injects faults for a long time")
 	var opts []zephtest.Option

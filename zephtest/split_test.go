@@ -21,7 +21,7 @@ func TestListAcrossSplit(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// list splits the pool to splits[n] PGs after the nth object.
+	// list lists the pool's objects. After the nth object, it raises pg_num to splits[n] if that entry exists.
 	list := func(opt client.ListOptions, splits map[int]int) (names []string) {
 		for info, err := range pool.List(t.Context(), opt) {
 			if err != nil {

@@ -12,8 +12,8 @@ import (
 	"zeph/zephtest"
 )
 
-// Each daemon shows its messages, including a monitor that is not the leader. A write appears with its object and
-// result, without its content.
+// Every daemon's messages can be tapped, including those of a monitor that is not the leader. A tapped write shows its
+// object name and result, but not its data.
 func TestTap(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 3, 3)

@@ -12,11 +12,11 @@ import (
 	"zeph/zephtest"
 )
 
-// slowable is a store whose commits can take longer.
+// slowable wraps a store and adds a configurable delay to its commits.
 type slowable struct {
 	store.Store
-	by       atomic.Int64 // in nanoseconds
-	outcomes chan func()  // of transactions that are not reported yet, in order
+	by       atomic.Int64 // commit delay, in nanoseconds
+	outcomes chan func()  // pending completion callbacks, in submission order
 	ended    chan struct{}
 }
 

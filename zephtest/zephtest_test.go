@@ -51,8 +51,8 @@ func get(t *testing.T, pool client.Pool, n int) {
 	}
 }
 
-// ended waits until the daemons have finished every request. A request that never completes would keep its sender's
-// credit forever.
+// ended waits until the daemons have finished every request. A request that never completes would leak its sender's
+// flow-control credit.
 func ended(t *testing.T, c *zephtest.Cluster) {
 	t.Helper()
 	open := c.Open()

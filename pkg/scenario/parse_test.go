@@ -74,7 +74,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestProblems checks that all errors are reported at once, with positions and suggestions.
+// TestProblems checks that Parse reports all errors in a file together, with their positions and suggested fixes.
 func TestProblems(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{

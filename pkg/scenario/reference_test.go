@@ -98,7 +98,7 @@ func targetsText(where []string) string {
 	return strings.Join(where, ", ")
 }
 
-// indented returns the indented part of a comment.
+// indented returns the indented lines (the code block) of a doc comment.
 func indented(doc string) string {
 	var b strings.Builder
 	for line := range strings.Lines(doc) {

@@ -30,8 +30,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// TestPick checks that all objects are used equally by default, and that with Hot set, a tenth of the objects receives
-// that share of the operations.
+// TestPick checks that all objects are picked equally often by default, and that Hot sets the percentage of operations
+// that go to the hottest tenth of the objects.
 func TestPick(t *testing.T) {
 	t.Parallel()
 	for hot, want := range map[Percent]int{0: 10, 80_00: 82, 100_00: 100} {

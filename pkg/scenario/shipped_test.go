@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestShipped checks that each shipped scenario is valid, is named after its file, and explains what it shows.
+// TestShipped checks that each built-in scenario is valid, is named after its file, and has a description of what it
+// demonstrates.
 func TestShipped(t *testing.T) {
 	t.Parallel()
 	names := Shipped()

@@ -18,7 +18,8 @@ func TestUnsupported(t *testing.T) {
 	}
 }
 
-// The proxy that duplicates messages works only on loopback.
+// The replay fault duplicates messages with a proxy that works only on loopback, so the Netns and Compose targets
+// reject it.
 func TestReplayNeedsLab(t *testing.T) {
 	s := &Scenario{Faults: []Fault{{Kind: "replay"}}}
 	for target, want := range map[string]int{Sim: 0, Lab: 0, Netns: 1, Compose: 1} {

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// frames adds frames to a feed, one per time step, with a given number of PGs. Each frame has one more object in the
-// first PG, and one log line.
+// frames generates test frames and adds them to a feed, one per time step. Each frame has one log line, and its first
+// PG has one more object than in the previous frame.
 type frames struct {
 	t    *testing.T
 	feed *feed
@@ -130,7 +130,8 @@ func TestFeed(t *testing.T) {
 	}
 }
 
-// TestPartialFrames: in a large cluster a frame has only the PGs that changed, and every tenth frame has all PGs.
+// TestPartialFrames checks that in a large cluster most frames contain only the PGs that changed, while every tenth
+// frame contains all PGs.
 func TestPartialFrames(t *testing.T) {
 	t.Parallel()
 	f := newFrames(t, fewPGs+1)
@@ -153,7 +154,8 @@ func TestPartialFrames(t *testing.T) {
 	}
 }
 
-// TestGap: the first frame after a period without polling is marked as such, and is never dropped.
+// TestGap checks that the first frame after a pause in polling is marked as following a gap, and is never dropped from
+// the feed.
 func TestGap(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -192,7 +194,8 @@ func TestGap(t *testing.T) {
 	}
 }
 
-// TestReturnAfterSleep: a tab resumes after its last frame, even if that frame was dropped.
+// TestReturnAfterSleep checks that a reconnecting browser tab resumes after the last frame it received, even if the
+// feed has since dropped that frame.
 func TestReturnAfterSleep(t *testing.T) {
 	t.Parallel()
 	f := newFrames(t, fewPGs+1)

@@ -71,7 +71,7 @@ func (s *site) send(method, path, body string, headers ...string) (int, string) 
 	return answer.StatusCode, string(text)
 }
 
-// watch opens the web UI's frame stream, and returns a function that waits for one with a headline.
+// watch opens the web UI's frame stream, and returns a function that waits for a frame with the given headline.
 func (s *site) watch() (await func(headline string) view.Frame) {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), "GET", s.base+"/api/events", nil)
@@ -109,7 +109,7 @@ func (s *site) watch() (await func(headline string) view.Frame) {
 	}
 }
 
-// TestServer shows a cluster that requires authentication, as a read-only client.
+// TestServer serves the web UI for a cluster that requires authentication, connecting as a read-only client.
 func TestServer(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3, zephtest.Auth())

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestCutFrom: a partition separates both sides, whichever one it names. A delay separates nothing.
+// TestCutFrom checks that a partition is reported for the daemons on both sides, whichever side the fault names, and
+// that a delay is not reported as a partition.
 func TestCutFrom(t *testing.T) {
 	t.Parallel()
 	names := []string{"mon.a", "osd.0", "osd.1", "osd.2"}

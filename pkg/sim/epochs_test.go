@@ -53,7 +53,8 @@ func TestAwayForWeeks(t *testing.T) {
 	t.Logf("e%d to e%d", first, c.state().Epoch())
 }
 
-// TestFlappingLinkCostsFewEpochs checks that links which break and recover for a minute cause few new maps (R12).
+// TestFlappingLinkCostsFewEpochs checks that network links that flap for a minute cause only a few new osdmap epochs
+// (R12).
 func TestFlappingLinkCostsFewEpochs(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates a minute under load")
@@ -68,7 +69,7 @@ func TestFlappingLinkCostsFewEpochs(t *testing.T) {
 }
 
 // TestJoiningTogetherCostsFewIntervals starts ten new OSDs in quick succession, as an operator's script would. They
-// must come up in at most two maps, because each such map makes clients wait.
+// must be marked up within at most two map epochs, because each such epoch restarts peering, which blocks clients.
 func TestJoiningTogetherCostsFewIntervals(t *testing.T) {
 	t.Parallel()
 	var file strings.Builder

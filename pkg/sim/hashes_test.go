@@ -8,8 +8,8 @@ import (
 
 var manyHashes = flag.Int("hashes", 0, "print the trace hashes of this many runs (make sim-hashes)")
 
-// hashes returns the hashes of two short runs. Their clusters are small, since WebAssembly takes twenty times as
-// long. One run encodes its messages.
+// hashes returns the trace hashes of two short runs, one of which also encodes and decodes its messages. The clusters
+// are small because the WebAssembly build is twenty times slower.
 func hashes() []string {
 	var all []string
 	for _, o := range []Options{{Seed: 10, Mons: 1, OSDs: 4, PGs: 2, Seconds: 1}, {Seed: 17, OSDs: 4, PGs: 2, Seconds: 2, Faults: []string{"isolate", "crash", "cut"}}} {
@@ -26,7 +26,8 @@ func TestHashes(t *testing.T) {
 	}
 }
 
-// TestManyHashes prints the hashes of short runs under faults. Renaming or rewording does not change them.
+// TestManyHashes prints the trace hashes of short runs under faults, for comparing two builds. Renaming identifiers or
+// rewording text must not change the hashes.
 func TestManyHashes(t *testing.T) {
 	if *manyHashes == 0 {
 		t.Skip("compares two builds: make sim-hashes")

@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// TestJudgeNoticesRates runs clocks that drift more than the protocol allows. Sooner or later two primaries then serve
-// at once, which the checker must notice. If no seed shows that, the checker or the fault does not work.
+// TestJudgeNoticesRates runs clocks that drift more than the protocol allows. Eventually two primaries serve the same
+// PG concurrently, which the checker must detect. If no seed triggers a violation, either the checker or the fault
+// injection is broken.
 func TestJudgeNoticesRates(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 200; seed++ {
@@ -25,8 +26,8 @@ func TestJudgeNoticesRates(t *testing.T) {
 
 var reached = flag.Int("reached", 0, "run the seeds from 1 to this one, and fail if they do not reach every rare state (make sim-reached)")
 
-// asked lists the rare states that seeds seldom or never reach, because they need special settings or faults. The test
-// configures those explicitly.
+// asked lists the rare states that random seeds seldom or never reach, each with the settings or faults that the test
+// configures explicitly to reach it.
 var asked = []struct {
 	state  string
 	faults []string
@@ -70,7 +71,7 @@ func TestReached(t *testing.T) {
 }
 
 // TestBeyondTheBudget makes all disks lose acknowledged writes, which no cluster can detect. The cluster must keep
-// running and must not invent data.
+// running and must never return data that was not written.
 func TestBeyondTheBudget(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 5; seed++ {

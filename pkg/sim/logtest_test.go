@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// logWorld runs the modeled log in the tests that the real log also passes.
+// logWorld adapts the simulated replicated log to the contract tests that the real log also passes.
 type logWorld struct {
 	w        *World
 	log      *Log

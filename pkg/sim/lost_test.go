@@ -34,7 +34,7 @@ func TestLostWrites(t *testing.T) {
 	}
 }
 
-// TestMarkedDown pauses an OSD and kills another. The report must say which one was dead.
+// TestMarkedDown pauses one OSD and kills another. The report must distinguish the dead OSD from the paused one.
 func TestMarkedDown(t *testing.T) {
 	t.Parallel()
 	s := &scenario.Scenario{Seconds: 14, Steps: []scenario.Step{

@@ -55,7 +55,8 @@ func TestFaultsEndOnTheirOwn(t *testing.T) {
 	}
 }
 
-// TestEndAfterResume checks that the end of a pause that was already resumed does not cut a later pause short.
+// TestEndAfterResume pauses a node, resumes it early and pauses it again. When the first fault expires, it must not end
+// the second pause.
 func TestEndAfterResume(t *testing.T) {
 	t.Parallel()
 	w := New(Config{NoTrace: true})

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestTutorial runs the scenario that docs/experiment/simulator.md develops, assembled from its parts. It must fail
-// when a second host also loses contact with the OSD, as documented.
+// TestTutorial concatenates the YAML snippets in docs/experiment/simulator.md and runs the resulting scenario. The
+// scenario must pass as written and, as documented, fail when a second host also loses contact with the OSD.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/experiment/simulator.md")

@@ -15,8 +15,8 @@ import (
 
 var seeds = flag.String("seeds", "", "first and last seed to run instead, such as 1-1000 (make sim SEEDS=1-1000)")
 
-// regressions are runs that once exposed a bug, each with a description. They are never removed: when a change alters
-// what a seed generates, they become different runs, but remain useful.
+// regressions are runs that once exposed a bug, each with a description of that bug. Entries are never removed: if a
+// code change makes a seed generate a different run, that run is still a useful test.
 var regressions = []struct {
 	was string
 	o   Options
@@ -48,7 +48,8 @@ func soaked(name, kinds string) *scenario.Scenario {
 	return s
 }
 
-// narrow returns one of the scenarios that expose planted bugs.
+// narrow returns the named scenario from testdata/mutants. These scenarios are designed to expose deliberately planted
+// bugs.
 func narrow(name string) *scenario.Scenario { return read("testdata/mutants/" + name + ".yaml") }
 
 // read reads a scenario from a file.
@@ -64,7 +65,8 @@ func read(file string) *scenario.Scenario {
 	return s
 }
 
-// spelledOut returns a run with the plan that zeph sim shrink printed.
+// spelledOut returns o with explicit lists of faults (strikes) and operations, parsed from the comma-separated form
+// that zeph sim shrink prints.
 func spelledOut(o Options, strikes, ops string) Options {
 	o.Strikes, o.Ops = []Strike{}, []Op{}
 	for text := range strings.FieldsFuncSeq(strikes, isComma) {

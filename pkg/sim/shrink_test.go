@@ -75,7 +75,7 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// TestShrinkEnds checks that the caller can stop the search and get the smallest run so far.
+// TestShrinkEnds checks that the caller can stop shrinking early and get the smallest failing run found so far.
 func TestShrinkEnds(t *testing.T) {
 	t.Parallel()
 	try := func(all []Options) []*Report { return []*Report{inventedRun(all[0])} }

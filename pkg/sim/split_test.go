@@ -10,7 +10,7 @@ import (
 // TestSplits runs a few seeds of the scenario in which a pool grows under faults.
 func TestSplits(t *testing.T) {
 	t.Parallel()
-	// In the last two, a page of a listing ends just before an object whose key is corrupt.
+	// With the last two seeds, a page of an object listing ends just before an object whose key is corrupt.
 	for _, seed := range []uint64{1, 2, 3, 4, 5, 5880, 7865} {
 		simulate(t, Options{Seed: seed, Scenario: read("../../scripts/soak-sim/splits.yaml")})
 	}

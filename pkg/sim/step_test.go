@@ -19,7 +19,7 @@ func TestAnyOSDIsDrawnOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		for seed := uint64(1); seed <= 3; seed++ {
-			named := map[string][]string{} // by source
+			named := map[string][]string{} // OSD names in the timeline, keyed by the source of the line
 			for _, l := range Run(Options{Seed: seed, Scenario: s}).Story {
 				named[l.Who] = append(named[l.Who], osd.FindAllString(l.Text, -1)...)
 			}
@@ -30,8 +30,8 @@ func TestAnyOSDIsDrawnOnce(t *testing.T) {
 	}
 }
 
-// TestCatalogue checks that the simulator has a function for exactly the faults and verbs that pkg/scenario lists for
-// it. Operator commands need none.
+// TestCatalogue checks that the simulator implements exactly the faults and step verbs that pkg/scenario lists as
+// supported in simulation. Verbs that are operator commands need no simulator-specific function.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
 	var kinds, verbs []string

@@ -36,7 +36,8 @@ func TestSpelledOut(t *testing.T) {
 	}
 }
 
-// TestStrikesStandAlone checks that an injected fault behaves the same without the preceding ones.
+// TestStrikesStandAlone checks that an injected fault behaves the same whether or not other faults were injected before
+// it.
 func TestStrikesStandAlone(t *testing.T) {
 	t.Parallel()
 	did := func(strikes ...Strike) []string {
@@ -90,8 +91,8 @@ func TestEveryFaultStrikes(t *testing.T) {
 	}
 }
 
-// TestLabelsGiveTheSameRun checks that a run does not depend on which name of a fault kind is used, whether in a list
-// of faults, in a list of strikes or in a step.
+// TestLabelsGiveTheSameRun checks that the alternative names of a fault kind all produce the same run, whether they
+// appear in the list of fault kinds, in the list of injected faults (strikes) or in a step.
 func TestLabelsGiveTheSameRun(t *testing.T) {
 	t.Parallel()
 	hashes := func(name func(string) string) (all []string) {

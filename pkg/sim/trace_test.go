@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// lines checks that each line is JSON.
+// lines is a writer that checks that each trace line is valid JSON.
 type lines struct {
 	t *testing.T
 	n int

@@ -15,9 +15,9 @@ import (
 	"zeph/pkg/view"
 )
 
-// beliefLag returns how long the monitors may lag behind the true state, as the checkers see it. A silent OSD is marked
-// down after a 2 s grace period, after which the primaries report. OSDs report individual blocked operations only after
-// osd_op_complaint_time.
+// beliefLag returns how long the monitors' view may lag behind the checkers' ground truth. An unresponsive OSD is
+// marked down only after a 2 s grace period, and the primaries report their new PG states after that. "served" may lag
+// longer, because OSDs report individual blocked operations only after osd_op_complaint_time.
 func beliefLag(what string) time.Duration {
 	if what == "served" {
 		return 36 * time.Second
@@ -98,7 +98,7 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	}
 	for _, object := range c.names {
 		acked, ok := c.acked[object]
-		if !ok || acked.removed || c.lastRemove[object] >= acked.begun { // it may not exist
+		if !ok || acked.removed || c.lastRemove[object] >= acked.begun { // the object may not exist
 			continue
 		}
 		copies := 0

@@ -21,7 +21,7 @@ type talker struct {
 	sent     uint64
 	open     map[uint64]bool
 	outcomes map[string]int
-	seen     map[uint64]uint64 // by session: sequence number of the latest note
+	seen     map[uint64]uint64 // sequence number of the latest message received, by session
 	reset    map[uint64]bool
 }
 

@@ -26,7 +26,7 @@ func traced(change func(c *client.Traced)) *Trace {
 	return newTrace("a", false, c)
 }
 
-// grow makes the operation longer, from the client to the primary's reply.
+// grow adds the given duration to the operation's latency, as measured by both the client and the primary.
 func grow(c *client.Traced, by time.Duration) {
 	c.Total, c.Took = c.Total+by, c.Took+by
 	c.Primary.Total += wire.MicrosOf(by)

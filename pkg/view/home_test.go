@@ -37,7 +37,7 @@ func threeOSDs(t *testing.T) *osdmap.Map {
 	return m
 }
 
-// TestHome: an OSD stays the home of its PGs while it is down, but not once it is out.
+// TestHome checks that a down OSD still counts as the home (intended location) of its PGs until it is marked out.
 func TestHome(t *testing.T) {
 	t.Parallel()
 	m := threeOSDs(t)

@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// lab returns the frame of a healthy lab with three monitors and four OSDs, each in two of four PGs, after changes.
+// lab returns the frame of a healthy lab with the given changes applied. The lab has three monitors, four OSDs and four
+// PGs, and each OSD holds two PGs.
 func lab(changes ...func(*Frame)) *Frame {
 	f := &Frame{Status: cluster(), Tree: &status.OSDTree{}, PGs: &status.PGList{}}
 	f.Status.PGs.Total = 4

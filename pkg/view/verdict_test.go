@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// cluster returns the status of a healthy cluster, with changes.
+// cluster returns the status of a healthy cluster with the given changes applied.
 func cluster(changes ...func(*status.Status)) *status.Status {
 	s := &status.Status{
 		Known: true, Mons: status.Mons{Total: 3, Quorum: []string{"a", "b", "c"}, Leader: "a"},

@@ -17,7 +17,8 @@ func TestErrorsAreTheirCodes(t *testing.T) {
 	}
 }
 
-// A newer peer may send a code that this release does not know. The request may then have had an effect.
+// A newer peer may send an error code that this release does not know. The outcome is then ambiguous: the request may
+// have been applied.
 func TestUnknownCodesAreAmbiguous(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Code{0, Code(len(codes)), 65535} {

@@ -18,7 +18,7 @@ func FuzzHeader(f *testing.F) {
 			if named := (*Error)(nil); !errors.As(err, &named) || !named.Code.Known() {
 				t.Fatalf("an error without a code: %v", err)
 			}
-			if errors.Is(err, UnknownFlag) { // receivers continue after this error, so it must not hide another
+			if errors.Is(err, UnknownFlag) { // receivers tolerate this error, so it must not mask a fatal one
 				b[offFlags], b[offFlags+1], b[offNeed] = 0, 0, 0
 				if _, err := ParseHeader(b, frame); err != nil {
 					t.Fatalf("after the unknown flags were removed: %v", err)
@@ -105,7 +105,7 @@ func fuzzHot(f *testing.F, kind hot) {
 	})
 }
 
-// use decodes an example into a body, so that its fields are not empty.
+// use fills body with example values, to simulate a struct that is being reused.
 func use(body hot) {
 	for _, full := range exampleHot() {
 		if nameOf(full) == nameOf(body) && !body.scan(full.AppendCBOR(nil)) {

@@ -65,7 +65,7 @@ func TestScanAcceptsLongIntegers(t *testing.T) {
 	t.Parallel()
 	var w WriteReply
 	long := []byte{
-		0xb8, 2, // a map of 2 in two bytes
+		0xb8, 2, // a map of 2 pairs, with a non-minimal two-byte header
 		0x18, 1, 0xbb, 0, 0, 0, 0, 0, 0, 0, 2, 1, 0x1b, 0, 0, 0, 0, 0, 0, 0, 7, 0x18, 2, 0x19, 0, 9, // 1: {1: 7, 2: 9}
 		0x1a, 0, 0, 0, 2, 0x99, 0, 1, 0xba, 0, 0, 0, 1, 0x19, 0, 1, 0x1a, 0, 0, 0, 19, // 2: [{1: 19}]
 	}
@@ -125,7 +125,7 @@ func TestScanDeclines(t *testing.T) {
 }
 
 func tooMany() []byte {
-	b := []byte{0xa1, 2, 0x9a, 0, 1, 0, 1} // 65537
+	b := []byte{0xa1, 2, 0x9a, 0, 1, 0, 1} // header of an array of 65537 elements
 	return append(b, bytes.Repeat([]byte{0xa0}, maxElements+1)...)
 }
 

@@ -12,12 +12,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// authority is a cluster whose only monitor signs a ticket for everyone.
+// authority is a test cluster whose only monitor issues a ticket to anyone who asks.
 type authority struct {
 	*stage
 	signer  auth.ClusterKey
 	mon     *actor
-	version uint64 // of the newest tickets; read and written by the monitor's core
+	version uint64 // version of newly issued tickets; accessed only by the monitor's core
 }
 
 // newVersion is an event: the monitor's tickets have this version from now on.
@@ -96,7 +96,8 @@ func TestPongShowsClusterKey(t *testing.T) {
 	})
 }
 
-// An OSD that no longer accepts a ticket gets a newer one over a new session.
+// When an OSD rejects a client's ticket as outdated, the client renews it and presents the new ticket over a new
+// session.
 func TestTicketIsRenewed(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
@@ -131,8 +132,8 @@ func TestTicketIsRenewed(t *testing.T) {
 	})
 }
 
-// TestAttack34_LoginEnds uses a login's ticket. Once it expires, requests are rejected until the login's file has a
-// newer one.
+// TestAttack34_LoginEnds uses a ticket obtained by a user login. Once the ticket expires, requests are rejected until
+// the login's keyring file contains a newer ticket.
 func TestAttack34_LoginEnds(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
@@ -174,7 +175,7 @@ func TestAttack34_LoginEnds(t *testing.T) {
 	})
 }
 
-// An operation fails with the monitors' reason for denying a ticket.
+// If the monitors deny a ticket, the operation fails with the reason they gave.
 func TestNoTicket(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()

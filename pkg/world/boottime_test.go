@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestBootTime checks that suspended time counts immediately, whatever happens to the wall clock, and that few readings
-// need a system call. The result of a slow one is not reused.
+// TestBootTime checks that the clock immediately includes time spent in system suspend, regardless of wall clock steps,
+// and that few readings need a system call. The result of a slow system call is not cached.
 func TestBootTime(t *testing.T) {
 	wall, mono, suspended, asked := 1000*time.Hour, time.Duration(0), time.Duration(0), 0
 	const before = 5 * time.Hour // the machine's uptime when the process started

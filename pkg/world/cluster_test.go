@@ -76,7 +76,8 @@ func TestInvalidClusterFiles(t *testing.T) {
 	}
 }
 
-// TestClusterFileAsSaved checks that nothing in a cluster file is dropped, however it was saved.
+// TestClusterFileAsSaved checks that the parser drops nothing from a cluster file that has, for example, a byte-order
+// mark, CRLF line endings or YAML anchors.
 func TestClusterFileAsSaved(t *testing.T) {
 	const head = "fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\r\nmons:\r\n"
 	c, err := ParseCluster([]byte("\xef\xbb\xbf---\r\n" + head + "  a: &same {control: tcp://h:1}\r\n  b: *same\r\n"))

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/auth"
 )
 
-// TestNewKeys interrupts the writing of keyring files after each file, and checks that the next run completes the same
-// keys.
+// TestNewKeys simulates an interruption after each keyring file is written, and checks that a rerun writes the missing
+// files with the same keys.
 func TestNewKeys(t *testing.T) {
 	t.Parallel()
 	for missing := range KeyNames {

@@ -24,7 +24,8 @@ func TestIsBeyondLoopback(t *testing.T) {
 	}
 }
 
-// TestWarnIfOpen checks when a daemon warns. Its listener is fake, so that no port is open beyond this machine.
+// TestWarnIfOpen checks when a daemon warns that it is reachable without authentication. The listener is fake, so the
+// test exposes no port to other machines.
 func TestWarnIfOpen(t *testing.T) {
 	t.Parallel()
 	strict := core.Demand{Mons: true, OSDs: true, Clients: true}

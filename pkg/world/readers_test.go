@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// A read that needs a lot of memory waits in FIFO order until earlier reads have sent their data. Small reads, and
-// reads that are not for clients, do not wait for them.
+// A large client read waits in FIFO order until earlier reads have sent their data and released their memory. Small
+// reads and internal reads bypass this queue.
 func TestReadsWaitForMemory(t *testing.T) {
 	const size = 100 << 10
 	st := mem.New(mem.Config{})

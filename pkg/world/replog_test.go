@@ -28,7 +28,7 @@ func (words) Encode(s core.State) ([]byte, error) { return []byte(s.(string)), n
 
 func (words) Decode(b []byte) (core.State, error) { return string(b), nil }
 
-// Three members agree on commands over each transport, and continue after the leader was killed.
+// Three members agree on commands over each transport, and keep making progress after the leader is killed.
 func TestReplicatedLog(t *testing.T) {
 	for name, transport := range map[string]messenger.Transport{"inproc": inproc.New(), "zmq": zmq.New(zmq.Settings{})} {
 		t.Run(name, func(t *testing.T) {

@@ -37,7 +37,7 @@ type stage struct {
 	clock     func() time.Duration
 }
 
-// both runs a test in memory, with a virtual clock, and over ZeroMQ.
+// both runs a test twice: over the in-memory transport with a virtual clock, and over ZeroMQ.
 func both(t *testing.T, f func(*stage)) {
 	t.Run("inproc", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -224,8 +224,8 @@ func TestCallsEndOnceWithTheirSession(t *testing.T) {
 	})
 }
 
-// Calls that get no reply: two that are never sent, one that times out, one with an id that is in use, and one to
-// another incarnation.
+// TestHowCallsEndWithoutAnAnswer checks how calls without a reply fail: a call that has no address, is too large, times
+// out, reuses an id that is in flight, or is addressed to another incarnation.
 func TestHowCallsEndWithoutAnAnswer(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", nil)
@@ -283,7 +283,7 @@ func TestErrorsAreAnswers(t *testing.T) {
 	})
 }
 
-// A dropped request gets no reply and is no longer counted.
+// A request that the core drops gets no reply and no longer counts as in flight.
 func TestDroppedRequestsAreForgotten(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", func(ev core.Event) []core.Effect {
@@ -305,7 +305,7 @@ func TestDroppedRequestsAreForgotten(t *testing.T) {
 	})
 }
 
-// A message without an address goes back over the session that the receiver has opened.
+// A message to a peer without an address is sent over the session that the peer opened.
 func TestSendsGoBackToClients(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", func(ev core.Event) []core.Effect {

@@ -47,7 +47,7 @@ func hashOf(text string) hash.Hash {
 	return h
 }
 
-// An object that differs from what was written is an error.
+// The check must report an object whose content differs from what was written.
 func TestCheckSeesWhatIsWrong(t *testing.T) {
 	var c contents
 	c.add("a", content{sum: sum{1}, size: 3})

@@ -66,8 +66,8 @@ func hazards() []string {
 	return all
 }
 
-// TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a script with its
-// name, and a mutant unless no rule prevents the hazard.
+// TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a test script
+// named after it. A hazard that a protocol rule prevents also needs a mutant.
 func TestHazards(t *testing.T) {
 	all := mutants(t)
 	b, err := os.ReadFile(page)
@@ -99,7 +99,8 @@ func TestHazards(t *testing.T) {
 	}
 }
 
-// scriptsOf returns the scripts that are named after a hazard, and those of its mutants, relative to the root.
+// scriptsOf returns the paths, relative to the repository root, of the scripts that are named after a hazard or used by
+// its mutants.
 func scriptsOf(t *testing.T, hazard string, all []mutant) []string {
 	t.Helper()
 	var number int
@@ -160,8 +161,8 @@ func TestSome(t *testing.T) {
 	}
 }
 
-// TestSimulated checks that the simulator notices a few mutants at their known seeds, and finds no violation there
-// without them. After a change to the cores, a mutant may need a different seed, which the test then searches for.
+// TestSimulated checks that the simulator detects a few mutants at their recorded seeds, and that the same seeds pass
+// on unmodified code. If a change to the cores has made a recorded seed ineffective, the test searches for a new one.
 func TestSimulated(t *testing.T) {
 	testenv.Long(t, "compiles a simulator for each mutant")
 	chosen := sample(mutants(t), func(m *mutant) bool { return m.sim.scenario != "" })
@@ -201,7 +202,7 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// TestEnough checks that the simulator notices enough mutants, each within the limits, and that
+// TestEnough checks that the simulator detects at least 45 mutants, each within maxSeeds seeds and maxTime, and that
 // docs/internals/planted-bugs.md lists them.
 func TestEnough(t *testing.T) {
 	all := mutants(t)

@@ -21,7 +21,7 @@ var released = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 // example returns the release of an empty program.
 func example(t *testing.T) (*release, *program) {
-	t.Chdir("../..") // as make does
+	t.Chdir("../..") // make runs the release tool from the repository root
 	r := &release{ctx: t.Context(), out: t.TempDir(), version: "1.2.0-rc1", revision: "88fa0ca", at: released}
 	r.common = []file{{name: "man/man1/zeph.1", mode: 0o644, text: []byte(".TH")}, {name: "systemd/zeph-mon@.service", mode: 0o644, text: []byte("[Unit]")}}
 	r.pages = []file{{name: "README.md", mode: 0o644, text: []byte("x")}, {name: "LICENSE", mode: 0o644, text: []byte("y")}}

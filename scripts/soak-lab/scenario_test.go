@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The longest scenario is a valid file that a lab can run completely, and has every fault.
+// The longest generated scenario must be valid, be fully supported by a lab, and include every kind of fault.
 func TestLongestScenario(t *testing.T) {
 	s, err := scenario.Parse("soak-lab", drawScenario(1, longestRun, 8).Format())
 	if err != nil {

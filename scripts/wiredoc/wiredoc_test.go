@@ -53,7 +53,7 @@ func TestSectionsAreThereOnce(t *testing.T) {
 	}
 }
 
-// Every constant in a table needs a comment, which is its meaning there.
+// Every constant in a generated table needs a doc comment, which the table shows as its description.
 func TestEverythingIsExplained(t *testing.T) {
 	t.Parallel()
 	src, err := readSource(root)

@@ -165,7 +165,7 @@ func startPrometheus(t *testing.T, page string) server {
 	return p
 }
 
-// prometheusConfig writes a configuration for a test: the shipped rules, but alerts are raised after a second.
+// prometheusConfig writes a Prometheus configuration with the shipped alert rules, modified to fire after one second.
 func prometheusConfig(t *testing.T, target string) string {
 	text, err := os.ReadFile(rules)
 	if err != nil {
@@ -187,7 +187,7 @@ scrape_configs: [{job_name: zeph, static_configs: [{targets: [%q]}]}]
 `, target))
 }
 
-// start starts a program that listens, and returns its address, which it prints.
+// start starts a server process, and returns the listen address parsed from its output.
 func start(t *testing.T, address *regexp.Regexp, program string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(program, args...)

@@ -27,7 +27,7 @@ func readDashboard(t *testing.T) map[string][]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kinds := cog.NewRuntime() // only those in use: all plugins would take minutes to compile
+	kinds := cog.NewRuntime() // register only the plugins in use: compiling all of them takes minutes
 	kinds.RegisterDataqueryVariant(prometheus.VariantConfig())
 	kinds.RegisterPanelcfgVariant(stat.VariantConfig())
 	kinds.RegisterPanelcfgVariant(table.VariantConfig())
@@ -97,8 +97,8 @@ var (
 	suffix     = regexp.MustCompile(`_(bucket|sum|count)$`)
 )
 
-// checkShown checks that the dashboard shows every metric in a /metrics response, and that docs/operate/monitor.md
-// explains it, and that the page lists no other metrics.
+// checkShown checks that every metric in a /metrics response appears on the dashboard and is explained in
+// docs/operate/monitor.md, and that this document lists no other metrics.
 func checkShown(t *testing.T, answer string, queries map[string][]string) {
 	t.Helper()
 	shown := metricName.FindAllString(strings.Join(slices.Concat(slices.Collect(maps.Values(queries))...), " "), -1)

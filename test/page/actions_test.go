@@ -67,11 +67,11 @@ func (p *tab) previews(within, label string) {
 	p.says("#outcome.preview", "^"+label+": ")
 }
 
-// readReplicas is an expression for the number of PGs on each card.
+// readReplicas is a JavaScript expression for the number of PGs on each OSD's card.
 const readReplicas = `[...document.querySelectorAll('.osd')].map(card => parseInt(card.querySelector('small')?.innerText))`
 
-// moves previews and takes an action, and waits until the PGs are where the preview said they would be. pgs is the
-// number of PGs afterwards.
+// moves previews an action, executes it, and waits until the PG distribution matches the preview. pgs is the total
+// number of PGs after the action.
 func (p *tab) moves(within, label, outcome string, pgs int) {
 	p.t.Helper()
 	want, splits := eval[[]int](p, readReplicas), pgs/eval[int](p, `parseInt(document.querySelector('.total').innerText)`)
@@ -86,7 +86,7 @@ func (p *tab) moves(within, label, outcome string, pgs int) {
 	p.settles(len(want), pgs)
 }
 
-// grows previews and takes an action that adds OSDs, and waits until they hold as many PGs as the preview said.
+// grows previews and executes an action that adds OSDs, and waits until they hold as many PGs as the preview predicted.
 func (p *tab) grows(label string, osds int) {
 	p.t.Helper()
 	p.previews("#tools", label)
@@ -101,7 +101,7 @@ func (p *tab) grows(label string, osds int) {
 	p.settles(osds, 32)
 }
 
-// fits checks that neither the window nor the map scrolls, and that all action buttons are visible.
+// fits checks that neither the window nor the cluster diagram needs scrolling, and that all action buttons are visible.
 func (p *tab) fits() {
 	p.t.Helper()
 	for _, what := range eval[[]string](p, `[
@@ -114,8 +114,8 @@ func (p *tab) fits() {
 	}
 }
 
-// useEveryAction takes all actions on a healthy cluster of six OSDs on three hosts, whose load is off. host is the name
-// of a host that contains neither osd.0 nor osd.5, and pool is the name of the only pool.
+// useEveryAction exercises every UI action on a healthy, idle cluster of six OSDs on three hosts. host is the name of a
+// host that contains neither osd.0 nor osd.5, and pool is the name of the only pool.
 func useEveryAction(p *tab, host, pool string) {
 	p.settles(6, 32)
 	p.act("#tools", "Start load", "^Clients are reading")
@@ -172,7 +172,8 @@ func useEveryAction(p *tab, host, pool string) {
 	p.act(".faults", "Resume", "running again")
 }
 
-// TestActionsInTheSimulator also checks that the actions break no guarantee, and that their scenario repeats the run.
+// TestActionsInTheSimulator exercises every UI action on a simulated cluster. It also checks that the actions violate
+// no guarantee, and that the scenario recorded from them reproduces the run.
 func TestActionsInTheSimulator(t *testing.T) {
 	lesson := scenario.Lesson{Name: "quick", Look: []string{}, Text: `
 cluster: {mons: 3, osds: 6, hosts: 3, racks: 2, pg_num: 32}

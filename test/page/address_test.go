@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/play"
 )
 
-// TestWrongAddress opens links with mistakes. The web UI explains what it shows instead.
+// TestWrongAddress opens URLs with invalid parameters. The web UI must display a notice that explains what it shows
+// instead.
 func TestWrongAddress(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()

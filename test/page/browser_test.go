@@ -64,7 +64,7 @@ func newTab(t *testing.T, width, height int64) *tab {
 	ctx, cancel := chromedp.NewContext(browser.ctx)
 	t.Cleanup(cancel)
 	p := &tab{t: t, ctx: ctx}
-	if err := chromedp.Do(ctx); err != nil { // the page lives as long as the context of its first call
+	if err := chromedp.Do(ctx); err != nil { // the tab's lifetime is tied to the context of the first chromedp call
 		t.Fatal(err)
 	}
 	p.do(chromedp.EmulateViewport(width, height), chromedp.Func(p.listen))

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/page"
 )
 
-// sights simulate complete color vision deficiencies, as matrices for linear RGB from Machado, Oliveira and Fernandes
-// (2009).
+// sights holds linear RGB matrices that simulate complete color vision deficiencies, from Machado, Oliveira and
+// Fernandes (2009).
 var sights = map[string][9]float64{
 	"normal":       {1, 0, 0, 0, 1, 0, 0, 0, 1},
 	"protanopia":   {0.152286, 1.052583, -0.204868, 0.114503, 0.786281, 0.099216, -0.003882, -0.048116, 1.051998},
@@ -20,8 +20,7 @@ var sights = map[string][9]float64{
 	"tritanopia":   {1.255528, -0.076749, -0.178779, -0.078411, 0.930809, 0.147602, 0.004733, 0.691367, 0.303900},
 }
 
-// TestColours computes from the style sheet how well the states of PGs can be told apart, and how well text can be
-// read.
+// TestColours checks that the style sheet's PG state colors are distinguishable, and that text has enough contrast.
 func TestColours(t *testing.T) {
 	css, err := fs.ReadFile(page.Files(), "style.css")
 	if err != nil {
@@ -99,7 +98,7 @@ func parse(hex string) colour {
 	return c
 }
 
-// seen returns the color as someone with that color vision sees it.
+// seen returns the color as perceived with the color vision deficiency that the matrix m simulates.
 func (c colour) seen(m [9]float64) colour {
 	var s colour
 	for i := range s {

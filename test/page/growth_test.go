@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// growth is what the map shows of a growing cluster.
+// growth is what the web UI's cluster diagram shows while a pool is being split and rebalanced.
 type growth struct {
 	Resize string
 	Bars   []float64 // for each OSD, in percent of the bar's length
@@ -32,7 +32,8 @@ const readGrowth = `(() => {
 	}
 })()`
 
-// TestLessonSplitsAndBalances looks at the lesson before the split, after it, and at the end.
+// TestLessonSplitsAndBalances checks what the web UI shows for the split-and-balance scenario before the PG split,
+// after it, and at the end.
 func TestLessonSplitsAndBalances(t *testing.T) {
 	text, err := scenario.Text("split-and-balance")
 	if err != nil {

@@ -53,7 +53,8 @@ func (l *lab) zeph(args ...string) string {
 
 var address = regexp.MustCompile(`http://\S+`)
 
-// TestLab runs the tests that need a lab. They share it, and each leaves it healthy except for the last.
+// TestLab runs the subtests that need a lab. They share one lab, so every subtest except the last must leave it
+// healthy.
 func TestLab(t *testing.T) {
 	testenv.Program(t, "chromium", "chromium") // skip before building anything
 	l := startLab(t, "mon/balancer_interval=1s", "mon/target_max_misplaced_ratio=1")
@@ -62,7 +63,8 @@ func TestLab(t *testing.T) {
 	t.Run("actions", func(t *testing.T) {
 		p := newTab(t, 1366, 768)
 		p.open(l.page)
-		l.zeph("--cluster", filepath.Join(l.dir, "zeph.yaml"), "flag", "set", "noout") // partitions may last long on a busy machine
+		// on a busy machine, a partition may last long enough to mark OSDs out
+		l.zeph("--cluster", filepath.Join(l.dir, "zeph.yaml"), "flag", "set", "noout")
 		useEveryAction(p, "h2", "demo")
 		eval[any](p, button("header", "copy as scenario")+".click()")
 		p.says("dialog[open]", "do: balancer")

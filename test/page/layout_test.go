@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// TestPointerAndTouch checks that hovering shows a preview, and that on a phone a tap reveals the selection and asks
-// for confirmation with the same preview.
+// TestPointerAndTouch checks that hovering over an action shows a preview. On a phone, tapping must bring the selection
+// into view, and an action must ask for confirmation with the same preview.
 func TestPointerAndTouch(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()

@@ -22,7 +22,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// oddName would be changed by anything that treats it as HTML, a URL path or YAML.
+// oddName is an object name that gets mangled if any code treats it as HTML, a URL path or YAML.
 const oddName = `<img src=x><b>é</b>/../a%20b?c#d&e="f": {g}`
 
 // quoted returns a JavaScript string literal.
@@ -148,7 +148,8 @@ func storeAndFollow(p *tab, limit int) {
 	p.wait(`document.querySelector('#objects').hidden`)
 }
 
-// TestObjectsInSimulator also checks that a run with uploads can still be repeated from its scenario.
+// TestObjectsInSimulator exercises the object actions on a simulated cluster, and checks that a run with uploads can be
+// reproduced from its scenario.
 func TestObjectsInSimulator(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()
@@ -172,13 +173,14 @@ func TestObjectsInSimulator(t *testing.T) {
 	}
 }
 
-// objectsOnLab tries the actions on a lab, and then the checks that guard its objects.
+// objectsOnLab exercises the object actions on a lab, and then tests the server's validation of object requests.
 func objectsOnLab(t *testing.T, l *lab) {
 	p := newTab(t, 1366, 768)
 	p.open(l.page)
 	storeAndFollow(p, 64<<20)
 
-	// More objects than fit on a page. Only two are dropped, because drawing the progress of each is slow.
+	// Create more objects than fit on one page of the listing. Only two are uploaded by drag and drop, because
+	// rendering each upload's progress is slow; the rest go through the API.
 	token := eval[string](p, `fetch('about.json').then(r => r.json()).then(about => about.token)`)
 	eval[any](p, `Promise.all([...Array(99).keys()].map(i => fetch('api/objects/put?pool=demo&object=many' + i,
 		{ method: 'POST', headers: { 'Zeph-Token': `+quoted(token)+` }, body: 'x' }))).then(() => {
@@ -192,14 +194,14 @@ func objectsOnLab(t *testing.T, l *lab) {
 	p.push("#objects .next-page")
 	p.contains("#objects .pages", "Page 2, in hash order: 1 match")
 	p.push("#objects .rows .open")
-	p.push(".write h3 button") // times the write again
+	p.push(".write h3 button") // measures the write's latency again
 	p.wait(`document.querySelector('.write svg')`)
 
 	own := strings.TrimSuffix(l.page, "/")
 	odd := "?pool=demo&object=" + url.QueryEscape(oddName)
 	for _, r := range []struct {
 		path, token, origin string
-		length              int64 // announced, but never sent
+		length              int64 // declared content length; the body is never sent
 		code                int
 	}{
 		{"get" + odd, token, own, 0, http.StatusOK},

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/play"
 )
 
-// TestOffline simulates in the browser. The web UI makes no external requests, and keeps working after its server has
-// stopped.
+// TestOffline runs the simulator in the browser as WebAssembly. The web UI must make no external requests, and must
+// keep working after its server has stopped.
 func TestOffline(t *testing.T) {
 	p := newTab(t, 1440, 900)
 	program := filepath.Join(t.TempDir(), "play.wasm")

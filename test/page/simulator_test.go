@@ -18,8 +18,8 @@ func judged(p *tab) string {
 	return p.text("dialog pre")
 }
 
-// TestCopiedScenarioHasTheHashOfThePage breaks a simulated cluster with clicks, including one in the past. The scenario
-// file copied from the page must reproduce the run.
+// TestCopiedScenarioHasTheHashOfThePage injects faults into a simulated cluster through the web UI, one of them after
+// rewinding the timeline. The scenario file copied from the UI must reproduce the run.
 func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()
@@ -65,7 +65,8 @@ func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	}
 }
 
-// TestLessonHasTheHashOfTheCommandLine plays a shipped scenario to its end, without a click.
+// TestLessonHasTheHashOfTheCommandLine plays a shipped scenario to its end in the web UI, without injecting anything.
+// The trace hash must match the hash of a command-line run.
 func TestLessonHasTheHashOfTheCommandLine(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()

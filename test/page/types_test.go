@@ -96,7 +96,7 @@ func (w *typeWriter) name(t reflect.Type) string {
 	return "number"
 }
 
-// fields returns the interface of a struct.
+// fields returns the TypeScript interface declaration for a Go struct.
 func (w *typeWriter) fields(t reflect.Type) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "interface %s {\n", t.Name())

@@ -115,7 +115,7 @@ func incompatible(old, now map[string]*types.Package) map[string]string {
 	return changes
 }
 
-// movedTo returns the type in another package that a name is now an alias for, or nil.
+// movedTo returns the target type if name has become an alias for a type in another package, and nil otherwise.
 func movedTo(name string, old, now *types.Package) *types.Named {
 	was, _ := old.Scope().Lookup(name).(*types.TypeName)
 	is, _ := now.Scope().Lookup(name).(*types.TypeName)

@@ -22,7 +22,7 @@ import (
 type cluster struct {
 	*lab.Lab
 	t   *testing.T
-	bin string // a directory of links to the binaries that the next start uses
+	bin string // directory of links to the binaries that daemons use when they next start
 }
 
 // startReleased starts a cluster with the given release's own "zeph lab up". It is stopped when the test finishes.
@@ -89,7 +89,8 @@ func (c *cluster) replace(name string, p programs) {
 	c.t.Logf("%s runs %s after %v", name, filepath.Base(string(p)), time.Since(began).Round(time.Millisecond))
 }
 
-// waitHealthy waits until the cluster is healthy, and all daemons of the lab and a number of others are up.
+// waitHealthy waits until the cluster is healthy and all daemons are up. others is the number of additional daemons
+// that the lab does not manage.
 func (c *cluster) waitHealthy(others int) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
@@ -142,8 +143,8 @@ func (c *cluster) withPool(do func(client.Pool)) {
 	do(pool)
 }
 
-// fill stores objects of all sizes in the cluster's pool, including demo/x, which the commands in the looks list refer
-// to.
+// fill stores objects of various sizes in the cluster's pool. They include demo/x, which some of the read-only commands
+// in the variable looks need.
 func (c *cluster) fill() objects {
 	c.t.Helper()
 	stored := make(objects)
@@ -210,8 +211,8 @@ func (c *cluster) run(program string, args ...string) []byte {
 	return run(c.t, c.command(program, args...))
 }
 
-// zeph runs the command line of a release, and returns what it prints on stdout. Its exit code may be 1, which is a
-// valid result.
+// zeph runs the zeph CLI of the given release, and returns its standard output. Exit code 1 does not fail the test,
+// because it can be a valid result.
 func (c *cluster) zeph(p programs, args ...string) []byte {
 	c.t.Helper()
 	cmd := c.command(p.zeph(), args...)
@@ -224,7 +225,7 @@ func (c *cluster) zeph(p programs, args ...string) []byte {
 	return out
 }
 
-// script runs testdata/daily.sh with the command line of a release.
+// script runs testdata/daily.sh with the zeph CLI of the given release.
 func (c *cluster) script(p programs) {
 	c.t.Helper()
 	script, err := filepath.Abs("testdata/daily.sh")

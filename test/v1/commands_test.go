@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// TestCommands checks that all commands of release 0.1 exist, with their flags. File testdata/commands.txt has a line
-// for each, with a value for each flag that needs one. With --help, the binaries parse the flags and do nothing else.
+// TestCommands checks that all commands and flags of release 0.1 still exist. testdata/commands.txt has one line per
+// command, with a value for each flag that needs one. The test adds --help, so that the binaries parse the flags but do
+// nothing else.
 func TestCommands(t *testing.T) {
 	begin(t)
 	lines, err := os.ReadFile("testdata/commands.txt")

@@ -35,7 +35,8 @@ func TestAttack38_ComposeFile(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(v01.source(t), "docker-compose.yml"))
 	must(t, err)
 	var file struct{ Services map[string]*service }
-	// Services override some of the keys that they merge in, which the parser treats as duplicates.
+	// Services override some keys inherited through YAML merge keys (<<), and the parser treats the overrides as
+	// duplicates.
 	must(t, yaml.UnmarshalWithOptions(variable.ReplaceAll(text, []byte("$1")), &file, yaml.AllowDuplicateMapKey()))
 
 	dir, hosts := t.TempDir(), "127.0.0.1 localhost\n"
@@ -73,7 +74,7 @@ func TestAttack38_ComposeFile(t *testing.T) {
 	}
 }
 
-// variable is a variable of a compose file, with its default.
+// variable matches ${NAME:-default} in a compose file, and captures the default.
 var variable = regexp.MustCompile(`\$\{\w+:-([^}]*)\}`)
 
 // mounts returns the commands that give a service its directories: the shared volumes and the system directories.
@@ -99,8 +100,8 @@ func (s *service) mounts(t *testing.T, dir, hosts string) []string {
 	return commands
 }
 
-// run returns the command that runs a program in the service's directories, with its own and the image's environment.
-// The default is the service's own program.
+// run returns a command line that runs command in the service's file system, with the environment of the service and of
+// the image. If command is empty, it runs the service's configured command.
 func (s *service) run(command ...string) string {
 	if command == nil {
 		command = s.Command

@@ -30,8 +30,8 @@ for info in zeph.connect().pool("demo").list():
 const upgradeAdvice = "without a feature that this cluster requires (pg_split); upgrade it"
 
 // TestOptIntoSplitting splits a pool while clients of all releases are in the middle of listing it. Current clients
-// must list every object. Clients of older releases are named in a warning before the split. After it, they and daemons
-// of older releases get an error that advises upgrading.
+// must list every object. Before the split, a warning names the clients of older releases. After the split, old clients
+// and daemons get an error that advises upgrading.
 func TestOptIntoSplitting(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography, yaml")
@@ -135,8 +135,8 @@ func (c *cluster) rejectsOldMonitor(old programs) {
 		"needs a newer zeph-mon")
 }
 
-// fails runs a command that must exit promptly with an error, and print all the given texts. A client that retried
-// until its timeout does not count.
+// fails runs a command that must exit promptly with an error and print all the given strings. A client that fails only
+// after retrying until its timeout fails the test.
 func (c *cluster) fails(cmd *exec.Cmd, texts ...string) {
 	c.t.Helper()
 	var out bytes.Buffer
@@ -150,8 +150,8 @@ func (c *cluster) fails(cmd *exec.Cmd, texts ...string) {
 	}
 }
 
-// startListing starts a lister and waits for its first name. The returned function lets it continue, and returns all
-// names.
+// startListing starts a process that lists a pool, and waits for the first object name. The returned function lets the
+// process continue, and returns all names.
 func (c *cluster) startListing(cmd *exec.Cmd) (finish func() ([]string, error)) {
 	c.t.Helper()
 	var log strings.Builder

@@ -38,7 +38,7 @@ func (o objects) fill(t *testing.T, pool client.Pool) {
 	}
 }
 
-// put stores an object of a size, with an attribute and an omap that depend on it.
+// put stores an object of the given size, with an xattr and an omap derived from that size.
 func (o objects) put(t *testing.T, pool client.Pool, name string, size int) {
 	t.Helper()
 	now := object{data: make([]byte, size), xattrs: map[string][]byte{"size": fmt.Append(nil, size)}, omap: map[string][]byte{}}

@@ -21,7 +21,8 @@ var looks = []string{
 // path.
 type output map[string]string
 
-// output runs all commands in looks with the command line of a release.
+// output runs the read-only commands listed in looks with the given release's CLI, and returns the structure of their
+// JSON output.
 func (c *cluster) output(p programs) output {
 	c.t.Helper()
 	o := make(output)
@@ -57,7 +58,7 @@ func (o output) add(path string, v any) {
 	}
 }
 
-// compare checks that all values are still there, with the same types.
+// compare checks that every JSON key path in o still exists in now, with the same type.
 func (o output) compare(t *testing.T, now output) {
 	t.Helper()
 	for _, path := range slices.Sorted(maps.Keys(o)) {

@@ -1,6 +1,6 @@
-// Package v1 tests the compatibility promises: whatever users of releases 0.1 and 0.2 have keeps working, including
-// programs, scripts, files, data directories, and clusters that are upgraded one daemon at a time. Most tests need the
-// released binaries, and build them once from their commits.
+// Package v1 tests backward compatibility with releases 0.1 and 0.2: existing programs, scripts, files and data
+// directories must keep working, and clusters must support rolling upgrades. Most tests need the released binaries,
+// which are built once from the release commits.
 package v1
 
 import (
@@ -26,14 +26,14 @@ type release struct {
 	commit string // empty for the working tree
 }
 
-// .ci/run names the same commits, to download their modules.
+// Keep these commits in sync with .ci/run, which downloads their module dependencies.
 var (
 	v01     = release{"0.1", "4f25ed0"}
 	v02     = release{"0.2", "0ec64774"}
 	current = release{name: "current"}
 )
 
-// work is a directory for what the tests share. It is removed at the end.
+// work is a temporary directory for artifacts shared between tests. It is removed after all tests have run.
 var work string
 
 func TestMain(m *testing.M) {
@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	os.Setenv("XDG_RUNTIME_DIR", work) // where labs register, so that the user's commands do not find these
+	os.Setenv("XDG_RUNTIME_DIR", work) // labs register here; keep test labs hidden from the user's own commands
 	code := m.Run()
 	os.RemoveAll(work)
 	os.Exit(code)
@@ -141,8 +141,8 @@ func build(module, pkg, file string) error {
 // compiling serializes go commands. Concurrent commands would each compile the packages that they share.
 var compiling sync.Mutex
 
-// goCommand runs the go command in a module, and returns its standard output. A release is compiled without inlining,
-// which takes half as long.
+// goCommand runs the go command in a module, and returns its standard output. Releases are compiled without inlining,
+// which halves the build time.
 func goCommand(verb, module string, args ...string) ([]byte, error) {
 	compiling.Lock()
 	defer compiling.Unlock()

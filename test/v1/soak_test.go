@@ -41,7 +41,8 @@ func TestSoakUpdate(t *testing.T) {
 	c.withPool(func(pool client.Pool) { stored.check(t, pool) })
 }
 
-// replaceDisk starts an OSD from the binaries of a release, with an empty disk, and waits until it has all data again.
+// replaceDisk restarts an OSD with an empty disk and the given release's binaries, and waits until it has recovered all
+// its data.
 func (c *cluster) replaceDisk(name string, p programs) {
 	c.t.Helper()
 	must(c.t, c.Stop(c.t.Context(), name))

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_StrictCluster starts a cluster that requires authentication. It rejects the programs of release 0.1,
-// which print the reason. A 0.1 OSD does not print the reason, so the monitors log it instead. A program that is
+// TestAttack38_StrictCluster starts a cluster that requires authentication. The cluster rejects programs built with
+// release 0.1, which print the reason. A 0.1 OSD does not print the reason, so the monitors log it instead. A program
 // rebuilt with this tree works, because it finds its key next to the cluster file.
 func TestAttack38_StrictCluster(t *testing.T) {
 	begin(t)
@@ -35,7 +35,7 @@ func TestAttack38_StrictCluster(t *testing.T) {
 	end()
 }
 
-// waitForLog waits until one of the daemons whose names start with a prefix has logged a text.
+// waitForLog waits until any daemon whose name starts with prefix has logged text.
 func (c *cluster) waitForLog(prefix, text string) {
 	c.t.Helper()
 	daemons, err := c.List()
@@ -48,7 +48,7 @@ func (c *cluster) waitForLog(prefix, text string) {
 	})
 }
 
-// refuse checks that a program fails, and prints that it needs a key.
+// refuse checks that a command fails with an error saying that the cluster requires a key.
 func (c *cluster) refuse(cmd *exec.Cmd) {
 	c.t.Helper()
 	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "demands a key") {

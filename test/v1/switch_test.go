@@ -25,13 +25,13 @@ func (c *cluster) switchToKeys(p programs, notes string) {
 		}
 	}
 	set("", "auth_cluster_required", "cephx")
-	set("add --force", "auth_service_required", "cephx") // it would lock out a program that is running
+	set("add --force", "auth_service_required", "cephx") // needs --force, because it would lock out a running client
 	endWithout()
 	set("", "auth_service_required", "cephx", "--force")
 	c.refuse(exec.Command(v01.programs(c.t).zeph(), "--cluster", c.ClusterFile(), "--timeout", "1s", "status"))
 	c.waitHealthy(0)
 	set("", "auth_service_required", "none")
 	set("", "auth_cluster_required", "none")
-	c.zeph(v01.programs(c.t), "status") // served again
+	c.zeph(v01.programs(c.t), "status") // a 0.1 client is accepted again
 	endWith()
 }

@@ -14,11 +14,11 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and replaces its daemons one by one while two
-// programs work with it, one of each release. None of their operations may fail. The last OSD is replaced while the
-// cluster is down, and killed several times while its store migrates to the current format. A user's script must keep
-// working throughout, and commands print the same JSON afterwards. Finally the cluster gets keys, as
-// docs/operate/secure.md describes.
+// TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and upgrades its daemons one by one under load
+// from an old and a new client. No operation may fail. The last OSD is upgraded while the cluster is down, and killed
+// several times while its store migrates to the current format. A user's script must keep working throughout, and
+// commands must print the same JSON afterwards. Finally the test enables authentication, as docs/operate/secure.md
+// describes.
 func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
 	begin(t)
 	old, now := v01.programs(t), current.programs(t)
@@ -82,7 +82,8 @@ func (c *cluster) refuseFolder(old programs, name string) {
 }
 
 // killWhileMoving starts an OSD without monitors, and kills it while its store migrates old data to the block file. It
-// does this three times, each at a later stage. The file grows by 16 MiB at a time, and the data is larger than that.
+// does this three times, each at a later stage. The block file grows in 16 MiB steps and the data needs several of
+// them, so the file's size shows the progress.
 func (c *cluster) killWhileMoving(name string) {
 	c.t.Helper()
 	for _, least := range []int64{1, 17 << 20, 33 << 20} {

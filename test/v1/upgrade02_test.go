@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestRollingUpgrade02 replaces the daemons of a 0.2 cluster that requires authentication one by one, while a program
-// of each release works with it. No operation may fail. Afterwards the objects, keyrings and audit files that 0.2 wrote
-// are intact, and its command line still works and prints the same JSON.
+// TestRollingUpgrade02 upgrades the daemons of a 0.2 cluster one by one, with authentication required and under load
+// from an old and a new client. No operation may fail. Afterwards the objects, keyrings and audit files that 0.2 wrote
+// must be intact, and the 0.2 CLI must still work and print the same JSON.
 func TestRollingUpgrade02(t *testing.T) {
 	begin(t)
 	old, now := v02.programs(t), current.programs(t)
@@ -30,7 +30,7 @@ func TestRollingUpgrade02(t *testing.T) {
 		c.replace(name, old)
 	}
 	c.replace("osd.1", now)
-	c.script(now) // with both releases among the monitors and among the OSDs
+	c.script(now) // both the monitors and the OSDs now run mixed releases
 	for _, name := range []string{"mon.c", "osd.2", "mon.a", "osd.0"} {
 		c.replace(name, now)
 	}

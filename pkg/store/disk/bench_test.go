@@ -94,7 +94,7 @@ func benchTxn(t *store.Txn, n uint64, data []byte) {
 	t.SetRows(pgOne, store.Row{Key: fmt.Sprint(n % 1000), Value: data[:200]})
 }
 
-// bench calls do b.N times.
+// bench calls do b.N times in total, from the given number of concurrent submitters.
 func bench(b *testing.B, submitters int, do func(n uint64) error) {
 	b.Helper()
 	b.ResetTimer()

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestCompact fills a store, removes most of it, and compacts it. A copy of the directory at each step shows what a
-// crash would leave, which must be a store with all its objects.
+// TestCompact fills a store, removes most objects, and compacts the store. It copies the directory at each step to
+// simulate a crash there, and each copy must be a valid store with all remaining objects.
 func TestCompact(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -93,8 +93,8 @@ func TestWriteError(t *testing.T) {
 	}
 }
 
-// TestOverFull checks that even a store beyond its limit accepts transactions that free space or record that space was
-// freed.
+// TestOverFull checks that a store that is over its size limit still accepts removals and PG info updates, which are
+// needed to free space.
 func TestOverFull(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -229,12 +229,14 @@ func TestDamagedGroup(t *testing.T) {
 	}
 	lost(0, 2*groupBytes)
 	lost(groupBytes+3*store.BlockSize, 1)
-	do(t, s, func(t *store.Txn) { t.Write(keyA, groupBytes, make([]byte, store.BlockSize)) }) // repairs one block
+	// overwriting a whole block repairs it
+	do(t, s, func(t *store.Txn) { t.Write(keyA, groupBytes, make([]byte, store.BlockSize)) })
 	if _, _, err := s.Read(nil, keyA, 0, groupBytes+store.BlockSize); err != nil {
 		t.Error(err)
 	}
 	lost(groupBytes+store.BlockSize, 1)
-	do(t, s, func(t *store.Txn) { t.Write(keyA, groupBytes+store.BlockSize, []byte("part")) }) // repairs nothing
+	// a partial overwrite does not repair the block
+	do(t, s, func(t *store.Txn) { t.Write(keyA, groupBytes+store.BlockSize, []byte("part")) })
 	lost(groupBytes+store.BlockSize, 1)
 	do(t, s, func(t *store.Txn) { t.Zero(keyA, 100, 10); t.WriteFull(keyA, []byte("new")) })
 	fsckClean(t, s)
@@ -353,13 +355,13 @@ func (s *Store) checkPages(report func(store.Finding)) error {
 	if s.running != nil {
 		select {
 		case result := <-s.running:
-			s.running <- result // put the result back for the committer
+			s.running <- result // put the checkpoint's result back for the committer goroutine
 		case <-s.indexWaits:
 			return nil // the checkpoint retries until the disk has space, and bbolt cannot check pages meanwhile
 		}
 	}
 	return s.db.View(func(tx *bbolt.Tx) error {
-		if tooLong(tx) { // bbolt would count pages that do not exist, for minutes
+		if tooLong(tx) { // bbolt would spend minutes iterating over nonexistent pages
 			report(store.Finding{Part: store.PartIndex, Text: "a page is longer than the file"})
 			return nil
 		}
@@ -411,8 +413,8 @@ func TestStatisticsAfterLostRecord(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestLongBatchIsCut removes many objects with large omaps at once. That must take several batches, in order, and later
-// transactions must not wait for all of them.
+// TestLongBatchIsCut submits the removal of many objects with large omaps together. The removals must be split across
+// several batches and complete in order, and later transactions must not wait for all of them.
 func TestLongBatchIsCut(t *testing.T) {
 	t.Parallel()
 	s := openNew(t, t.TempDir(), Config{})
@@ -481,8 +483,8 @@ func TestRowsAreProgress(t *testing.T) {
 	s.since.Store(0)
 }
 
-// TestTruncatedBlocks truncates the block file, which later grows again to hold other objects. The object that lost its
-// data must not overwrite theirs.
+// TestTruncatedBlocks truncates the block file, which then grows again to hold another object. Writes to the object
+// whose blocks were truncated must not overwrite the new object's data.
 func TestTruncatedBlocks(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -514,8 +516,8 @@ func TestTruncatedBlocks(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestWriteBesideCorruptKey writes one of the OSD's own objects, such as an osdmap, next to a record whose key is
-// corrupt. That record might belong to the object, but the write must not be dropped.
+// TestWriteBesideCorruptKey writes an OSD metadata object, such as an osdmap, next to a record whose key is corrupt.
+// Although the corrupt record might belong to the same object, the write must not be dropped.
 func TestWriteBesideCorruptKey(t *testing.T) {
 	dir, own := t.TempDir(), store.Key{Name: "map"}
 	s := openNew(t, dir, Config{})

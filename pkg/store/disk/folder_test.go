@@ -192,7 +192,7 @@ func TestFolderDamaged(t *testing.T) {
 	}
 }
 
-// rotLeaf corrupts the page that holds the object records, which opening the store cannot repair.
+// rotLeaf corrupts the leaf page that holds the object records. Opening the store cannot repair this corruption.
 func rotLeaf(name string) error {
 	text, err := os.ReadFile(name)
 	if err != nil {

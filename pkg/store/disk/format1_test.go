@@ -155,7 +155,7 @@ func waitMoved(t *testing.T, s *Store) {
 		} else if next == nil {
 			return
 		}
-		do(t, s, func(*store.Txn) {}) // wait behind the migration's next transaction, if it is queued yet
+		do(t, s, func(*store.Txn) {}) // wait for the migration's next transaction, if it is already queued
 	}
 }
 
@@ -235,8 +235,8 @@ func TestFormat1PowerLoss(t *testing.T) {
 	}
 }
 
-// TestShrinkAtClose checks that the space of migrated data is released when the store closes, if a reader prevented
-// that earlier and nothing has changed since.
+// TestShrinkAtClose checks that Close releases the space freed by migration if an open reader prevented an earlier
+// release, even when nothing has been written since.
 func TestShrinkAtClose(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -131,8 +131,8 @@ func TestFormat1FullDisk(t *testing.T) {
 	}
 }
 
-// TestCheckpointsOnSmallDisk checks that a store does not checkpoint continuously if its journal is larger than the
-// limit for the disk. Checkpoints cannot shrink the journal.
+// TestCheckpointsOnSmallDisk checks that a store does not checkpoint continuously when its journal already exceeds the
+// size limit derived from a small disk. Checkpoints cannot shrink the journal, so repeating them would not help.
 func TestCheckpointsOnSmallDisk(t *testing.T) {
 	s := openNew(t, t.TempDir(), Config{freeSpace: func(string) (uint64, error) { return 4 << 20, nil }})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })

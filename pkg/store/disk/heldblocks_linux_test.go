@@ -13,8 +13,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestRejectedBlocksAreHeld writes to holes on a full disk, which fails like an overwrite on a copy-on-write file
-// system: after the batch is durable. The store must serve the data, reopen, and write the data when there is space.
+// TestRejectedBlocksAreHeld writes into holes of the block file on a full disk. Like an overwrite on a copy-on-write
+// file system, this fails after the batch is already durable in the journal. The store must still serve the data and
+// reopen, and must write the blocks once there is space.
 func TestRejectedBlocksAreHeld(t *testing.T) {
 	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		data, other, cfg := filepath.Join(dir, "osd.3"), filepath.Join(dir, "other"), Config{fullPause: time.Millisecond}
@@ -57,7 +58,7 @@ func TestRejectedBlocksAreHeld(t *testing.T) {
 		if err := os.Remove(other); err != nil {
 			t.Fatal(err)
 		}
-		for s.Stats().Full(1) { // must clear without another transaction
+		for s.Stats().Full(1) { // the full state must clear without another transaction
 			time.Sleep(time.Millisecond)
 		}
 		check(false)

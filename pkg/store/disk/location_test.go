@@ -93,7 +93,8 @@ func TestLocations(t *testing.T) {
 	}
 }
 
-// TestLocationFile parses the output of the text method, and files from earlier releases, which record no volume.
+// TestLocationFile parses location files, both in the current format and in the format of earlier releases, which did
+// not record the volume.
 func TestLocationFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

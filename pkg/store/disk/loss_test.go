@@ -62,8 +62,8 @@ var powerFailure = zeroFrom(stateName, durableAt)
 
 const page = blockio.Align
 
-// with20Batches returns a store with batches 1 to 16 in segment 1, and 17 to 20 in segment 2, one page each. Each batch
-// writes its own number.
+// with20Batches returns a store whose journal has batches 1 to 16 in segment 1 and batches 17 to 20 in segment 2, one
+// page each. Each batch stores its batch number in a test object.
 func with20Batches(t *testing.T) *Store {
 	t.Helper()
 	dir := t.TempDir()
@@ -81,7 +81,8 @@ func writeNumber(t *testing.T, s *Store, n int) {
 	do(t, s, func(t *store.Txn) { t.SetAttr(store.Key{Name: "n"}, "n", []byte(strconv.Itoa(n))) })
 }
 
-// expectOpens checks the newest number and the count of unclean stops, and closes the store again.
+// expectOpens opens the store, checks the batch number stored in the test object and the count of unclean stops, and
+// closes the store.
 func expectOpens(t *testing.T, dir string, number int, stops uint64) {
 	t.Helper()
 	s := reopen(t, dir, Config{})
@@ -181,7 +182,7 @@ func TestHarmlessFaults(t *testing.T) {
 	})
 }
 
-// TestUncleanStops checks that nothing hides an unclean stop, and that the count never decreases.
+// TestUncleanStops checks that every unclean shutdown is detected, and that their count never decreases.
 func TestUncleanStops(t *testing.T) {
 	t.Parallel()
 	idle := killed(t, openNew(t, t.TempDir(), Config{}))
@@ -207,7 +208,7 @@ func TestUncleanStops(t *testing.T) {
 	expectOpens(t, dir, 19, 2)
 }
 
-// TestStoreWithoutState opens directories as release 0.2 leaves them.
+// TestStoreWithoutState opens directories that have no state file, as written by release 0.2.
 func TestStoreWithoutState(t *testing.T) {
 	t.Parallel()
 	asOld := func(s *Store, faults ...fault) string {
@@ -232,7 +233,7 @@ func TestStoreWithoutState(t *testing.T) {
 	for _, at := range []int{0, 8, 16, 50} { // magic, number, id and body of the only batch since the checkpoint
 		expectOpens(t, asOld(s, flipAt("journal/2", 4*page+at)), 20, 1)
 	}
-	between := killed(t, s) // 0.2 ran after a clean stop and did not touch the state file
+	between := killed(t, s) // simulates 0.2 running after a clean stop, which leaves the state file untouched
 	must(t, rewrite(stateName, func([]byte) []byte { return closed })(between))
 	expectOpens(t, between, 21, 1)
 }
@@ -246,7 +247,7 @@ func (afterCommit) Synced(string)               {}
 func (afterCommit) Committing(string)           {}
 func (f afterCommit) Committed(string)          { f() }
 
-// TestLossBehindCheckpoint loses a batch that an interrupted checkpoint has partly written.
+// TestLossBehindCheckpoint loses a journal batch after an interrupted checkpoint has written part of its changes.
 func TestLossBehindCheckpoint(t *testing.T) {
 	t.Parallel()
 	s := with20Batches(t)
@@ -265,8 +266,9 @@ func TestLossBehindCheckpoint(t *testing.T) {
 	}
 }
 
-// TestOverwrittenByLostBatch loses a batch whose blocks are already in the block file. The OSD's own objects must stay
-// readable, because it cannot start without them. A client's object must not be mistaken for its older version.
+// TestOverwrittenByLostBatch loses a journal batch whose blocks are already in the block file. The OSD's metadata
+// objects must stay readable, because the OSD cannot start without them. For a client's object, the new data must not
+// be returned as if it were the older version.
 func TestOverwrittenByLostBatch(t *testing.T) {
 	t.Parallel()
 	s, own := openNew(t, t.TempDir(), Config{}), store.Key{Name: "super"}

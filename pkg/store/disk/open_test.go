@@ -32,7 +32,8 @@ func TestMkfs(t *testing.T) {
 	}
 }
 
-// TestMkfsAgain checks that Mkfs completes an interrupted Mkfs that left no super file.
+// TestMkfsAgain checks that Mkfs succeeds in a directory where an earlier Mkfs was interrupted before it wrote the
+// superblock file.
 func TestMkfsAgain(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, dbName), []byte("half"), 0o644); err != nil {
@@ -161,8 +162,8 @@ func TestInUse(t *testing.T) {
 	reopen(t, dir, Config{})
 }
 
-// TestDefaultSize checks that the size includes the free space of the file system if none is
-// configured.
+// TestDefaultSize checks that, if no size is configured, the store's capacity includes the free space of the file
+// system.
 func TestDefaultSize(t *testing.T) {
 	s := openNew(t, t.TempDir(), Config{})
 	if st := s.Stats(); st.Size <= st.Used || st.Used == 0 {
@@ -170,8 +171,8 @@ func TestDefaultSize(t *testing.T) {
 	}
 }
 
-// A child that has forked but not yet called exec shares all of this process's open files. That must not keep a
-// directory locked after its lock was released.
+// A child process that has forked but not yet called exec shares all of this process's open files. The inherited
+// descriptor must not keep a directory locked after the parent has released the lock.
 func TestUnlockedWhileForking(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

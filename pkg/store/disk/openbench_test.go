@@ -52,7 +52,7 @@ func fill(b *testing.B, dir string, objects uint64) {
 	s := openNew(b, dir, Config{})
 	do(b, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 	data := make([]byte, 4096)
-	const atOnce = 100 // ten times as many would fill a batch
+	const atOnce = 100 // objects per transaction; ten times as many would fill a batch
 	err := together(10, (objects+atOnce-1)/atOnce, func(n uint64) error {
 		return try(s, func(t *store.Txn) {
 			for i := (n - 1) * atOnce; i < min(n*atOnce, objects); i++ {

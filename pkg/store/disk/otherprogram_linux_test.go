@@ -12,9 +12,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestOtherProgramFillsDisk fills the disk to its last byte while the store writes, and later frees the space. The
-// store must count as full in the meantime, and still remove and return objects. It then receives more log entries than
-// its index has room for, which must block and eventually become durable.
+// TestOtherProgramFillsDisk fills the disk completely while the store is writing, and later frees the space. In the
+// meantime the store must report itself as full, but still serve reads and removals. It then receives more log entries
+// than its index has room for; those writes must block and eventually become durable.
 func TestOtherProgramFillsDisk(t *testing.T) {
 	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		other := filepath.Join(dir, "other")
@@ -97,7 +97,8 @@ func TestRestartOnFullDisk(t *testing.T) {
 				t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: last}, Entry: noise(2000, last)})
 			})
 			for s.Stats().Checkpointing && !s.indexFull.Load() {
-				// Wait, because a later write might block on this checkpoint, and thus on free space.
+				// Wait for the checkpoint. Otherwise a later write might block on it, and so block until space is
+				// freed.
 				time.Sleep(time.Millisecond)
 			}
 		}
@@ -110,15 +111,16 @@ func TestRestartOnFullDisk(t *testing.T) {
 				t.Errorf("the log ends with %v, %v: expected entry %d", entries, err, last)
 			}
 		}
-		if err := os.Remove(filepath.Join(dir, "other")); err != nil { // the check waits for a running checkpoint
+		// free space first: fsck waits for the running checkpoint
+		if err := os.Remove(filepath.Join(dir, "other")); err != nil {
 			t.Fatal(err)
 		}
 		fsckClean(t, s)
 	})
 }
 
-// TestReserveSurvivesRelease lets another process take the space that a store has returned. Even after a restart, the
-// store must know which of its free blocks it still owns, and use those for osdmaps.
+// TestReserveSurvivesRelease lets another process take the space that a store has released to the file system. Even
+// after a restart, the store must know which of its free blocks are still allocated on disk, and use those for osdmaps.
 func TestReserveSurvivesRelease(t *testing.T) {
 	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
 		data := filepath.Join(dir, "osd.3")

@@ -34,14 +34,14 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// workload returns the transaction with a given number.
+// workload is a named sequence of transactions; txn generates the nth one.
 type workload struct {
 	name string
 	txn  func(n uint64) *store.Txn
 }
 
-// shortTxn returns the same as soakTxn, but with writes so short that they go through the journal. The block file is
-// then synced only by checkpoints.
+// shortTxn is like soakTxn, but its writes are short enough to go through the journal, so only checkpoints sync the
+// block file.
 func shortTxn(n uint64) *store.Txn {
 	t := soakTxn(n)
 	for i := range t.Ops {
@@ -92,8 +92,8 @@ func cutPower(t *testing.T, work workload, crashes int) {
 	}
 }
 
-// checkLeft checks and removes the directory left by a power failure after an event. acked is the last transaction
-// acknowledged before the failure.
+// checkLeft verifies, and then removes, the directory left by a power failure after the given I/O event. acked is the
+// last transaction acknowledged before the failure.
 func checkLeft(t *testing.T, work workload, left string, acked uint64, event int) {
 	t.Helper()
 	s := reopen(t, left, Config{})

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// The stores in these tests grow in steps of 512 KiB, and review their space only when a test calls review.
+// The stores in these tests grow in steps of 512 KiB, and check for space to release only when a test calls review.
 const (
 	releaseSize    = 16 << 20
 	releaseReserve = 2 * releaseSize / 32
@@ -26,7 +26,7 @@ const (
 
 var byHand = Config{Size: releaseSize, reviewEvery: time.Hour}
 
-// review does what the committer does in n seconds.
+// review runs n rounds of the space reclamation that the committer normally runs once per second.
 func review(t *testing.T, s *Store, n int) {
 	t.Helper()
 	s.committing.Lock()
@@ -39,7 +39,7 @@ func review(t *testing.T, s *Store, n int) {
 	}
 }
 
-// settle lets a store return all the space that it does not need when idle.
+// settle makes an idle store release all unneeded space to the file system.
 func settle(t *testing.T, s *Store) { review(t, s, demandReviews+3) }
 
 // onDisk returns the length of a store's file and the disk space that it takes.
@@ -85,7 +85,8 @@ func openWithObjects(t *testing.T, dir string, cfg Config, n uint64) *Store {
 	return s
 }
 
-// watchedFile counts the calls that return space, and can simulate a file system without holes.
+// watchedFile counts the calls that release disk space, and can simulate a file system that does not support hole
+// punching.
 type watchedFile struct {
 	sparseFile
 	noHoles bool
@@ -113,8 +114,8 @@ func (f *watchedFile) Shorten(size int64) error {
 	return f.sparseFile.Shorten(size)
 }
 
-// TestRelease removes everything but the last object in the block file. The space must come back without further
-// calls, and the holes must be found after a restart and be filled before the file grows.
+// TestRelease removes every object but the last one in the block file. The store must release the space on its own.
+// After a restart it must find the holes and fill them before it grows the file.
 func TestRelease(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -145,7 +146,8 @@ func TestRelease(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestReleaseWithoutHoles checks that the free end of the file is returned even if the file system has no holes.
+// TestReleaseWithoutHoles checks that free space at the end of the block file is released even if the file system does
+// not support hole punching.
 func TestReleaseWithoutHoles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -162,7 +164,8 @@ func TestReleaseWithoutHoles(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestSteadyLoadKeepsItsSpace checks that a store does not return space that it is about to need again.
+// TestSteadyLoadKeepsItsSpace checks that a store under steady load does not release space that it will soon need
+// again.
 func TestSteadyLoadKeepsItsSpace(t *testing.T) {
 	t.Parallel()
 	s := openWithObjects(t, t.TempDir(), byHand, 8)
@@ -178,7 +181,8 @@ func TestSteadyLoadKeepsItsSpace(t *testing.T) {
 	}
 }
 
-// TestFilesStayWithinSize fills a store and keeps overwriting objects, whose old blocks must wait for checkpoints.
+// TestFilesStayWithinSize fills a store and keeps overwriting objects. The files must stay within the configured size,
+// although the old blocks can be reused only after a checkpoint.
 func TestFilesStayWithinSize(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -278,8 +282,8 @@ func TestRebuildIndex(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestPowerLossWhileReleasing cuts the power while a store returns space, rebuilds its index, fills the holes again and
-// is packed. Objects that were not removed must survive, and so must the others until their removal is durable.
+// TestPowerLossWhileReleasing cuts the power while a store releases space, rebuilds its index, refills the holes and is
+// compacted. Every object must survive unless its removal is durable.
 func TestPowerLossWhileReleasing(t *testing.T) {
 	t.Parallel()
 	dir, cfg := t.TempDir(), byHand
@@ -342,7 +346,7 @@ func TestCompactMovesData(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestBlockSet compares the word-wise operations with a slice of bools.
+// TestBlockSet checks the bitmap's word-at-a-time operations against a model that uses a slice of bools.
 func TestBlockSet(t *testing.T) {
 	const size = 300
 	draw := rand.New(rand.NewPCG(1, 2))

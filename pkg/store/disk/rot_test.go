@@ -35,8 +35,8 @@ func (b rotBits) at(i int) (at, bit int) { return (i*b.high/b.end + i*i*31) % b.
 func (b rotBits) String() string { return fmt.Sprint(b.from, " ", b.end, " ", b.high) }
 
 // TestRot flips one bit of the index at a time. No flip may produce wrong data: either the store fails to open, or each
-// read is correct or reports corruption. A check must report the entries that bbolt can no longer find because its own
-// pages have no checksums. The test runs in a child process, because corrupt pages can crash bbolt's check.
+// read is correct or reports corruption. bbolt's pages have no checksums, so a flip can make entries unreachable, which
+// a consistency check must report. The test runs in a child process, because corrupt pages can crash bbolt's check.
 func TestRot(t *testing.T) {
 	t.Parallel()
 	flips := testenv.Size(20, 200)
@@ -47,7 +47,7 @@ func TestRot(t *testing.T) {
 		t.Fatal(err)
 	}
 	results := map[string]int{}
-	for ; bits.from < flips; bits.from++ { // the reader crashed at this flip, so the next one starts after it
+	for ; bits.from < flips; bits.from++ { // the reader crashed at this flip, so restart it at the next flip
 		if err := os.WriteFile(filepath.Join(dir, dbName), whole, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -112,8 +112,8 @@ func rotData(i int) []byte {
 
 const rotObjects = 40
 
-// fillForRot creates a store, and returns how many bytes of its file are used. The rest is only
-// reserved.
+// fillForRot creates a store, and returns how many bytes of its index file are in use. The rest of the file is only
+// preallocated.
 func fillForRot(t *testing.T, dir string) int {
 	t.Helper()
 	s := openNew(t, dir, Config{})
@@ -176,8 +176,8 @@ func flip(file *os.File, at, bit int) error {
 	return errors.Join(err, writeErr)
 }
 
-// readRotten reads everything, and returns a word for the result. It returns an error if it got
-// wrong data.
+// readRotten reads everything in the store, and classifies the outcome with a word such as "refused" or "unseen". It
+// returns an error if a read returned wrong data.
 func readRotten(dir string) (result string, err error) {
 	s, err := Open(dir, Config{})
 	if err != nil {

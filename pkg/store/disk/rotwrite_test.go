@@ -71,7 +71,7 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 		}
 		sub, cfg := &storetest.Subject{}, Config{}
 		if seed/4%2 == 1 {
-			cfg.checkWhole = 1 // as for a large store
+			cfg.checkWhole = 1 // skip the full index check on open, as a large store does
 		}
 		where := fmt.Sprintf("byte %d of page %d, bit %d", at%os.Getpagesize(), at/os.Getpagesize(), bit)
 		open := func() error {

@@ -21,7 +21,7 @@ func TestSuspect(t *testing.T) {
 			return try(s, func(t *store.Txn) { t.SetOmap(k, store.Row{Key: "omap row", Value: []byte("more")}) })
 		})
 	})
-	t.Run("found by the last checkpoint", func(t *testing.T) { // setting a PG's row does not read the old value
+	t.Run("found by the last checkpoint", func(t *testing.T) { // writing a PG's index entry does not read the old value
 		testSuspect(t, "pg row", func(s *Store, k store.Key) error {
 			return try(s, func(t *store.Txn) { t.SetRows(pgOne, store.Row{Key: "pg row of " + k.Name}) })
 		})
@@ -79,8 +79,9 @@ func testSuspect(t *testing.T, text string, write func(*Store, store.Key) error)
 	fsckClean(t, s)
 }
 
-// leafBeforeLeaf returns the page of a leaf that contains text and whose next page is a leaf, too. If the next page
-// were a branch or free, opening the store would notice that both nodes claim it.
+// leafBeforeLeaf returns the page number of a leaf that contains text and is followed by another leaf page. The caller
+// extends the leaf over the next page; if that were a branch or free page, opening the store would already detect the
+// overlap.
 func leafBeforeLeaf(t *testing.T, name, text string) int {
 	t.Helper()
 	all, err := os.ReadFile(name)

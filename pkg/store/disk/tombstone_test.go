@@ -71,7 +71,8 @@ func waitPurged(t testing.TB, s *Store) {
 	}
 }
 
-// TestLargeRemovalIsSliced removes a large omap in every way, and recreates the object in the next transaction.
+// TestLargeRemovalIsSliced removes a large omap with each kind of removal operation, and recreates the object in the
+// next transaction.
 func TestLargeRemovalIsSliced(t *testing.T) {
 	const entries = 20_000
 	for name, remove := range map[string]func(*store.Txn){

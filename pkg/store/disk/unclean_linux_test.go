@@ -7,8 +7,8 @@ import (
 	"zeph/internal/smalldisk"
 )
 
-// TestUncleanStopOnFullDisk checks that the store marks itself as open without any free space, even if the state file
-// does not exist yet.
+// TestUncleanStopOnFullDisk checks that the store can mark itself as open on a completely full disk, even if the state
+// file does not exist yet.
 func TestUncleanStopOnFullDisk(t *testing.T) {
 	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
 		folder := filepath.Join(dir, "osd.3")

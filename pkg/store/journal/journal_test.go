@@ -127,7 +127,7 @@ func TestPowerLoss(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // the second time after one more batch
+		for range 2 { // the second iteration runs after one more batch is appended
 			j, got := reopen(t, left, small, upTo)
 			if j.Last() < acked || j.Last() > acked+1 || uint64(len(got)) != j.Last()-upTo {
 				t.Fatalf("event %d: batch %d was durable, the journal has %d to %d", at, acked, upTo+1, j.Last())
@@ -146,8 +146,8 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// TestDamage corrupts one byte of each batch in turn. The batches after it are durable, so the journal must fail to
-// open. Only corruption in the last batch looks like an interrupted write.
+// TestDamage corrupts one byte of each batch in turn. If durable batches follow the corrupt one, the journal must fail
+// to open. Only corruption in the last batch is treated as a torn write.
 func TestDamage(t *testing.T) {
 	dir := create(t, small)
 	j, _ := reopen(t, dir, small, 0)
@@ -191,7 +191,8 @@ func TestDamage(t *testing.T) {
 		}
 		flip(p)
 	}
-	for _, tt := range []struct{ covered, replayed uint64 }{{30, 0}, {29, 1}} { // covered batches may be corrupt
+	// corruption in checkpointed batches is harmless
+	for _, tt := range []struct{ covered, replayed uint64 }{{30, 0}, {29, 1}} {
 		flip(places[28])
 		j, got := reopen(t, dir, small, tt.covered)
 		if uint64(len(got)) != tt.replayed || j.Last() != 30 {
@@ -212,7 +213,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestShrink removes segments whose batches are all covered by a checkpoint, and continues.
+// TestShrink removes segments whose batches are all covered by a checkpoint, and checks that the journal keeps working.
 func TestShrink(t *testing.T) {
 	dir := create(t, small)
 	j, _ := reopen(t, dir, small, 0)

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestFullDisk writes to a journal that must not grow. It reuses its segments after Trim, but still creates one for a
-// batch that fits into none.
+// TestFullDisk writes to a journal that has no space to grow. The journal must reuse its segments after Trim, but still
+// create a segment for a batch that is too large for the existing ones.
 func TestFullDisk(t *testing.T) {
 	cfg := small
 	cfg.HasSpace = func(int64) bool { return false }

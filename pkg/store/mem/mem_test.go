@@ -17,7 +17,8 @@ var (
 	keyA  = store.Key{Pool: 1, Name: "a"}
 )
 
-// stepped returns a store with one PG and pending numbered writes. outcomes collects their outcomes.
+// stepped returns a manually committed store with one PG and the given number of uncommitted, numbered writes. outcomes
+// collects the results of those writes.
 func stepped(t *testing.T, waiting int) (s *mem.Store, outcomes *[]string) {
 	t.Helper()
 	s, outcomes = mem.New(mem.Config{Stepped: true}), new([]string)
@@ -86,7 +87,8 @@ func TestSubmitFromOutcome(t *testing.T) {
 	}
 }
 
-// TestCrash checks that a prefix of the transactions survives, and that no outcomes are delivered.
+// TestCrash checks that a prefix of the pending transactions survives a crash, and that none of their completion
+// callbacks run.
 func TestCrash(t *testing.T) {
 	for keep := range 5 {
 		s, outcomes := stepped(t, 3)
