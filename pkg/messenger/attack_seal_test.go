@@ -172,8 +172,8 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 	}
 }
 
-// A genuine rejection, redirected to a request that was executed, would make the client believe that the request had
-// failed.
+// An attacker who could redirect a genuine rejection to a request that was executed would make the client believe that
+// the request had failed.
 func TestAttack09_ChangedRequestID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -197,7 +197,7 @@ func TestAttack09_ChangedRequestID(t *testing.T) {
 	})
 }
 
-// Writes that the connection accepts in small pieces resume from the same encrypted bytes.
+// When the connection accepts only part of a write, the write resumes with the same ciphertext.
 func TestAttack10_BlockedWrites(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -210,7 +210,8 @@ func TestAttack10_BlockedWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n := v.relay.longestInline(); n > 200<<10 {
-			// With few calls in flight, senders write inline, and a sender may be a core's event loop.
+			// With few calls in flight, a sender encrypts and writes on its own goroutine. That goroutine may be a
+			// core's event loop, so the amount must stay small.
 			t.Errorf("a sender wrote %d bytes, so it has encrypted them, too", n)
 		}
 		var calls sync.WaitGroup

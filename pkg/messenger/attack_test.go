@@ -17,8 +17,8 @@ import (
 
 // The tests in this file and in attack_seal_test.go are named after the attacks that they try.
 
-// victims are a client and an OSD that authenticate each other and seal all their traffic. The attacker is between
-// them.
+// victims are a client and an OSD that authenticate each other and encrypt (seal) all their traffic, with a man in the
+// middle between them.
 type victims struct {
 	t             *testing.T
 	prover        *prover
@@ -66,7 +66,7 @@ func (v *victims) wantUp() {
 	}
 }
 
-// call sends a request with the given bulk.
+// call sends a request with the given bulk payload.
 func (v *victims) call(bulk []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -149,7 +149,7 @@ func TestAttack02_ChangedHandshake(t *testing.T) {
 				}
 				synctest.Wait()
 				if at == 0 && tt.message == 0 && tt.way == up {
-					next(t, v.atOSD) // the end of the first session
+					next(t, v.atOSD) // consume the event for the end of the first session
 				}
 				if len(v.atOSD) > 0 {
 					t.Fatalf("byte %d of the %s: the OSD reports %v", at, tt.name, next(t, v.atOSD).Kind)
@@ -159,7 +159,7 @@ func TestAttack02_ChangedHandshake(t *testing.T) {
 	})
 }
 
-// With such a peer key, anyone could compute the session's keys.
+// Low-order curve points must be rejected as peer keys, because they would let anyone compute the session keys.
 func TestAttack02_LowOrderPoints(t *testing.T) {
 	t.Parallel()
 	one := make([]byte, 32)
@@ -185,7 +185,7 @@ func TestAttack02_LowOrderPoints(t *testing.T) {
 	}
 }
 
-// noiseAt returns the offset of the handshake's message in a hello or welcome.
+// noiseAt returns the offset of the Noise handshake message within a hello or welcome.
 func noiseAt(t *testing.T, m []byte) int {
 	h, err := wire.ParseHeader(m, len(m))
 	if err != nil {
@@ -340,7 +340,7 @@ func TestAttack05_SameNameWithoutKey(t *testing.T) {
 }
 
 // A daemon needs no ticket to connect to a monitor, because monitors store all keys. A peer with the same name and gid
-// but a different key cannot close its session.
+// but a different key cannot close that daemon's session.
 func TestAttack05_SameNameWithAnotherKey(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

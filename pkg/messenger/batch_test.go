@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Copied and referenced parts are written in the order in which they were added, however few bytes each write
-// takes.
+// A batch writes the buffers that it copied and those that it only references in the order in which they were added,
+// even if every write is short.
 func TestBatchKeepsOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var b batch

@@ -83,8 +83,8 @@ func TestBudgetIsFair(t *testing.T) {
 	})
 }
 
-// A daemon whose memory is full of clients' writes still has space for the writes that other daemons
-// replicate to it. Small messages do not wait for large ones. The parts add up to the whole budget.
+// A daemon whose memory budget for client writes is exhausted can still receive replicated writes from other daemons.
+// Small messages do not wait for large ones. The parts of the budget add up to the total.
 func TestBudgetParts(t *testing.T) {
 	const whole = 64 * mib
 	b := NewBudget(whole)

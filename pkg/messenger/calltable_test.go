@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The call table behaves like a map, with a few long calls among many short ones, and with ids that the
-// caller chose.
+// The call table behaves like a map, even with a few long-running calls among many short ones, and with caller-chosen
+// ids.
 func TestCallTable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var table callTable

@@ -93,8 +93,8 @@ func TestSubscribeToAny(t *testing.T) {
 		defer client.Close(t.Context())
 		client.SubscribeToAny(peers, wire.TypeMapHint)
 
-		// chosen returns the publisher that the client subscribes to, after ten seconds in which all but mute
-		// have published.
+		// chosen lets every publisher except the one at index mute publish for ten seconds, and returns the index of
+		// the publisher that the client is then subscribed to.
 		chosen := func(mute int) int {
 			t.Helper()
 			for range 10 {

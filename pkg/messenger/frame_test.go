@@ -13,7 +13,7 @@ func TestParseFrame(t *testing.T) {
 		in   []byte
 		want frame
 		ok   bool
-		err  error // errAny: any error
+		err  error // errAny matches any error
 	}{
 		{"nothing", nil, frame{}, false, nil},
 		{"flags alone", []byte{0}, frame{}, false, nil},

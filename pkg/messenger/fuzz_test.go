@@ -68,7 +68,7 @@ func (*scriptedConn) Handshake(time.Time) error { return nil }
 func (*scriptedConn) Local() string             { return "here" }
 func (*scriptedConn) Remote() string            { return "there" }
 
-// The two sides and the session in these tests.
+// The two peers and the session id that the fuzz tests use.
 var (
 	fuzzSelf    = Peer{Entity: wire.Entity{'o', 's', 'd', '.', '1'}, GID: 7}
 	fuzzPeer    = Peer{Entity: wire.Entity{'c', 'l', 'i', 'e', 'n', 't', '.', 'x'}, GID: 9}
@@ -173,7 +173,7 @@ func openForFuzz(t *testing.T, s *Session, c Conn) {
 	}
 }
 
-// sessionReads reads as the side that was dialled.
+// sessionReads reads from c as the accepting side of an open session.
 func sessionReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	s := m.newSession(nil, wire.Data)
 	openForFuzz(t, s, c)
@@ -183,7 +183,7 @@ func sessionReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	m.removeInbound(s)
 }
 
-// linkReads reads as the side that dialled, with two open calls.
+// linkReads reads from c as the dialling side of a session, with two calls in flight.
 func linkReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	s := m.newLink(fuzzPeer, wire.Data).Session()
 	openForFuzz(t, s, c)
@@ -295,7 +295,7 @@ func fuzzSeeds() [][]byte {
 		frame(header(wire.TypeCredit, 6), wire.AppendBody(nil, &wire.Credit{Done: 100}), nil),
 		frame(answer(7, 1, 0), echo, make([]byte, 20*kib)),
 		frame(answer(8, 2, wire.Failed), failure, nil),
-		frame(ask(2), echo, nil), // the same counter again
+		frame(ask(2), echo, nil), // repeats the previous counter
 	}
 	return append(messages,
 		nil,

@@ -50,7 +50,7 @@ func TestWatchdogRests(t *testing.T) {
 }
 
 // After the reply to an infrequent call, no timer remains to wake an idle process. Between frequent calls the timer
-// keeps running, because stopping it every time would cost more.
+// keeps running, because that is cheaper than stopping it after every call.
 func TestRareCallLeavesNoTimer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, err := New(Config{Entity: fuzzSelf.Entity, GID: fuzzSelf.GID, Transport: noTransport{}})

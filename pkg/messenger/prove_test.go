@@ -23,7 +23,7 @@ type prover struct {
 
 func newProver() *prover { return &prover{auth.NewClusterKey(), inproc.New(), new(atomic.Int64)} }
 
-// party returns the credentials (party) of an entity with a new key, and a ticket for it if ticketed is set.
+// party returns credentials for the named entity: a new key, plus a ticket if ticketed is set.
 func (p *prover) party(name string, ticketed bool) *messenger.Party {
 	a := &messenger.Party{Key: auth.NewKey(), Salt: []byte("salt of " + name), Cluster: []auth.ClusterPublic{p.signer.Public()}}
 	if ticketed {
@@ -37,8 +37,8 @@ func (p *prover) giveTicket(a *messenger.Party, c *wire.Claims) {
 	a.Ticket = func(context.Context, wire.Entity) ([]byte, error) { return ticket, nil }
 }
 
-// start starts a messenger. Without a party it is unauthenticated. It also returns a channel that receives the session
-// events.
+// start starts a messenger, and returns it with a channel of its session events. If a is nil, the messenger does not
+// authenticate.
 func (p *prover) start(t *testing.T, name string, a *messenger.Party) (*messenger.Messenger, chan messenger.PeerEvent) {
 	t.Helper()
 	events := make(chan messenger.PeerEvent, 100)

@@ -16,13 +16,13 @@ type rawPeer struct {
 	t       *testing.T
 	conn    messenger.Conn
 	read    []byte
-	sender  wire.Header // the fields that all its headers should have
+	sender  wire.Header // template with the fields common to all its headers
 	channel *auth.Channel
 	counter uint64
 	refusal *wire.Error // the rejection of its hello; nil if it has a session
 }
 
-// newRawPeer opens a session with the OSD. The function change modifies the header of the hello.
+// newRawPeer opens a session with the OSD, after applying change to the header of the hello.
 func newRawPeer(t *testing.T, v *victims, change func(*wire.Header)) *rawPeer {
 	t.Helper()
 	conn, err := v.prover.network.Dial(t.Context(), v.osdsEndpoint, messenger.Dealer)
@@ -99,7 +99,7 @@ func (raw *rawPeer) message(t wire.Type) wire.Header {
 	return h
 }
 
-// send seals and sends a message, with the nonce that its counter gives it.
+// send seals and sends a message, using the nonce derived from the header's counter.
 func (raw *rawPeer) send(h wire.Header, body, bulk []byte) {
 	h.Body, h.Payload = uint32(len(body)), uint32(len(body)+len(bulk))
 	header := h.Append(nil)

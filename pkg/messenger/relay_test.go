@@ -17,7 +17,7 @@ type relay struct {
 	mu     sync.Mutex
 	change func(way, int, []byte) [][]byte // called with each message and its index, from 0; nil forwards all
 	atOnce int                             // maximum bytes per write; 0 means all
-	seen   [2][][]byte                     // messages as they were sent, of all connections
+	seen   [2][][]byte                     // unmodified messages of all connections, by direction
 	inline int                             // see longestInline
 }
 
@@ -74,7 +74,7 @@ type relayedConn struct {
 	refuses bool // the next non-blocking write accepts no bytes
 }
 
-// pass adds bytes, and returns the attacker's version of the messages that are complete.
+// pass appends b to the stream in direction w, and returns any completed messages as the attacker has modified them.
 func (c *relayedConn) pass(w way, b []byte) []byte {
 	s, r := &c.ways[w], c.relay
 	s.incomplete = append(s.incomplete, b...)
@@ -117,7 +117,7 @@ func cutFrame(b []byte) (message, rest []byte, ok bool) {
 	return b[header:][:n], b[header+int(n):], true
 }
 
-// framed returns a ZMTP frame with a message.
+// framed wraps a message in a ZMTP frame.
 func framed(message []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{2}, uint64(len(message))), message...)
 }

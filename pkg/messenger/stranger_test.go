@@ -40,7 +40,8 @@ type arrival struct {
 	*stranger
 }
 
-// arrive adds a fakeConn, which waits if there is no space. Its peer sends a byte at once, or never.
+// arrive adds a fakeConn to s in the background, because adding blocks while s is full. If speaks is set, the peer
+// sends its first byte immediately; otherwise it stays silent.
 func arrive(t *testing.T, s *strangers, speaks bool) *arrival {
 	a := &arrival{fakeConn: &fakeConn{firstByte: make(chan struct{})}}
 	if speaks {

@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The file that ZEPH_WIRE_LOG names gets one JSON line for each message at each end, without body and bulk.
+// Both sender and receiver log each message as one JSON line to the file that ZEPH_WIRE_LOG names. The body and bulk
+// payload are omitted.
 func TestWireLog(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "wire.log")
 	t.Setenv(messenger.WireLogVariable, path)

@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// scrape returns the response for a state, without comments.
+// scrape returns the lines that the metrics handler serves for s, without comment lines.
 func scrape(t testing.TB, s State) []string {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -122,7 +122,7 @@ func TestDamagedAnswer(t *testing.T) {
 	}
 }
 
-// TestWords checks that all PG states that scenarios can wait for have a value in every pool.
+// TestWords checks that the per-pool metrics cover every PG state that a scenario can wait for.
 func TestWords(t *testing.T) {
 	for _, word := range scenario.PGStates {
 		if !slices.Contains(pgWords, word) {
@@ -160,7 +160,7 @@ func BenchmarkHandler(b *testing.B) {
 	b.ReportMetric(float64(size), "answer-bytes")
 }
 
-// large returns the state of a cluster with some OSDs and PGs.
+// large returns the state of a cluster with the given numbers of OSDs and PGs.
 func large(osds, pgs int) State {
 	s := State{Status: &status.Status{Health: status.Health{Status: status.OK}}, Use: new(status.OSDDF), PGs: new(status.PGList), OSDs: map[osdmap.OSDID]json.RawMessage{}}
 	bounds := "100,200,500,1000,2000,5000,10000,20000,50000,100000,200000,500000,1000000,2000000,5000000,10000000"

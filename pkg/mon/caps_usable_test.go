@@ -36,7 +36,8 @@ func TestUsableCaps(t *testing.T) {
 	}
 }
 
-// Caps that an earlier release stored still load, and the command that created them can be repeated.
+// Ineffective caps that an earlier release stored can still be loaded, and the command that created them can be
+// repeated.
 func TestStoredCapsThatPermitNothing(t *testing.T) {
 	t.Parallel()
 	old := authEntity{Mon: `allow r, allow command "osd blocklist"`, OSD: "allow x, allow r"}

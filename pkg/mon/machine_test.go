@@ -14,7 +14,7 @@ import (
 
 func fsidOf(n byte) osdmap.UUID { return osdmap.UUID{0: n, 15: 1} }
 
-// createdState returns the state of a cluster after its first entry.
+// createdState returns the state of a cluster after its first log entry has been applied.
 func createdState(t interface{ Fatal(...any) }) *State {
 	st := Machine().New().(*State)
 	c := New(Config{Name: "a", FSID: fsidOf(1), Mons: []Mon{{Name: "a", Control: "inproc://a"}}})
@@ -39,7 +39,7 @@ func mustEncode(t interface{ Fatal(...any) }, s core.State) []byte {
 	return b
 }
 
-// drawEntry generates a random entry, which may be invalid for the state.
+// drawEntry generates a random log entry, which may be invalid for st.
 func drawEntry(t *rapid.T, st *State) []byte {
 	e := &entry{Base: st.version - uint64(rapid.SampledFrom([]int{0, 0, 0, 0, 1}).Draw(t, "late")), Time: osdmap.UnixMilli(rapid.Int64Range(0, 1<<40).Draw(t, "time"))}
 	if rapid.Bool().Draw(t, "map") {

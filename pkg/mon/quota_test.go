@@ -8,13 +8,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestQuotaCountsOmap checks what the leader does about a pool with 20 MiB of data and a quota of 100 MiB.
+// TestQuotaCountsOmap checks when omap bytes count toward a pool's quota, for a pool with 20 MiB of data and a quota of
+// 100 MiB.
 func TestQuotaCountsOmap(t *testing.T) {
 	t.Parallel()
 	const mib, adopted = softtest.MiB, "the quota of pool data counts omaps from now on"
 	for _, tt := range []struct {
 		name     string
-		recorded uint64 // the quota for which omaps count
+		recorded uint64 // the quota value recorded as including omap bytes; 0 if none
 		omap     uint64
 		other    wire.OmapCount // what the primary of the other PG reports
 		want     string

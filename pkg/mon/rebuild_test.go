@@ -12,8 +12,8 @@ import (
 
 var rebuiltFSID = osdmap.UUID{1}
 
-// kept returns the stored maps of an OSD that has a range of epochs. Maps from different histories have different
-// timestamps.
+// kept returns the osdmaps of an OSD that has stored the given range of epochs. The history argument varies the maps'
+// timestamps, to simulate diverged histories.
 func kept(t *testing.T, id osdmap.OSDID, from, to osdmap.Epoch, history osdmap.UnixMilli) *wire.Kept {
 	t.Helper()
 	k := &wire.Kept{FSID: rebuiltFSID, OSD: id, Store: osdmap.UUID{9, byte(id)}, Newest: to}
@@ -79,8 +79,8 @@ func TestRebuild(t *testing.T) {
 	}
 }
 
-// TestRecoverFromOSDs checks the maps after a recovery. Each OSD must be able to apply the incrementals in order, from
-// its own newest map, up to an epoch that none of them has seen.
+// TestRecoverFromOSDs checks the osdmaps after the monitors are recovered from the OSDs. Starting from its own newest
+// map, each OSD must be able to apply the incrementals in order, up to an epoch that no OSD has seen before.
 func TestRecoverFromOSDs(t *testing.T) {
 	t.Parallel()
 	newest := kept(t, 1, 2, 9, 0)

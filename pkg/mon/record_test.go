@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestSnapshotKeepsKeysAndChain checks that a state with an auth database survives a snapshot, and that the next line
-// continues the chain, even after old lines were trimmed.
+// TestSnapshotKeepsKeysAndChain checks that a state with an auth database survives a snapshot, and that the next audit
+// record continues the hash chain, even after old log lines were trimmed.
 func TestSnapshotKeepsKeysAndChain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

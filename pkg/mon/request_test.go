@@ -63,7 +63,8 @@ func TestOSDsSendOnlyTheirOwnMessages(t *testing.T) {
 	}
 }
 
-// TestAnswersComeInPages checks a reply that is too large for one message. All pages must belong to the same reply.
+// TestAnswersComeInPages checks that a reply too large for one message is paginated, and that all pages come from the
+// same reply.
 func TestAnswersComeInPages(t *testing.T) {
 	t.Parallel()
 	w := leadingWorld(t)

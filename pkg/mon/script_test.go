@@ -18,7 +18,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// check runs one script under the name of a test that the manual cites.
+// check runs a single script, so that the manual can cite it by the name of the calling test.
 func check(t *testing.T, file string) {
 	testenv.Long(t, "repeats a script of TestScripts")
 	script.PlayFile(t, file, newMachine(t))

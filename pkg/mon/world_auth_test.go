@@ -57,7 +57,7 @@ func argument(text string) string {
 	return strings.ReplaceAll(text, "^", "\n")
 }
 
-// authCommand executes an authentication command, and reports whether the verb is one of these:
+// authCommand executes one of the following authentication commands, and reports whether it recognized the verb:
 //
 //	ticket client.x [proof= via=]    request a ticket; login=NAME until=: pretend that a person has logged in as client.x
 //	login client.x …                 log in with a token: see logIn; logins held|on: hold or release issuer responses
@@ -153,7 +153,7 @@ func (w *world) monProof(n *node) *core.Who {
 	return w.proof("mon."+n.name, "cluster")
 }
 
-// askTicket requests a ticket, or logs a person in with a ticket that the script makes up.
+// askTicket requests a ticket, or simulates a user's login with a ticket fabricated by the script.
 func (w *world) askTicket(name string, opts options) {
 	entity, err := wire.ParseEntity(name)
 	if err != nil {

@@ -35,7 +35,7 @@ func (w *world) logIn(plain []string, opts options) {
 	})
 }
 
-// checkLogin responds as the issuer of the script's tokens.
+// checkLogin handles a CheckLogin effect by acting as the issuer of the script's tokens.
 func (w *world) checkLogin(n *node, e CheckLogin) {
 	w.printf("%s checks a login, and trusts %v", n.name, e.Trusted)
 	ev := LoginChecked{Token: e.Token}

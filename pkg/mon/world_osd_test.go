@@ -31,8 +31,8 @@ type fakeOSD struct {
 	config     uint64
 	auth       uint64
 	unproven   []string
-	uses       []wire.Use     // in the next beacon
-	refused    []wire.Refusal // in the next beacon
+	uses       []wire.Use     // reported in the next beacon
+	refused    []wire.Refusal // reported in the next beacon
 	proof      string         // see world.proof
 	term       uint64
 }

@@ -69,7 +69,7 @@ type world struct {
 	order       []string
 
 	leader   string
-	winner   string // the monitor that wins the next election after a transfer; empty: the requested one
+	winner   string // winner of the election after a leadership transfer; if empty, the transfer's target
 	term     uint64
 	log      [][]byte // committed entries
 	hold     bool
@@ -87,12 +87,12 @@ type world struct {
 	counter       uint64
 	printWarnings bool     // print warnings from the monitors' logs
 	keys          bool     // entities authenticate by default
-	old           []string // peers that claim no features
+	old           []string // peers that advertise no features
 	archived      []Record
 	holdLogins    bool // hold the issuers' responses
 	heldLogins    []queued
 	tickets       map[string]wire.Claims // the latest ticket of each entity
-	// If set, receives the replies, which are then not printed.
+	// If set, onAnswer receives the replies, and they are not printed.
 	onAnswer func(body any, bulk []byte, err *wire.Error)
 }
 

@@ -24,7 +24,7 @@ func (w *world) showPlacement() {
 	w.printf("%s", strings.Join(osds, ", "))
 }
 
-// bootHosts boots one OSD for each name of a host, with ascending ids, and prints only the resulting epoch.
+// bootHosts boots one OSD for each element of hosts, with ascending ids, and prints only the resulting epoch.
 func (w *world) bootHosts(hosts []string) error {
 	for _, host := range hosts {
 		if err := w.do([]string{"boot", fmt.Sprint("osd.", len(w.osds)), "host=" + host}); err != nil {
@@ -35,8 +35,8 @@ func (w *world) bootHosts(hosts []string) error {
 	return nil
 }
 
-// leaveUpmap leaves an entry for the next leader to commit. It sets an upmap without any check, as a leader of release
-// 0.2 could have done.
+// leaveUpmap leaves an uncommitted log entry for the next leader to commit. The entry sets an upmap without validation,
+// as a leader running release 0.2 could have done.
 func (w *world) leaveUpmap(words []string) error {
 	m, err := balance.ParseMove(balance.SetItems, words)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// chain returns n records that start in the last second of a month.
+// chain returns n hash-chained audit records, the first of which falls in the last second of a month.
 func chain(n int) []mon.Record {
 	var all []mon.Record
 	var head []byte
@@ -29,7 +29,7 @@ func chain(n int) []mon.Record {
 	return all
 }
 
-// checkArchive checks that the files have exactly these records.
+// checkArchive checks that the archive files in dir contain exactly the records in want.
 func checkArchive(t *testing.T, dir string, want []mon.Record) {
 	t.Helper()
 	var got []byte

@@ -39,7 +39,8 @@ func TestNewCluster(t *testing.T) {
 	}
 }
 
-// TestNamesInNewCluster checks that names stay text, even if YAML would read them as numbers or null.
+// TestNamesInNewCluster checks that names remain strings in the cluster file, even those that YAML would parse as
+// numbers or null.
 func TestNamesInNewCluster(t *testing.T) {
 	t.Parallel()
 	names := []string{"007", "01", "0x10", "1", "1e3", "a:b", "null", "true", "~"} // sorted
@@ -96,7 +97,8 @@ func runMon(args ...string) (string, error) {
 	return out.String(), err
 }
 
-// TestNewClusterWithKeys checks which files new-cluster writes, and that an interrupted run with --keep is completed.
+// TestNewClusterWithKeys checks which files new-cluster writes, and that rerunning it with --keep completes an
+// interrupted run.
 func TestNewClusterWithKeys(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -140,7 +142,7 @@ func TestNewClusterWithKeys(t *testing.T) {
 	}
 }
 
-// TestNewKeys checks that new-keys writes only keyrings, for a cluster that exists.
+// TestNewKeys checks that new-keys writes only the keyrings for an existing cluster.
 func TestNewKeys(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "keys")

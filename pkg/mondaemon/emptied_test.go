@@ -129,8 +129,8 @@ const (
 	joined = `msg="joined the cluster"`
 )
 
-// TestEmptiedMonitor checks that a new cluster waits for all its monitors. Then one monitor loses its directory. It
-// must return as a new member, and start again with the same cluster file.
+// TestEmptiedMonitor checks that a new cluster waits for all its monitors. One monitor then loses its data directory.
+// It must rejoin as a new member, and be able to restart with the same cluster file.
 func TestEmptiedMonitor(t *testing.T) {
 	t.Parallel()
 	m := newTrio(t)
@@ -148,7 +148,7 @@ func TestEmptiedMonitor(t *testing.T) {
 	if err != nil || !strings.Contains(string(id), "replaces 0a000000-0000-4000-8000-000000000001\n") {
 		t.Errorf("identity: %s, %v", id, err)
 	}
-	m.kill("a", "b", "c") // the majority needs b now
+	m.kill("a", "b", "c") // only b and c restart, so the quorum depends on b
 	m.start("b", "c")
 	m.until("b c", leads)
 	m.never("b", joined)
@@ -163,8 +163,8 @@ func TestEmptiedMonitor(t *testing.T) {
 	m.until("c", "as a new member", joined)
 }
 
-// TestTwoEmptiedMonitors checks that two monitors without their directories do not form a cluster. They must log advice
-// to run zeph-mon recover, and then join the recovered cluster.
+// TestTwoEmptiedMonitors checks that two monitors that have lost their data directories do not form a new cluster. They
+// must log advice to run zeph-mon recover, and then join the recovered cluster.
 func TestTwoEmptiedMonitors(t *testing.T) {
 	t.Parallel()
 	m := newTrio(t)

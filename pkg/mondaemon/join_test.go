@@ -68,7 +68,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 	start("b", "--public-addr", subnet+"2")
 	start("c", "--public-addr", subnet+"3")
 
-	// Creating mon.a's directory again must not found a second cluster.
+	// Recreating mon.a's data directory must not bootstrap a second cluster.
 	m.kill("a")
 	m.empty("a")
 	rejected("is the address of mon.a", "d", "--public-addr", subnet+"1")
@@ -82,7 +82,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 	m.kill("b")
 	start("b")
 
-	// No address of the cluster file is left, so the client needs its cache.
+	// No monitor remains at an address listed in the cluster file, so the client must use its cached monitor addresses.
 	command("mon rm", client.Args{"name": "a", "yes": "true"})
 	m.kill("a")
 	if list := command("mon ls", nil); !strings.Contains(list, subnet+"4") {

@@ -26,7 +26,7 @@ type lostMons struct {
 	*lab.Lab
 	t   *testing.T
 	osd string         // path of zeph-osd
-	c   *client.Client // the same client for all steps, because a new one might start with a monitor that is behind
+	c   *client.Client // reused across steps, because a new client might first contact a lagging monitor
 	had map[string]bool
 }
 
@@ -196,9 +196,9 @@ func TestAllMonitorsLost(t *testing.T) {
 	l.write("demo", "again")
 }
 
-// restoreBackup destroys the only monitor and restores it from a backup. A change made after the backup is then
-// missing, which the monitor must notice. Adding the OSDs' maps restores everything, including the state that only
-// monitors store.
+// restoreBackup destroys the only monitor and restores it from a backup. The monitor must notice that a change made
+// after the backup is missing. Combining the backup with the OSDs' maps then restores everything, including the state
+// that only monitors store.
 func (l *lostMons) restoreBackup(file string) {
 	l.t.Helper()
 	l.command("auth get-or-create", client.Args{"name": "client.app", "key": auth.NewKey().Text(), "mon": "allow r"})
@@ -253,7 +253,7 @@ func TestRecoverFromFirstRelease(t *testing.T) {
 	}
 }
 
-// wait waits until health reports a fault with this code.
+// wait waits until a health check with the given code is raised.
 func (l *lostMons) wait(code string) {
 	l.t.Helper()
 	for {
@@ -270,8 +270,8 @@ func (l *lostMons) wait(code string) {
 	}
 }
 
-// excluded checks that the other monitors exit when started from their old directories. Together they would be a
-// majority of the old membership.
+// excluded checks that the named monitors exit when started from their pre-recovery directories, even though together
+// they form a majority of the old membership.
 func (l *lostMons) excluded(names ...string) {
 	l.t.Helper()
 	run := func(name string) *exec.Cmd {
@@ -279,7 +279,7 @@ func (l *lostMons) excluded(names ...string) {
 		cmd.Env, cmd.Stderr = []string{}, new(bytes.Buffer)
 		return cmd
 	}
-	for range 2 { // the second time, a file in their directories stops them
+	for range 2 { // on the second start, a marker file in each directory stops them
 		var all []*exec.Cmd
 		for _, name := range names {
 			cmd := run(name)

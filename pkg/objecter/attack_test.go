@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// These tests cover the attacks whose failure can be observed at the client. Attacks are numbered across all packages.
+// These tests cover the attacks whose defenses can be observed at the client. Attacks are numbered across all packages.
 
 // all executes script commands and returns what the client does.
 func (p *play) all(lines ...string) string {

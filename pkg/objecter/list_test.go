@@ -97,7 +97,7 @@ func (l *listing) maybeSplit() []core.Event {
 	return []core.Event{core.Received{From: core.Peer{Entity: entity("mon.b")}, Type: wire.TypeMapHint, Body: hint}}
 }
 
-// serve replies as an OSD with the newest map does.
+// serve replies to a list request as an OSD with the newest map would.
 func (l *listing) serve(c *core.Call) core.Answered {
 	ev := core.Answered{Token: c.Token, From: c.To.Peer, Epoch: l.newest()}
 	if c.Epoch < l.splitAt {

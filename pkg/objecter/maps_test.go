@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestMonitorsGetMoreTime checks that if one monitor does not reply, the next is asked soon but given more time. If all
-// monitors are overloaded, more requests only add to the load.
+// TestMonitorsGetMoreTime checks that if one monitor does not reply, the client soon tries the next one, but with a
+// longer timeout, because if all monitors are overloaded, more requests only add to the load.
 func TestMonitorsGetMoreTime(t *testing.T) {
 	var mons []core.Dest
 	for _, name := range []string{"mon.a", "mon.b", "mon.c"} {

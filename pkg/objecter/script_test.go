@@ -55,19 +55,19 @@ type play struct {
 	now   core.Time
 	timer time.Duration // the earliest timer that is set
 	maps  []*osdmap.Map // by epoch
-	steps [][]byte      // the changes, by epoch
+	steps [][]byte      // encoded incrementals, indexed by epoch
 	names map[uint64]string
 	calls map[uint64]core.Call
 	trace strings.Builder
 
 	answers bool // map requests get an immediate reply
-	asked   int  // number of such requests since the "monitors" command
+	asked   int  // map requests since the last "monitors" command
 
 	reach  map[string]string // whether pings to an OSD are answered; see the command reach
 	events []due
 }
 
-// due is an event that will happen later.
+// due is an event scheduled for a later time.
 type due struct {
 	at time.Duration
 	ev core.Event
@@ -153,7 +153,7 @@ func (p *play) do(w []string) {
 	}
 }
 
-// passTime lets time pass, and timers fire.
+// passTime advances the clock to the given time, firing timers along the way.
 func (p *play) passTime(to time.Duration) {
 	for {
 		i := -1
@@ -183,7 +183,7 @@ func (p *play) answerMaps(n uint64, as osdmap.Epoch) {
 	p.step(p.mapsFor(n, as))
 }
 
-// mapsFor returns the reply to a call for maps.
+// mapsFor returns the reply to call n, which is an osdmap request.
 func (p *play) mapsFor(n uint64, as osdmap.Epoch) core.Answered {
 	c, ok := p.calls[n]
 	ask, isMaps := c.Body.(*wire.GetMaps)
@@ -335,7 +335,8 @@ func (p *play) show(e core.Effect) {
 	fmt.Fprintf(&p.trace, "%6s  %s\n", p.now.Mono, s)
 }
 
-// ownRequest handles a request that belongs to no operation, and reports whether it is printed.
+// ownRequest schedules the reply to a background request, such as a ping, that belongs to no client operation. It
+// reports whether the request should be printed.
 func (p *play) ownRequest(e core.Call) bool {
 	ev := core.Answered{Token: e.Token, From: e.To.Peer, Body: &wire.Pong{}}
 	at := p.now.Mono

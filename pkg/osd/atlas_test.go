@@ -16,7 +16,7 @@ var testFSID = osdmap.UUID{0xfe, 15: 1}
 type atlas struct {
 	t       testing.TB
 	maps    []*osdmap.Map // by epoch
-	changes [][]byte      // indexed by the epoch that they produce
+	changes [][]byte      // incrementals, indexed by the epoch that they produce
 	oldest  osdmap.Epoch  // incrementals for earlier epochs are treated as trimmed
 }
 
@@ -33,7 +33,7 @@ func newAtlas(t testing.TB, osds, perHost int) *atlas {
 	return a
 }
 
-// hosts returns a CRUSH map with a number of OSDs on each host.
+// hosts returns a CRUSH map with the given number of OSDs, perHost on each host.
 func hosts(osds, perHost int) *crush.Map {
 	m := &crush.Map{
 		Tunables: crush.DefaultTunables(),
@@ -74,7 +74,7 @@ func (a *atlas) change(edit func(*osdmap.Change)) {
 	a.maps, a.changes = append(a.maps, next), append(a.changes, b)
 }
 
-// answer returns the reply to an osdmap request from a monitor or OSD that has the maps up to an epoch.
+// answer returns the reply that a monitor or OSD with the maps up to epoch upTo would give to an osdmap request.
 func (a *atlas) answer(ask *wire.GetMaps, upTo osdmap.Epoch) (*wire.GetMapsReply, []byte) {
 	r := &wire.GetMapsReply{Oldest: a.oldest, Newest: upTo}
 	if !ask.Whole {
@@ -121,7 +121,7 @@ func addrs(id osdmap.OSDID) []osdmap.Addr {
 	return list
 }
 
-// pool makes a pool.
+// pool creates a replicated pool.
 func (a *atlas) pool(id osdmap.PoolID, name string, size, pgs uint32) {
 	a.change(func(c *osdmap.Change) {
 		c.Pools = []osdmap.Pool{{ID: id, Name: name, Type: osdmap.Replicated, Size: size, MinSize: size/2 + 1, PGNum: pgs, PGPNum: pgs,

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These tests cover the attacks whose failure can be observed at an OSD. Attacks are numbered across all packages.
+// These tests cover the attacks whose defenses can be observed at an OSD. Attacks are numbered across all packages.
 
 // newGuarded returns osd.0 in a cluster that requires authentication and has the pools 1, "app", and 2, "other".
 func newGuarded(t *testing.T) *play {
@@ -23,14 +23,15 @@ func newGuarded(t *testing.T) *play {
 	return p
 }
 
-// sends passes the OSD a message, and returns what the OSD does.
+// sends delivers the message that line describes to the OSD, and returns the trace of the OSD's effects.
 func (p *play) sends(line string) string {
 	p.trace.Reset()
 	p.do(strings.Fields("from " + line))
 	return p.trace.String()
 }
 
-// wrongPrimary is the reply to requests that pass all key and cap checks, because osd.0 is not their PG's primary.
+// wrongPrimary is the reply to any request that passes all key and cap checks: osd.0 is not the primary of the
+// request's PG, so it still does not execute the request.
 const wrongPrimary = "wrong primary"
 
 // expect fails the test unless the OSD replies to a message with the given text.

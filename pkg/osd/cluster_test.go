@@ -119,7 +119,7 @@ func (m *mini) write(round int) {
 	}
 }
 
-// check reads all objects, and fails the test if one does not have the content of a round.
+// check reads all objects, and fails the test unless each has the content written in the given round.
 func (m *mini) check(round int) {
 	m.t.Helper()
 	for i := range miniObjects {

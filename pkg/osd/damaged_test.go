@@ -59,8 +59,8 @@ func (m *mini) isReplaced(id osdmap.OSDID) bool {
 	return false
 }
 
-// damage corrupts a PG in an OSD's store, in a different way each round: its record, a log entry, or an entry's key. It
-// reports whether there was anything to corrupt.
+// damage corrupts a PG in an OSD's store. Depending on the round, it corrupts the PG's record, a log entry, or a log
+// entry's key. It reports whether there was anything to corrupt.
 func (m *mini) damage(o *miniOSD, id osdmap.PGID, round int) bool {
 	log, _, err := o.store.LogAfter(id, store.Version{}, 0)
 	switch {

@@ -17,8 +17,8 @@ import (
 )
 
 // Clients write many objects concurrently until the stores are full. The OSDs reject writes before a store runs out of
-// space, because a failed transaction would crash the OSD and the OSDs of all other replicas too. Objects can still be
-// read, and writes succeed again once some are removed.
+// space, because a failed transaction would crash every OSD that holds a replica. Objects can still be read, and writes
+// succeed again once some objects are removed.
 func TestFullStores(t *testing.T) {
 	t.Parallel()
 	for _, size := range []uint64{2 << 20, 27 << 20} {
@@ -81,8 +81,9 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 	}
 }
 
-// A backfill target is too full and later regains space. Meanwhile it rejects no writes, because it only logs them. It
-// exchanges no leases or writes that could report the new space, but its primary still learns of it and resumes.
+// A backfill target is too full and later regains space. While full, it causes no writes to be rejected, because it
+// only logs them. It exchanges no leases or writes that could carry news of the free space, but its primary must still
+// learn of the space and resume the backfill.
 func TestFullTargetHasSpaceAgain(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)
@@ -129,7 +130,7 @@ func (m *mini) pass(d time.Duration) {
 // burstKey is the omap key that a burst sets.
 const burstKey = "key"
 
-// burst sends a write with one step for each of many objects at the same time, and returns the error of each write.
+// burst concurrently sends a single-step write to each named object, and returns the error of each write.
 func (m *mini) burst(names []string, step wire.StepOp, data []byte) []error {
 	m.t.Helper()
 	pool, _ := m.atlas.newest().Pool(1)

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD remembers an auth change for as long as older tickets may be valid, and not longer.
+// An OSD remembers an auth change only for as long as tickets issued before the change may still be valid.
 func TestKeysForgetChanges(t *testing.T) {
 	t.Parallel()
 	c := New(Config{HasKey: true})
@@ -27,7 +27,8 @@ func TestKeysForgetChanges(t *testing.T) {
 	}
 }
 
-// After a recovery the monitors may have an older auth database. Then the OSD requests all changes again.
+// After a disaster recovery, the monitors' auth database may be older than the OSD's. The OSD then requests all auth
+// changes again.
 func TestKeysOfRecoveredMonitors(t *testing.T) {
 	t.Parallel()
 	c := New(Config{HasKey: true})
@@ -45,7 +46,7 @@ func TestKeysOfRecoveredMonitors(t *testing.T) {
 	}
 }
 
-// A beacon's usage is counted once, and reported again if the beacon gets no reply.
+// The client usage in a beacon is counted once. If the beacon gets no reply, the usage is reported again.
 func TestUsageSurvivesLostBeacons(t *testing.T) {
 	t.Parallel()
 	var u usage
@@ -83,7 +84,7 @@ func TestUnprovenClientsAreReportedForAnHour(t *testing.T) {
 	}
 }
 
-// BenchmarkAdmit measures what keys and caps add to a small write.
+// BenchmarkAdmit measures the overhead of key and cap checks for a small write.
 func BenchmarkAdmit(b *testing.B) {
 	a := newAtlas(b, 3, 1)
 	a.pool(1, "app", 3, 8)

@@ -28,7 +28,7 @@ type mini struct {
 	asked map[core.Request]func(body any, bulk []byte, err error) // callbacks for the replies to requests
 	// Last message id, which a client reuses when it resends a request.
 	ids    uint64
-	failed map[osdmap.OSDID]map[osdmap.OSDID]bool // the OSDs that report each target
+	failed map[osdmap.OSDID]map[osdmap.OSDID]bool // for each OSD, the OSDs that reported it as failed
 	stats  map[osdmap.PGID]wire.PGStat
 	logs   strings.Builder
 	set    Settings                               // for OSDs that start from now on
@@ -269,7 +269,7 @@ func (m *mini) call(o *miniOSD, e core.Call) {
 	toLife, req := 0, m.reqs
 	if to != nil {
 		toLife = to.life
-		m.after(500*time.Millisecond, func() { // the session has ended if the peer was killed
+		m.after(500*time.Millisecond, func() { // if the peer was killed meanwhile, its session has ended
 			if to.life != toLife {
 				delete(m.asked, req)
 				then(nil, nil, core.ErrReset)

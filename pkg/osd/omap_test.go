@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The omap sizes that primaries report add up after writes, removals, a split and a change of primaries. The PG has more
-// objects than a primary measures in one read.
+// The omap sizes that primaries report stay correct after writes, removals, a split and a change of primaries. The PG
+// has more objects than a primary can measure in one store read.
 func TestOmapBytes(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 3)

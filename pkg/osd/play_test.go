@@ -29,7 +29,7 @@ type play struct {
 	starts uint64 // number of incarnations so far
 	gid    wire.GID
 	moved  bool // the OSD starts from a moved store
-	pgs    bool // show what PGs log
+	pgs    bool // show the PGs' log output
 
 	now    time.Duration
 	timers []timer
@@ -42,17 +42,17 @@ type play struct {
 	atlas   *atlas            // the osdmaps of the monitors
 	mons    string            // argument of the command "monitors"
 	asked   map[int]core.Call // the OSD's pending requests, by number
-	numbers int               // last of these numbers
-	beacons *wire.BeaconReply // reply to beacons; if nil, they wait like other requests
+	numbers int               // number of the most recent request in asked
+	beacons *wire.BeaconReply // reply to beacons; if nil, beacons stay pending like other requests
 	beacon  string            // the last beacon, as shown
 
 	pings  map[osdmap.OSDID]string // argument of the command "osd"; if empty, pings get replies
-	paths  map[string]string       // the same by OSD and class, such as "osd.1 data"
+	paths  map[string]string       // like pings, but keyed by OSD and class, such as "osd.1 data"
 	misses map[osdmap.OSDID]bool   // OSDs that cannot reach the ports of osd.0
 
 	hasKey  bool                 // the OSD has a key
 	tickets map[string]*core.Who // by sender
-	auth    wire.AuthNews        // in replies to beacons
+	auth    wire.AuthNews        // auth updates included in beacon replies
 
 	reqs core.Request            // id of the last request that the OSD has received
 	who  map[core.Request]string // descriptions of received requests, for the trace
@@ -76,7 +76,7 @@ func (p *play) begin(seed uint64) {
 	p.step(core.StoreStats{Stats: p.store.Stats()})
 }
 
-// step passes an event to the OSD, and all events that follow from it.
+// step passes an event to the OSD, followed by all the events that result from it.
 func (p *play) step(ev core.Event) {
 	p.queue = append(p.queue, ev)
 	for len(p.queue) > 0 {

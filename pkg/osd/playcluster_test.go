@@ -160,7 +160,7 @@ func (p *clusterPlay) cut(args []string) {
 	}
 }
 
-// trimMaps makes so many epochs that the monitor and the running OSDs delete all older maps.
+// trimMaps creates enough epochs to make the monitor and the running OSDs trim all earlier osdmaps.
 func (m *mini) trimMaps() {
 	for range 2 * trimAt {
 		m.atlas.change(func(*osdmap.Change) {})

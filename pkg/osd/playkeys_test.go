@@ -51,7 +51,7 @@ func (p *play) setAuth(w []string) {
 	}
 }
 
-// usageText describes what a beacon reports about clients. It returns "" if that is nothing.
+// usageText describes the client activity that a beacon reports, or returns "" if there is none.
 func usageText(b *wire.Beacon) string {
 	var text strings.Builder
 	for _, u := range b.Use {

@@ -125,7 +125,7 @@ func (p *play) refuse(e core.Call, id osdmap.OSDID) {
 	p.after(e, core.ErrTimeout)
 }
 
-// after fails a call once its timeout has passed.
+// after schedules a call to fail with err when its timeout expires.
 func (p *play) after(e core.Call, err error) {
 	p.timers = append(p.timers, timer{p.now + e.Timeout, core.Answered{Token: e.Token, From: e.To.Peer, Err: err}})
 }

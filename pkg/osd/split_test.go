@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// An OSD that was down while pg_num doubled five times returns to 32 times as many PGs. Together they must hold no more
-// log entries and results than before, apart from markers, or the OSD would run out of memory.
+// An OSD that was down while pg_num doubled five times comes back to 32 times as many PGs. Apart from up to two marker
+// entries each, these PGs together must hold no more log entries and request results than the unsplit PG would, or the
+// OSD would run out of memory.
 func TestFiveDoublingsWhileDown(t *testing.T) {
 	t.Parallel()
 	for _, trimmed := range []bool{false, true} {
@@ -40,7 +41,7 @@ func TestFiveDoublingsWhileDown(t *testing.T) {
 				m.trimMaps()
 			}
 
-			for range 2 { // the second start reads what the first one has stored
+			for range 2 { // the second start loads the state that the first start stored
 				m.start(away)
 				m.run("up and clean", time.Minute, func() bool { return away.core.IsUp() && m.clean() })
 				pgs, kept := 0, 0

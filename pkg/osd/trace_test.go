@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Each OSD reports how long a traced request waited for it, and how long its disk took.
+// Each OSD reports a traced request's waiting time and disk time.
 func TestTracedWrite(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 3)

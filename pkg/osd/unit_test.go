@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Every OSD is pinged from two other hosts, if there are that many, even if it has no PGs.
+// Every OSD, even one without PGs, is pinged from two other hosts, provided that the cluster has enough hosts.
 func TestNeighboursWatchEveryOSDFromTwoHosts(t *testing.T) {
 	t.Parallel()
 	for _, shape := range []struct{ osds, perHost, reporters int }{{2, 1, 1}, {3, 1, 2}, {6, 2, 2}, {12, 4, 2}, {20, 1, 2}, {4, 4, 1}, {13, 4, 2}, {9, 4, 2}} {
@@ -52,7 +52,7 @@ func TestDrift(t *testing.T) {
 		{500, time.Millisecond, 0},           // too small to be reported
 		{20_000, time.Millisecond, 20_000},   //
 		{-20_000, time.Millisecond, -20_000}, //
-		{20_000, 2 * time.Second, 0},         // the difference could come from the delay
+		{20_000, 2 * time.Second, 0},         // the apparent clock skew could be due to the round-trip time
 	} {
 		var d drift
 		for at := time.Second; at < 30*time.Second; at += 500 * time.Millisecond {
@@ -141,7 +141,7 @@ func TestTypicalCommit(t *testing.T) {
 	}
 }
 
-// If the write that probes the disk is queued behind megabytes of data, its latency is ignored.
+// The latency of a disk probe write is ignored if the probe was queued behind megabytes of data.
 func TestCrowdedDiskIsNotMeasured(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -66,7 +66,7 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	if keys, err := s.Auth("osd.3"); err != nil || keys == nil || keys.Key.Text() != registered.Text() {
 		t.Errorf("the OSD starts with %v, %v", keys, err)
 	}
-	if err := s.enroll(t.Context(), cluster, slog.New(slog.DiscardHandler), nil); err != nil { // it has a key now
+	if err := s.enroll(t.Context(), cluster, slog.New(slog.DiscardHandler), nil); err != nil { // the OSD has a key now
 		t.Error(err)
 	}
 }

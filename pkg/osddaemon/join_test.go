@@ -50,7 +50,7 @@ func TestAdopt(t *testing.T) {
 	}
 }
 
-// TestReserveStore checks that an interrupted attempt to get an id is repeated with the same UUID.
+// TestReserveStore checks that an interrupted attempt to allocate an OSD id is retried with the same store UUID.
 func TestReserveStore(t *testing.T) {
 	t.Parallel()
 	s := new(settings)

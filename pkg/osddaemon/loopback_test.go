@@ -39,7 +39,7 @@ func TestCheckLoopback(t *testing.T) {
 		settings
 		other core.Dest
 		isNew bool
-		want  string // the outcome, then the setting to name
+		want  string // the outcome, followed by the setting that the message must name
 	}{
 		{"all on loopback", settings{publicAddr: defaultAddr}, mon("tcp://127.0.0.1:1"), true, "ok"},
 		{"none on loopback", settings{publicAddr: public}, mon(remote), true, "ok"},

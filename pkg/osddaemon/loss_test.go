@@ -103,9 +103,9 @@ func TestOpenStoreAfterLoss(t *testing.T) {
 	}
 }
 
-// TestAdoptionSurvivesRestart makes the monitors unreachable just after the store's data loss was accepted, when the
-// store no longer shows the loss. The next start must still adopt the incarnation in the osdmap, or the monitors would
-// reject the store.
+// TestAdoptionSurvivesRestart makes the monitors unreachable just after the store's data loss has been accepted, at
+// which point the store no longer shows any sign of the loss. On its next start the OSD must still record the
+// incarnation (gid) that the osdmap lists for it, or the monitors would reject the store.
 func TestAdoptionSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	original := stoppedStore(t)

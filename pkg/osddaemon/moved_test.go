@@ -35,8 +35,8 @@ func (s *output) String() string {
 	return s.text.String()
 }
 
-// TestCopiedFolder starts a second daemon from a copy of a directory that is in use. It must wait. When the first
-// daemon is killed, the second one takes over the OSD, and the first one is rejected from then on.
+// TestCopiedFolder starts a second daemon from a copy of a running OSD's data directory. The second daemon must wait.
+// When the first daemon is killed, the second one takes over the OSD, and the first one is rejected from then on.
 func TestCopiedFolder(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -95,7 +95,7 @@ func TestCopiedFolder(t *testing.T) {
 		for !strings.Contains(log.String(), what) {
 			select {
 			case err := <-ended:
-				ended <- nil // the deferred stop waits for it
+				ended <- nil // put a value back, because the deferred stop also reads this channel
 				t.Fatalf("the second daemon ended: %v: %s", err, log)
 			case <-t.Context().Done():
 				t.Fatalf("the second daemon did not log %q: %s", what, log)

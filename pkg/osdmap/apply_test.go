@@ -208,14 +208,14 @@ func TestEpochsOfOSD(t *testing.T) {
 	check(OSD{OldWeight: crush.One, UpFrom: 2, UpThru: 2, DownAt: 4})
 	step(OSDChange{Lost: true}) // 6
 	check(OSD{OldWeight: crush.One, UpFrom: 2, UpThru: 2, DownAt: 4, LostAt: 6})
-	// 7: a different store is allowed, because the old one is lost.
+	// Epoch 7: a different store is allowed, because the old one is marked lost.
 	step(OSDChange{Up: testBoot(77, 1), Weight: weight(crush.One)})
 	check(OSD{Up: true, Weight: crush.One, UpFrom: 7, UpThru: 2, DownAt: 4, LostAt: 6})
 	step(OSDChange{Down: true, Goodbye: true}) // 8
 	check(OSD{Goodbye: true, Weight: crush.One, UpFrom: 7, UpThru: 2, DownAt: 8, LostAt: 6})
 	step(OSDChange{Destroy: true}) // 9
 	check(OSD{Goodbye: true, Destroyed: true, Weight: crush.One, UpFrom: 7, UpThru: 2, DownAt: 8, LostAt: 6})
-	step(OSDChange{Up: testBoot(78, 1)}) // 10: any store is allowed, because the map has none
+	step(OSDChange{Up: testBoot(78, 1)}) // epoch 10: any store is allowed, because the map records none
 	check(OSD{Up: true, Weight: crush.One, UpFrom: 10, UpThru: 2, DownAt: 8, LostAt: 6})
 	step(OSDChange{Down: true})   // 11
 	step(OSDChange{Remove: true}) // 12

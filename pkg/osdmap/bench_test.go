@@ -2,8 +2,8 @@ package osdmap
 
 import "testing"
 
-// TestTenThousandOSDsStaySmall bounds the size of an encoded map with ten thousand OSDs. Each of them receives the map
-// and a Change in every epoch.
+// TestTenThousandOSDsStaySmall bounds the size of an encoded map with ten thousand OSDs. The size matters because every
+// OSD receives the full map, and then a Change for every epoch.
 func TestTenThousandOSDsStaySmall(t *testing.T) {
 	t.Parallel()
 	m := testMap(t, 500, 20)

@@ -36,7 +36,8 @@ func TestDumpHasTheFormOfCeph(t *testing.T) {
 	}
 }
 
-// compareJSON compares two documents. Fields that may differ must have the same type.
+// compareJSON compares two JSON documents. The fields listed in differs may have different values, but must have the
+// same type.
 func compareJSON(t *testing.T, name, path string, want, got any, differs []string) {
 	t.Helper()
 	if reflect.TypeOf(want) != reflect.TypeOf(got) {

@@ -84,8 +84,9 @@ func TestParseDumpReadsUpmaps(t *testing.T) {
 	}
 }
 
-// TestParseDumpReadsRealCluster reads a map from a real cluster, which has features that Zeph lacks and states that
-// Zeph does not allow. Everything that affects placement must be read or mentioned in a warning.
+// TestParseDumpReadsRealCluster reads a map from a real Ceph cluster, which uses features that Zeph does not support
+// and states that Zeph does not allow. Everything that affects placement must be either parsed or mentioned in a
+// warning.
 func TestParseDumpReadsRealCluster(t *testing.T) {
 	t.Parallel()
 	m, warnings, err := ParseDump(readTestdata(t, "dump-cluster.json"), testCrush(3, 2))
@@ -147,7 +148,7 @@ func TestParseDumpAcceptsVariants(t *testing.T) {
 	good := string(readTestdata(t, "dump-small.json"))
 	for _, tt := range []struct {
 		name    string
-		edits   []string // old, new, …
+		edits   []string // pairs of old text and its replacement
 		warning string
 	}{
 		{name: "as it is"},
@@ -246,7 +247,8 @@ func TestParseDumpErrorsNamePath(t *testing.T) {
 	}
 }
 
-// TestParseDumpReadsEveryWeightExactly checks each weight, because Ceph prints weights with a limited number of digits.
+// TestParseDumpReadsEveryWeightExactly checks that every possible weight is recovered exactly, although Ceph prints
+// weights with limited precision.
 func TestParseDumpReadsEveryWeightExactly(t *testing.T) {
 	t.Parallel()
 	for w := range crush.One + 1 {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// A bare word is skipped in a field that Zeph does not use, and is an error in a field that it uses.
+// An unquoted JSON token such as nan is skipped in a field that Zeph ignores, but is an error in a field that Zeph
+// reads.
 func TestDumpWithBareWords(t *testing.T) {
 	t.Parallel()
 	const dump = `{"osds": [], "full_ratio": 0.95, "pools": [{"pool": 1, "pool_name": "a", "type": 1, "size": 3,

@@ -43,7 +43,7 @@ func testPool(id PoolID, name string) Pool {
 	}
 }
 
-// testBoot returns the boot of an OSD with its own store. The gid differs for each incarnation.
+// testBoot returns the boot record of an OSD, with a store UUID unique to the OSD and a gid unique to the incarnation.
 func testBoot(id OSDID, run uint64) *Boot {
 	boot := &Boot{GID: run<<32 | uint64(id) + 1, Store: UUID{0x57, 12: byte(id >> 24), byte(id >> 16), byte(id >> 8), byte(id)}}
 	for i, class := range []string{"control", "data", "bulk", "heartbeat"} {

@@ -10,7 +10,7 @@ import (
 
 func TestMapReaders(t *testing.T) {
 	t.Parallel()
-	m := richMap(t) // OSDs 0 to 6 and 8 of max_osd 9; 6 and 8 are down, 8 is out
+	m := richMap(t) // max_osd is 9 and osd.7 does not exist; 6 and 8 are down, 8 is out
 	var ids []OSDID
 	for id := range m.OSDs() {
 		if ids = append(ids, id); id == 6 {

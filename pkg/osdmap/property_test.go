@@ -20,7 +20,7 @@ type model struct {
 	osds     map[OSDID]OSD
 	poolMax  PoolID
 	pools    map[PoolID]Pool
-	hosts    int // of the CRUSH map
+	hosts    int // number of hosts in the CRUSH map
 	upmap    map[PGID][]OSDID
 	items    map[PGID][]UpmapItem
 	pgTemp   map[PGID][]OSDID
@@ -183,7 +183,7 @@ func (s *model) editOSD(t *rapid.T, c *Change, id OSDID) {
 	case what == "destroy":
 		d.Destroy, o.Destroyed, o.Store, o.GID, o.Addrs = true, true, UUID{}, 0, nil
 	case what == "remove" && len(c.Upmap)+len(c.UpmapItems)+len(c.PGTemp)+len(c.PrimaryTemp) == 0:
-		// The tables must be empty, since their entries might name the OSD.
+		// Remove an OSD only if the upmap and temp tables are empty, since their entries might name it.
 		c.OSDs[id] = OSDChange{Remove: true}
 		delete(s.osds, id)
 		return

@@ -77,7 +77,8 @@ func TestTargetsAndFeaturesAreEncodedOnlyIfUsed(t *testing.T) {
 	t.Parallel()
 	before := testMap(t, 4, 1)
 	plain := next(t, before, func(c *Change) {
-		resize(before, func(p *Pool) { p.PGNumTarget, p.PGPNumTarget = 32, 32 })(c) // reached, so they are cleared
+		// the targets are already reached, so they are cleared
+		resize(before, func(p *Pool) { p.PGNumTarget, p.PGPNumTarget = 32, 32 })(c)
 		c.Require = 0
 	})
 	growing := next(t, before, resize(before, func(p *Pool) { p.PGNumTarget, p.PGPNumTarget = 128, 128 }))

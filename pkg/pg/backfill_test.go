@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestBatchLeavesOtherPushes checks that a new batch drops the previous batch's objects but not the ones that recovery
-// is pushing, which would never be resent.
+// TestBatchLeavesOtherPushes checks that a new backfill batch discards the previous batch's incoming objects, but not
+// the objects that recovery is pushing, because those would never be resent.
 func TestBatchLeavesOtherPushes(t *testing.T) {
 	recovered, backfilled := store.Key{Name: "recovered"}, store.Key{Name: "backfilled"}
 	r := &recoveryReplica{batch: 1, incoming: map[store.Key]*incoming{recovered: {nextPart: 1}, backfilled: {batch: 1, nextPart: 1}}}
@@ -21,8 +21,8 @@ func TestBatchLeavesOtherPushes(t *testing.T) {
 	}
 }
 
-// TestBatchGivenUpDoesNotCount checks that a transfer of an abandoned batch does not count toward the next one. Its
-// store read may still be in flight when the batch is abandoned.
+// TestBatchGivenUpDoesNotCount checks that a transfer from an abandoned backfill batch does not count toward the next
+// batch. The transfer's store read may still be in flight when its batch is abandoned.
 func TestBatchGivenUpDoesNotCount(t *testing.T) {
 	late := &transfer{batch: 1}
 	for _, test := range []struct {

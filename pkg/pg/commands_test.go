@@ -267,7 +267,7 @@ func (w *world) boot(c *osdmap.Change, o *testOSD) {
 		w.start(o)
 		w.settle()
 	}
-	// It has seen itself marked down, so it needs a new gid (1.4).
+	// The OSD has seen itself marked down, so it needs a new gid (protocol 1.4).
 	if have, _ := w.newest().OSD(o.id); have.GID == uint64(o.gid) {
 		w.gids++
 		w.net.lose(o.id)
@@ -335,7 +335,7 @@ func (w *world) rot(o *testOSD, k store.Key, what []string) {
 	}
 }
 
-// show prints a part of an OSD's state. It also works for objects of an OSD without a PG.
+// show prints part of an OSD's state. It can print the stored objects even if the OSD has no replica of the PG.
 func (w *world) show(o *testOSD, what string) {
 	switch what {
 	case "objects":

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestKeyRange checks that a range locks the same objects that a store lists for it. Otherwise scrub and backfill would
-// compare an object while it is being written.
+// TestKeyRange checks that a key range locks exactly the objects that the store lists for that range. Otherwise scrub
+// and backfill could compare an object while it is being written.
 func TestKeyRange(t *testing.T) {
 	key := func(name string) store.Key { return store.Key{Pool: thePG.Pool, Hash: 7, Name: name} }
 	at := func(name string) wire.Cursor { return cursorAt(key(name)) }

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A page never shows objects from other PGs, wherever the client starts it, even though this OSD may have stale
-// replicas of them.
+// Whatever cursor the client starts from, a listing never returns objects from other PGs, even though the OSD may hold
+// stale replicas of them.
 func TestListingStaysInItsPG(t *testing.T) {
 	t.Parallel()
 	st, pool := mem.New(mem.Config{}), &osdmap.Pool{ID: 1, PGNum: 2}

@@ -13,14 +13,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// network carries messages between a script's OSDs. They stay in order for each pair of incarnations and class until a
-// session is reset.
+// network carries messages between a script's OSDs. For each pair of incarnations and each traffic class, messages stay
+// in order until the session is reset.
 type network struct {
 	w      *world
 	queue  []*message
 	rules  []rule
 	record []*message
-	on     bool // sent messages are appended to record
+	on     bool // whether sent messages are appended to record
 	calls  []*message
 	reqs   uint64
 }
@@ -160,7 +160,7 @@ func (n *network) fate(m *message) string {
 		}
 	}
 	if o := n.w.osds[m.to]; o.running && o.gid == m.toGID && m.epoch > o.epoch {
-		return "hold" // the OSD gets the map first (3.3)
+		return "hold" // the OSD must receive the map first (protocol 3.3)
 	}
 	return ""
 }

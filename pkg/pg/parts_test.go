@@ -78,8 +78,7 @@ func TestPartsKeepTheirState(t *testing.T) {
 	}
 }
 
-// checkTypes parses this package without its tests, and resolves its own names. Imports stay unknown, which is much
-// faster.
+// checkTypes parses and type-checks this package without its tests. It leaves imports unresolved, which is much faster.
 func checkTypes(t *testing.T) (*token.FileSet, []*ast.File, *types.Package, *types.Info) {
 	names, err := filepath.Glob("*.go")
 	if err != nil {
@@ -98,7 +97,7 @@ func checkTypes(t *testing.T) (*token.FileSet, []*ast.File, *types.Package, *typ
 		files = append(files, file)
 	}
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}}
-	config := types.Config{Error: func(error) {}} // every import is an error
+	config := types.Config{Error: func(error) {}} // ignore errors, since no import can be resolved
 	pkg, _ := config.Check("pg", fset, files, info)
 	return fset, files, pkg, info
 }

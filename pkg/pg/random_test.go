@@ -64,7 +64,7 @@ func (c *chaos) do(format string, args ...any) {
 			delete(c.open, f[3])
 		}
 		if len(f) == 4 && f[1] == "append" && answer == "forgotten" {
-			delete(c.open, f[3]) // it is unknown whether it was executed
+			delete(c.open, f[3]) // the append may or may not have been executed
 		}
 	}
 }
@@ -121,7 +121,7 @@ func (c *chaos) run(steps int) {
 	}
 }
 
-// isolate partitions the primary, lets it order a write that no other OSD gets, and marks it down.
+// isolate partitions the primary, lets it accept a write that reaches no other OSD, and marks it down.
 func (c *chaos) isolate() {
 	p := c.w.primary()
 	if p == nil || p.pg == nil {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scrubbed returns a cluster with a freshly scrubbed PG, and one of its replicas. The result order is a delayed repair
-// request to that replica, for an object in the last chunk.
+// scrubbed returns a cluster with a freshly scrubbed PG, and one of its replicas. It also returns, as order, a delayed
+// repair request to that replica for an object in the last scrub chunk.
 func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	w = &world{t: t}
 	for _, line := range []string{"cluster 3", "write c1 a 1", "ask pg scrub", "wait 2s"} {
@@ -23,7 +23,7 @@ func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	return w, copy, order
 }
 
-// TestScrubNotesNoWrites checks that a replica does not record writes after a scrub.
+// TestScrubNotesNoWrites checks that a replica stops tracking writes for a scrub once the scrub has ended.
 func TestScrubNotesNoWrites(t *testing.T) {
 	w, copy, order := scrubbed(t)
 	copy.Step(w.time(w.osds[1]), order)
@@ -36,8 +36,9 @@ func TestScrubNotesNoWrites(t *testing.T) {
 	}
 }
 
-// TestOrderOfRepairComesLate checks that a repair request is ignored if it arrives after a write to its chunk.
-// Otherwise the object would be missing without the primary's knowledge, and its next write could not be applied.
+// TestOrderOfRepairComesLate checks that a repair request is ignored if it arrives after a write to its scrub chunk.
+// Otherwise the replica would mark the object missing without the primary's knowledge, and could not apply the next
+// write to it.
 func TestOrderOfRepairComesLate(t *testing.T) {
 	for _, test := range []struct {
 		name    string
@@ -74,8 +75,9 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 	}
 }
 
-// TestScrubCutOffWhileItReads checks that the pending read of an interrupted scrub is not taken for a read of the next
-// scrub, which has a different range. A scheduled scrub can be interrupted by a flag or by an operator's request.
+// TestScrubCutOffWhileItReads checks that the pending read of an interrupted scrub is not mistaken for a read of the
+// next scrub, which covers a different range. A scheduled scrub can be interrupted by a flag or by an operator's
+// request.
 func TestScrubCutOffWhileItReads(t *testing.T) {
 	w, _, _ := scrubbed(t)
 	lead := w.osds[0].pg

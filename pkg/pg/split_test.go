@@ -43,7 +43,7 @@ func wholeCopy(t *testing.T, log pglog) storedCopy {
 	return c
 }
 
-// halves splits the replica.
+// halves splits the replica's PG in two, and returns both resulting replicas.
 func (c storedCopy) halves() [2]storedCopy {
 	child := storedCopy{&New(Config{PG: osdmap.PGID{Pool: 1, Seed: 1}}).own, c.t, c.store}
 	var txn store.Txn
@@ -52,7 +52,8 @@ func (c storedCopy) halves() [2]storedCopy {
 	return [2]storedCopy{c, child}
 }
 
-// mergeAndReload merges a log, and returns the replica as a restart would find it.
+// mergeAndReload merges the authoritative log into the replica, and returns the replica as it would be loaded after a
+// restart.
 func (c storedCopy) mergeAndReload(auth *pglog) (reloaded *localCopy, ok bool) {
 	var txn store.Txn
 	ok = c.merge(&txn, auth)
@@ -95,7 +96,8 @@ func trimmedAtRandom(r *rand.Rand, entries []wire.PGEntry) pglog {
 	return pglog{entries: entries}
 }
 
-// Merging the halves of two logs must have the same result as merging the whole logs, wherever they diverge and end.
+// Splitting two logs and then merging the halves must give the same result as merging first and then splitting,
+// wherever the logs diverge and end.
 func TestSplitCommutesWithMerge(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(1000) {
@@ -125,7 +127,7 @@ func TestSplitCommutesWithMerge(t *testing.T) {
 	}
 }
 
-// A log that has not been trimmed for a long time must not make the split too large for the store.
+// A long untrimmed log must not make the split transaction too large for the store.
 func TestSplitOfLongLog(t *testing.T) {
 	t.Parallel()
 	c := wholeCopy(t, pglog{})
@@ -140,7 +142,8 @@ func TestSplitOfLongLog(t *testing.T) {
 	}
 }
 
-// Results that an older release stored have no hash. Both halves keep them until they expire.
+// Request results stored by an older release have no object hash, so both halves of a split keep them until they
+// expire.
 func TestSplitOfResultsWithoutHash(t *testing.T) {
 	t.Parallel()
 	c := wholeCopy(t, pglog{})

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A condition on the number of attributes counts those whose names start with the given prefix, and is not replicated.
+// A write condition on the number of xattrs counts only the xattrs whose names start with the given prefix. The
+// condition is not sent to replicas.
 func TestCountXattrs(t *testing.T) {
 	p := projected{exists: true, attrs: []store.Attr{{Name: "put.1"}, {Name: "put.2"}, {Name: "user"}}}
 	for _, tt := range []struct {

@@ -55,8 +55,8 @@ type testOSD struct {
 	paused            bool
 	older             bool         // its activation replies are like those of release 0.2
 	hold              bool         // its disk makes nothing durable
-	noMaps            bool         // it gets no maps
-	epoch             osdmap.Epoch // newest map that it got
+	noMaps            bool         // the OSD receives no new maps
+	epoch             osdmap.Epoch // newest epoch that the OSD has received
 	printed           string       // last state printed
 	queue             []any        // events
 	reqs              map[core.Request]*message
@@ -65,8 +65,8 @@ type testOSD struct {
 	used              uint64        // reported usage of a store of 1,000,000 bytes; 0: nearly empty
 	ownReservation    bool          // local recovery reservation, held as primary
 	remoteReservation bool          // remote recovery reservation, held as a replica
-	scrubs            [2]bool       // the same two reservations for scrubs
-	noScrub           bool          // it grants no reservations for scrubs
+	scrubs            [2]bool       // local and remote scrub reservations
+	noScrub           bool          // the OSD grants no scrub reservations
 	wantScrub         []ReservationGranted
 }
 
@@ -211,7 +211,7 @@ func (w *world) view(e osdmap.Epoch) View {
 	return v
 }
 
-// giveMaps passes new maps to an OSD. It creates the PG when the first of them maps it to the OSD.
+// giveMaps passes new maps to an OSD, and creates the PG there at the first epoch that maps the PG to that OSD.
 func (w *world) giveMaps(o *testOSD) {
 	if !o.running || o.noMaps {
 		return
@@ -390,7 +390,7 @@ func (w *world) carryOut(o *testOSD, effects []core.Effect) {
 			o.setReservation(e.Remote, e.Scrub, false)
 			o.wantScrub = slices.DeleteFunc(o.wantScrub, func(s ReservationGranted) bool { return s == ReservationGranted{e.Remote, e.Scrub} })
 		case core.Recycle:
-			for i := range e.Bulk { // so that any later use is noticed
+			for i := range e.Bulk { // poison the buffer to expose any use after recycling
 				e.Bulk[i] = '!'
 			}
 		case core.SetTimer, core.Measure, Changed:
@@ -417,7 +417,7 @@ type askOf struct {
 	ask any
 }
 
-// monitor executes the primaries' requests, as the leading monitor would.
+// monitor executes the primaries' requests, as the monitor leader would.
 func (w *world) monitor() bool {
 	asks := w.asks
 	w.asks = nil
@@ -448,7 +448,7 @@ func (w *world) monitor() bool {
 	return len(asks) > 0
 }
 
-// wait lets time pass.
+// wait advances virtual time by d.
 func (w *world) wait(d time.Duration) {
 	for end := w.now + d; w.now < end; {
 		w.now += min(50*time.Millisecond, end-w.now)

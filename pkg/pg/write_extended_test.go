@@ -56,7 +56,7 @@ func TestExtendedWriteWaitsForTheActivationOfATarget(t *testing.T) {
 	w.wantOutput("release 3>* pg activated", "touch a 5000: done")
 }
 
-// A write that passes checkSize is one that a store accepts.
+// The store accepts every write that passes checkSize.
 func TestCheckSize(t *testing.T) {
 	descending := setKeys(maxOps + 1)
 	slices.Reverse(descending)

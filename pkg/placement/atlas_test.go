@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestAtlasReturnsSharedResults checks that an Atlas returns the same result for the same input, and that it equals the
-// result without a cache.
+// TestAtlasReturnsSharedResults checks that an Atlas returns the same cached result for the same input, and that this
+// result equals an uncached computation.
 func TestAtlasReturnsSharedResults(t *testing.T) {
 	t.Parallel()
 	var a Atlas
@@ -89,7 +89,7 @@ func TestAtlasReturnsSharedResults(t *testing.T) {
 	}
 }
 
-// boot returns the boot of an OSD that is down, and nil for one that is up.
+// boot returns a boot record for an OSD that is down, and nil for one that is up.
 func boot(m *osdmap.Map, id osdmap.OSDID) *osdmap.Boot {
 	if m.IsUp(id) {
 		return nil

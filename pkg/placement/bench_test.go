@@ -71,7 +71,7 @@ func BenchmarkTable(b *testing.B) {
 	}
 }
 
-// BenchmarkNext measures the next table after a Change that affects few of those PGs.
+// BenchmarkNext measures Table.Next after a Change that affects only a few of 16,384 PGs.
 func BenchmarkNext(b *testing.B) {
 	m := big(b, 5, 20, 10, 16384)
 	table, err := NewTable(m)

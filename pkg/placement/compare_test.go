@@ -30,8 +30,8 @@ func TestAlgorithmsPlaceDistinctNodes(t *testing.T) {
 	}
 }
 
-// TestTrialShowsDifferences checks what the comparison is meant to show: only CRUSH separates failure domains, modulo
-// moves nearly everything, and rendezvous moves the least.
+// TestTrialShowsDifferences checks the expected differences between placement algorithms: only CRUSH separates failure
+// domains, modulo hashing moves nearly everything, and rendezvous hashing moves the least.
 func TestTrialShowsDifferences(t *testing.T) {
 	t.Parallel()
 	scores, err := Trial{Map: small(t).Crush(), Rule: 0, Copies: 3, Inputs: 5000}.Run(neverStopped)

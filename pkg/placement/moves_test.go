@@ -107,8 +107,8 @@ func TestCompareTables(t *testing.T) {
 	}
 }
 
-// TestMovesOfSplitAndMergedPGs checks the sizes of what moves. A PG that splits in two moves half its bytes with each
-// child. PGs that merge move as a whole.
+// TestMovesOfSplitAndMergedPGs checks the number of bytes moved. When a PG splits in two, each child that moves
+// accounts for half of the parent's bytes. PGs that merge move as a whole.
 func TestMovesOfSplitAndMergedPGs(t *testing.T) {
 	t.Parallel()
 	sixteen, err := Imagine(small(t), "pool set rep pg_num 16")

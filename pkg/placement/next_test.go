@@ -171,7 +171,8 @@ func drawEdit(t *rapid.T, m *osdmap.Map, c *osdmap.Change) {
 	}
 }
 
-// TestNextAfterPGNumChanged checks the number of mappings if pg_num changes to pgp_num, or beyond.
+// TestNextAfterPGNumChanged checks the number of mappings after pg_num changes, both when it reaches pgp_num and when
+// it goes beyond.
 func TestNextAfterPGNumChanged(t *testing.T) {
 	t.Parallel()
 	m := changed(t, small(t), func(c *osdmap.Change) {
@@ -197,7 +198,7 @@ func TestNextAfterPGNumChanged(t *testing.T) {
 	}
 }
 
-// TestTableHasNoOtherPGs checks that there is no mapping for a seed at pg_num, or for an unknown pool.
+// TestTableHasNoOtherPGs checks that there is no mapping for a seed equal to pg_num, or for an unknown pool.
 func TestTableHasNoOtherPGs(t *testing.T) {
 	t.Parallel()
 	table, err := NewTable(small(t))
@@ -269,8 +270,8 @@ func TestNextAfterTwoOut(t *testing.T) {
 	}
 }
 
-// TestNextAfterRemoval removes an OSD that the rules take directly. CRUSH does not test such a device for rejection, so
-// only the change of Exists shows that its mappings are affected.
+// TestNextAfterRemoval removes an OSD that a rule names directly in a take step. CRUSH never rejects such a device,
+// even if it is out, so Next can detect the affected mappings only from the change in Exists.
 func TestNextAfterRemoval(t *testing.T) {
 	t.Parallel()
 	zero := crush.Weight(0)

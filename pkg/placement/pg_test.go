@@ -119,8 +119,8 @@ func TestObjectsEqualCeph(t *testing.T) {
 	}
 }
 
-// TestNamespaceAndKey checks that, as in Ceph, the key is hashed instead of the name, and the namespace is hashed
-// before it.
+// TestNamespaceAndKey checks that, as in Ceph, an object's locator key is hashed instead of its name, and that the
+// namespace is prepended to the hashed string.
 func TestNamespaceAndKey(t *testing.T) {
 	t.Parallel()
 	pool := &osdmap.Pool{ObjectHash: osdmap.HashRJenkins}
@@ -161,7 +161,8 @@ func TestStableModSplitsOnePG(t *testing.T) {
 	}
 }
 
-// TestSeedWithoutHashPSPool checks that without hashpspool the seed is the sum of PG and pool.
+// TestSeedWithoutHashPSPool checks that without hashpspool the placement seed is the sum of the PG number and the pool
+// id.
 func TestSeedWithoutHashPSPool(t *testing.T) {
 	t.Parallel()
 	old := &osdmap.Pool{ID: 3, PGNum: 8, PGPNum: 8}

@@ -72,8 +72,8 @@ func TestOutMovesWhatTheOSDHeld(t *testing.T) {
 	}
 }
 
-// TestMovesCountBrokenRules checks two counts. Without one of three racks, PGs with five shards have too few OSDs.
-// After an upmap, two replicas of a PG are on one host.
+// TestMovesCountBrokenRules checks the counts of undersized PGs and of PGs that share a failure domain. Losing one of
+// three racks leaves five-shard PGs with too few OSDs, and an upmap puts two replicas of a PG on one host.
 func TestMovesCountBrokenRules(t *testing.T) {
 	t.Parallel()
 	m := small(t)

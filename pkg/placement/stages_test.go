@@ -137,8 +137,8 @@ func TestStagesAfterCRUSH(t *testing.T) {
 	}
 }
 
-// TestPrimaryAffinityThreshold checks when an OSD is not chosen as primary: when the upper half of the hash of the PG's
-// seed and the OSD's id is not below its affinity.
+// TestPrimaryAffinityThreshold checks that an OSD is passed over as primary exactly when the upper 16 bits of hash(PG
+// seed, OSD id) are at least its primary affinity.
 func TestPrimaryAffinityThreshold(t *testing.T) {
 	t.Parallel()
 	pg := osdmap.PGID{Pool: 1, Seed: 5}
@@ -187,9 +187,9 @@ func TestRawUsesPoolWeightSet(t *testing.T) {
 	}
 }
 
-// TestRulesThatTakeDevices checks a device that a rule takes directly, and that the osdmap does not have. CRUSH does
-// not test such a device, so it is in CRUSH's result. In a replicated mapping it is left out, and in an erasure pool it
-// leaves a hole.
+// TestRulesThatTakeDevices checks a device that a rule names directly in a take step, but that does not exist in the
+// osdmap. CRUSH does not validate such a device, so it appears in CRUSH's result. The mapping omits it in a replicated
+// pool, and has a hole in its place in an erasure pool.
 func TestRulesThatTakeDevices(t *testing.T) {
 	t.Parallel()
 	start := small(t)

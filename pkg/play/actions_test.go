@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestNoStepFailsSilently takes steps in order. Each that is rejected, or has no effect, must say why.
+// TestNoStepFailsSilently executes a sequence of steps. Every step that is rejected or has no effect must report why.
 func TestNoStepFailsSilently(t *testing.T) {
 	t.Parallel()
 	var e Engine

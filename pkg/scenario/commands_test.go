@@ -35,7 +35,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// Exactly the verbs marked ByCommand have commands, and those with an Undo have undo commands.
+// A verb has CLI commands if and only if it is marked ByCommand. If it also has an Undo, it has undo commands too.
 func TestVerbsHaveTheirCommands(t *testing.T) {
 	t.Parallel()
 	for _, v := range Verbs {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestFormat checks that Parse reads back what Format writes, for a scenario with every key and for the shipped ones.
+// TestFormat checks that Parse reads back what Format writes, both for a scenario that uses every key and for the
+// bundled scenarios.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"whole": whole, "plain": "name: \"null\"\nabout: \"a: b, # c\"\n",

@@ -47,7 +47,7 @@ func greetBoth(near, far messenger.Conn) (nearErr, farErr error) {
 func TestHandshakeEnds(t *testing.T) {
 	tests := []struct {
 		name string
-		do   func(near, far messenger.Conn) // called while near waits
+		do   func(near, far messenger.Conn) // called while the near end is blocked
 		want error
 		at   time.Duration
 	}{
@@ -142,7 +142,7 @@ func fill(c messenger.Conn) error {
 	}
 }
 
-// Listening, dialling, accepting and moving bytes in both directions work in a bubble with its own clock.
+// Listening, dialling, accepting and transferring bytes in both directions all work inside a synctest bubble.
 func TestConnBothWays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := connected(t)

@@ -21,7 +21,7 @@ func TestContractInBubbles(t *testing.T) {
 	messengertest.RunBubbles(t, backend)
 }
 
-// The contract holds for messengers that authenticate, and for those that seal all their traffic.
+// The messenger contract also holds with authentication, both with and without encryption (sealing).
 func TestContractWithKeys(t *testing.T) {
 	b := backend
 	for name, keys := range map[string]messengertest.Keys{"plain": messengertest.PlainKeys, "sealed": messengertest.SealedKeys} {

@@ -123,7 +123,7 @@ func TestCloseEndsAccept(t *testing.T) {
 	})
 }
 
-// Several goroutines dial while the listener is being closed. Each connection is accepted or ends.
+// Several goroutines dial while the listener is being closed. Each connection is either accepted or closed.
 func TestDialWhileClosing(t *testing.T) {
 	t.Parallel()
 	for range 200 {

@@ -59,7 +59,7 @@ func TestCallsWaitWhileThePeerWorks(t *testing.T) {
 		assures  bool
 		patience time.Duration
 		takes    time.Duration
-		late     time.Duration // 0 if the call gets a reply
+		late     time.Duration // when the call times out; 0 if it gets a reply
 	}{
 		{"assured", true, time.Minute, 20 * time.Second, 0},
 		{"not assured", false, time.Minute, 20 * time.Second, 5 * time.Second},
@@ -93,13 +93,13 @@ func TestCallsWaitWhileThePeerWorks(t *testing.T) {
 	}
 }
 
-// A daemon whose memory is full stops reading until it has released some. Its peers neither close the session
-// nor send anything twice, although this takes longer than Limits.Stall.
+// A daemon whose memory budget is exhausted stops reading until it has released memory. Its peers neither close the
+// session nor resend anything, even though the pause exceeds Limits.Stall.
 func TestFullDaemonKeepsItsSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size = 1 << 20
 		var l messenger.Limits
-		l.Class[wire.Data].Receive = size + size/2 // for one message at a time
+		l.Class[wire.Data].Receive = size + size/2 // room for only one message at a time
 		received := 0
 		link := pair(t, l, func(m *messenger.Message) {
 			received++ // without a lock: one goroutine reads the session

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// The kernel reports how long data has been waiting for a process that does not read.
+// The kernel reports how long received data has been waiting unread in a socket.
 func TestSinceArrival(t *testing.T) {
 	t.Parallel()
 	dealer, router := pair(t, Settings{}, "tcp://127.0.0.1:0")

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// drain reads until the connection ends, and then sends the number of bytes.
+// drain reads from c in the background until the connection closes, and then sends the byte count on the returned
+// channel.
 func drain(c messenger.Conn, size int) <-chan int {
 	total := make(chan int, 1)
 	go func() {

@@ -149,7 +149,7 @@ func TestListenerAcrossProcesses(t *testing.T) {
 	if err := child.Start(); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = file.Close(), sock.Close() // only the child has them now
+	_, _ = file.Close(), sock.Close() // only the child process holds the socket now
 
 	dealer := dial(t, Settings{}, endpoint, messenger.Dealer)
 	handshakes(t, dealer)

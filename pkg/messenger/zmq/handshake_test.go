@@ -90,7 +90,7 @@ func TestGoodHandshakes(t *testing.T) {
 	}
 }
 
-// This side sends a greeting of ZMTP 3.0, and a READY with its type and an empty identity.
+// Our transport sends a ZMTP 3.0 greeting, and a READY command with its socket type and an empty identity.
 func TestBytesWeSend(t *testing.T) {
 	nc, router := dialRaw(t)
 	write(t, nc, greeting(), ready(dealer))

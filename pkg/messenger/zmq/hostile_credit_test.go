@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// credit returns the frame of a Credit: the client has consumed done bytes since the session started.
+// credit returns a Credit frame which reports that the client has consumed done bytes since the session started.
 func (raw *rawClient) credit(done uint64) []byte {
 	return wholeFrame(raw.oneWay(wire.TypeCredit), wire.AppendBody(nil, &wire.Credit{Done: done}), nil)
 }
@@ -115,7 +115,7 @@ func TestHostileOverCreditByAnswers(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Replies without a request are dropped and counted.
+// Unsolicited replies are dropped and counted.
 func TestHostileAnswers(t *testing.T) {
 	const n = 10_000
 	s := startTarget(t, messenger.Limits{})

@@ -47,7 +47,8 @@ func TestHostileSilentCrowd(t *testing.T) {
 	}
 }
 
-// Connections that do only the handshake are closed once they time out and others are waiting.
+// Connections that complete the ZMTP handshake but send no hello are closed once they have timed out and other
+// connections are waiting.
 func TestHostileIdleCrowd(t *testing.T) {
 	const n, most = 300, 64
 	s := startTarget(t, messenger.Limits{Hello: 100 * time.Millisecond, Strangers: most})

@@ -68,7 +68,7 @@ func connectToFake(t *testing.T, endpoint string) *fakeDaemonClient {
 	return c
 }
 
-// ask makes a call that must fail, and returns the error.
+// ask makes a call that is expected to fail, and returns the error.
 func (c *fakeDaemonClient) ask() error {
 	ctx, cancel := context.WithTimeout(context.Background(), maxWait)
 	defer cancel()
@@ -114,8 +114,7 @@ var badWelcomes = map[string]func(*wire.Header, *wire.Welcome){
 	"4 KiB and more":     func(_ *wire.Header, b *wire.Welcome) { b.Software = string(make([]byte, 4096)) },
 }
 
-// A daemon that is not the one that was dialled, or breaks the protocol, gets no session. Calls to it fail
-// soon.
+// A daemon that has the wrong identity or violates the protocol gets no session, and calls to it fail promptly.
 func TestHostileDaemonBeforeSession(t *testing.T) {
 	scripts := map[string]func(*rawClient){
 		"silence":     func(*rawClient) {},

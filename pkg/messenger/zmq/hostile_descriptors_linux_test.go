@@ -20,8 +20,9 @@ const fewDescriptorsVar = "ZEPH_TEST_FEW_DESCRIPTORS"
 // spareDescriptors is the number of additional descriptors that the daemon may open.
 const spareDescriptors = 30
 
-// Sessions exhaust a daemon's file descriptors. The daemon keeps serving them, and accepts new connections once
-// descriptors are free again. It runs in its own process, because the limit applies per process.
+// When sessions exhaust a daemon's file descriptors, the daemon keeps serving those sessions, and accepts new
+// connections once descriptors are free again. The daemon runs in its own process, because the limit applies per
+// process.
 func TestHostileDescriptors(t *testing.T) {
 	if os.Getenv(fewDescriptorsVar) != "" {
 		fewDescriptors(t)
@@ -81,7 +82,7 @@ func openManySessions(t *testing.T, endpoint string, stop <-chan struct{}) (crow
 		default:
 		}
 		raw := dialRawAt(t, endpoint, "data")
-		_ = raw.conn.SetDeadline(time.Now().Add(time.Second)) // the daemon may not accept it
+		_ = raw.conn.SetDeadline(time.Now().Add(time.Second)) // the daemon might never accept the connection
 		_ = raw.write(zmtpGreeting(), raw.ready(), raw.hello())
 		_, _ = raw.in.Discard(64 + len(raw.ready())) // the greeting, and the READY or a part of the welcome
 		crowd = append(crowd, raw)
@@ -143,8 +144,8 @@ func fewDescriptors(t *testing.T) {
 	_, _ = io.Copy(io.Discard, in)
 }
 
-// freeDescriptors returns the number of descriptors that this process could still open. It uses all of them
-// for a moment.
+// freeDescriptors returns the number of file descriptors that this process could still open. It counts them by briefly
+// opening all of them.
 func freeDescriptors() (n int) {
 	var files []*os.File
 	for {

@@ -20,7 +20,7 @@ func BadHandshakes() map[string][]byte {
 	return all
 }
 
-// MutatedHandshakes returns n handshakes of a DEALER with up to three changes in the READY.
+// MutatedHandshakes returns n DEALER handshakes, each with up to three random mutations in its READY command.
 func MutatedHandshakes(rng *rand.Rand, n int) [][]byte {
 	names := slices.Sorted(maps.Keys(goodReadys))
 	all := make([][]byte, n)

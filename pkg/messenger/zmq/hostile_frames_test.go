@@ -27,7 +27,7 @@ func TestHostileFrameLengths(t *testing.T) {
 	for name, tt := range map[string]struct {
 		frame func(raw *rawClient) []byte
 		code  wire.Code
-		legal bool // the reply has the request's id
+		legal bool // whether the error reply carries the request's id
 	}{
 		"0":               {func(*rawClient) []byte { return zmtpFrame(0, nil) }, wire.Malformed, false},
 		"0, long":         {func(*rawClient) []byte { return zmtpLength(0, 0) }, wire.Malformed, false},
@@ -112,7 +112,7 @@ func more(frame []byte) []byte {
 	return frame
 }
 
-// promised is the number of bytes of bulk that the incomplete messages announce.
+// promised is the bulk payload size, in bytes, that the truncated messages announce in their headers.
 const promised = 1 << 20
 
 // halves returns prefixes of a message, truncated in different parts.
@@ -160,7 +160,8 @@ func TestHostileHalfAFrameThenSilence(t *testing.T) {
 			raw.wantClosed()
 		}
 	})
-	// halves used up sequence numbers of quiet without sending anything, so reset them to their values after the hello.
+	// Calling halves advanced the sequence numbers of the quiet client without sending anything, so restore the values
+	// that they had after the hello.
 	quiet.counter, quiet.request = 1, 1
 	quiet.wantEcho()
 	quiet.close()

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/messenger/zmq"
 )
 
-// stages returns the incomplete sequences that a peer can send without opening a session.
+// stages returns, by name, the incomplete handshakes that a peer can send without opening a session.
 func stages(raw *rawClient) map[string][]byte {
 	greeting, ready, hello := zmtpGreeting(), raw.ready(), raw.hello()
 	all := func(parts ...[]byte) []byte { return slices.Concat(parts...) }
@@ -82,7 +82,7 @@ func TestHostileByteByByte(t *testing.T) {
 	})
 }
 
-// A peer that sends one byte now and then, and takes too long, is disconnected.
+// A peer that trickles its hello byte by byte is disconnected when it exceeds the hello timeout.
 func TestHostileSlowHello(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Hello: 200 * time.Millisecond})
@@ -95,7 +95,7 @@ func TestHostileSlowHello(t *testing.T) {
 				if raw.write([]byte{b}) != nil {
 					return
 				}
-				<-time.After(10 * time.Millisecond) // the speed of the attack
+				<-time.After(10 * time.Millisecond) // paces the attack
 			}
 		})
 		return raw
@@ -126,7 +126,7 @@ func TestHostilePingsBeforeHello(t *testing.T) {
 }
 
 func TestHostileHandshakes(t *testing.T) {
-	s := startTarget(t, messenger.Limits{Hello: maxWait / 2}) // invalid handshakes must not take that long
+	s := startTarget(t, messenger.Limits{Hello: maxWait / 2}) // rejection must come well before this timeout
 	bad := zmq.BadHandshakes()
 	s.whileServing(func() {
 		for _, name := range slices.Sorted(maps.Keys(bad)) {

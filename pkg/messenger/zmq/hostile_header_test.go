@@ -63,8 +63,8 @@ var badMessages = map[string]badMessage{
 	"an unknown field":        {header: func(h *wire.Header) { h.Flags = wire.MustUnderstand }, want: wire.UnknownField, sessionGoesOn: true},
 }
 
-// The error names what is wrong with a message. If the header is inconsistent with the session, the session ends. If
-// only the request is invalid, the session continues.
+// The error reply names the defect in a message. If the header is inconsistent with the session, the session is closed.
+// If only the request is invalid, the session continues.
 func TestHostileHeaders(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	s.whileServing(func() {
@@ -119,7 +119,7 @@ func TestHostileHeadersOneWay(t *testing.T) {
 			}
 			_ = raw.write(frame)
 			if f.sessionGoesOn {
-				raw.wantEcho() // this is the first reply
+				raw.wantEcho() // proves that no error reply came first
 				raw.close()
 				return
 			}

@@ -63,8 +63,8 @@ func TestHostileHellos(t *testing.T) {
 	s.wantNoRawSession()
 }
 
-// wantHelloError checks that the hello is rejected, in a frame that is no longer than a hello may be, and that the
-// connection ends.
+// wantHelloError checks that the hello is rejected, that the rejection fits within the size limit for hellos, and that
+// the connection is closed.
 func (raw *rawClient) wantHelloError(want wire.Code, request uint64) {
 	raw.t.Helper()
 	a := raw.wantError(want, request)
@@ -148,7 +148,7 @@ func TestHostileFirstFrames(t *testing.T) {
 	s.wantNoRawSession()
 }
 
-// A hello may be as long as the protocol allows, and may have bulk.
+// A hello may be as long as the protocol allows, and may carry a bulk payload.
 func TestHostileLongestHello(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	raw := s.dialRaw("data").handshake()

@@ -13,13 +13,13 @@ import (
 // subscription returns the frame that subscribes to a topic.
 func subscription(topic []byte) []byte { return zmtpFrame(0, append([]byte{1}, topic...)) }
 
-// topicOf returns a different topic for each number.
+// topicOf returns a distinct topic for each n.
 func topicOf(n int) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
-// allHints is the topic of all hints.
+// allHints is the topic prefix that matches every hint.
 var allHints = []byte("ZEPH\x01\x03")
 
-// subscribe lets the honest client subscribe to hints.
+// subscribe subscribes the honest client to hints.
 func (s *target) subscribe() {
 	s.t.Helper()
 	daemon := messenger.Peer{Entity: entityNamed(s.t, daemonName), GID: daemonGID, Addrs: s.m.Addrs()}
@@ -152,7 +152,7 @@ func TestHostileSubscriberNeverReads(t *testing.T) {
 	}
 }
 
-// PONGs to a subscriber that does not read are limited like hints.
+// PONGs queued for a subscriber that does not read are subject to the same limit as hints.
 func TestHostileSubscriberPings(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Stall: 300 * time.Millisecond, HintBytes: 64 << 10})
@@ -170,7 +170,8 @@ func TestHostileSubscriberPings(t *testing.T) {
 	})
 }
 
-// The number of subscribers is limited. A new one replaces the oldest, and an honest one subscribes again.
+// The number of subscribers is limited. A new subscriber evicts the oldest, and an honest client resubscribes after
+// eviction.
 func TestHostileManySubscribers(t *testing.T) {
 	const n, most = 200, 20
 	s := startTarget(t, messenger.Limits{Subscribers: most})

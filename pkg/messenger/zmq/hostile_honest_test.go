@@ -34,7 +34,7 @@ func connectHonest(t testing.TB, daemon *messenger.Messenger, gid wire.GID) *hon
 			c.hints.Add(1)
 			m.Release()
 		},
-		Limits: messenger.Limits{Stall: maxWait}, // it waits while others are disconnected
+		Limits: messenger.Limits{Stall: maxWait}, // long enough to outlast the attackers
 		OnPeer: func(e messenger.PeerEvent) {
 			if e.Kind == messenger.Reset && e.Endpoint == "data" {
 				c.resets.Add(1)
@@ -73,7 +73,7 @@ func (c *honestClient) work(stop <-chan struct{}) error {
 	return nil
 }
 
-// call requests an echo with size bytes of bulk.
+// call requests an echo with a bulk payload of size bytes.
 func (c *honestClient) call(size int) error {
 	serial := c.serial.Add(1)
 	text, bulk := fmt.Sprint("call ", serial), bulkOf(size, byte(serial))

@@ -52,7 +52,8 @@ func TestHostileSameName(t *testing.T) {
 	s.whileServing(func() { wantOwnAnswers(s, a, b) })
 }
 
-// wantOwnAnswers lets both clients send requests at the same time, with the same ids and with late replies.
+// wantOwnAnswers checks that each client receives only its own replies when both send concurrent requests with the same
+// ids, some of which get delayed replies.
 func wantOwnAnswers(s *target, a, b *rawClient) {
 	s.t.Helper()
 	for range 20 {
@@ -84,7 +85,7 @@ func TestReplacedSession(t *testing.T) {
 			first.wantError(wire.Replaced, 0)
 			first.wantClosed()
 			s.answerHeld()
-			second.wantEcho() // this is the first reply that it gets
+			second.wantEcho() // proves that no reply for the old session came first
 			second.close()
 		}
 	})
@@ -92,7 +93,7 @@ func TestReplacedSession(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// If many connections claim the same identity, one of them has a working session in the end.
+// If many connections claim the same identity, one of them ends up with a working session.
 func TestHostileManyReplaced(t *testing.T) {
 	const n = 50
 	s := startTarget(t, messenger.Limits{})

@@ -12,7 +12,7 @@ import (
 // memoryLimit is the number of bytes that sessions of class data may hold in these tests.
 const memoryLimit = 128 << 20
 
-// eighth is the bulk of a message that needs an eighth of memoryLimit.
+// eighth is the bulk payload size at which a message occupies one eighth of memoryLimit.
 const eighth = memoryLimit/8 - wire.HeaderSize
 
 // memoryLimits returns limits with memoryLimit and the default maximum message size.
@@ -25,8 +25,8 @@ func memoryLimits(stall time.Duration) messenger.Limits {
 // unpoisoned disables the overwriting of released memory, which would take most of the test's time.
 func unpoisoned(cfg *messenger.Config) { cfg.Poison = false }
 
-// Many peers send the start of a long message, and so use all the memory of the class. The honest client must still get
-// memory, and the other peers are disconnected.
+// Many peers send only the start of a large message, which exhausts the memory budget of the traffic class. The honest
+// client must still get memory, and the stalled peers are disconnected.
 func TestHostileHalfMessages(t *testing.T) {
 	const n = 200
 	s := startTarget(t, memoryLimits(time.Second), unpoisoned)
@@ -59,7 +59,7 @@ func TestHostileHalfMessages(t *testing.T) {
 
 // Peers cannot hold on to memory by sending just enough to count as alive.
 func TestHostileSlowMessages(t *testing.T) {
-	const n = 10 // two of them must wait for memory
+	const n = 10 // only eight messages fit, so two peers must wait for memory
 	s := startTarget(t, memoryLimits(500*time.Millisecond), unpoisoned)
 	stop := make(chan struct{})
 	var drips sync.WaitGroup
@@ -87,12 +87,13 @@ func (raw *rawClient) writeSlowly(b []byte, stop <-chan struct{}) {
 		select {
 		case <-stop:
 			return
-		case <-time.After(20 * time.Millisecond): // the speed of the attack
+		case <-time.After(20 * time.Millisecond): // paces the attack
 		}
 	}
 }
 
-// Credits and unsolicited replies are accounted differently from requests, but they must not use more memory.
+// Credits and unsolicited replies are accounted differently from requests, but partially received ones must not make
+// memory use unbounded either.
 func TestHostileHalfAnswersAndCredits(t *testing.T) {
 	const n = 24
 	for name, change := range map[string]func(*wire.Header){

@@ -27,8 +27,8 @@ func partyOf(signer auth.ClusterKey, name string) *messenger.Party {
 	}
 }
 
-// Each hello with a key costs the daemon four curve multiplications. Unauthenticated peers who replay one endlessly
-// must not lock out honest clients.
+// Each hello with a key costs the daemon four elliptic-curve multiplications. Unauthenticated peers that replay such a
+// hello endlessly must not lock out honest clients.
 func TestAttack23_HellosWithoutEnd(t *testing.T) {
 	signer := auth.NewClusterKey()
 	s := startTarget(t, messenger.Limits{}, func(cfg *messenger.Config) { cfg.Auth = partyOf(signer, daemonName) })
@@ -87,7 +87,7 @@ func (raw *rawClient) provenHello(party *messenger.Party) []byte {
 	return zmtpFrame(0, append(message, greeting...))
 }
 
-// repeatHello sends a recorded hello, and waits for the welcome. It cannot complete the handshake.
+// repeatHello replays a recorded hello and waits for the welcome. A replay is not enough to complete authentication.
 func repeatHello(address string, hello []byte) {
 	conn, err := net.Dial("tcp", strings.TrimPrefix(address, "tcp://"))
 	if err != nil {

@@ -30,7 +30,7 @@ type rawClient struct {
 	gid      wire.GID
 	window   uint64 // window in its hello
 	id       wire.SessionID
-	counter  uint64 // of its last message
+	counter  uint64 // counter of the last message sent
 	request  uint64 // id of its last request
 	received uint64 // bytes of messages received so far
 }
@@ -73,7 +73,7 @@ func dialRawAt(t testing.TB, address, endpoint string) *rawClient {
 // setDeadline sets the deadline for all further I/O.
 func (raw *rawClient) setDeadline() { _ = raw.conn.SetDeadline(time.Now().Add(maxWait)) }
 
-// close closes the connection immediately, so that the kernel keeps no state for it.
+// close aborts the connection with a TCP reset, so that the kernel keeps no state for it.
 func (raw *rawClient) close() {
 	_ = raw.conn.SetLinger(0)
 	_ = raw.conn.Close()
@@ -87,8 +87,9 @@ func (raw *rawClient) write(b ...[]byte) error {
 	return err
 }
 
-// writeUntilStopped writes b repeatedly on another goroutine, until stop is called. It may not notice that the daemon
-// has closed the connection: the client does not read, so the kernel keeps waiting for space.
+// writeUntilStopped writes b repeatedly on another goroutine, until stop is called. The writer might not notice that
+// the daemon has closed the connection, because the client does not read and the write stays blocked waiting for buffer
+// space.
 func (raw *rawClient) writeUntilStopped(b []byte) (stop func()) {
 	done := make(chan struct{})
 	go func() {
@@ -102,7 +103,7 @@ func (raw *rawClient) writeUntilStopped(b []byte) (stop func()) {
 	}
 }
 
-// zmtpGreeting returns a greeting of ZMTP 3.0 with NULL.
+// zmtpGreeting returns a ZMTP 3.0 greeting with the NULL security mechanism.
 func zmtpGreeting() []byte {
 	g := make([]byte, 64)
 	g[0], g[9], g[10] = 0xFF, 0x7F, 3
@@ -206,13 +207,12 @@ func wholeFrame(h wire.Header, body, bulk []byte) []byte {
 	return frameAs(h, body, bulk)
 }
 
-// frameAs returns a frame with header, body and bulk. It does not change the header.
+// frameAs is like wholeFrame, but leaves the lengths in the header unchanged.
 func frameAs(h wire.Header, body, bulk []byte) []byte {
 	return zmtpFrame(0, append(append(h.Append(nil), body...), bulk...))
 }
 
-// halfFrame returns the first part of a frame. Its header announces promised bytes of bulk data, but only sent bytes
-// follow.
+// halfFrame returns a truncated frame. The bulk payload size in its header is promised, but the actual size is sent.
 func halfFrame(h wire.Header, promised, sent int) []byte {
 	h.Payload, h.Body = uint32(promised), 0
 	b := zmtpLength(0, uint64(wire.HeaderSize+promised))

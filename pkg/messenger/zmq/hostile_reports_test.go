@@ -14,7 +14,7 @@ import (
 func (s *target) openReports() (control, reports *rawClient) {
 	s.t.Helper()
 	control = s.dialRaw("control").openSession()
-	control.wantEcho() // the session may open a little after its welcome
+	control.wantEcho() // the daemon may register the session just after sending the welcome
 	reports = s.dialRaw(messenger.Reports).handshake()
 	reports.id, reports.gid = control.id, control.gid
 	return control, reports

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// smallLimits returns limits that a few peers can reach.
+// smallLimits returns limits low enough for a few peers to exhaust.
 func smallLimits(stall time.Duration) messenger.Limits {
 	l := messenger.Limits{Stall: stall}
 	l.Class[wire.Data] = messenger.ClassLimits{
@@ -18,7 +18,7 @@ func smallLimits(stall time.Duration) messenger.Limits {
 	return l
 }
 
-// heap returns the number of bytes in use on the heap, without those in pools.
+// heap returns the number of heap bytes in use, excluding memory cached in sync.Pools.
 func heap() int64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -27,7 +27,7 @@ func heap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// ask returns a request for a reply with size bytes of bulk.
+// ask returns an echo request whose reply will carry a bulk payload of size bytes.
 func (raw *rawClient) ask(size int) []byte {
 	body := wire.AppendBody(nil, &wire.Echo{Reply: uint32(size) + 1})
 	return wholeFrame(raw.next(wire.TypeEcho), body, nil)
@@ -47,8 +47,8 @@ func (raw *rawClient) withSmallBuffer() *rawClient {
 	return raw
 }
 
-// wantWithinLimits checks that the class holds and queues no more than its limits, plus one message for each
-// session.
+// wantWithinLimits checks that the memory held and queued for the data class stays within the limits l, plus one
+// message per session.
 func (s *target) wantWithinLimits(sessions int, l messenger.ClassLimits) {
 	s.t.Helper()
 	c := s.m.Stats().Classes[wire.Data]
@@ -124,7 +124,7 @@ func TestHostileRequestsWithoutReading(t *testing.T) {
 	}
 }
 
-// A peer that reads a byte now and then is disconnected, because it moves too few bytes.
+// A peer that reads only an occasional byte is disconnected, because its throughput is too low.
 func TestHostileReadsByteByByte(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, smallLimits(400*time.Millisecond))
@@ -141,7 +141,7 @@ func TestHostileReadsByteByByte(t *testing.T) {
 			select {
 			case <-stop:
 				return
-			case <-time.After(20 * time.Millisecond): // the speed of the attack
+			case <-time.After(20 * time.Millisecond): // paces the attack
 			}
 			if err != nil {
 				return
@@ -155,7 +155,7 @@ func TestHostileReadsByteByByte(t *testing.T) {
 }
 
 // Replies to peers that grant no credit stay queued. Those peers are disconnected only when the replies fill the queue
-// of the class.
+// shared by the whole traffic class.
 func TestHostileNoCreditForAnswers(t *testing.T) {
 	const n = 12
 	limits := smallLimits(2 * time.Second)
@@ -191,7 +191,7 @@ func TestHostileNoCreditForEchoes(t *testing.T) {
 		raw := s.dialRaw("data")
 		raw.window = 1
 		raw.openSession()
-		go func() { // a little less than its window
+		go func() { // requests slightly less than one window of data
 			for range 19 {
 				_ = raw.write(raw.echo("keep it", make([]byte, 100<<10)))
 			}

@@ -77,7 +77,7 @@ func entityNamed(t testing.TB, name string) wire.Entity {
 	return e
 }
 
-// handle replies to echoes with the same bulk, or with the requested number of zeros.
+// handle replies to an echo request with the request's own bulk payload, or with the requested number of zero bytes.
 func (s *target) handle(m *messenger.Message) {
 	var ask wire.Echo
 	switch err := m.Parse(&ask); {

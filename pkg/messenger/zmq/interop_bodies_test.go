@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// validBodies cover everything that a body may contain.
+// validBodies are sample message bodies that together use every construct of the body encoding.
 var validBodies = []any{
 	&wire.Hello{Class: wire.Bulk, FSID: osdmap.UUID{1, 2, 3}, Features: 1 << 63, Max: 1 << 20, Window: 1 << 32, To: "osd.3", ToGID: 1<<64 - 1, Software: "zéph 1.0"},
 	&wire.Welcome{Session: wire.SessionID{9}, Max: 23, Window: 24, Replies: 65536},
@@ -25,7 +25,7 @@ var validBodies = []any{
 	wire.Mismatch.Errorf("the attribute has another value"),
 }
 
-// invalidBodies are not valid as bodies.
+// invalidBodies are hex-encoded message bodies that a decoder must reject.
 var invalidBodies = map[string]string{
 	"nothing":            "",
 	"cut short":          "a101",

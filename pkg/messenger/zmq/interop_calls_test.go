@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// bulks lists the bulk sizes to test. Some lie at the boundary between one-byte and eight-byte ZMTP lengths, either for
-// the bulk itself or for its frame, which is 133 bytes longer.
+// bulks lists the bulk payload sizes to test. Some put either the payload or its frame, which is 133 bytes longer, at
+// the boundary between one-byte and eight-byte ZMTP lengths.
 var bulks = []int{0, 1, 255 - 133, 256 - 133, 255, 256, 4 << 10, 1 << 20, 5 << 20, 16 << 20}
 
 // eachScheme runs a test with each kind of endpoint and each foreign implementation.
@@ -52,8 +52,7 @@ func TestForeignDealer(t *testing.T) {
 	})
 }
 
-// Our link opens a session with a foreign ROUTER and makes calls. The ROUTER also sends a message without a
-// request.
+// Our link opens a session with a foreign ROUTER and makes calls. The ROUTER also sends an unsolicited message.
 func TestForeignRouter(t *testing.T) {
 	eachScheme(t, func(t *testing.T, endpoint string, start starter) {
 		daemon := start(t, "bind", "osd.1", 7, settings{"data": endpoint})
@@ -76,8 +75,8 @@ func TestForeignRouter(t *testing.T) {
 	})
 }
 
-// These calls fit into our control queue (16 MiB). They exceed our window (8 MiB) and the foreign implementations'
-// window (4 MiB).
+// The number and size of concurrent calls. Together the calls fit into our control queue (16 MiB), but exceed both our
+// window (8 MiB) and the foreign implementations' window (4 MiB).
 const (
 	atOnce = 30
 	each   = 500_000

@@ -34,8 +34,8 @@ func (l *eventLog) add(format string, args ...any) {
 	l.changed = make(chan struct{})
 }
 
-// waitFor waits for a line that starts with the given text, and returns the rest of the line. It skips the lines before
-// it.
+// waitFor waits for a line that starts with the given text, and returns the rest of that line. Earlier lines are
+// skipped.
 func (l *eventLog) waitFor(t testing.TB, begin string) string {
 	t.Helper()
 	deadline := time.NewTimer(eventually)

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	ping = "\x04PING" // the encoded commands of ZMTP
+	ping = "\x04PING" // the ZMTP commands as encoded on the wire
 	pong = "\x04PONG"
 
-	everyTenth = "100" // interval of libzmq's PINGs in ms; it closes the connection after three times that
+	everyTenth = "100" // libzmq's PING interval in ms; it disconnects after three silent intervals
 	idle       = 12    // this many PINGs span more than a second
 )
 
@@ -30,7 +30,7 @@ func TestHeartbeatsOfDialler(t *testing.T) {
 		for range 2 {
 			client.waitFor(t, "session")
 		}
-		client.do(t, "report first") // a connection for reports must send at least one
+		client.do(t, "report first") // a reports connection stays open only after its first report
 		taps.waitForHeartbeats(t, dialler, endpoint)
 		if client.all("disconnected") != nil {
 			return client
@@ -109,8 +109,8 @@ func startProxies(t testing.TB, addrs map[string]string) (proxies, map[string]st
 	return all, to
 }
 
-// waitForHeartbeats waits until one side has answered the other's PINGs for more than a second at all
-// endpoints. It checks that this side has sent no PINGs.
+// waitForHeartbeats waits until, at every endpoint, one side has replied to the other's PINGs for more than a second.
+// It also checks that the replying side has sent no PINGs of its own.
 func (ts proxies) waitForHeartbeats(t testing.TB, asks, answers int) {
 	t.Helper()
 	for name, p := range ts {

@@ -18,7 +18,7 @@ func (l *eventLog) wantInOrder(t testing.TB, begin string, n int) {
 	}
 }
 
-// We subscribe to the notes of a foreign PUB, and receive them in order, and nothing else.
+// Our subscription to a foreign PUB receives the Note messages in order, and no other message types.
 func TestForeignPublisher(t *testing.T) {
 	eachScheme(t, func(t *testing.T, endpoint string, start starter) {
 		daemon := start(t, "bind", "mon.a", 7, settings{"hints": endpoint})
@@ -26,7 +26,7 @@ func TestForeignPublisher(t *testing.T) {
 		client := startZeph(t, "osd.3", 9, nil)
 		defer client.Subscribe(to, wire.TypeNote).Close()
 		client.waitFor(t, "up hints mon.a")
-		// A PUB does not report when a subscription has arrived.
+		// A PUB socket does not signal that a subscription has arrived, so publish until a hint gets through.
 		client.repeatUntil(t, "hint", func() { daemon.do(t, "publish %d first", wire.TypeNote) })
 		for i := range 50 {
 			daemon.do(t, "publish %d unwanted", wire.TypeEcho)
@@ -89,7 +89,8 @@ func TestSubscriptionsAsMessagesAndCommands(t *testing.T) {
 			client := startLibzmq(t, "connect", "osd.3", 9, settings{"hints": way.endpoint()})
 			daemon.publishTo(t, client)
 			i := 0
-			until(t, "notes are still sent", func() bool { // libzmq does not deliver them, so count them in the proxy
+			// libzmq drops unsubscribed notes, so count them in the proxy
+			until(t, "notes are still sent", func() bool {
 				i++
 				before := way.count(endpoint, "forgotten")
 				daemon.publish(t, wire.TypeNote, "forgotten")

@@ -71,7 +71,7 @@ const minorAt = 11
 func (p *proxy) pass(from, to net.Conn, by int) {
 	defer from.Close()
 	defer to.Close()
-	tails := make(map[string][]byte) // the last bytes by word, because a word may be split between two reads
+	tails := make(map[string][]byte) // the last bytes read, keyed by word, because a word may span two reads
 	buf := make([]byte, 64<<10)
 	for at := 0; ; {
 		n, err := from.Read(buf)

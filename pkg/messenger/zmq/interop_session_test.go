@@ -11,13 +11,13 @@ import (
 type wireSession struct {
 	entity wire.Entity
 	gid    wire.GID
-	peer   wire.Header // a header that has the peer's identity
+	peer   wire.Header // holds the peer's identity fields
 
 	id                   wire.SessionID
 	counter, lastCounter uint64
 	sent, done           uint64 // bytes sent, and how many of them the peer has consumed
-	window               uint64 // of the peer, in bytes
-	ownWindow            uint64 // of this side, in bytes
+	window               uint64 // the peer's flow-control window, in bytes
+	ownWindow            uint64 // this side's flow-control window, in bytes
 	received, reported   uint64
 	queue                []wireMessage
 }
@@ -96,7 +96,7 @@ func (s *wireSession) queueMessage(h wire.Header, body any, bulk []byte) {
 	s.queue = append(s.queue, wireMessage{h, wire.AppendBody(nil, body), bulk})
 }
 
-// outgoing returns the frames for which there is credit.
+// outgoing returns the queued frames that the peer's flow-control credit allows to be sent.
 func (s *wireSession) outgoing() (frames [][]byte) {
 	for len(s.queue) > 0 {
 		u := s.queue[0]

@@ -33,7 +33,7 @@ func startZeph(t testing.TB, name string, gid int, listen map[string]string) *ze
 	}
 	m, err := messenger.New(cfg)
 	for end := time.Now().Add(eventually); errors.Is(err, syscall.EADDRINUSE) && time.Now().Before(end); m, err = messenger.New(cfg) {
-		runtime.Gosched() // another process may have the port for a moment
+		runtime.Gosched() // another process may be using the port briefly
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func (p *zephPeer) handle(m *messenger.Message) {
 	p.add("%s %v %s", what, m.Entity, n.Text)
 }
 
-// call requests an echo with size bytes of bulk, and checks the reply.
+// call requests an echo with a bulk payload of size bytes, and checks the reply.
 func (p *zephPeer) call(l *messenger.Link, size int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), eventually)
 	defer cancel()
@@ -111,7 +111,7 @@ var pattern = func() []byte {
 	return bytes.Repeat(b[:], 70000)
 }()
 
-// content returns the bulk of a call, which differs between requests.
+// content returns the bulk payload for a call. The bytes depend on the request id.
 func content(request uint64, size int) []byte { return pattern[request%251:][:size] }
 
 func named(t testing.TB, name string) wire.Entity {
@@ -123,7 +123,7 @@ func named(t testing.TB, name string) wire.Entity {
 	return e
 }
 
-// schemes returns an endpoint to listen on, by the kind of socket.
+// schemes maps each kind of socket to a function that returns an endpoint to listen on.
 var schemes = map[string]func(t testing.TB) string{
 	"IPv4": func(testing.TB) string { return "tcp://127.0.0.1:0" },
 	"IPv6": func(t testing.TB) string {

@@ -11,7 +11,7 @@ import (
 	"github.com/go-zeromq/zmq4"
 )
 
-// Every socket type works with the library's own sockets, whichever side dials.
+// Every socket type interoperates with the stock sockets of the zmq4 library, whichever side dials.
 func TestStockSockets(t *testing.T) {
 	for _, tt := range foreignTypes {
 		t.Run("we dial "+tt.theirs, func(t *testing.T) {
@@ -59,8 +59,8 @@ func newStock(t *testing.T, kind string) zmq4.Socket {
 	return sock
 }
 
-// runStock runs the stock socket's part of the dialogue. If dial is not empty, it dials that first. A
-// publisher repeats its hint until done is closed.
+// runStock runs the zmq4 socket's part of the dialogue, after connecting to the endpoint in dial unless that is empty.
+// A publisher repeats its hint until done is closed.
 func runStock(sock zmq4.Socket, dial string, done <-chan struct{}) (ended <-chan error) {
 	result := make(chan error, 1)
 	go func() {

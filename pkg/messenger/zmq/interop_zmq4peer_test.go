@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// zmq4Peer is a foreign peer on the library's own sockets, in this process.
+// zmq4Peer is an in-process foreign peer built on the stock sockets of the zmq4 library.
 type zmq4Peer struct {
 	*eventLog
 	binds  bool
@@ -24,11 +24,11 @@ type zmq4Peer struct {
 	gid    wire.GID
 	asked  settings
 
-	mu        sync.Mutex // held for each command and each message
+	mu        sync.Mutex // held while a command or message is handled
 	endpoints map[string]*zmq4Endpoint
 	calls     map[uint64]*callBatch
 	request   uint64
-	counter   uint64 // of hints and reports
+	counter   uint64 // message counter for hints and reports
 }
 
 // zmq4Endpoint is one socket of a zmq4Peer.
@@ -256,7 +256,7 @@ func (pl *zmq4Endpoint) handle(s *wireSession, h wire.Header, body, bulk []byte)
 	return nil
 }
 
-// refused logs that a request has failed, or the session if there is no request.
+// refused logs an error reply, either as a failed request or, if it names no request, as a failed session.
 func (pl *zmq4Endpoint) refused(h wire.Header, body []byte) error {
 	var e wire.Error
 	err := wire.ParseBody(body, &e, true)

@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// Listen waits while another process has locked the directory, but not forever: every user who can read a directory can
-// lock it.
+// Listen waits while another process holds the lock on the socket's directory. The wait is bounded, because any user
+// who can read a directory can lock it.
 func TestLockedDirectory(t *testing.T) {
 	t.Parallel()
 	path := socketPath(t)

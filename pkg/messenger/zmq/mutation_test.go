@@ -19,7 +19,7 @@ import (
 // scriptedPeer is a connection whose peer sends the given bytes and closes. It counts the bytes that were
 // read.
 type scriptedPeer struct {
-	net.Conn // its methods are not called
+	net.Conn // only satisfies the interface; never called
 	sent     []byte
 	read     int
 }
@@ -79,7 +79,7 @@ func checkHandshake(t testing.TB, sent []byte) {
 	}
 }
 
-// socketType returns the socket type that the library finds in a READY that the guard has accepted.
+// socketType returns the socket type that the zmq4 library parses from a READY command that has passed our validation.
 func socketType(t testing.TB, body []byte) string {
 	t.Helper()
 	rest, ok := bytes.CutPrefix(body, []byte("\x05READY"))
@@ -98,7 +98,7 @@ func socketType(t testing.TB, body []byte) string {
 	return ""
 }
 
-// A valid handshake that ends too early is an error, wherever it ends.
+// Every truncated prefix of a valid handshake causes an error.
 func TestPrefixes(t *testing.T) {
 	for name, r := range goodReadys {
 		whole := slices.Concat(greeting(), r)
@@ -114,7 +114,8 @@ func TestPrefixes(t *testing.T) {
 	}
 }
 
-// Valid and invalid READYs with random changes break none of the rules.
+// Randomly mutated READY commands, whether originally valid or invalid, violate none of the invariants in
+// checkHandshake.
 func TestMutations(t *testing.T) {
 	rng := rand.New(rand.NewPCG(4, 2026))
 	var readys [][]byte

@@ -16,11 +16,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// openCalls is the number of open calls when the server is killed or stopped.
+// openCalls is the number of calls in flight when the server is killed or stopped.
 const openCalls = 100
 
-// The server is killed, and started again later. Open calls end with a reset. Calls fail with ErrDown while
-// the server is down, and work again after that.
+// The server is killed and later restarted. Calls in flight fail with a session reset. New calls fail with ErrDown
+// while the server is down, and succeed after the restart.
 func TestKilled(t *testing.T) {
 	if serving(t) {
 		return
@@ -103,7 +103,7 @@ func TestKilledButNotItsSocket(t *testing.T) {
 	}
 }
 
-// hold makes calls that get no reply. The eventLog has a line for the end of each call.
+// hold starts n calls that never get a reply. Each call adds a line to the eventLog when it fails.
 func (p *zephPeer) hold(l *messenger.Link, timeout time.Duration, n int) {
 	body := wire.AppendBody(nil, &wire.Echo{Text: "hold"})
 	for range n {
@@ -117,8 +117,8 @@ func (p *zephPeer) hold(l *messenger.Link, timeout time.Duration, n int) {
 	}
 }
 
-// endingOf returns the messenger's error that err wraps. There must be exactly one, because callers use it to decide
-// what to do next.
+// endingOf returns the sentinel error, such as ErrReset or ErrDown, that err wraps. There must be exactly one, because
+// callers use it to decide what to do next.
 func (p *zephPeer) endingOf(err error) (ending error) {
 	for _, e := range []error{messenger.ErrReset, messenger.ErrDown, messenger.ErrClosed, context.DeadlineExceeded} {
 		if errors.Is(err, e) && ending != nil {
@@ -134,7 +134,7 @@ func (p *zephPeer) endingOf(err error) (ending error) {
 	return ending
 }
 
-// wantEnded checks that all open calls have ended with the given error before the reset event.
+// wantEnded checks that all calls in flight failed with the given error before the reset event was reported.
 func (p *zephPeer) wantEnded(t testing.TB, want error) {
 	t.Helper()
 	all := p.all("")

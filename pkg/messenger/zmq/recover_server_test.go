@@ -66,14 +66,15 @@ func startServer(t *testing.T, gid int, endpoint string, sockets ...*os.File) *s
 		s := launch(t, gid, endpoint, sockets)
 		sent := ""
 		for !strings.HasPrefix(sent, "listening ") && sent != "taken" {
-			// A client that waited may have a session before this line is printed.
+			// A client that was already waiting may open its session before the server prints "listening", so skip
+			// other lines.
 			sent = s.waitFor(t, "")
 		}
 		if at, ok := strings.CutPrefix(sent, "listening "); ok {
 			s.endpoint = at
 			return s
 		}
-		t.Log("another process has the address for a moment") // it was free between two incarnations
+		t.Log("another process has the address for a moment") // taken while the server was restarting
 	}
 	t.Fatal("another process keeps ", endpoint)
 	return nil
@@ -124,7 +125,7 @@ func (s *server) kill() {
 	<-s.ended
 }
 
-// stop stops the process, and waits until all its threads have stopped.
+// stop suspends the process with SIGSTOP, and waits until all its threads have stopped.
 func (s *server) stop(t *testing.T) {
 	t.Helper()
 	if err := s.process.Signal(syscall.SIGSTOP); err != nil {

@@ -14,8 +14,8 @@ import (
 
 var errSilent = errors.New("no answer to heartbeats")
 
-// A stopped server looks like one that hangs. Its connections stay open, so calls end only at their deadline. If the
-// server resumes soon enough, the session survives.
+// A server suspended with SIGSTOP appears to hang. Its connections stay open, so calls fail only at their deadline. If
+// the server resumes soon enough, the session survives.
 func TestStopped(t *testing.T) {
 	if serving(t) {
 		return
@@ -38,8 +38,8 @@ func TestStopped(t *testing.T) {
 	}
 }
 
-// The client resets the session with a stopped server, as it would after a missed heartbeat. Open calls end with the
-// reset. The link redials, and gets a session when the server resumes. Replies to calls of the old session are lost.
+// The client resets its session with a suspended server, as it would after a missed heartbeat, which fails the calls in
+// flight. The link redials, and gets a session when the server resumes. Replies to calls of the old session are lost.
 func TestStoppedAndReset(t *testing.T) {
 	if serving(t) {
 		return

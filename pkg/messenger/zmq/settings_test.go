@@ -50,7 +50,7 @@ func TestValidSettings(t *testing.T) {
 	}
 }
 
-// Settings.Dial makes the connections, and gets a context with a deadline.
+// The transport opens its connections through Settings.Dial, and passes it a context with a deadline.
 func TestDial(t *testing.T) {
 	var dialled []string
 	pair(t, Settings{Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// The kernel has the configured options on both ends of a connection.
+// The configured socket options are set on both ends of a connection.
 func TestSocketOptions(t *testing.T) {
 	tests := []struct {
 		name                  string

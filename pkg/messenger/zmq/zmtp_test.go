@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Functions that build what peers send, from its parts.
+// Helpers that assemble the ZMTP greetings, commands and frames that peers send.
 
 // greeting returns the greeting of libzmq 4.3.
 func greeting() []byte {
@@ -44,7 +44,7 @@ func long(flags byte, body []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{flags | 2}, uint64(len(body))), body...)
 }
 
-// ready returns a READY command, in the frame that its length requires.
+// ready returns a READY command in a short or long frame, depending on its length.
 func ready(properties ...[]byte) []byte {
 	body := command("READY", properties...)
 	if len(body) > 255 {

@@ -38,8 +38,8 @@ func commits(ms ...uint32) func(*cluster) {
 	}
 }
 
-// rejected returns a setup in which osd.0 has rejected a write of 3 MiB that did not fit on osd.1. osd.1 has a disk of
-// 82 MiB, of which used MiB are in use.
+// rejected returns a setup in which osd.0 has rejected a 3 MiB write that did not fit on osd.1's 82 MiB disk. The
+// parameter used is that disk's usage in MiB.
 func rejected(used uint64) func(*cluster) {
 	return func(c *cluster) {
 		c.Beacons[0].Rejected = []wire.RejectedWrite{{OSD: 1, Bytes: 3 * softtest.MiB}}
@@ -258,7 +258,8 @@ var checkCases = []struct {
 	{name: "loopback that everyone reaches", setup: onLoopback},
 }
 
-// sizes returns a setup in which the weights once fit disks of 1 TiB, which now have the given sizes in GiB.
+// sizes returns a setup in which the CRUSH weights were derived from 1 TiB disks, but the disks now have the given
+// sizes in GiB.
 func sizes(gib ...uint64) func(*cluster) {
 	return func(c *cluster) {
 		c.Fitted = make(map[osdmap.OSDID]crush.Weight)
@@ -391,7 +392,7 @@ func TestStatus(t *testing.T) {
 }
 
 // TestSince checks that a health check keeps the time at which it was first raised, and gets a new timestamp if it
-// clears and returns. Using a clone does not affect the original.
+// clears and is raised again. Running a clone of the checker does not affect the original's timestamps.
 func TestSince(t *testing.T) {
 	t.Parallel()
 	c := softtest.New()
@@ -399,7 +400,7 @@ func TestSince(t *testing.T) {
 	for i, step := range []struct {
 		percent uint64
 		clone   bool
-		want    int64 // seconds; -1: not raised
+		want    int64 // expected timestamp in seconds; -1 if not raised
 	}{{85, true, 0}, {85, false, 0}, {85, true, 1}, {10, true, -1}, {85, false, 3}, {10, false, -1}, {85, false, 0}} {
 		used(step.percent)(c)
 		with, got := &checker, int64(-1)

@@ -56,7 +56,8 @@ func steps(list ...crush.Step) crushEdit {
 	}
 }
 
-// TestRuleIsReported breaks a rule in many ways while all PGs stay active+clean, as they do behind a pg_temp.
+// TestRuleIsReported makes a CRUSH rule unsatisfiable in many ways, and checks that health reports it even though all
+// PGs stay active+clean, as they do while a pg_temp keeps them on their old OSDs.
 func TestRuleIsReported(t *testing.T) {
 	t.Parallel()
 	const host, root = 1, 2

@@ -27,7 +27,7 @@ func TestManyLines(t *testing.T) {
 	}
 }
 
-// TestShellWord checks that names in advice cannot become commands.
+// TestShellWord checks that names in suggested commands are quoted to prevent shell injection.
 func TestShellWord(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"demo": "demo", "a.b-c_2": "a.b-c_2", "x;reboot": "'x;reboot'", "it's": `'it'\''s'`, "größe": "'größe'", "": "''"} {
@@ -41,7 +41,7 @@ func TestShellWord(t *testing.T) {
 	}
 }
 
-// TestPrintable checks that object names in health checks cannot control a terminal.
+// TestPrintable checks that object names in health checks cannot inject terminal control sequences.
 func TestPrintable(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"cat.jpg": "cat.jpg", "my cat": "my cat", "größe": "größe", "a\x1b[2Jb": `"a\x1b[2Jb"`, "a\nb": `"a\nb"`, "a\u202eb": `"a\u202eb"`} {

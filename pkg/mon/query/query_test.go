@@ -39,12 +39,12 @@ func run[T any](t *testing.T, ask func(*soft.View) T, rows []row[T]) {
 
 func healthy(*cluster) {}
 
-// unreported keeps osd.0, the primary of PG 1.0, from reporting.
+// unreported stops the beacons of osd.0, the primary of PG 1.0.
 func unreported(c *cluster) { delete(c.Beacons, 0) }
 
 const whyUnknown = "mon.a became the leader 0.0 s ago and is still waiting for a full report from osd.0"
 
-// lines returns a line for each element of a list.
+// lines formats each element of list as one line.
 func lines[T any](list []T, line func(T) string) (all []string) {
 	for _, one := range list {
 		all = append(all, line(one))
@@ -70,8 +70,8 @@ func TestStatus(t *testing.T) {
 	})
 }
 
-// TestDF checks a pool's available space. OSDs are full at 95 GiB. osd.1 and osd.2 each get all of the pool's data, and
-// the others get half.
+// TestDF checks a pool's available space. OSDs are full at 95 GiB. osd.1 and osd.2 each store a replica of all the
+// pool's data, and the other OSDs each store half of it.
 func TestDF(t *testing.T) {
 	t.Parallel()
 	type use struct {

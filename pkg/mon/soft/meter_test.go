@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestAverageIgnoresCrumbs checks that a few small objects do not produce a rate. At 8 bytes per second, the next
-// change would be estimated to take months.
+// TestAverageIgnoresCrumbs checks that moving a few tiny objects does not yield a transfer rate. A rate of 8 bytes per
+// second would give the next data movement an ETA of months.
 func TestAverageIgnoresCrumbs(t *testing.T) {
 	t.Parallel()
 	var a average

@@ -35,7 +35,7 @@ func fill(c *softtest.Cluster, objects uint64) {
 	}
 }
 
-// takeStep applies the pool's next step, and returns it with the number of replicas that it moves.
+// takeStep applies the pool's next resize step, and returns the step and the number of replicas that it moves.
 func takeStep(t *testing.T, c *softtest.Cluster) (step soft.Step, moved int) {
 	t.Helper()
 	pool, _ := c.Map.Pool(1)
@@ -98,8 +98,8 @@ func TestSplitLimitsObjectsPerOSD(t *testing.T) {
 	}
 }
 
-// At the target pg_num, the average number of PGs per OSD is exactly mon_max_pg_per_osd, so some OSDs have to end up
-// above it.
+// At the target pg_num, the average number of PGs per OSD is exactly mon_max_pg_per_osd, so some OSDs have to exceed
+// that limit. The resize must still finish, by moving PGs between splits.
 func TestFullOSDsSpreadTheirPGsBeforeMoreSplit(t *testing.T) {
 	t.Parallel()
 	c := growing(2, 64, 0)

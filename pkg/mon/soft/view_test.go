@@ -38,7 +38,7 @@ func run[T any](t *testing.T, ask func(*soft.View) T, rows []row[T]) {
 
 func healthy(*cluster) {}
 
-// mute stops all beacons, after one from each OSD.
+// mute delivers one last beacon from each OSD, and then stops all beacons.
 func mute(c *cluster) { c.Pass(0); clear(c.Beacons) }
 
 func TestPGState(t *testing.T) {
@@ -147,7 +147,7 @@ func TestMoving(t *testing.T) {
 	})
 }
 
-// TestMovingStalls checks that a data movement has no estimate while any of its PGs cannot finish.
+// TestMovingStalls checks that a data movement has no ETA while any of its PGs is stuck.
 func TestMovingStalls(t *testing.T) {
 	type result struct {
 		ETA     bool

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// model is the simplest world: it has one goroutine and no time, and messages arrive at once. It can break
-// the contract in several ways.
+// model is a minimal world for scripts: it has one goroutine and no clock, and delivers messages immediately. Its fault
+// field makes it violate the contract in one of several ways.
 type model struct {
 	log     *Log
 	fault   string

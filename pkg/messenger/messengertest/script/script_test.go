@@ -38,7 +38,7 @@ func run(t *testing.T, text, fault string) error {
 	return err
 }
 
-// A world that breaks the contract is detected, and the error names the line in the script.
+// Playing a script detects a world that violates the messenger contract, and the error names the script line.
 func TestPlayBites(t *testing.T) {
 	t.Parallel()
 	for fault, want := range map[string]string{
