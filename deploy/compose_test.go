@@ -49,7 +49,7 @@ func TestCompose(t *testing.T) {
 	p.compose("up", "-d")
 	p.healthy(8)
 
-	p.down() // without -v, the data stays
+	p.down() // without -v, "down" keeps the data volumes
 	p.compose("up", "-d")
 	p.healthy(8)
 	if got := p.zeph(nil, "get", "demo/before", "-"); !bytes.Equal(got, data) {
@@ -57,8 +57,8 @@ func TestCompose(t *testing.T) {
 	}
 }
 
-// ZEPH_EXTRA in .env sets the number of extra OSDs for every "up", so that a later "up" does not remove them. The test
-// needs no container engine.
+// ZEPH_EXTRA in .env sets the number of extra OSDs for every "docker-compose up", so that a later "up" does not remove
+// those OSDs. The test needs no container engine.
 func TestExtra(t *testing.T) {
 	testenv.Program(t, "docker-compose", "docker-compose")
 	text, err := os.ReadFile(filepath.Join(root, "docker-compose.yml"))
@@ -82,8 +82,8 @@ func TestExtra(t *testing.T) {
 // maxImage is the size limit for an image, in bytes. The zeph binary is 28 MB, and zeph-s3 is 19 MB.
 const maxImage = 52e6
 
-// TestProfiles checks that services beyond the cluster itself start only with a compose profile, and that Prometheus
-// finds zeph serve.
+// TestProfiles checks that optional services start only when their compose profile is enabled, and that Prometheus is
+// configured to scrape "zeph serve".
 func TestProfiles(t *testing.T) {
 	var compose struct {
 		Services map[string]struct{ Profiles, Command []string }
@@ -225,7 +225,7 @@ type project struct {
 func newProject(t *testing.T) *project {
 	binaries(t)
 	id := fmt.Sprintf("zephtest%d", os.Getpid())
-	net := rand.N(250) // 10.77 and 10.78 are used by other tests and by docker-compose.yml itself
+	net := rand.N(250) // The subnets below avoid 10.77 and 10.78, which other tests and docker-compose.yml itself use.
 	p := &project{t, append(os.Environ(),
 		"COMPOSE_PROJECT_NAME="+id, "ZEPH_VERSION="+id, "ZEPH_BUILD_TARGET=local", "ZEPH_CAPACITY=1G",
 		fmt.Sprintf("ZEPH_PUBLIC_NETWORK=10.75.%d.0/24", net), fmt.Sprintf("ZEPH_CLUSTER_NETWORK=10.76.%d.0/24", net))}
@@ -247,9 +247,9 @@ func (p *project) compose(args ...string) {
 	p.run(nil, "docker-compose", args...)
 }
 
-// down removes the containers and networks. Docker 20.10 sometimes still counts endpoints in an empty network, and
-// keeps it until the engine restarts (github.com/moby/moby/issues/42119). docker-compose fails then, though only
-// networks and volumes are left.
+// down removes the containers and networks. Docker 20.10 sometimes counts stale endpoints in an empty network, and then
+// cannot remove the network until the engine restarts (github.com/moby/moby/issues/42119). In that case docker-compose
+// fails, although only networks and volumes remain.
 func (p *project) down(args ...string) {
 	p.t.Helper()
 	if _, err := command(p.env, nil, "docker-compose", append([]string{"down"}, args...)...); err != nil && !strings.Contains(err.Error(), "active endpoints") {
@@ -344,7 +344,7 @@ func binaries(t *testing.T) {
 
 func name(what string) string { return fmt.Sprintf("zeph-test:%s-%d", what, os.Getpid()) }
 
-// needsDocker skips the test if no container engine runs. In CI that is an error.
+// needsDocker skips the test if no container engine is running. In CI, it fails the test instead.
 func needsDocker(t *testing.T) {
 	t.Helper()
 	for _, try := range [][]string{{"docker", "info"}, {"docker-compose", "version"}} {

@@ -66,7 +66,7 @@ func (n *network) fault(w way) (Fault, <-chan struct{}) {
 	return n.faults[w], n.changed
 }
 
-// of returns the transport of a daemon; all clients share the name "client".
+// of returns the transport for the daemon with the given name. All clients share the name "client".
 func (n *network) of(name string) messenger.Transport { return &port{network: n, name: name} }
 
 // port is the transport of one daemon or client.
@@ -131,8 +131,8 @@ type conn struct {
 	once        sync.Once
 }
 
-// pass blocks while there is a Silence in the given direction. It returns an error if the connection is closed
-// meanwhile.
+// pass blocks while a Silence fault is active in the given direction. It returns an error if the connection is closed
+// while it waits.
 func (c *conn) pass(w way) error {
 	for {
 		f, changed := c.network.fault(w)
@@ -178,8 +178,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// Cut partitions a daemon from others by injecting a fault in both directions. If no others are given, it affects all
-// other daemons. Clients can still reach the daemon.
+// Cut partitions the named daemon from the daemons in others by injecting the fault f in both directions. If others is
+// empty, it partitions the daemon from all other daemons. Clients can still reach the daemon.
 func (c *Cluster) Cut(f Fault, name string, others ...string) {
 	c.t.Helper()
 	c.daemon(name)

@@ -30,7 +30,7 @@ func TestParseOutput(t *testing.T) {
 	}
 }
 
-// CPU time used before the measurement, such as for creating the objects to read, does not count.
+// CPU time used before the measurement starts, for example to create the objects that are then read, is not counted.
 func TestLast(t *testing.T) {
 	begun := time.Now()
 	w := &watched{}

@@ -39,7 +39,8 @@ func TestShow(t *testing.T) {
 	}
 }
 
-// Without Ceph, builds are compared with the first one, and there are no targets.
+// If the report has no Ceph measurements, each Zeph build is compared with the first build, and no performance targets
+// are shown.
 func TestCompareBuilds(t *testing.T) {
 	r := example()
 	for i := range r.readings {

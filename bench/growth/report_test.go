@@ -15,7 +15,7 @@ import (
 	"zeph/bench/internal/golden"
 )
 
-// example returns a report of two runs. One point was measured in both.
+// example returns a report of two benchmark runs, with one data point that both runs measured.
 func example() *report {
 	return &report{
 		runs: []header{{"make bench-growth", "a machine & more"}, {`make bench-growth ARGS="-only join"`, "a machine & more"}},
@@ -95,7 +95,7 @@ func TestPlot(t *testing.T) {
 	}
 }
 
-// Every figure that a panel plots is a column of the panel's series.
+// Every metric that a chart panel plots is a column of that panel's data series.
 func TestPanels(t *testing.T) {
 	for _, p := range panels {
 		for _, c := range p.curves {

@@ -8,7 +8,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// TestMain lets the test binary act as one end of a measurement, as the real binary does.
+// TestMain lets the test binary act as the client or server process of a measurement, as the real binary does.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == childArg {
 		if err := child(os.Args[2:], os.Stdin, os.Stdout); err != nil {

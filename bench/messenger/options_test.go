@@ -43,7 +43,7 @@ func TestOptionsRefused(t *testing.T) {
 		{"-warm 2h", "-warm 2h"},
 		{"-o html", `-o "html"`},
 		{"now", `unexpected argument "now"`},
-		{"-sizes x -o html", `-o "html"`}, // the error names everything that is wrong
+		{"-sizes x -o html", `-o "html"`}, // the error lists every invalid flag, not just the first
 	}
 	for _, tt := range tests {
 		if _, err := parseOptions(strings.Fields(tt.args), io.Discard); err == nil || !strings.Contains(err.Error(), tt.want) {

@@ -54,7 +54,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// Either end of a measurement exits when its input is closed.
+// A measurement's child process exits when its stdin is closed, so it cannot outlive its parent.
 func TestOrphan(t *testing.T) {
 	srv, err := start(t.Context(), raw, append([]string{"server"}, load{}.args()...)...)
 	if err != nil {

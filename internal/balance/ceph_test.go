@@ -163,7 +163,7 @@ paxos_min_wait = 0.001
 	if err := mon.Start(); err != nil {
 		c.t.Fatal(err)
 	}
-	c.t.Cleanup(func() { _ = mon.Wait() }) // the end of the test's context kills it
+	c.t.Cleanup(func() { _ = mon.Wait() }) // canceling the test's context kills the monitor
 }
 
 // fetch returns the monitor's map, read from "ceph report".
@@ -186,7 +186,8 @@ func (c *cephTools) execute(in Input, plan *Plan) Input {
 	for _, m := range plan.Moves {
 		fmt.Fprintln(&script, strings.TrimPrefix(m.Command(), "ceph "))
 	}
-	out, talk := c.run("ceph", script.String()+"osd set noout\nosd unset noout\n") // each epoch runs the clean-up
+	// Toggling noout forces new osdmap epochs, and the monitor runs its upmap cleanup in every epoch.
+	out, talk := c.run("ceph", script.String()+"osd set noout\nosd unset noout\n")
 	if accepted := strings.Count(string(out)+talk, " pg_upmap_items mapping"); len(plan.Moves) == 0 || accepted != len(plan.Moves) {
 		c.t.Fatalf("the monitor accepted %d of %d lines:\n%s%s", accepted, len(plan.Moves), out, talk)
 	}
@@ -200,8 +201,9 @@ func (c *cephTools) execute(in Input, plan *Plan) Input {
 	return got
 }
 
-// TestCephMonitorAcceptsPlans balances a real monitor's map, which has device classes, several takes and erasure
-// pools. It then changes a weight, holds the data in place, and balances again.
+// TestCephMonitorAcceptsPlans balances a real Ceph monitor's map, which has device classes, rules with several take
+// steps, and erasure-coded pools. It then changes a CRUSH weight, uses Hold to keep the data in place, and balances
+// again.
 func TestCephMonitorAcceptsPlans(t *testing.T) {
 	if !*cephMon {
 		t.Skip("needs -ceph-mon: make test-ceph")
@@ -217,7 +219,7 @@ func TestCephMonitorAcceptsPlans(t *testing.T) {
 		t.Errorf("a second plan has %d moves, and obstacles %v", len(again.Moves), again.Obstacles)
 	}
 
-	// Without OSDs nothing requests pg_temps, so the test supplies those that the primaries would request.
+	// No OSDs are running, so nothing requests pg_temps. The test adds the pg_temps that the primaries would request.
 	c.run("ceph osd crush reweight osd.0 6", "")
 	in = c.fetch(in.Bytes).edit(func(change *osdmap.Change) {
 		for pg, m := range balanced.each {
@@ -270,7 +272,8 @@ func TestCompareWithOSDMapTool(t *testing.T) {
 	}
 }
 
-// clusterOfReport returns a real cluster without its reweights, and with generated sizes of PGs.
+// clusterOfReport builds an Input from a real cluster's "ceph report" output, dropping the reweights and generating PG
+// sizes.
 func clusterOfReport(report []byte) Input {
 	in := Input{Table: tableOfReport(report)}
 	l := layout{pools: make([]poolSpec, in.Table.Map().PoolMax())}

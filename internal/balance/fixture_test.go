@@ -18,7 +18,7 @@ const (
 	tib = 1 << 40
 )
 
-// rules of all test clusters. A rule's id is its index.
+// testRules are the CRUSH rules of all test clusters. A rule's id is its index.
 var testRules = []struct{ name, steps string }{
 	{"hosts", "take default; chooseleaf firstn 0 type host; emit"},
 	{"hdd", "take default class hdd; chooseleaf firstn 0 type host; emit"},
@@ -41,7 +41,7 @@ type poolSpec struct {
 	rule  string
 	size  uint32
 	pgs   uint32
-	bytes uint64 // of one replica or shard of the whole pool
+	bytes uint64 // size of the whole pool, counting one replica or shard of each PG
 }
 
 // layout describes a cluster. Hosts are distributed over three racks.
@@ -134,7 +134,7 @@ func edited(m *osdmap.Map, edit func(*osdmap.Change)) *osdmap.Map {
 	return must(m.Apply(c))
 }
 
-// with returns the input with another map.
+// with returns a copy of the input that uses the osdmap m.
 func (in Input) with(m *osdmap.Map) Input {
 	in.Table = must(in.Table.Next(m))
 	return in
@@ -161,7 +161,8 @@ func (in Input) each(yield func(osdmap.PGID, placement.Mapping) bool) {
 	}
 }
 
-// beforeBackfill returns the cluster after some edits, with pg_temps that keep each PG where its data is.
+// beforeBackfill returns the cluster after the edits in plan, with pg_temps that keep each PG on the OSDs that
+// currently hold its data.
 func (in Input) beforeBackfill(plan string) Input {
 	next := in.imagine(plan)
 	return next.edit(func(c *osdmap.Change) {
@@ -200,7 +201,7 @@ var mixed = layout{
 // uniform has 88 equal OSDs and one pool.
 var uniform = layout{repeat[host](11, repeat(8, 3.6)), []poolSpec{{"hosts", 3, 4096, 60 * tib}}}
 
-// classes has two device classes, and a pool for every kind of rule.
+// classes is a cluster with two device classes, and one pool for every kind of CRUSH rule.
 var classes = layout{
 	repeat(9, host{4, 4, 8, -1, -2}),
 	[]poolSpec{

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// checkTargets checks that a plan leaves the fullest OSD within 1 % of its target. The plan may move at most 1.15 times
-// the minimum, which is the data that OSDs held above the final fill level.
+// checkTargets checks that a plan leaves the fullest OSD within 1 % of its target. It also checks that the plan moves
+// at most 1.15 times the minimum amount, which is the data that OSDs initially held above the final fill level.
 func checkTargets(t *testing.T, in Input, plan *Plan) {
 	t.Helper()
 	after := verify(t, in, Options{}, plan)
@@ -53,8 +53,8 @@ func TestOptimizeReachesTargets(t *testing.T) {
 	}
 }
 
-// A pool's id is part of CRUSH's input, so adding empty pools first shifts the ids and yields different mappings for
-// the same cluster.
+// Optimize must succeed on some clusters where a single search falls short. To get different mappings for the same
+// cluster, the test first adds empty pools, which shifts the pool ids that are part of CRUSH's input.
 func TestRepeatedSearchRescuesNearMisses(t *testing.T) {
 	t.Parallel()
 	rescued := 0
@@ -98,8 +98,8 @@ func TestEveryRule(t *testing.T) {
 		if plan.Stop != Done {
 			t.Errorf("%+v: obstacles: %v", opt, plan.Obstacles)
 		}
-		// The rule rack-each has two take steps. Ceph would check the racks chosen by both against the limit of each
-		// step.
+		// Pool 6 uses the rule rack-each, which has two take steps. Ceph would drop its upmaps, because Ceph checks the
+		// racks chosen by both steps together against the limit of each single step.
 		if moved := slices.ContainsFunc(plan.Moves, func(m Move) bool { return m.PG.Pool == 6 }); moved && opt.ForCeph {
 			t.Error("the plan for Ceph has a move that Ceph would drop")
 		}

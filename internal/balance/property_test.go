@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// firstSeed starts a range with clusters in which OSDs are down during backfill.
+// firstSeed is the first random seed to test. It is chosen so that some of the generated clusters have OSDs down during
+// backfill.
 const firstSeed = 100
 
 var seeds = flag.Uint64("seeds", 30, "number of random clusters")
@@ -102,7 +103,7 @@ func TestRandomClusters(t *testing.T) {
 	}
 }
 
-// checkLegal checks that the upmap items left by a plan are legal, and cross-checks that with the count from
+// checkLegal checks that the upmap items left by a plan are legal, and cross-checks the result against the count from
 // CompareTables.
 func checkLegal(t *testing.T, before, after Input, plan *Plan) {
 	t.Helper()

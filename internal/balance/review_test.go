@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// onePG returns a cluster of five hosts with two OSDs each and one PG. It also returns the OSDs that CRUSH chooses for
-// the PG, and an OSD of each of the two other hosts. An OSD's neighbor on its host is id^1.
+// onePG returns a cluster with a single PG and five hosts of two OSDs each. It also returns the OSDs that CRUSH chooses
+// for the PG (raw), and one OSD from each of the two unused hosts (free). The other OSD on the same host as OSD id is
+// id^1.
 func onePG(rule string) (in Input, pg osdmap.PGID, raw, free []osdmap.OSDID) {
 	in, pg = layout{repeat(5, host{1, 1}), []poolSpec{{rule, 3, 1, gib}}}.build(1), osdmap.PGID{Pool: 1}
 	raw = in.Table.Pool(1)[0].Raw

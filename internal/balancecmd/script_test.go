@@ -9,8 +9,8 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// Names of pools, rules and buckets appear in the comments of a script that is run as root, so they must not escape
-// from those comments.
+// Names of pools, rules and buckets appear in the comments of a script that is run as root, so a newline in a name must
+// not end the comment and inject a command.
 func TestNamesStayInComments(t *testing.T) {
 	t.Parallel()
 	const name = "a\nreboot\r\nreboot"

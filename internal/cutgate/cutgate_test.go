@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// pipes is a transport whose peer is the test.
+// pipes is a transport whose connections are pipes, with the test at the other end.
 type pipes struct {
 	messenger.Transport
 	peer net.Conn
@@ -46,7 +46,7 @@ func TestGate(t *testing.T) {
 			}
 			time.Sleep(maxAge)
 		}
-		// result runs an operation in the background, and returns a function that polls for its end.
+		// result runs an operation in the background, and returns a function that reports whether it has finished.
 		result := func(op func() error) func() (bool, error) {
 			done := make(chan error, 1)
 			go func() { done <- op() }()
@@ -77,7 +77,7 @@ func TestGate(t *testing.T) {
 
 		got := make([]byte, 4)
 		read := result(func() error { _, err := c.Read(got); return err })
-		set(Rules{In: []int{8}}) // while the read is waiting
+		set(Rules{In: []int{8}}) // change the rules while the read is blocked
 		if n, err := c.Writev([][]byte{[]byte("ping")}, true); n != 4 || err != nil {
 			t.Errorf("a write in the open direction returns %d, %v", n, err)
 		}

@@ -18,8 +18,9 @@ const module = "zeph/"
 
 // row is a package's row in the table, which says what it may import.
 type row struct {
-	kind      string
-	ours      []string // our packages that it may import: the ones that the row names, and transitively their imports
+	kind string
+	// Zeph packages that this package may import: those named in its row and, transitively, what they may import.
+	ours      []string
 	libraries []string
 }
 
@@ -56,13 +57,13 @@ func names(column string) []string {
 	return strings.Split(column, ",")
 }
 
-// closure returns the given packages and everything that they may import. The packages must be listed above the row of
-// the importing package, which the parameter "of" names.
+// closure returns the given packages and everything that they may import, transitively. The parameter "of" names the
+// importing package; the given packages must be listed above it in the table.
 func (rs rows) closure(t *testing.T, of string, packages []string) []string {
 	t.Helper()
 	all := make(map[string]bool)
 	for _, name := range packages {
-		if _, full := rs[name]; !full { // a name without pkg/
+		if _, full := rs[name]; !full { // the table may omit the pkg/ prefix
 			name = "pkg/" + name
 		}
 		r, ok := rs[name]
@@ -113,7 +114,7 @@ func (rs rows) check(name string, files parsed) []string {
 	return problems
 }
 
-// refuses returns why a package with this table entry may not import another one, or "" if it may.
+// refuses returns the reason why a package with row r may not import the given package, or "" if the import is allowed.
 func (r row) refuses(imported string) string {
 	if ours, ok := strings.CutPrefix(imported, module); ok {
 		if !slices.Contains(r.ours, ours) {
@@ -138,7 +139,7 @@ func (r row) refuses(imported string) string {
 	return ""
 }
 
-// within reports whether a package is top or below it.
+// within reports whether pkg equals top or is one of its subpackages.
 func within(pkg, top string) bool { return pkg == top || strings.HasPrefix(pkg, top+"/") }
 
 // durations are the names in package time that deal only with durations. All other names need a clock or a calendar.

@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-// writers are the packages that write files which a daemon reads at a later start. These files must be complete after a
+// writers are the packages that write files which a daemon reads when it restarts. These files must be complete after a
 // power failure, so the packages write them through pkg/durable.
 var writers = []string{"pkg/lab", "pkg/lab/running", "pkg/daemon", "pkg/world", "pkg/store/disk", "pkg/consensus", "pkg/mondaemon", "pkg/osddaemon"}
 
 // notDurable are the functions of package os that create or rename a file or directory without syncing it.
 var notDurable = []string{"WriteFile", "Rename", "Link", "Symlink", "Mkdir", "MkdirAll"}
 
-// syncsItself lists the files that may call these functions anyway, with the reason.
+// syncsItself maps each file that may call the functions in notDurable to the reason for the exception.
 var syncsItself = map[string]string{
 	"pkg/lab/network.go":         "writes to /proc",
 	"pkg/consensus/make.go":      "syncs the folder itself, except in tests",

@@ -159,8 +159,8 @@ func TestMakefileListsPurePackages(t *testing.T) {
 	}
 }
 
-// TestReadmesListEverything checks that pkg/README.md describes every package that can be imported, and that
-// scripts/README.md describes every script.
+// TestReadmesListEverything checks that pkg/README.md describes every importable package, and that scripts/README.md
+// describes every script.
 func TestReadmesListEverything(t *testing.T) {
 	lists := func(readme string, names []string) {
 		text, err := os.ReadFile(root + "/" + readme)

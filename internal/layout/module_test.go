@@ -34,9 +34,10 @@ func TestGoAcceptsModule(t *testing.T) {
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(list), "\x00"), "\x00") {
 		f := moduleFile(name)
 		if _, err := f.Lstat(); os.IsNotExist(err) {
-			continue // removed, but not yet in git
+			continue // deleted from the working tree, but still in git's index
 		}
-		if path.Base(name) != "go.mod" || name == "go.mod" { // omit other go.mod files, to check their directories too
+		// Omit nested go.mod files. Otherwise their directories would count as separate modules and not be checked.
+		if path.Base(name) != "go.mod" || name == "go.mod" {
 			files = append(files, f)
 		}
 	}

@@ -1,13 +1,14 @@
 package layout
 
-// table lists what each of our packages may import: the packages that its row names, and those that they may import
-// themselves. A row names only packages of rows above it, so there can be no cycle.
+// table lists what each Zeph package may import: the packages named in its row and, transitively, whatever those may
+// import. A row names only packages listed above it, so there can be no import cycle.
 //
 //	pure  no I/O, clock, goroutine, randomness or floating point: see impure and floats
 //	core  pure, but may use durations (time.Duration)
 //	io    no such limits
 //
-// The names of libraries are explained below. An io package may import all of the standard library.
+// The libraries variable below maps the library names to import paths. A package of kind "io" may import the whole
+// standard library.
 const table = `
 package              kind  ours, without pkg/                                libraries
 

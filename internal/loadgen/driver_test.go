@@ -12,7 +12,7 @@ import (
 
 const ms = time.Millisecond
 
-// Operations in flight at the end are not cancelled, and they count.
+// Operations still in flight when the run ends are not canceled, and they are included in the results.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := Load{Workers: 4, Op: func(ctx context.Context, worker, _ int) error {

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// testsIn matches one or several tests of a package in a cell.
+// testsIn matches a list of test names followed by their package, in a cell of the fault table.
 var testsIn = regexp.MustCompile("((?:`Test\\w+`(?:, | and )?)+) in `([\\w/]+)`")
 
 // TestFaultsAreCaused checks that everything named in the fault table exists, and that each target in the last column
@@ -50,8 +50,8 @@ func TestFaultsAreCaused(t *testing.T) {
 	}
 }
 
-// checkTargets compares the last cell of a row with the parameter can, which holds the targets that support one of the
-// row's causes.
+// checkTargets checks the chaos targets named in the last cell of a fault table row. Each must be in can, the list of
+// targets that support at least one way of injecting the row's fault.
 func checkTargets(t *testing.T, row, cell string, can []string) {
 	named := strings.Split(cell, ", ")
 	switch cell {

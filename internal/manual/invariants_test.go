@@ -34,7 +34,8 @@ func TestInvariantsAreChecked(t *testing.T) {
 	}
 }
 
-// checkItem checks the names in one list item. Each is a test, or a script or checker of the preceding test.
+// checkItem checks that the names in one list item of invariants.md exist. Each name is either a test, or a script or
+// checker used by the test named before it.
 func checkItem(t *testing.T, invariant, item string) {
 	tests := named.FindAllStringSubmatch(item, -1)
 	if len(tests) == 0 {
@@ -66,7 +67,7 @@ func checkItem(t *testing.T, invariant, item string) {
 var (
 	rule  = regexp.MustCompile(`(?m)^- \*\*(\d+\.\d+)\*\*`)
 	cited = regexp.MustCompile(`protocol (\d+\.\d+)`)
-	// short matches the bare rule numbers that pkg/pg cites.
+	// short matches protocol rule numbers cited without the word "protocol", as comments in pkg/pg do.
 	short = regexp.MustCompile(`(?m)// .*\(([1-9]\d*\.[1-9]\d*)[,)]`)
 )
 

@@ -166,7 +166,8 @@ var member = regexp.MustCompile("`([A-Za-z]+\\.[A-Za-z]+)`")
 
 var fileName = regexp.MustCompile(`\.(md|go|jpg|db|yaml|json)$`)
 
-// TestToursNameExistingCode checks each method, field or declaration that a tour names without its file.
+// TestToursNameExistingCode checks that each method, field or declaration that the documentation's code tours mention
+// without a file name exists.
 func TestToursNameExistingCode(t *testing.T) {
 	known := make(map[string]bool)
 	for _, dir := range []string{"cmd", "pkg", "zephtest"} {
@@ -304,8 +305,8 @@ func subcommand(parent *cobra.Command, name string) *cobra.Command {
 	return nil
 }
 
-// TestCommandsAreDocumented checks that the command tables list every command. A verb may stand alone on a line that
-// also names its noun.
+// TestCommandsAreDocumented checks that the manual's command tables list every command. A subcommand may be listed by
+// its own name alone if the same line names its parent command.
 func TestCommandsAreDocumented(t *testing.T) {
 	texts := documents(t)
 	lines := strings.Split(texts["docs/use/cli.md"]+texts["docs/use/placement-tools.md"]+
@@ -329,8 +330,8 @@ func TestCommandsAreDocumented(t *testing.T) {
 	walk(cli.Command())
 }
 
-// TestTranscripts runs the commands in console blocks from the root of the tree, and compares their output with the
-// document. A block has a $ and the command, and then the output.
+// TestTranscripts runs the commands in the documents' console blocks from the repository root, and compares their
+// output with the documented output. In a block, each command follows a "$" prompt and precedes its output.
 func TestTranscripts(t *testing.T) {
 	t.Parallel()
 	zeph := buildZeph(t)
@@ -364,7 +365,8 @@ func shell(zeph, line string) (string, error) {
 	return string(out), err
 }
 
-// bin is the directory with the binary compiled by built; empty if no test needed it.
+// bin is the temporary directory that holds the zeph binary compiled by the function "built". It is empty if no test
+// needed the binary.
 var bin string
 
 func TestMain(m *testing.M) {

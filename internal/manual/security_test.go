@@ -17,11 +17,11 @@ import (
 	"zeph/internal/testenv"
 )
 
-// shBlock matches a block of commands, which may belong to a list.
+// shBlock matches a fenced sh code block, which may be indented inside a Markdown list.
 var shBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```")
 
-// TestSecurityCommands runs the security page's command blocks in order against a real cluster. The page's
-// first command starts it. A local provider issues the tokens that come from Okta and AWS in the page's examples.
+// TestSecurityCommands runs the security page's command blocks in order against a real cluster, which the page's first
+// command starts. A local identity provider issues the tokens that come from Okta and AWS in the page's examples.
 func TestSecurityCommands(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "runs several labs")

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// monmap builds a monmap from words of the form NAME=HOST. A monitor's store depends only on its name.
+// monmap builds a monmap from words of the form NAME=HOST. Each monitor's store UUID is derived from its name.
 func monmap(version uint64, mons string) *wire.Monmap {
 	m := &wire.Monmap{Version: version}
 	for word := range strings.FieldsSeq(mons) {

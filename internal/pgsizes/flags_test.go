@@ -34,7 +34,7 @@ func TestSourcesOfSizes(t *testing.T) {
 	}
 	for _, c := range []struct {
 		flags   Flags
-		sizes   []uint64 // of 1.0, 1.1, 1.2, 2.0 and 3.0
+		sizes   []uint64 // expected sizes of PGs 1.0, 1.1, 1.2, 2.0 and 3.0
 		unknown []string
 		disks   map[osdmap.OSDID]balance.Disk
 	}{

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// echo returns a machine that prints the words of a command, one per line. Some words have other effects.
+// echo returns a Machine that prints the words of a command, one per line. A few special commands, listed in the switch
+// below, behave differently.
 func echo(t testing.TB) Machine {
 	return func(command string) Result {
 		switch command {
@@ -30,7 +31,7 @@ func echo(t testing.TB) Machine {
 	}
 }
 
-// recorder is a test that records its failures.
+// recorder is a testing.TB that records failures instead of reporting them.
 type recorder struct {
 	testing.TB
 	log    string
@@ -44,7 +45,8 @@ func (r *recorder) Error(args ...any) { r.Logf("%s", fmt.Sprint(args...)); r.fai
 func (r *recorder) Fatal(args ...any) { r.Error(args...); runtime.Goexit() }
 func (r *recorder) Failed() bool      { return r.failed }
 
-// playText runs a script with echo. It returns the test, and the file's contents afterwards.
+// playText runs a script on the echo machine. It returns the recorder with any failures, and the script file's contents
+// after the run.
 func playText(t *testing.T, text string, update bool) (*recorder, string) {
 	path := filepath.Join(t.TempDir(), "a.txt")
 	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
@@ -103,7 +105,7 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// Each script has its own subtest and machine, which may change the working directory.
+// Play gives each script its own subtest and Machine, so a Machine may change the working directory.
 func TestPlay(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("testdata", 0o777); err != nil {

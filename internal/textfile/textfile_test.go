@@ -8,7 +8,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-var texts = map[string]string{ // a file and its text
+var texts = map[string]string{ // texts maps raw file contents to the expected decoded text.
 	"\ufeffa\r\n\ufeffb\r":                   "a\r\nb\n",
 	"\xff\xfea\x00\xa0\x00b\x00":             "a b",
 	"a:\u00a0b\u202f#\u200b c\u3000à":        "a: b # c à",
@@ -37,7 +37,7 @@ func TestValue(t *testing.T) {
 	}
 }
 
-// FuzzText checks that Text leaves its input alone, and that valid UTF-8 stays valid.
+// FuzzText checks that Text does not modify its input, and that valid UTF-8 stays valid.
 func FuzzText(f *testing.F) {
 	for src := range texts {
 		f.Add(src)

@@ -9,7 +9,8 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-var cases = map[string]string{ // a file, and its value or a part of its error
+// cases maps each YAML input to its expected value, or to a substring of the expected error.
+var cases = map[string]string{
 	"":                                      "<nil>",
 	"# nothing\n---\n":                      "<nil>",
 	"\xef\xbb\xbfa: b\r\nc: d # e\r\n":      "map[a:b c:d]",

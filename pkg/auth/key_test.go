@@ -79,7 +79,7 @@ func TestKeysDoNotPrintSecrets(t *testing.T) {
 	}
 }
 
-// Peers of other releases compute the same gid.
+// The gid derivation must not change, because peers running other releases have to compute the same gid.
 func TestGIDIsStable(t *testing.T) {
 	t.Parallel()
 	if g := GID(wire.PublicKey{1, 2, 3}, []byte("salt")); g != 0xe6789048b039e1c9 {
@@ -90,7 +90,7 @@ func TestGIDIsStable(t *testing.T) {
 	}
 }
 
-// TestDerive pins the derivation, because stored secrets are encrypted with its results.
+// TestDerive pins the output of the key derivation, because stored secrets are encrypted with the derived keys.
 func TestDerive(t *testing.T) {
 	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	k := ClusterKey{&private}

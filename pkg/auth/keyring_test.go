@@ -25,12 +25,12 @@ func TestKeyringKeepsContent(t *testing.T) {
 	}
 }
 
-// A keyring means the same thing however people or tools have saved it.
+// A keyring parses to the same keys regardless of the encoding and line endings that an editor or tool saved it with.
 func TestKeyringAsSaved(t *testing.T) {
 	t.Parallel()
 	ring := FirstKeys(nil)
 	text := string(ring.Encode())
-	utf16 := []byte("\xff\xfe") // as > writes it in Windows PowerShell
+	utf16 := []byte("\xff\xfe") // UTF-16 with a BOM, as ">" redirection writes in Windows PowerShell
 	for _, b := range []byte(text) {
 		utf16 = append(utf16, b, 0)
 	}

@@ -59,7 +59,8 @@ func checkDirection(t *testing.T, out, in *Sealer) {
 	for _, counter := range []uint64{2, 3, rekeyEvery - 1, rekeyEvery, rekeyEvery + 1, 3 * rekeyEvery} {
 		body := out.SealBody(counter, header, append(make([]byte, 0, 50), "body"...))
 		later := out.LaterBulk(counter)
-		out.turnTo(counter + rekeyEvery) // the pending bulk must keep its frame's key
+		// Rekey now: the bulk payload, which is sealed afterwards, must still use the key of its own frame.
+		out.turnTo(counter + rekeyEvery)
 		bulk := later.Seal(nil, []byte("bulk"))
 		out.rekeys, out.key, out.part.aead = in.rekeys, in.key, in.part.aead // undo the rekeying
 		if b, err := in.OpenBody(counter, header, body); err != nil || string(b) != "body" {
@@ -101,8 +102,8 @@ func TestLaterBulkIsSealedOnce(t *testing.T) {
 	later.Seal(nil, []byte("another bulk"))
 }
 
-// FuzzHandshake modifies a handshake message, or the hello or welcome that it protects. The two sides must then not
-// agree on keys.
+// FuzzHandshake tampers with a Noise handshake message, or with the hello or welcome message that the handshake
+// authenticates. The two sides must then fail to agree on keys.
 func FuzzHandshake(f *testing.F) {
 	a, b := NewKey(), NewKey()
 	for what := range byte(4) {

@@ -60,7 +60,8 @@ func FuzzOpenTicket(f *testing.F) {
 	f.Add(wire.AppendBody(nil, exampleClaims()), true)
 	f.Add(signer.Sign(exampleClaims()), false)
 	f.Fuzz(func(t *testing.T, b []byte, sign bool) {
-		if sign { // fuzz the claims too: a monitor of a newer release may sign unfamiliar ones
+		// Sign the input so that claim parsing is fuzzed too, because a newer monitor may sign unknown claims.
+		if sign {
 			b = append(bytes.Clone(b), ed25519.Sign(*signer.private, append([]byte(purpose), b...))...)
 		}
 		c, err := OpenTicket(b, []ClusterPublic{signer.Public()})

@@ -153,7 +153,8 @@ func TestPunch(t *testing.T) {
 	}
 }
 
-// TestFailedSyncPoisons simulates a kernel that reports an error to only one of several callers, as Linux does.
+// TestFailedSyncPoisons simulates a kernel that reports a sync error to only one of several concurrent callers, as
+// Linux does.
 func TestFailedSyncPoisons(t *testing.T) {
 	f := openNew(t, nil)
 	var reported atomic.Bool

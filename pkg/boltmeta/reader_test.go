@@ -136,8 +136,8 @@ func TestReader(t *testing.T) {
 	}
 }
 
-// TestReaderDamage flips bits in pages. The keys that a reader still returns must be in order and in their pages, and
-// it must not crash.
+// TestReaderDamage flips bits in bbolt pages. The Reader must not crash, must return keys in order, and must not skip
+// entries without reporting corruption.
 func TestReaderDamage(t *testing.T) {
 	draw := rand.New(rand.NewPCG(3, 4))
 	name := filepath.Join(t.TempDir(), "db")
@@ -146,7 +146,8 @@ func TestReaderDamage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := bbolt.Open(name, 0o644, nil) // intact: only the Reader's file is corrupted
+	// bbolt opens the intact file; only the copy passed to the Reader is corrupted.
+	db, err := bbolt.Open(name, 0o644, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// makeTree writes a file with two buckets of three levels, and with free pages. The value of each entry ends in its
-// key.
+// makeTree writes a bbolt file that has free pages and two buckets whose B+trees are three levels deep. Each entry's
+// value ends with its key.
 func makeTree(t *testing.T) (name string) {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), "db")

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestOneOwner checks that memory never has two owners, whatever the order of calls and the lengths.
+// TestOneOwner checks that a buffer is never handed to two owners at the same time, for any order of calls and any
+// buffer lengths.
 func TestOneOwner(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	type owned struct {
@@ -58,7 +59,7 @@ func TestPool(t *testing.T) {
 	}
 }
 
-// TestPoison checks that a use of memory after Put is visible.
+// TestPoison checks that poisoning makes the use of a buffer after Put detectable.
 func TestPoison(t *testing.T) {
 	Poison.Store(true)
 	defer Poison.Store(false)

@@ -24,7 +24,7 @@ func TestAllowsOSD(t *testing.T) {
 		{"allow rw pool=app", Read | Write, object("app", "x", "o"), true},
 		{"allow rw pool=app", Read, object("app2", "", "o"), false},
 		{"allow rw pool=app", Read, all("app"), true},
-		// One grant must cover the request.
+		// A single grant must cover the whole request; permissions from separate grants are not combined.
 		{"allow r pool=app, allow w pool=app", Read | Write, object("app", "", "o"), false},
 		{"allow r, allow rw pool=app", Write, object("app", "", "o"), true},
 		{"allow rw namespace=prod", Write, object("app", "prod", "o"), true},
@@ -67,7 +67,7 @@ func TestAllowsMon(t *testing.T) {
 	}
 }
 
-// The cap syntax that Ceph users are familiar with, and how String renders it.
+// TestForms checks that the cap syntax familiar to Ceph users is parsed, and how String renders each form.
 func TestForms(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -101,7 +101,7 @@ func (l abandonedTarget) Down(ctx context.Context) error {
 	return nil
 }
 
-// needsCompose skips the test if this machine cannot inject faults into containers. In CI that is an error.
+// needsCompose skips the test if this machine cannot inject faults into containers. In CI, it fails the test instead.
 func needsCompose(t *testing.T) {
 	t.Helper()
 	target, err := targets.Open(scenario.Compose, targets.Options{Folder: t.TempDir()})

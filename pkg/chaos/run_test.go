@@ -20,7 +20,7 @@ import (
 type stuckTarget struct {
 	targets.Target
 	at        string
-	interrupt context.CancelFunc // called when the target is stuck; nil: no action
+	interrupt context.CancelFunc // if not nil, called when the target gets stuck
 	left      error              // what Down returns
 }
 
@@ -46,7 +46,7 @@ func (s stuckTarget) Connect(ctx context.Context, _ targets.ClientOptions) (*cli
 // runOn runs a scenario on a fake target, in virtual time.
 func runOn(t *testing.T, target stuckTarget, folder string) (report *Report, err error) {
 	t.Helper()
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // give the test its own registries
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolate the test from the user's lab registries
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Cleanup(func() { openTarget = targets.Open })
 	openTarget = func(string, targets.Options) (targets.Target, error) { return target, nil }
@@ -69,7 +69,7 @@ func expectUnfinished(t *testing.T, v *verdict.Verdict, text string) {
 	}
 }
 
-// A run on a hung cluster fails, but it has a report and can be checked again.
+// A chaos run on a hung cluster fails, but it still writes a report, and its recording can be verified again later.
 func TestHangingClusterFails(t *testing.T) {
 	for at, want := range map[string]string{"up": "while the cluster was being created", "connect": "while clients were connecting"} {
 		folder := filepath.Join(t.TempDir(), "run")
@@ -103,7 +103,7 @@ func TestInterrupted(t *testing.T) {
 // second run too, the test is skipped with the reason.
 func runScenario(t *testing.T, target, text string) {
 	t.Helper()
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // give the test its own registries
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolate the test from the user's lab registries
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	var v *verdict.Verdict
 	for range 2 {

@@ -30,7 +30,8 @@ type advice struct {
 	words      []string // the words after "zeph": the command, and perhaps the rest of the sentence
 }
 
-// allAdvice returns all commands in the source's string literals, so new texts are checked automatically.
+// allAdvice returns all zeph commands mentioned in the source's string literals, so that new messages are checked
+// automatically.
 func allAdvice(t *testing.T) []advice {
 	t.Helper()
 	var all []advice
@@ -52,7 +53,8 @@ func allAdvice(t *testing.T) []advice {
 				if err != nil {
 					t.Fatal(err)
 				}
-				// These are not commands, but prefixes of files, signatures and derived keys.
+				// These strings start with "zeph" but are not commands: they are prefixes used in files, signatures and
+				// key derivation.
 				if text == "zeph monitor log 1" || text == "zeph ticket" || text == "zeph derived secret: " {
 					return true
 				}
@@ -98,8 +100,8 @@ func TestAdviceParses(t *testing.T) {
 	}
 }
 
-// TestAdviceIsAnswered sends the advised commands to a cluster, with values for their placeholders. The cluster may
-// reject a command because of its state, but it must recognize the command and its arguments.
+// TestAdviceIsAnswered sends each command that Zeph's messages recommend to a cluster, with its placeholders filled in.
+// The cluster may reject a command because of the cluster's state, but it must recognize the command and its arguments.
 func TestAdviceIsAnswered(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -127,8 +129,8 @@ func TestAdviceIsAnswered(t *testing.T) {
 		}
 		done = append(done, words)
 		code, said := cmdline.ExitUsage, ""
-		// The rest of the sentence may follow the command, so try successively shorter prefixes. A flag is part of the
-		// command.
+		// The words may include the rest of the sentence after the command, so try successively shorter prefixes. Stop
+		// at a flag, because a flag always belongs to the command.
 		for n := len(words); n > 0 && code == cmdline.ExitUsage; n-- {
 			code, said = runOn(t, c, words[:n])
 			if strings.HasPrefix(words[n-1], "-") {
@@ -137,7 +139,7 @@ func TestAdviceIsAnswered(t *testing.T) {
 		}
 		hasFlag := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") })
 		if code == cmdline.ExitUsage && !hasFlag {
-			continue // a command without its arguments, see TestAdviceParses
+			continue // the advice omits the command's arguments; TestAdviceParses covers it
 		}
 		answered = append(answered, words)
 		if code == cmdline.ExitUsage || strings.Contains(said, "no such command") || strings.Contains(said, "argument \"") || said == "" {

@@ -25,7 +25,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// chain returns the lines of an audit file as release 0.2 writes them. Only the text of record number changed differs.
+// chain returns the n lines of an audit file as release 0.2 writes them. All records have the same text, except the one
+// whose sequence number equals the parameter "changed".
 func chain(n, changed int) []string {
 	var lines []string
 	var head []byte
@@ -43,8 +44,8 @@ func chain(n, changed int) []string {
 	return lines
 }
 
-// TestAttack36_ChangedAuditFiles tampers with monitors' audit files in various ways and checks that verify identifies
-// the record.
+// TestAttack36_ChangedAuditFiles tampers with monitors' audit files in various ways, and checks that "zeph audit
+// verify" identifies the tampered record.
 func TestAttack36_ChangedAuditFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -97,7 +98,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 			t.Errorf("%s: exit code %d, no %q in %s", c.name, code, c.want, stdout)
 		}
 	}
-	// One of two monitors has tampered files.
+	// The audit files of one of the two monitors have been tampered with.
 	stdout, _, code := zeph("audit", "verify", "--offline", write("good.jsonl", good...), edit(func(l []string) []string {
 		l[4] = strings.Replace(l[4], "created", "removed", 1)
 		return l
@@ -126,7 +127,7 @@ func linkedChain(t *testing.T) (lines []string, log []status.LogLine) {
 	return lines, log
 }
 
-// loggingCluster is a cluster with these lines in its log.
+// loggingCluster is a fake cluster whose cluster log consists of the given lines.
 type loggingCluster struct {
 	recorded
 	lines []status.LogLine
@@ -155,7 +156,7 @@ func TestAttack36_EndsOfAuditFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		jan, feb string // contents of the files
 		args     string // JAN and FEB stand for their paths
-		dropped  int    // the cluster has dropped this many lines
+		dropped  int    // number of lines that the cluster has trimmed from its log
 		copied   bool   // February's file was copied before the last record was logged
 		ok       bool
 		want     string

@@ -51,7 +51,7 @@ func TestOutKeepsTheRestOfAKeyring(t *testing.T) {
 		{"# ours\n[client.app]\n\tkey = old\n\n" + other, "# ours\n" + fresh + "\n" + other, ""},
 		{other + "[mgr.x]\n", other + "[mgr.x]\n\n" + fresh, ""},
 		{"[client.b]\nkey = ?\n", "[client.b]\nkey = ?\n\n" + fresh, "line 2: [client.b]"},
-		{other, fresh, ""}, // the output of an earlier --out
+		{other, fresh, ""}, // a single-entry keyring, as an earlier --out writes, is replaced
 		{"no keyring\n", fresh, ""},
 	} {
 		if err := os.WriteFile(file, []byte(c.old), 0o600); err != nil {

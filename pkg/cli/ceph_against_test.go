@@ -28,15 +28,15 @@ import (
 var realCeph = flag.Bool("ceph", false, "start a real Ceph cluster, and record its output for TestAgainstCeph")
 
 const (
-	cephCases    = "testdata/ceph/cases.txt" // explains the syntax and the options
+	cephCases    = "testdata/ceph/cases.txt" // the file itself documents its syntax and options
 	cephRecorded = "testdata/ceph/recorded.txt"
 	cephOmitted  = "testdata/ceph/omitted.txt"
 )
 
-// cephStep is one run of a case: in one state, and in one format.
+// cephStep is one execution of a test case, in one cluster state and with one output format.
 type cephStep struct {
 	state, line string
-	name        string // the line, with a number if it is repeated
+	name        string // the command line, plus a number if the same line occurs more than once
 	section     string
 	options     map[string]string
 }
@@ -107,7 +107,7 @@ type cephOutput struct {
 // comparedCluster is a Ceph or Zeph cluster with one monitor, three OSDs on the hosts h0 to h2, and a pool named demo.
 type comparedCluster interface {
 	kill(osd string)
-	// waitFor waits until a number of OSDs is up, and the state of every PG matches.
+	// waitFor waits until the given number of OSDs are up and every PG's state matches the pattern.
 	waitFor(up int, state *regexp.Regexp)
 	run(ctx context.Context, words []string, stdout, stderr io.Writer) (code int)
 }
@@ -122,7 +122,8 @@ var cephStates = map[string]struct {
 	"inactive": {"1", 1, `^(peered\+undersized(\+degraded)?|undersized(\+degraded)?\+peered)$`},
 }
 
-// observe takes a cluster through the states, and returns the output of each step that skip does not select.
+// observe drives a cluster through the states that the batches need, and returns the output of each step for which skip
+// returns false.
 func observe(t *testing.T, c comparedCluster, batches [][]cephStep, skip func(*cephStep) bool) map[string]cephOutput {
 	dir := t.TempDir()
 	files := strings.NewReplacer("FILE", filepath.Join(dir, "file"), "MAP", filepath.Join(dir, "map"))
@@ -172,7 +173,8 @@ func observe(t *testing.T, c comparedCluster, batches [][]cephStep, skip func(*c
 	return outputs
 }
 
-// stoppingWriter collects output. If stop is set, it calls it at the first write, to end a command that never exits.
+// stoppingWriter collects output. If stop is set, the first write calls stop, to interrupt a command that would never
+// exit.
 type stoppingWriter struct {
 	text bytes.Buffer
 	stop func()
@@ -185,7 +187,7 @@ func (w *stoppingWriter) Write(p []byte) (int, error) {
 	return w.text.Write(p)
 }
 
-// zephCluster is the comparedCluster of Zeph.
+// zephCluster implements comparedCluster for Zeph.
 type zephCluster struct {
 	*zephtest.Cluster
 	t      *testing.T
@@ -195,7 +197,7 @@ type zephCluster struct {
 func startZephCluster(t *testing.T) *zephCluster {
 	c := &zephCluster{Cluster: zephtest.Start(t, 1, 3, zephtest.Auth()), t: t}
 	c.Command(nil, "config set", client.Args{"who": "mon", "name": "mon_osd_down_out_interval", "value": "3600"})
-	for _, id := range []string{"1", "2"} { // the statistics must not depend on which OSD happens to lead a PG
+	for _, id := range []string{"1", "2"} { // the statistics must not depend on which OSD happens to be a PG's primary
 		c.Command(nil, "osd primary-affinity", client.Args{"id": id, "weight": "0"})
 	}
 	c.Pool("demo")
@@ -211,7 +213,7 @@ func (c *zephCluster) waitFor(_ int, state *regexp.Regexp) {
 			return false
 		}
 		stored, _ := c.client.Pool(c.t.Context(), "demo")
-		if s.OSDs.Up == 3 && s.Data.Objects == 0 { // the report of the first write may still be on its way
+		if s.OSDs.Up == 3 && s.Data.Objects == 0 { // the statistics may not include the first write yet
 			if _, err := stored.Stat(c.t.Context(), "x"); err == nil {
 				return false
 			}
@@ -230,8 +232,8 @@ func (c *zephCluster) run(ctx context.Context, words []string, stdout, stderr io
 	}, words)
 }
 
-// TestAgainstCeph runs the cases on Zeph, and compares exit codes, JSON keys and types, and text patterns with those of
-// a real Ceph. With -ceph, it starts Ceph and records them first.
+// TestAgainstCeph runs the cases on Zeph, and compares exit codes, JSON keys and types, and text patterns with results
+// recorded from a real Ceph. With -ceph, it first starts Ceph and records those results again.
 func TestAgainstCeph(t *testing.T) {
 	t.Parallel()
 	batches := readCephSteps(t)

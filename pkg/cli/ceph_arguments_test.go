@@ -27,7 +27,7 @@ func TestCephArgumentsAreNotDropped(t *testing.T) {
 	for _, step := range []struct {
 		line      string
 		code      int
-		want, not string // regular expressions
+		want, not string // regular expressions that the output must and must not match
 	}{
 		{"ceph osd crush reweight osd.0 2", 0, "", ""},
 		{"ceph osd crush create-or-move 0 7 root=default host=moved", 0, "", ""},
@@ -100,7 +100,7 @@ func TestCephArgumentsAreNotDropped(t *testing.T) {
 	}
 }
 
-// TestScrubMany checks which PGs the scrub commands of OSDs and pools select.
+// TestScrubMany checks which PGs are scrubbed by the commands that scrub a whole OSD or pool.
 func TestScrubMany(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

@@ -13,8 +13,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCephOnCluster runs the command lines of testdata/ceph.txt on a cluster. The cluster may reject them because of
-// its state, but it must recognize every command that the recorded cluster recognizes.
+// TestCephOnCluster runs the command lines of testdata/ceph.txt on a live cluster. The cluster may reject a command
+// because of the cluster's state, but it must recognize every command that the fake cluster (type recorded) recognizes.
 func TestCephOnCluster(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/ceph.txt")

@@ -19,8 +19,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// cephConf runs Ceph in one directory, without authentication and with its data in memory. It reports stuck PGs and
-// commits changes without the usual delays.
+// cephConf is a ceph.conf that runs Ceph in one directory, without authentication and with its data in memory. It also
+// makes Ceph report stuck PGs and commit changes without the usual delays.
 const cephConf = `[global]
 fsid = %s
 mon_host = %s
@@ -53,7 +53,7 @@ paxos_propose_interval = 0.05
 admin_socket =
 `
 
-// cephCluster is the comparedCluster of Ceph. Its daemons are child processes.
+// cephCluster implements comparedCluster for Ceph. Its daemons are child processes.
 type cephCluster struct {
 	t       *testing.T
 	dir     string
@@ -69,7 +69,7 @@ func startCephCluster(t *testing.T) *cephCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const uuid = "5b0cbf4e-2f6d-4c57-9f0a-3d1e8c7a6b2" // completed by a digit
+	const uuid = "5b0cbf4e-2f6d-4c57-9f0a-3d1e8c7a6b2" // one digit short; each use appends the last digit
 	fsid, addr := uuid+"f", fmt.Sprintf("[v2:%v]", l.Addr())
 	_ = l.Close()
 	if err := os.WriteFile(filepath.Join(c.dir, "ceph.conf"), fmt.Appendf(nil, cephConf, fsid, addr, c.dir), 0o600); err != nil {
@@ -78,7 +78,8 @@ func startCephCluster(t *testing.T) *cephCluster {
 	c.must("monmaptool --create --fsid " + fsid + " --addv a " + addr + " monmap")
 	c.must("ceph-mon --mkfs -i a --monmap monmap")
 	c.start("mon", "a")
-	c.must("ceph config set mgr mgr/devicehealth/enable_monitoring false --force") // it would create a pool
+	// Disable device health monitoring, which would create an extra pool.
+	c.must("ceph config set mgr mgr/devicehealth/enable_monitoring false --force")
 	c.must("ceph osd set-require-min-compat-client luminous")
 	c.must("ceph osd pool create demo 8 8")
 	c.start("mgr", "x")
@@ -109,12 +110,13 @@ func (c *cephCluster) start(kind, id string, more ...string) {
 		c.t.Fatal(err)
 	}
 	c.daemons[kind+"."+id] = cmd
-	c.t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test's context kills it
+	c.t.Cleanup(func() { _ = cmd.Wait() }) // canceling the test's context kills the daemon
 }
 
 func (c *cephCluster) kill(osd string) { _ = c.daemons["osd."+osd].Process.Kill() }
 
-// waitFor requires several matches in a row, because the mgr's statistics lag behind the OSDs.
+// waitFor requires the condition to hold in several consecutive polls, because the mgr's statistics lag behind the
+// OSDs.
 func (c *cephCluster) waitFor(up int, state *regexp.Regexp) {
 	type pgs struct {
 		Name string `json:"state_name"`
@@ -147,7 +149,8 @@ func (c *cephCluster) waitFor(up int, state *regexp.Regexp) {
 func (c *cephCluster) run(ctx context.Context, words []string, stdout, stderr io.Writer) int {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	cmd := c.command(ctx, slices.DeleteFunc(words, func(word string) bool { return word == "--yes" })...) // only Zeph needs it
+	// Drop --yes, which only Zeph needs.
+	cmd := c.command(ctx, slices.DeleteFunc(words, func(word string) bool { return word == "--yes" })...)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	_ = cmd.Run() // the exit code is -1 if the command did not start or finish
 	return cmd.ProcessState.ExitCode()

@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// A shape is what remains of a command's output without its values. For text, it is a string with placeholders. For
-// JSON, it is the same JSON with every number 0, string "" and boolean false, and with a list's elements merged into
-// one. A path names a value in it, as in ".pools[].name".
+// A shape is a command's output with the concrete values removed. The shape of text is a string with placeholders. The
+// shape of JSON is the same JSON with every number set to 0, every string to "" and every boolean to false, and with
+// each list's elements merged into one. A path identifies a value within a shape, as in ".pools[].name".
 
 var (
 	// dataKeys matches the paths of objects whose keys are data, such as health codes. The keys become "*".
@@ -43,7 +43,8 @@ func (s *cephStep) shapeOf(output cephOutput) any {
 	text := strings.TrimSpace(output.Stdout)
 	var value any
 	if strings.IndexAny(text, "[{") == 0 && json.Unmarshal([]byte(text), &value) == nil && (s.isJSON() || !s.has("own")) {
-		if output.Code != 0 && len(flatten(value, "")) == 2 { // Ceph has begun its reply when it finds the error
+		// Ignore the partial JSON that Ceph prints when it hits an error after starting its reply.
+		if output.Code != 0 && len(flatten(value, "")) == 2 {
 			return ""
 		}
 		return s.merge(nil, value, "")
@@ -158,8 +159,8 @@ type recording struct {
 	shape any
 }
 
-// writeRecording writes a line per command, or per state if the states differ. Large objects recur in many replies, so
-// they are defined once and then referred to as $N.
+// writeRecording writes one line per command, or one per cluster state if the command's result differs between states.
+// Large JSON objects recur in many replies, so they are defined once and then referred to as $N.
 func writeRecording(t *testing.T, steps []cephStep, outputs map[string]cephOutput) {
 	var definitions, results []string
 	var encode func(shape any) string

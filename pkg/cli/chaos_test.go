@@ -66,7 +66,8 @@ func TestRealChaos(t *testing.T) {
 	if out := x.run(cmdline.ExitDone, "chaos", "table", "one"); !strings.Contains(out, "short-kill     1     1     0") {
 		t.Error(out)
 	}
-	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one") // the directory exists
+	// fails because the directory already exists
+	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one")
 
 	x.write("long.yaml", longKill)
 	daemons := x.interruptRun("two", syscall.SIGINT)
@@ -161,7 +162,7 @@ func TestChaosRefuses(t *testing.T) {
 	}
 }
 
-// TestChaosVerify checks that the path of a run's picture is printed if there is a picture.
+// TestChaosVerify checks that "zeph chaos verify" prints the path of the run's chart, if the run has one.
 func TestChaosVerify(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
@@ -216,8 +217,8 @@ func TestChaosList(t *testing.T) {
 	}
 }
 
-// silentRuns runs hours.sh with a program that fails without output. The table and the exit code must show the
-// failures.
+// silentRuns runs hours.sh with a fake zeph whose chaos runs fail without output. The script's result table and exit
+// code must show the failures.
 func (x *terminal) silentRuns(t *testing.T) {
 	x.write("silent", "#!/bin/sh\n[ \"$1 $2\" = 'chaos run' ] && exit 1\nexec '"+filepath.Join(x.dir, "zeph")+"' \"$@\"\n")
 	if err := os.Chmod(filepath.Join(x.dir, "silent"), 0o755); err != nil {

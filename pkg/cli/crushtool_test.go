@@ -116,7 +116,8 @@ func TestTreeAsCrushtool(t *testing.T) {
 	}
 }
 
-// withoutStray removes the last lines, because crushtool does not show devices that are in no bucket.
+// withoutStray removes the trailing lines that list stray devices (those in no bucket), because crushtool does not show
+// such devices.
 func withoutStray(t *testing.T, path string, lines []string) []string {
 	t.Helper()
 	stdout, stderr, _ := zeph("crush", "tree", "-i", path, "-o", "json")

@@ -13,7 +13,7 @@ import (
 	"zeph/zephtest"
 )
 
-// TestNearestVerb checks that a typo in a read-only command does not lead to a suggestion of a mutating one.
+// TestNearestVerb checks that the suggestion for a mistyped read-only command is never a mutating command.
 func TestNearestVerb(t *testing.T) {
 	t.Parallel()
 	root := Command()
@@ -34,8 +34,8 @@ func TestNearestVerb(t *testing.T) {
 	}
 }
 
-// TestLookingChangesNothing runs all read-only commands on a cluster. The monitors, which log every change, must log
-// none, and the object must be unchanged.
+// TestLookingChangesNothing runs all read-only commands on a cluster. The monitors log every change, so their audit log
+// must show no changes, and the test object must be unchanged.
 func TestLookingChangesNothing(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -49,7 +49,7 @@ func TestLookingChangesNothing(t *testing.T) {
 		c.Command(&lines, "log", client.Args{"last": "1000"})
 		for _, l := range lines.Lines {
 			if l.Channel == "audit" && !strings.HasSuffix(l.Text, "was read") {
-				// Keys are secret, so reading them is logged.
+				// The condition skips "was read" lines: reading a secret key is audited although it changes nothing.
 				audited++
 			}
 		}

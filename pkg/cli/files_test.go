@@ -42,7 +42,7 @@ func (s *shell) partlyFails(stdout string, words []string, args ...string) {
 	}
 }
 
-// TestRestIsDone checks that a command continues after an error with one object or file.
+// TestRestIsDone checks that when a command fails on one object or file, it still processes the remaining ones.
 func TestRestIsDone(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -83,8 +83,8 @@ func TestRestIsDone(t *testing.T) {
 	}
 }
 
-// TestObjectsThatExcludeEachOther checks that "get -r" reports objects whose files would conflict with others, and
-// reads the rest.
+// TestObjectsThatExcludeEachOther checks that "get -r" reports objects whose local paths would conflict with each
+// other, and still downloads the rest.
 func TestObjectsThatExcludeEachOther(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -120,7 +120,7 @@ func TestNamesGivenBack(t *testing.T) {
 	for _, name := range names {
 		s.ok([]byte(name), "put", "demo/"+client.QuoteName(name), "-")
 	}
-	s.ok([]byte("a\nb"), "put", "demo/a\nb", "-") // unquoted
+	s.ok([]byte("a\nb"), "put", "demo/a\nb", "-") // the raw name is accepted too, without quoting
 	lines := strings.Split(strings.TrimSuffix(s.ok(nil, "ls", "demo"), "\n"), "\n")
 	if len(lines) != len(names) {
 		t.Fatalf("%d lines for %d objects: %q", len(lines), len(names), lines)
@@ -171,7 +171,8 @@ func TestPutAsksForName(t *testing.T) {
 	}
 }
 
-// TestRemovePrefix checks that a rejected "rm -r" lists the objects that it would remove.
+// TestRemovePrefix checks that an "rm -r" that is rejected for lack of confirmation lists the objects that it would
+// have removed.
 func TestRemovePrefix(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)

@@ -97,8 +97,8 @@ func (c simulated) health(t *testing.T) *status.Health {
 	return h
 }
 
-// documentedLooks returns the first diagnostic command that docs/operate/troubleshoot.md gives for each code. That page
-// lists all codes in order.
+// documentedLooks returns the first diagnostic command that docs/operate/troubleshoot.md gives for each health code.
+// The page must list all codes in order.
 func documentedLooks(t *testing.T) map[string]string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operate/troubleshoot.md")

@@ -20,8 +20,8 @@ import (
 // takesOSDs matches the placeholders that stand for OSDs.
 var takesOSDs = regexp.MustCompile(`^\[?(OSDS?|HOST|WHO|DAEMONS?)[].]*$`)
 
-// TestBucketsStandForOSDs runs every command that has an OSD among its arguments or flags with a host in its place. A
-// new command fails this test until it accepts buckets, for example through App.OSDNumbers.
+// TestBucketsStandForOSDs finds every command that takes an OSD as an argument or flag, and runs it with a host name
+// instead. A new command fails this test until it accepts CRUSH buckets, for example through App.OSDNumbers.
 func TestBucketsStandForOSDs(t *testing.T) {
 	t.Parallel()
 	exempt := []string{
@@ -74,7 +74,8 @@ func TestBucketsStandForOSDs(t *testing.T) {
 		}
 	}
 	for _, line := range lines {
-		// A command may be rejected because of the cluster's state, but only an unknown bucket is not understood.
+		// A command may fail because of the cluster's state, but it may reject the bucket argument itself only if the
+		// bucket does not exist.
 		for bucket, known := range map[string]bool{"h1": true, "host=h1": true, "h99": false} {
 			code, said := c.run(t, strings.ReplaceAll(line, "BUCKET", bucket))
 			rejected := code == cmdline.ExitUsage || code != cmdline.ExitDone && regexp.MustCompile(`"`+bucket+`"|h99`).MatchString(said)
@@ -101,7 +102,8 @@ func TestHostDrain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now()
-		stopClients := map[string]any{"at": "2s", "do": "kill", "on": "clients"} // their writes would recover objects
+		// Stop the clients, because their writes would trigger recovery of the objects they touch.
+		stopClients := map[string]any{"at": "2s", "do": "kill", "on": "clients"}
 		script := healthScript{About: "drain", Cluster: map[string]any{"osds": 4, "hosts": 4}, Steps: []any{stopClients}}
 		c := paced{script.start(t), &now}
 		// expect runs a command, interrupts it after 20 s, and checks its exit code and output.

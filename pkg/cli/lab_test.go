@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// TestLabOfNothing checks that a user cannot pass 0, which selects the default internally.
+// TestLabOfNothing checks that lab flags such as --osds reject 0, which internally means "use the default".
 func TestLabOfNothing(t *testing.T) {
 	for _, flag := range []string{"--mons", "--osds", "--hosts", "--racks", "--size", "--pg-num"} {
 		var stderr strings.Builder

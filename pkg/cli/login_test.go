@@ -16,8 +16,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// TestLogin logs in through a real provider, as a person and as a service, to a running monitor with authentication
-// enabled.
+// TestLogin logs in to a running monitor with authentication enabled, both as a person and as a service, using tokens
+// from a real identity provider.
 func TestLogin(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -49,7 +49,7 @@ func TestLogin(t *testing.T) {
 	t.Cleanup(func() {
 		mon.Process.Kill()
 		mon.Wait()
-		if strings.Contains(log.String(), "eyJ") { // the prefix of every token
+		if strings.Contains(log.String(), "eyJ") { // every JWT starts with "eyJ"
 			t.Error("the log of the monitor has a token")
 		}
 	})

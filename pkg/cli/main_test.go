@@ -87,8 +87,8 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// TestInterruptedChaos checks that a chaos run that does not finish gets time to undo its faults, and that the message
-// says what is left.
+// TestInterruptedChaos checks that an interrupted chaos run that hangs is given time to undo its faults, and that the
+// final message says what the run left behind.
 func TestInterruptedChaos(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestInterruptedChaos(t *testing.T) {
 		a := &app.App{Stderr: &stderr}
 		a.BreaksCluster.Store(true)
 		began := time.Now()
-		code := await(ctx, a, make(chan int)) // it never finishes
+		code := await(ctx, a, make(chan int)) // nothing is sent on the channel, so the run never finishes
 		if code != cmdline.ExitFailed || time.Since(began) < time.Minute || !strings.Contains(stderr.String(), "interrupted before all faults were undone") || !strings.Contains(stderr.String(), "zeph chaos clean") {
 			t.Errorf("exit code %d after %v: %s", code, time.Since(began), stderr.String())
 		}

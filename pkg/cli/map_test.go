@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestCephDumpAsFile passes a map in Ceph's format to the file flags. The mappings must match the cluster's.
+// TestCephDumpAsFile passes an osdmap in Ceph's JSON format to the flags that read a map from a file. The resulting
+// mappings must match the cluster's.
 func TestCephDumpAsFile(t *testing.T) {
 	t.Chdir("testdata")
 	file := filepath.Join(t.TempDir(), "osdmap.json")
@@ -27,7 +28,8 @@ func TestCephDumpAsFile(t *testing.T) {
 	}
 }
 
-// TestDumpedMapIsTheSame dumps the CRUSH map in each format and installs it. The cluster must recognize it.
+// TestDumpedMapIsTheSame dumps the CRUSH map in each format and installs it again. Each dump must be recognized as
+// identical to the cluster's current map.
 func TestDumpedMapIsTheSame(t *testing.T) {
 	t.Chdir("testdata")
 	for _, form := range []string{"text", "json", "cbor"} {

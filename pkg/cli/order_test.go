@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestSwappedArguments checks the advice of commands that fail. The directory demo has the name of the pool.
+// TestSwappedArguments checks the advice printed when a command fails because its arguments are swapped. The local
+// directory "demo" has the same name as the pool.
 func TestSwappedArguments(t *testing.T) {
 	s := newShell(t)
 	t.Chdir(t.TempDir())

@@ -33,7 +33,7 @@ func testPowerFailure(t *testing.T, x *terminal) {
 	}
 }
 
-// lostAfter runs a program and returns what a power failure right after its exit would destroy.
+// lostAfter runs a command under strace, and returns what would be lost if power failed right after the command exited.
 func (x *terminal) lostAfter(dir string, words []string) []string {
 	x.t.Helper()
 	traces := x.t.TempDir()
@@ -51,7 +51,7 @@ func (x *terminal) lostAfter(dir string, words []string) []string {
 	if err := cmd.Start(); err != nil {
 		x.t.Fatal(err)
 	}
-	if words[1] == "lab" { // strace exits when the last daemon has exited
+	if words[1] == "lab" { // strace follows the lab's daemons, so it does not exit until they all have.
 		for text := ""; !strings.Contains(text, "ready in"); time.Sleep(10 * time.Millisecond) {
 			b, err := os.ReadFile(out.Name())
 			if text = string(b); err != nil || strings.Contains(text, "zeph: ") {
@@ -101,7 +101,7 @@ func readTrace(t *testing.T, dir string) (calls []call, end string) {
 		for _, line := range lines {
 			m := callLine.FindStringSubmatch(line)
 			if m == nil {
-				continue // a failed call, or not a call
+				continue // the system call failed, or the line is not a system call
 			}
 			c := call{at: m[1], name: m[2], flags: m[3]}
 			for _, p := range callPath.FindAllStringSubmatch(m[3], -1) {
@@ -117,22 +117,22 @@ func readTrace(t *testing.T, dir string) (calls []call, end string) {
 	return calls, end
 }
 
-// entry is a file or directory and how much of it is durable.
+// entry records which parts of a file or directory are durable.
 type entry struct {
 	folder bool
-	named  bool // its parent directory was synced after it got its name
+	named  bool // its parent directory was synced after it was created or renamed
 	whole  bool // its contents were synced
 }
 
-// lost returns what a power failure at the end of a trace would destroy under a directory. A file may be in the middle
-// of being replaced at that moment. A later sync of its directory then still counts, provided that no other call in
-// that directory precedes it.
+// lost returns what would be lost under the directory "below" if power failed when the traced command exited. Another
+// thread or process may be in the middle of replacing a file at that moment, so a directory sync after the exit still
+// counts, provided that no other call touched that directory in between.
 func lost(t *testing.T, traces, below string) []string {
 	t.Helper()
 	calls, end := readTrace(t, traces)
 	disk := map[string]*entry{below: {folder: true, named: true, whole: true}}
-	// Directories in which a call other than a sync was made after the end of the trace. Later syncs of them do not
-	// count.
+	// over holds the directories in which a call other than a sync was made after the command exited. Later syncs of
+	// these directories are ignored.
 	over := make(map[string]bool)
 	var faults []string
 	for _, c := range calls {
@@ -184,5 +184,5 @@ func lost(t *testing.T, traces, below string) []string {
 	return faults
 }
 
-// needless matches files that the next start does not need: locks, logs, and incomplete replacements.
+// needless matches files that a restart does not need: locks, logs, and temporary files of unfinished replacements.
 var needless = regexp.MustCompile(`/(lock|lab\.lock|log|stdout|pid)$|\.(new|tmp|pid)$|/making-`)

@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/cli/whatif"
 )
 
-// canned is the recorded cluster with different replies to some commands. A command whose reply is empty never returns.
+// canned is the fake cluster "recorded" with the replies to some commands overridden. A command whose override is empty
+// blocks forever.
 type canned struct {
 	recorded
 	answers map[string]string
@@ -31,8 +32,8 @@ func (c canned) MonCommand(ctx context.Context, name string, args map[string]str
 	return c.recorded.MonCommand(ctx, name, args)
 }
 
-// TestChangeDoesNotWaitForItsSummary checks that a change is made even if the cluster does not reply to the queries for
-// its summary.
+// TestChangeDoesNotWaitForItsSummary checks that a mutating command is applied even if the cluster never replies to the
+// queries needed to print the change's summary.
 func TestChangeDoesNotWaitForItsSummary(t *testing.T) {
 	t.Chdir("testdata")
 	synctest.Test(t, func(t *testing.T) {

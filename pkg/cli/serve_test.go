@@ -49,8 +49,8 @@ func TestServeRefuses(t *testing.T) {
 	}
 }
 
-// testPage uses the web UI of the running lab to kill and restart an OSD. The returned function checks that the UI
-// server has stopped.
+// testPage uses the web UI of the running lab to kill and restart an OSD. It returns a function that checks that the
+// web UI's server has stopped.
 func testPage(x *terminal) (ended func()) {
 	x.t.Helper()
 	var ls struct{ Page string }
@@ -82,7 +82,7 @@ func testPage(x *terminal) (ended func()) {
 	for _, c := range []struct {
 		token, step string
 		code        int
-		state       view.State // of osd.2, afterwards
+		state       view.State // expected state of osd.2 after the request
 	}{
 		{"", `{"do":"kill","on":"osd.2"}`, 403, view.Runs},
 		{about.Token, `{"do":"kill","on":"osd.9"}`, 409, view.Runs},

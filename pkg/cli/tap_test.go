@@ -12,7 +12,7 @@ import (
 	"zeph/zephtest"
 )
 
-// TestTapUsage checks that zeph tap explains what it expects, before it connects.
+// TestTapUsage checks that zeph tap reports usage errors before it connects to the cluster.
 func TestTapUsage(t *testing.T) {
 	for words, want := range map[string]string{
 		"tap":                            "DAEMON is missing",
@@ -29,7 +29,7 @@ func TestTapUsage(t *testing.T) {
 	}
 }
 
-// TestTapBucket checks that the tap of a bucket shows the messages of each OSD in it.
+// TestTapBucket checks that tapping a CRUSH bucket shows the messages of every OSD in that bucket.
 func TestTapBucket(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 2)

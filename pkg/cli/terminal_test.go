@@ -121,7 +121,7 @@ func TestRealLab(t *testing.T) {
 	x.run(cmdline.ExitDone, "osd", "ok-to-stop", "2")
 	x.run(1, "osd", "ok-to-stop", "1", "2", "3")
 	x.run(cmdline.ExitFailed, "osd", "purge", "2")
-	x.run(cmdline.ExitFailed, "osd", "purge", "2", "--yes") // it is up
+	x.run(cmdline.ExitFailed, "osd", "purge", "2", "--yes") // fails because the OSD is still up
 	x.run(cmdline.ExitDone, "flag", "set", "noout")
 	if out := x.run(cmdline.ExitDone, "log"); !strings.Contains(out, "noout") || !strings.Contains(out, "osd.1 (host h2) is down: reported by") {
 		t.Errorf("log: %s", out)

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// moving is a changing cluster: each command gets a different reply.
+// moving is a fake cluster whose state keeps changing, so each command gets a different reply.
 type moving struct {
 	recorded
 	asked int // number of commands so far

@@ -13,7 +13,8 @@ import (
 	"zeph/zephtest"
 )
 
-// atOnce runs do concurrently from 100 callers in several clients, and reports any error that is not allowed.
+// atOnce runs the function "do" from 100 concurrent callers spread over several clients, and fails the test on any
+// error that is not listed in allowed.
 func atOnce(t *testing.T, pools []client.Pool, do func(p client.Pool, i int) error, allowed ...error) {
 	t.Helper()
 	const callers = 100
@@ -127,7 +128,8 @@ func TestConcurrentCallsSucceed(t *testing.T) {
 	})
 	t.Run("put", func(t *testing.T) {
 		usual := connectPrograms(t, c, 2, client.PieceSize)
-		// Put sends the first object immediately, the second after reading the record, and the third in chunks.
+		// The sizes cover Put's three paths: a small object is written immediately, a medium one after reading the
+		// existing object's metadata, and a large one in chunks.
 		for _, size := range []int{100, 70_000, 3 * smallPiece} {
 			name, pools := fmt.Sprint("put", size), pools
 			if size == 70_000 {
@@ -208,7 +210,7 @@ func TestAppendersDoNotStarveOthers(t *testing.T) {
 	}
 	p := pools[0]
 	for range 5 {
-		for size := 0; size <= 128<<10; { // a larger object is read by several requests
+		for size := 0; size <= 128<<10; { // grow the object past 128 KiB, so that reading it takes several requests
 			info, err := p.Stat(t.Context(), "log")
 			if err != nil && !errors.Is(err, client.ErrNotFound) {
 				t.Fatal(err)

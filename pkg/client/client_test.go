@@ -75,8 +75,8 @@ func wantError(t *testing.T, err, want error) {
 	}
 }
 
-// TestPutAndGet overwrites objects of all sizes with each other: smaller than a chunk, exactly one chunk, and several
-// chunks.
+// TestPutAndGet overwrites an object of each size with an object of every size. The sizes are less than a chunk,
+// exactly one chunk, and several chunks.
 func TestPutAndGet(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -237,11 +237,12 @@ func TestStripedRefuses(t *testing.T) {
 	wantError(t, err, ErrStriped)
 	wantError(t, p.SetXattr(t.Context(), "big", "k", []byte("v")), nil)
 	_, err = p.Apply(t.Context(), "big", new(Write).IsVersion(info.Version).SetXattr("k", nil))
-	wantError(t, err, ErrMismatch) // SetXattr was a write
+	wantError(t, err, ErrMismatch) // SetXattr changed the object's version
 	mustGet(t, p, "big", data)
 }
 
-// TestForeignObjects works on objects without a kind attribute, as created by clients that do not use this library.
+// TestForeignObjects operates on objects without a kind attribute, such as those created by clients that do not use
+// this library.
 func TestForeignObjects(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -326,7 +327,7 @@ func TestCommands(t *testing.T) {
 func TestUnknown(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
-	p.c.cfg.Timeout = 100 * time.Millisecond // after connecting, which may take longer
+	p.c.cfg.Timeout = 100 * time.Millisecond // set only after connecting, which may take longer than this
 	f.mu.Lock()
 	f.before = func(name string, body any) bool { return name != "x" }
 	f.mu.Unlock()
@@ -344,7 +345,8 @@ func TestUnknown(t *testing.T) {
 	}
 }
 
-// TestClosed checks that only a write that was in flight when the client was closed returns ErrUnknown.
+// TestClosed checks that a closed client returns ErrUnknown only for a write that was in flight when the client was
+// closed.
 func TestClosed(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -376,8 +378,8 @@ func TestClosed(t *testing.T) {
 	}
 }
 
-// TestReplacedWhileRead replaces a striped object during a read. The read starts over if the writer can discard its
-// data, and fails otherwise.
+// TestReplacedWhileRead replaces a striped object during a read. The read restarts if the destination writer can
+// discard what it has already received, and fails otherwise.
 func TestReplacedWhileRead(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t, func(c *Config) { c.Parallel = 1 })
@@ -435,8 +437,8 @@ func TestDamage(t *testing.T) {
 	wantError(t, err, ErrDamaged)
 }
 
-// TestManyAtOnce puts and removes a large object many times concurrently. The result must be one of the puts, complete,
-// with no leftover chunks.
+// TestManyAtOnce puts and removes a large object many times concurrently. The final object must be the complete data of
+// one of the puts, and no orphaned chunks may remain.
 func TestManyAtOnce(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)

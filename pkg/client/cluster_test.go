@@ -22,7 +22,7 @@ func TestEachAppendOnce(t *testing.T) {
 	const writers, lines = 4, 60
 	var all sync.WaitGroup
 	var mu sync.Mutex
-	want := map[string]bool{} // by line: whether it was acknowledged
+	want := map[string]bool{} // maps each line to whether its append was acknowledged
 	for w := range writers {
 		p, err := c.Client().Pool(t.Context(), "demo")
 		if err != nil {
@@ -71,8 +71,8 @@ func TestEachAppendOnce(t *testing.T) {
 	}
 }
 
-// TestLargePutsAreAtomic replaces a large object repeatedly while an OSD is killed and restarted. Readers must always
-// get one of the two contents, complete.
+// TestLargePutsAreAtomic repeatedly replaces a large object, alternating between two contents, while an OSD is killed
+// and restarted. Readers must always get one of the two in full, never a mix.
 func TestLargePutsAreAtomic(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

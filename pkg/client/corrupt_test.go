@@ -15,7 +15,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCorruptRecordWithoutReplica flips two bits in the records of a pool of size 1, in their values and in their keys.
+// TestCorruptRecordWithoutReplica flips two bits in the keys and values of on-disk object records, in a pool of size 1,
+// which has no replica to repair from.
 func TestCorruptRecordWithoutReplica(t *testing.T) {
 	t.Parallel()
 	c, ctx := zephtest.Start(t, 1, 1, zephtest.Disk()), t.Context()
@@ -40,7 +41,7 @@ func TestCorruptRecordWithoutReplica(t *testing.T) {
 			t.Fatalf("indexes: %v", files)
 		}
 		index, err := os.ReadFile(files[0])
-		for name, offset := range flips { // from the end of the key
+		for name, offset := range flips { // offset is relative to the end of the key
 			key := []byte(name + "\x00\x01")
 			for at := bytes.LastIndex(index, key); at >= 0; at = bytes.LastIndex(index[:at], key) {
 				index[at+len(key)+offset] ^= mask
@@ -89,7 +90,7 @@ func TestCorruptRecordWithoutReplica(t *testing.T) {
 		t.Errorf("removed twice: %v", err)
 	}
 
-	corrupt(0x07, map[string]int{"intact": -3}) // too many bits to recover the name
+	corrupt(0x07, map[string]int{"intact": -3}) // flip three bits, too many for the name to be recovered
 	expect("key-put large value-put", "intacs")
 	if _, err := c.Client().PGCommand(ctx, osdmap.PGID{Pool: 1}, "pg repair", nil); err != nil {
 		t.Fatal(err)

@@ -121,7 +121,7 @@ func ExamplePool_Put_deadline() {
 	defer done()
 
 	stalled, _ := io.Pipe()
-	defer stalled.Close() // ends the Read that Put leaves behind
+	defer stalled.Close() // unblocks the Read that is still pending after Put returns
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
 	defer cancel()
 	_, err := pool.Put(ctx, "upload", stalled, client.PutOptions{})

@@ -173,7 +173,7 @@ func runningCluster() func() {
 
 // exampleTest is a testing.TB for examples, which have none.
 type exampleTest struct {
-	testing.TB // nil; provides the methods that are never called
+	testing.TB // nil; embedded only to satisfy the interface's unused methods
 	cleanups   []func()
 }
 

@@ -26,5 +26,5 @@ func (p Pool) NoteOfPut(ctx context.Context, name string) error {
 	return err
 }
 
-// SetTransport replaces the transport of Open, so that examples connect to a cluster in their own process.
+// SetTransport replaces the transport that Open uses, so that examples can connect to an in-process cluster.
 func SetTransport(t messenger.Transport) { newTransport = func() messenger.Transport { return t } }

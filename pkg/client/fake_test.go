@@ -34,11 +34,11 @@ type fake struct {
 
 	// before is called for each write and read. If it returns false, the request is lost.
 	before func(name string, body any) bool
-	after  func(name string, body any) bool // the same for replies to writes
+	after  func(name string, body any) bool // called after each write; if it returns false, the reply is lost
 
 	noModified bool // replies to writes omit the modification time, as in release 0.2
 
-	unknown []wire.StepOp // steps that the OSDs reject, as if their release were older
+	unknown []wire.StepOp // step operations that the OSDs reject, to simulate an older release
 }
 
 type fakeKey struct {
@@ -156,7 +156,7 @@ func (f *fake) mon(ev core.Received) core.Effect {
 			return slices.IndexFunc(kept, func(m *osdmap.Map) bool { return m.Epoch() == e })
 		}
 		if i := at(body.After); !body.Whole {
-			if i >= 0 && i+1 < len(kept) { // each reply has one change
+			if i >= 0 && i+1 < len(kept) { // each reply carries one incremental map change
 				b, err := osdmap.Diff(kept[i], kept[i+1]).Encode()
 				if err != nil {
 					panic(err)
@@ -226,7 +226,7 @@ func (f *fake) osd(ev core.Received) core.Effect {
 
 func keyOf(t wire.Target) fakeKey { return fakeKey{t.PG.Pool, t.Namespace, t.Object} }
 
-// list returns pages with two objects.
+// list replies to a list request with a page of at most two objects.
 func (f *fake) list(l *wire.List) *wire.ListReply {
 	pool, _ := f.omap.Pool(l.PG.Pool)
 	reply := &wire.ListReply{}
@@ -246,7 +246,8 @@ func (f *fake) list(l *wire.List) *wire.ListReply {
 	if len(reply.Objects) > 2 {
 		reply.Objects, reply.More = reply.Objects[:2], true
 		last := reply.Objects[1]
-		hash := placement.Object{Name: last.Name, Namespace: last.Namespace}.Hash(&pool) // keeps the client in this PG
+		// Use the last object's hash as the cursor, so that the client asks the same PG for the next page.
+		hash := placement.Object{Name: last.Name, Namespace: last.Namespace}.Hash(&pool)
 		reply.Next = wire.Cursor{Hash: hash, Namespace: last.Namespace, Name: last.Name}
 	}
 	return reply

@@ -37,7 +37,9 @@ func TestFileReads(t *testing.T) {
 		data := bytesOf(1, size)
 		put(t, p, "a", data)
 		putUnstriped(t, p, "plain", data)
-		p.c.piece = 3000 // blocks then span chunks, as they do for an object that another client striped differently
+		// Use a chunk size at which read blocks span chunks, as they do if another client striped the object
+		// differently.
+		p.c.piece = 3000
 		spanning := openFile(t, p, "a")
 		p.c.piece = piece
 		for _, f := range []*File{openFile(t, p, "a"), openFile(t, p, "plain"), spanning} {
@@ -78,7 +80,8 @@ func TestFileConcurrentReadAt(t *testing.T) {
 	all.Wait()
 }
 
-// TestFileKeepsItsVersion changes an open object in every way. Reads must return the opened data or ErrChanged.
+// TestFileKeepsItsVersion changes an object in every possible way while it is open. Reads must return either the data
+// as of the open, or ErrChanged.
 func TestFileKeepsItsVersion(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -149,7 +152,7 @@ func TestReadAhead(t *testing.T) {
 		{1, 1, 1},
 		{5, 1, 9},
 		{300, 1, 300 + maxAhead},
-		{1000, 1, 1000}, // up to the end
+		{1000, 1, 1000}, // read-ahead stops at the end of the object
 		{300, 3, 300},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {

@@ -77,7 +77,7 @@ func TestFS(t *testing.T) {
 
 	w.Abort()
 
-	// A real OSD must accept the request with which a File checks that only the metadata has changed.
+	// Check against a real OSD the request that a File sends to verify that only the object's metadata has changed.
 	pool.Client().SetPiece(client.PieceSize)
 	_, err = pool.Put(ctx, "plain", strings.NewReader(strings.Repeat("z", 200<<10)), client.PutOptions{})
 	must(err)

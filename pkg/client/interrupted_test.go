@@ -58,8 +58,8 @@ var errFailing = errors.New("the disk is gone")
 
 func (failing) Read([]byte) (int, error) { return 0, errFailing }
 
-// TestSwitchWithoutAnswer drops first the request that switches the manifest, and then only its reply. The client must
-// find out whether the switch happened.
+// TestSwitchWithoutAnswer drops the request that commits a put's new manifest in one case, and only its reply in
+// another. In both cases the client must find out whether the manifest was committed.
 func TestSwitchWithoutAnswer(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -96,7 +96,7 @@ func TestSwitchWithoutAnswer(t *testing.T) {
 }
 
 // TestSweep checks that GC removes the in-progress marker (note) and the chunks of an interrupted put. If the put was
-// only slow, it fails, and the object stays as it was.
+// merely slow and resumes after GC, it fails and leaves the object unchanged.
 func TestSweep(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -145,8 +145,8 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestSweepKeepsNeighbours checks that GC in a namespace keeps the chunks of a namespace that differs only by a
-// trailing slash. The chunks of both are stored in the same place.
+// TestSweepKeepsNeighbours checks that GC in one namespace keeps the chunks of another namespace whose name differs
+// only by a trailing slash, even though both namespaces store their chunks in the same place.
 func TestSweepKeepsNeighbours(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

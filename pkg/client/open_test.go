@@ -41,7 +41,7 @@ func TestOpen(t *testing.T) {
 		{name: "missing file", env: nowhere, err: "cluster file " + nowhere + ": no such file or directory (a lab's directory has one: zeph lab up)"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test has registries of its own
+			t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolate the test from the user's lab registries
 			t.Setenv("XDG_STATE_HOME", t.TempDir())
 			t.Setenv(world.KeyringVariable, "")
 			t.Setenv("ZEPH_CLUSTER", tt.env)
@@ -106,7 +106,8 @@ func TestOpenWithoutKey(t *testing.T) {
 	}
 }
 
-// TestOpenCanceled checks that Open gives no advice about the cluster if the program itself has canceled the call.
+// TestOpenCanceled checks that Open's error contains no troubleshooting advice about the cluster if the caller canceled
+// the context.
 func TestOpenCanceled(t *testing.T) {
 	f := newFake(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -117,8 +118,8 @@ func TestOpenCanceled(t *testing.T) {
 	}
 }
 
-// TestKeyFile checks that a key file replaces the key, takes the cluster's public key from a keyring, and is never
-// skipped.
+// TestKeyFile checks that a key file overrides the client's key, that the cluster's public key still comes from a
+// keyring, and that an unusable key file is an error rather than silently ignored.
 func TestKeyFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -43,8 +43,8 @@ func TestRaces(t *testing.T) {
 	}
 }
 
-// racer is a client in a case of races.txt. The other client has its own fake cluster with the same objects, because it
-// runs while an OSD of the first cluster is holding a request.
+// racer is a client in a test case of races.txt. The competing client uses a second fake cluster that shares the same
+// objects, because it runs while the first cluster's OSD is blocked on a request.
 type racer struct {
 	t        *testing.T
 	f        *fake
@@ -91,8 +91,8 @@ func (r *racer) run(lines []string) {
 	}
 }
 
-// interrupt makes the other client execute lines when this client reaches the named point. The returned function
-// reports whether the point was reached.
+// interrupt makes the competing client execute the given script lines when this client reaches the named point. The
+// returned function reports whether the point was reached.
 func (r *racer) interrupt(point string, lines []string) (reached func() bool) {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()

@@ -108,8 +108,8 @@ type onlyWriter struct{}
 
 func (onlyWriter) Write(b []byte) (int, error) { return len(b), nil }
 
-// TestRemoveKeepsNotes removes an object while a large put is in progress. Only the put's note may be left, and the put
-// must succeed.
+// TestRemoveKeepsNotes removes an object while a large put is in progress. The removal must leave only the put's
+// in-progress marker (note), and the put must succeed.
 func TestRemoveKeepsNotes(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -132,8 +132,9 @@ func TestRemoveKeepsNotes(t *testing.T) {
 	mustGet(t, p, "a", data)
 }
 
-// TestConflictsOnOlderOSDs uses OSDs from an older release, without the "count xattrs" step. A call then succeeds as
-// soon as there is a pause in the changes.
+// TestConflictsOnOlderOSDs uses OSDs from an older release, which do not support the "count xattrs" step. With such
+// OSDs, a client call that conflicts with concurrent writes keeps retrying, and succeeds once the object stops
+// changing.
 func TestConflictsOnOlderOSDs(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)

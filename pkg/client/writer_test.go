@@ -79,7 +79,7 @@ func TestUnfinishedWriterLeavesOldObject(t *testing.T) {
 		wantOnly(t, f, p, old)
 
 		for result, ended := startWriter(t.Context(), t, p, data).result, false; !ended; {
-			runtime.GC() // aborts the Writer, which is unreachable
+			runtime.GC() // the Writer is unreachable, so collecting it aborts it
 			select {
 			case <-result.done:
 				ended = true
@@ -102,7 +102,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(buf []byte) (int, error) { return f(buf) }
 
-// TestPutWithBlockedReader checks that Put returns while its reader is blocked, and that the reader keeps its buffer.
+// TestPutWithBlockedReader checks that Put can return while a Read on its input is still blocked, and that Put does not
+// release the buffer that this Read is using.
 func TestPutWithBlockedReader(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -122,7 +123,7 @@ func TestPutWithBlockedReader(t *testing.T) {
 		_, err := p.Put(ctx, "a", io.MultiReader(bytes.NewReader(bytesOf(1, size)), blocked), PutOptions{})
 		wantError(t, err, context.Canceled)
 		wantOnly(t, f, p, old)
-		if slices.Max(held) != 0 { // releasing a buffer poisons it
+		if slices.Max(held) != 0 { // a released buffer would have been filled with poison bytes
 			t.Errorf("after %d bytes: the reader's buffer was released", size)
 		}
 	}
@@ -134,7 +135,8 @@ func TestPutWithBlockedReader(t *testing.T) {
 	wantError(t, err, context.DeadlineExceeded)
 }
 
-// TestPutRejectsTruncatedInput uses the error that an HTTP body or a decompressor returns for truncated input.
+// TestPutRejectsTruncatedInput checks that Put fails if its reader returns the error that an HTTP body or a
+// decompressor returns for truncated input.
 func TestPutRejectsTruncatedInput(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)

@@ -7,8 +7,9 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestAddAfterEarlyRecovery checks that members can be added to a log that was recovered when it had only one entry.
-// New members need the recovery snapshot, even though no earlier entry is missing from the log.
+// TestAddAfterEarlyRecovery checks that members can be added after a disaster recovery of a log that had only one
+// entry. New members must be sent the snapshot written by the recovery, even though the log is not missing any earlier
+// entries.
 func TestAddAfterEarlyRecovery(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		for m := range 3 {
@@ -29,8 +30,8 @@ func TestAddAfterEarlyRecovery(t *testing.T) {
 	})
 }
 
-// TestNeverAgreedBehindSnapshot checks that a member discards its uncommitted entries when the new leader's snapshot
-// ends in the middle of them.
+// TestNeverAgreedBehindSnapshot checks that a member discards its uncommitted entries when it installs a snapshot from
+// the new leader whose last index falls within those entries.
 func TestNeverAgreedBehindSnapshot(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		old := a.leader()

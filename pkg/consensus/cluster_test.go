@@ -24,8 +24,8 @@ type cluster struct {
 	t       testing.TB
 	members []*testMember
 	edit    func(*Config) // changes each Config before Open
-	late    bool          // some messages take seconds
-	resend  atomic.Int32  // how many of the next messages lose a packet, which TCP retransmits after 200 ms or more
+	late    bool          // if set, some messages are delayed by seconds
+	resend  atomic.Int32  // number of upcoming messages to delay as if TCP retransmitted a lost packet (200 ms or more)
 
 	under sync.WaitGroup // messages in flight
 	over  context.Context
@@ -177,7 +177,8 @@ func (m *testMember) heal() {
 // errLost means that a message was lost.
 var errLost = errors.New("lost")
 
-// pass delivers a message, perhaps after a delay, or drops it.
+// pass simulates a message crossing this member's link: it may block for a while, and it returns an error if the
+// message is lost.
 func (m *testMember) pass(ctx context.Context) error {
 	for {
 		m.mu.Lock()
@@ -250,7 +251,7 @@ func (m *testMember) call(ctx context.Context, to core.Member, class wire.Class,
 
 // carry delivers a call even if the caller is no longer waiting for the reply.
 func (m *testMember) carry(ctx context.Context, other *testMember, call *wire.LogCall, bulk []byte) served {
-	late, cancel := context.WithTimeout(m.c.over, time.Minute) // the message may wait in a buffer on the way
+	late, cancel := context.WithTimeout(m.c.over, time.Minute) // the message may sit in a network buffer this long
 	defer cancel()
 	time.Sleep(m.c.delay())
 	for _, end := range []*testMember{m, other} {
@@ -345,7 +346,8 @@ func (c *cluster) Snapshot(m int) {
 	c.members[m].mu.Lock()
 	n := c.members[m].node
 	c.members[m].mu.Unlock()
-	c.under.Go(func() { _ = n.Snapshot() }) // there may be nothing new, or the process may have exited
+	// The error is ignored: there may be nothing new to snapshot, or the member may have stopped.
+	c.under.Go(func() { _ = n.Snapshot() })
 }
 
 var _ logtest.Cluster = (*cluster)(nil)

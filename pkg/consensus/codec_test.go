@@ -94,7 +94,7 @@ func TestAnswersComeOverAsTheyAre(t *testing.T) {
 	}
 }
 
-// TestRefusedRequests checks requests that would make raft panic or misbehave.
+// TestRefusedRequests checks that requests which would make raft panic or misbehave are rejected.
 func TestRefusedRequests(t *testing.T) {
 	entry := func(e raft.Log) any {
 		return &raft.AppendEntriesRequest{RPCHeader: testHead, Term: 4, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{&e}}

@@ -27,7 +27,7 @@ func TestLeaderKilled(t *testing.T) {
 					fault.of(a.c, l)
 					delete(a.leading, l)
 					others := []int{(l + 1) % 3, (l + 2) % 3}
-					if a.c.members[l].node != nil { // a disk does not hang until something is written
+					if a.c.members[l].node != nil { // a hung disk has no effect until the leader writes to it
 						a.c.Do(l, core.Propose{Token: core.Token{N: 1 << 40}, Command: logtest.Command(1<<40+uint64(len(took)), 0)})
 					}
 					for done := false; !done && time.Since(began) < time.Minute; {

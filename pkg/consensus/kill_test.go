@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// write writes entries until its process is killed, and prints what is on disk.
+// write appends log entries until its process is killed, and prints its progress after each durable write.
 func write(dir string) error {
 	s, err := openLog(dir, "a/1", true, func(err error) { fmt.Println(err); os.Exit(1) })
 	if err != nil {
@@ -71,7 +71,8 @@ func TestKilledWriter(t *testing.T) {
 	}
 }
 
-// killWriter lets a process write for a moment, and returns what the process had written.
+// killWriter starts a writer process, kills it shortly afterwards, and returns the last index and term that it reported
+// as written.
 func killWriter(t *testing.T, dir string) (last, term uint64) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
@@ -93,7 +94,7 @@ func killWriter(t *testing.T, dir string) (last, term uint64) {
 		last, _ = strconv.ParseUint(word[1], 10, 64)
 		term, _ = strconv.ParseUint(word[2], 10, 64)
 		if n == 0 {
-			_ = cmd.Process.Kill() // while it writes the next entries
+			_ = cmd.Process.Kill() // kill the process while it is writing further entries
 		}
 	}
 	_ = cmd.Process.Kill()

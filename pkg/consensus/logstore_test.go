@@ -166,8 +166,8 @@ func TestStableStore(t *testing.T) {
 	}
 }
 
-// TestLogStoreRefuses checks that another member's directory is rejected, and so is an empty or missing file. Starting
-// a new log would lose the member's vote.
+// TestLogStoreRefuses checks that openLog rejects another member's directory, and an empty or missing log file.
+// Silently starting a new log instead would lose the member's persisted vote.
 func TestLogStoreRefuses(t *testing.T) {
 	dir := makeTest(t)
 	if _, err := openLog(dir, "a/2", false, nil); !errors.Is(err, ErrForeign) {
@@ -184,8 +184,8 @@ func TestLogStoreRefuses(t *testing.T) {
 	}
 }
 
-// TestFailedWriteNeverReturns checks that raft never sees the result of a failed write. With an error, it would panic,
-// or assume that nothing was written.
+// TestFailedWriteNeverReturns checks that a failed write to the log store never returns to raft. If raft received the
+// error, it would either panic or wrongly assume that nothing was written.
 func TestFailedWriteNeverReturns(t *testing.T) {
 	failed := make(chan error, 1)
 	s, err := openLog(makeTest(t), "a/1", false, func(err error) { failed <- err })
@@ -256,7 +256,7 @@ func TestDamagedLog(t *testing.T) {
 	}
 }
 
-// damage opens a corrupt file.
+// damage opens a log store from the given corrupted file contents.
 func damage(t *testing.T, file []byte, what string) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(t.TempDir(), "")
@@ -286,8 +286,8 @@ func damage(t *testing.T, file []byte, what string) string {
 	return "whole"
 }
 
-// TestUnreadable removes the pages of an open log, like a disk that cannot read them. Reads and writes must report
-// that, and must not crash the process.
+// TestUnreadable makes the pages of an open log unreadable, to simulate disk read errors. Reads and writes must report
+// the failure instead of crashing the process.
 func TestUnreadable(t *testing.T) {
 	for name, use := range map[string]func(*logStore){
 		"read":  func(s *logStore) { _ = s.GetLog(1, new(raft.Log)) },
@@ -304,7 +304,7 @@ func TestUnreadable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go use(s) // does not return: see logStore
+		go use(s) // a failed operation blocks forever; see logStore
 		if err := <-failed; !strings.Contains(err.Error(), "cannot be read") {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -72,7 +72,7 @@ func (a *observer) leader() int {
 	return leader
 }
 
-// ask passes an effect to a member, and waits for the result.
+// ask passes an effect (a request from the core, such as a proposal) to member m, and waits for the result.
 func (a *observer) ask(m int, ef core.Effect) core.Proposed {
 	a.t.Helper()
 	a.next++
@@ -105,7 +105,7 @@ func (a *observer) commit(m int) {
 	}
 }
 
-// voters returns the names of the voters that a member knows.
+// voters returns the names of the voters in member m's view of the membership.
 func (a *observer) voters(m int) string {
 	var names []string
 	for _, mem := range a.members[m] {
@@ -197,7 +197,7 @@ func TestAddsOnlyAnsweringMembers(t *testing.T) {
 		}
 		a.wantVoters("a", l)
 
-		other.Voter = false // an older release, or a replaced process, can leave a nonvoter behind
+		other.Voter = false // An older release, or a process that was replaced, can leave a nonvoter in the membership.
 		if p := changeResult(a.c.members[l].node.raft.AddNonvoter("d/other", "d", 0, time.Second)); p.Outcome != core.Committed {
 			t.Fatalf("%+v", p)
 		}
@@ -229,8 +229,8 @@ func TestLastVoterStays(t *testing.T) {
 	})
 }
 
-// TestTransfer checks leadership transfers to a running member and to a stopped one. The latter must be rejected,
-// because it would block all proposals.
+// TestTransfer checks leadership transfers to a running member and to a stopped one. The transfer to the stopped member
+// must be rejected, because raft blocks all proposals while a transfer is pending.
 func TestTransfer(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -255,8 +255,8 @@ func TestTransfer(t *testing.T) {
 	})
 }
 
-// TestRestartKnowsMembers checks that a restarted member knows the members, even if they changed
-// after the last snapshot (see prepare).
+// TestRestartKnowsMembers checks that a restarted member knows the current membership, even if it changed after the
+// last snapshot (see prepare).
 func TestRestartKnowsMembers(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -281,8 +281,8 @@ func TestRestartKnowsMembers(t *testing.T) {
 	})
 }
 
-// TestHungDiskEndsTheProcess checks that Run returns after ExitAfter, and that another member becomes leader long
-// before that.
+// TestHungDiskEndsTheProcess checks that when the leader's disk hangs, Run returns after ExitAfter, and another member
+// becomes leader long before that.
 func TestHungDiskEndsTheProcess(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -317,7 +317,7 @@ func TestHungDiskEndsTheProcess(t *testing.T) {
 	})
 }
 
-// TestRecover recovers a log from one member of three.
+// TestRecover recovers the replicated log from the single surviving member of a three-member cluster.
 func TestRecover(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		for range 20 {
@@ -366,7 +366,7 @@ func TestRecover(t *testing.T) {
 	})
 }
 
-// TestRefusedAfterTheEnd checks that requests to a stopped Node still complete.
+// TestRefusedAfterTheEnd checks that requests to a stopped Node are rejected rather than left pending.
 func TestRefusedAfterTheEnd(t *testing.T) {
 	bubble(t, 1, nil, func(t *testing.T, a *observer) {
 		a.commit(a.leader())

@@ -25,7 +25,8 @@ func newLogCluster(t *testing.T, names ...string) *observer {
 	return observe(t, c)
 }
 
-// empty replaces a member's directory with a new one that has the same id, as mkfs does with an unchanged cluster file.
+// empty replaces a member's data directory with an empty one under the same member id, as mkfs does if the cluster file
+// is unchanged.
 func (m *testMember) empty() { m.remake(unverifiedFolder{folder: newFolderID()}) }
 
 func (m *testMember) remake(b unverifiedFolder) {
@@ -38,7 +39,7 @@ func (m *testMember) remake(b unverifiedFolder) {
 	}
 }
 
-// noLeader checks that no member leads for a while.
+// noLeader checks that no member becomes leader during the given period.
 func (a *observer) noLeader(during time.Duration) {
 	a.t.Helper()
 	for range during / (100 * time.Millisecond) {
@@ -84,8 +85,8 @@ func (a *observer) crash(members ...int) {
 	}
 }
 
-// TestNewLog starts the members of a new log in various orders, some of them late. The log must start soon after the
-// last one has started.
+// TestNewLog starts the founding members of a new cluster in various orders, some of them late. The cluster must elect
+// a leader soon after the last member has started.
 func TestNewLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -106,8 +107,8 @@ func TestNewLog(t *testing.T) {
 	})
 }
 
-// TestNewLogWithoutOne checks that a member counts as a founding member even if it replied only once and was then down
-// for a long time.
+// TestNewLogWithoutOne checks that a member counts as a founding member even if it replied to its peers only once and
+// was then down for a long time.
 func TestNewLogWithoutOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -120,7 +121,7 @@ func TestNewLogWithoutOne(t *testing.T) {
 			}
 			return true
 		})
-		// Restore the directory that the member had before the others replied.
+		// Roll member b's directory back to its state before b's peers replied.
 		b := a.c.members[1]
 		o, err := b.node.origin()
 		if err != nil {
@@ -143,8 +144,9 @@ func TestNewLogWithoutOne(t *testing.T) {
 	})
 }
 
-// TestOneEmptied checks a cluster in which one member is behind, one has lost its directory, and only the third is up
-// to date. With its old id, the emptied member would elect the one that is behind.
+// TestOneEmptied checks a cluster in which one member lags, one has lost its data directory, and only the third is up
+// to date. If the wiped member could vote under its old id, it would elect the lagging member and committed entries
+// would be lost.
 func TestOneEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -164,9 +166,9 @@ func TestOneEmptied(t *testing.T) {
 		a.until("c has all commands", func() bool { return a.state[2] != nil && a.state[2].Count == 6 })
 		a.commit(a.leader())
 
-		// The monitor returns as a different member.
+		// The wiped monitor rejoins under a new member id.
 		b := a.c.members[1]
-		for range 2 { // the second call does nothing
+		for range 2 { // Renew must be idempotent
 			if err := Renew(b.dir, "b", "b", "b2"); err != nil {
 				t.Fatal(err)
 			}
@@ -200,8 +202,8 @@ func TestOneEmptied(t *testing.T) {
 	})
 }
 
-// TestTwoEmptied checks that two emptied members do not start a second cluster, neither while the third is down nor
-// after its return.
+// TestTwoEmptied checks that two members that lost their data directories do not form a second cluster, either while
+// the third member is down or after it returns.
 func TestTwoEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -225,7 +227,7 @@ func TestTwoEmptied(t *testing.T) {
 	})
 }
 
-// TestAllEmptied checks that a new log starts if nothing is left of the old one.
+// TestAllEmptied checks that the members start a new log if all of them have lost their data directories.
 func TestAllEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -242,8 +244,9 @@ func TestAllEmptied(t *testing.T) {
 	})
 }
 
-// TestVouched checks directories created by an operator. Two of three members start a new log, and the third joins
-// later. A directory that was lost and recreated by hand does not vote with its old id.
+// TestVouched checks data directories that an operator created by hand. With such directories, two of three members are
+// enough to start a new log, and the third joins later. A member whose directory was lost and recreated by hand must
+// not vote under its old id.
 func TestVouched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -256,7 +259,7 @@ func TestVouched(t *testing.T) {
 		for range 3 {
 			a.commit(a.leader())
 		}
-		a.c.Restart(2) // no member has recorded its directory id, so it joins as another member
+		a.c.Restart(2) // No peer has recorded this member's directory id, so it must join under a new member id.
 		a.wantEmptied(2)
 
 		a.crash(0, 1)

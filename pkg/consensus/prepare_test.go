@@ -28,7 +28,7 @@ func configEntry(index, term uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(testMembers())}
 }
 
-// stateSnapshot creates a snapshot of the state after index commands.
+// stateSnapshot creates a snapshot of the state machine at the given term and log index.
 func stateSnapshot(t *testing.T, s *snapshots, term, index uint64) {
 	t.Helper()
 	f := newFSM(logtest.Machine{}, func(core.Event) {})
@@ -50,7 +50,7 @@ func TestPrepare(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		make        func(*testing.T, *logStore, *snapshots) error
-		first, last uint64 // remaining entries
+		first, last uint64 // expected index range of the log entries after prepare
 		newest      uint64 // index of the newest snapshot
 		damaged     bool
 	}{

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestFullDisk restarts all members on a full disk, and then uses up their reserves. They must wait for longer
-// than ExitAfter, and continue when there is space.
+// TestFullDisk restarts all members on a full disk, and then exhausts their reserved space. The members must keep
+// waiting beyond ExitAfter instead of exiting, and must resume once space is available.
 func TestFullDisk(t *testing.T) {
 	smalldisk.Run(t, "64m", func(t *testing.T, dir string) {
 		t.Setenv("GOTMPDIR", dir)

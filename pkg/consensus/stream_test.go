@@ -34,7 +34,7 @@ func (m largeState) Decode(b []byte) (core.State, error) {
 	return m.Machine.Decode(b[extraStateSize:])
 }
 
-// TestLargeSnapshot sends a snapshot in parts, also with an interruption in the middle.
+// TestLargeSnapshot sends a snapshot in several parts, including a transfer that is interrupted midway.
 func TestLargeSnapshot(t *testing.T) {
 	bubble(t, 3, func(c *Config) { c.Machine = largeState{} }, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -63,7 +63,7 @@ func TestLargeSnapshot(t *testing.T) {
 	})
 }
 
-// testTransport returns a transport without raft: the test replies to its requests.
+// testTransport returns a transport that is not attached to raft, so the test itself replies to incoming requests.
 func testTransport(t *testing.T) *transport {
 	tr := newTransport("b/2", "y", nil, t.TempDir(), timeouts{install: 5 * time.Second})
 	tr.hung = func() bool { return false }
@@ -125,7 +125,8 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestLateSnapshot checks that a snapshot older than the state does not reach raft, which would roll back to it.
+// TestLateSnapshot checks that a snapshot older than the member's current state is not passed to raft, which would roll
+// the state back to it.
 func TestLateSnapshot(t *testing.T) {
 	tr := testTransport(t)
 	mon, _ := wire.ParseEntity("mon.a")

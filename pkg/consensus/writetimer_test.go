@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestPauseIsNoHang checks a process that is suspended for ten seconds during a write. The write must not count as
-// taking ten seconds. Nothing reads the clock in the meantime, as in a paused machine.
+// TestPauseIsNoHang suspends the process for ten seconds during a write, and checks that the pause is not mistaken for
+// a hung disk. As on a paused machine, nothing reads the clock during the pause.
 func TestPauseIsNoHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWriteTimer()

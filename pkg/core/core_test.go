@@ -14,7 +14,8 @@ func from(name string) Peer {
 	return Peer{Entity: e, GID: 1}
 }
 
-// A session reset must not overtake that session's messages, so both wait in the same lane.
+// A session reset must not overtake that session's messages, so the reset and the messages are queued in the same lane
+// (event queue).
 func TestSessionsKeepToOneLane(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"osd.1", "client.a", "mon.a"} {
@@ -80,7 +81,7 @@ func TestInboxKeepsOrderAndLosesNothing(t *testing.T) {
 	}
 }
 
-// Recorded seeds are valid only as long as the generator returns the same numbers.
+// The random number sequence must not change, because recorded seeds would no longer reproduce their runs.
 func TestRandStaysAsItIs(t *testing.T) {
 	t.Parallel()
 	r := RandFor(42, "osd.3/timer")

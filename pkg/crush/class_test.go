@@ -75,7 +75,8 @@ func TestRebuildShadows(t *testing.T) {
 	}
 }
 
-// TestManyClasses checks the limit on classes: a 60 kB text must not create a million shadow buckets.
+// TestManyClasses checks the limit on the number of device classes. Without it, a 60 kB map text could create a million
+// shadow buckets.
 func TestManyClasses(t *testing.T) {
 	t.Parallel()
 	m := &Map{Tunables: DefaultTunables(), Types: []Type{{1, "host"}}}

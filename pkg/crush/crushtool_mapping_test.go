@@ -82,7 +82,7 @@ func unevenCluster() *Map {
 		m.Rules = append(m.Rules, Rule{ID: RuleID(4 + i), Name: fmt.Sprintf("more%d", i), Type: Replicated, MinSize: 1, MaxSize: 10, Steps: steps})
 	}
 	for i := range m.Rules {
-		m.Rules[i].MaxSize = 7 // crushtool asks for 1 to 7 devices
+		m.Rules[i].MaxSize = 7 // crushtool tests each replica count from 1 to 7
 	}
 	return m
 }
@@ -159,7 +159,7 @@ func compareToCrushtool(t *testing.T, tool string, m *Map) {
 	}
 }
 
-// TestProfilesAreCephs checks that crushtool reports the same name for each of our profiles.
+// TestProfilesAreCephs checks that crushtool identifies each of Zeph's tunables profiles by the same name.
 func TestProfilesAreCephs(t *testing.T) {
 	t.Parallel()
 	tool := crushtool(t)

@@ -109,9 +109,9 @@ func TestCrushtoolRebuild(t *testing.T) {
 	}
 }
 
-// withWeightSets adds a one-position weight set for every bucket, as Ceph's balancer does. For other weight sets,
-// Ceph's shadow trees differ: it reads past the end of an array for a bucket without an entry, and sums only the last
-// of several positions.
+// withWeightSets adds a one-position weight set for every bucket, as Ceph's balancer does. Other weight sets cannot be
+// compared, because Ceph builds their shadow trees incorrectly: it reads past the end of an array for a bucket without
+// an entry, and sums only the last of several positions.
 func withWeightSets(m *Map) *Map {
 	m = m.Clone()
 	set := ChooseArgs{ID: DefaultChooseArgs}

@@ -91,10 +91,10 @@ func TestParseDumpEdits(t *testing.T) {
 		{`"devices": [`, `"devicez": [], "devices": [`, `warning dump.devicez: unknown key, ignored wherever it appears`},
 		{`"pos": 0`, `"pos": 0, "mood": 1`, `warning dump.buckets[0].items[0].mood: unknown key`},
 		{`"rules": [`, `"rules": [{"rule_id": 1, "ruleset": 0, "type": 1, "steps": []}, `, `warning rules: several have the same ruleset`},
-		// Only item weights matter.
+		// A bucket's own weight is ignored; only the weights of its items matter.
 		{`"type_name": "host", "weight": 65536`, `"type_name": "host", "weight": 5`, `warning `},
 		{`"msr_descents": 100`, `"msr_descents": 7`, `warning dump.tunables.msr_descents: has no effect here`},
-		{`"straw_calc_version": 1,`, ``, `warning `}, // Firefly does not have it
+		{`"straw_calc_version": 1,`, ``, `warning `}, // dumps from Ceph Firefly do not have this key
 		{`[[0.5]]`, `[[0.3]]`, `warning dump.choose_args: weights rounded to fit 16.16 fixed point: 1`},
 		{`"class": "hdd"`, `"class": "ssd"`, `warning shadow buckets that do not match the devices and their classes: 1 (h~hdd, …)`},
 		{`"alg": "straw2"`, `"alg": "list"`, `warning choose_args -1: dropped, because bucket "h" is list and not straw2`},

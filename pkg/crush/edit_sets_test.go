@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// withSet returns a map with a weight set that has ids and two positions: the regular weights, and those doubled. For
-// host r0h0 it has only the first position.
+// withSet returns a map with a weight set that has an id list and two weight positions: the regular weights, and the
+// regular weights doubled. For host r0h0, the weight set has only the first position.
 func withSet() *Map {
 	m := cluster(2, 2, 2)
 	set := ChooseArgs{ID: 5}
@@ -28,7 +28,8 @@ func withSet() *Map {
 }
 
 // TestEditsUpdateWeightSets checks that an edit sets the new weight at every position of a weight set, and updates the
-// sums up to the root. A new item gets its own id in the set, and the id of a removed item is removed.
+// sums up to the root. It also checks that the weight set's id list gains the id of an added item and loses the id of a
+// removed one.
 func TestEditsUpdateWeightSets(t *testing.T) {
 	t.Parallel()
 	m := withSet()
@@ -75,8 +76,8 @@ func TestEditsUpdateWeightSets(t *testing.T) {
 	}
 }
 
-// TestUnusualEdits checks a device in two buckets, a location given top-down, names that are already taken, and the
-// weight set of a removed bucket.
+// TestUnusualEdits checks edge cases of map edits: a device that is in two buckets, a location listed from the root
+// down, names that are already taken, and the weight set of a removed bucket.
 func TestUnusualEdits(t *testing.T) {
 	t.Parallel()
 	m := cluster(2, 2, 2)

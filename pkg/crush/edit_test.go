@@ -38,7 +38,7 @@ func TestEditsEqualCeph(t *testing.T) {
 			for _, name := range []string{"classes.txt", "dc2.txt"} {
 				before := readMap(t, name)
 				if name == "dc2.txt" && !strings.HasPrefix(c.name, "re") {
-					continue // it has no host1
+					continue // dc2.txt has no bucket named host1
 				}
 				dir := t.TempDir()
 				if _, complaint, ok := compileAndDump(t, tool, dir, before.Text()); !ok {
@@ -82,8 +82,8 @@ func checkSameMappings(t *testing.T, a, b *Map) {
 	}
 }
 
-// TestAddedDeviceMovesSameAsCeph adds a device, and checks that as many replicas move as in crushtool's mappings of the
-// two maps.
+// TestAddedDeviceMovesSameAsCeph adds a device, and checks that Zeph and crushtool agree on how many replicas move
+// between the old map and the new one.
 func TestAddedDeviceMovesSameAsCeph(t *testing.T) {
 	t.Parallel()
 	tool := crushtool(t)

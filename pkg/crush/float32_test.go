@@ -8,7 +8,8 @@ import (
 
 func TestReadWeight(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]Weight{ // as crushtool reads them
+	// The expected weights are the values that crushtool parses from each text.
+	for text, want := range map[string]Weight{
 		"1": One, "1.0": One, "1.": One, ".5": One / 2, "1e3": 1000 * One, "+2": 2 * One, "-0": 0,
 		"0.3": 19660, "16.123456": 1056666, "99.999": 6553534, "0.00002": 1,
 		"0.300": 19660, "65535.99": 0xfffffd00, "256.00001": 256 * One,

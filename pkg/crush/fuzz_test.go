@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// seeds adds every map in testdata to the corpus, converted by form.
+// seeds adds the maps in testdata that match the patterns to the fuzz corpus, after converting each with the function
+// "form".
 func seeds(f *testing.F, form func([]byte) ([]byte, error), patterns ...string) {
 	for _, pattern := range patterns {
 		for _, src := range vectorMaps(f, pattern) {
@@ -57,7 +58,8 @@ func FuzzParseDump(f *testing.F) {
 	})
 }
 
-// hugeDump reports whether a dump would list many devices that do not exist.
+// hugeDump reports whether the map's dump would be huge. A dump lists every device id up to the maximum, even unused
+// ones.
 func (m *Map) hugeDump() bool {
 	return m.MaxDevices() > 1000 || len(m.Devices) > 0 && m.Devices[len(m.Devices)-1].ID > 1000
 }

@@ -35,8 +35,8 @@ func drawMap(t *rapid.T) *Map {
 	return g.m
 }
 
-// tooHeavy reports whether a weight set has weights that a float32 may not represent exactly. The text format can omit
-// such weights for a bucket, but not for a weight set.
+// tooHeavy reports whether a weight set has weights too large for a float32 to represent exactly. The text format
+// cannot round-trip these: it can omit such a weight for a bucket, but not in a weight set.
 func tooHeavy(a ChooseArg) bool {
 	return slices.ContainsFunc(a.Weights, func(ws []Weight) bool { return len(ws) > 0 && slices.Max(ws) >= 256*One })
 }
@@ -79,7 +79,7 @@ func (g *mapGen) ids(typ TypeID) []ItemID {
 	return ids
 }
 
-// level adds buckets of one type, each with some of the given items.
+// level adds one level of the hierarchy: buckets of the given type, each containing some of the items in "from".
 func (g *mapGen) level(name string, typ TypeID, most int, from []ItemID) {
 	for i := range g.upTo(name+"s", most) {
 		g.nextID -= 1 + ItemID(g.upTo("skip", 3))/3
@@ -94,7 +94,8 @@ func (g *mapGen) level(name string, typ TypeID, most int, from []ItemID) {
 		}
 		for i := range b.Items {
 			if b.Alg == Uniform {
-				b.Items[i].Weight = min(max(1, b.Items[0].Weight), 100*One) // crushtool crashes if it is 0
+				// crushtool crashes on a uniform bucket whose item weight is 0
+				b.Items[i].Weight = min(max(1, b.Items[0].Weight), 100*One)
 			}
 		}
 		g.m.Buckets = append(g.m.Buckets, b)
@@ -109,7 +110,7 @@ func (g *mapGen) weight(id ItemID) Weight {
 			}
 		}
 	}
-	const most = 100 * One // crushtool 16's limit for a device
+	const most = 100 * One // the largest device weight that crushtool 16 accepts
 	return Weight(g.upTo("weight", int(most)))
 }
 
@@ -142,7 +143,7 @@ func (g *mapGen) rules() {
 	}
 }
 
-// takeShadows changes some rules so that they take a shadow of their item.
+// takeShadows changes the take step of some rules to use a per-class shadow bucket instead of the original bucket.
 func (g *mapGen) takeShadows() {
 	shadows := g.m.shadowsByOriginal()
 	for _, r := range g.m.Rules {

@@ -25,7 +25,8 @@ func TestMapAppends(t *testing.T) {
 	}
 }
 
-// TestReweightBoundary checks that a device is out if the lower half of the hash is not below its weight.
+// TestReweightBoundary checks that a device is treated as out exactly when the low 16 bits of the hash are greater than
+// or equal to its reweight.
 func TestReweightBoundary(t *testing.T) {
 	t.Parallel()
 	m := cluster(1, 1, 1)

@@ -33,8 +33,8 @@ func TestReadSkipsOtherText(t *testing.T) {
 	}
 }
 
-// TestReadReportsTypos checks that a declaration with a typo is not skipped as other text, which would change the map's
-// meaning.
+// TestReadReportsTypos checks that a declaration with a typo is reported as an error. Skipping it as unrelated
+// surrounding text would silently change the map.
 func TestReadReportsTypos(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestParseText reads texts that crushtool -d never prints, and compares the maps with those of crushtool 16.
+// TestParseText parses hand-written map texts in forms that "crushtool -d" never prints, and compares the results with
+// the maps that crushtool 16 compiles from them.
 func TestParseText(t *testing.T) {
 	t.Parallel()
 	dumps := vectorMaps(t, "text/*.json")
@@ -54,7 +55,8 @@ func rule(steps string) string {
 	return "host h { alg straw2 item osd.0 }\nrule x { id 0 type replicated min_size 1 max_size 10\n" + steps + " step emit }"
 }
 
-// badTexts must be rejected with an error that contains want. If ours is set, crushtool accepts the text.
+// badTexts lists map texts that must be rejected with an error that contains want. If ours is set, only Zeph rejects
+// the text; crushtool accepts it.
 var badTexts = []struct {
 	name, text, want string
 	ours             bool

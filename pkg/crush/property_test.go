@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// cluster returns a map with racks × hosts × disks of equal weight. Hosts are the failure domain of rule 0 (firstn) and
-// rule 1 (indep), and racks that of rules 2 and 3.
+// cluster returns a map with racks × hosts × disks of equal weight. The failure domain is the host for rules 0 (firstn)
+// and 1 (indep), and the rack for rules 2 and 3.
 func cluster(racks, hosts, disks int) *Map {
 	m := &Map{Tunables: DefaultTunables(), Types: []Type{{0, "osd"}, {1, "host"}, {3, "rack"}, {11, "root"}}}
 	root := Bucket{ID: -1, Name: "default", Type: 11, Alg: Straw2}
@@ -67,8 +67,9 @@ func moved(before, after [][]ItemID) int {
 	return n
 }
 
-// TestAddingADeviceMovesLittle checks an upper bound: the new device's share of the replicas, times the depth of the
-// hierarchy. The weight grows at each level, so data moves at each level.
+// TestAddingADeviceMovesLittle checks that adding a device moves at most the new device's share of the replicas times
+// the depth of the hierarchy. The depth is a factor because the device adds weight to its ancestor at every level, and
+// each of those changes moves data.
 func TestAddingADeviceMovesLittle(t *testing.T) {
 	t.Parallel()
 	before := cluster(4, 4, 4)
@@ -79,7 +80,8 @@ func TestAddingADeviceMovesLittle(t *testing.T) {
 	checkMoves(t, before, after, One)
 }
 
-// TestRemovingADeviceMovesLittle checks the same bound for a removed device.
+// TestRemovingADeviceMovesLittle checks that removing a device moves at most that device's share of the replicas times
+// the depth of the hierarchy.
 func TestRemovingADeviceMovesLittle(t *testing.T) {
 	t.Parallel()
 	before := cluster(4, 4, 4)
@@ -106,8 +108,8 @@ func checkMoves(t *testing.T, before, after *Map, changed Weight) {
 	}
 }
 
-// TestSpreadIsRandom distributes replicas over 1,000 equal devices, 100 on each. The standard deviation must be about
-// the square root of the mean. Independent draws give that result, and so does Ceph.
+// TestSpreadIsRandom distributes replicas over 1,000 equal devices, 100 per device on average. The standard deviation
+// must be about the square root of the mean, as it is for independent random draws and for Ceph.
 func TestSpreadIsRandom(t *testing.T) {
 	t.Parallel()
 	const devices, copies, inputs = 1000, 3, 33_333
@@ -136,8 +138,8 @@ func TestSpreadIsRandom(t *testing.T) {
 }
 
 // TestWeightsAreRespected checks that devices get replicas in proportion to their weights, within five standard
-// deviations. It places one replica for each input: several replicas must be on different devices, which changes the
-// shares.
+// deviations. It places only one replica per input, because multiple replicas must be on distinct devices, which would
+// skew the proportions.
 func TestWeightsAreRespected(t *testing.T) {
 	t.Parallel()
 	const inputs = 100_000
@@ -162,7 +164,8 @@ func TestWeightsAreRespected(t *testing.T) {
 	}
 }
 
-// TestReweightKeepsItsShare checks that a device with reweight w keeps a share w of its replicas, and gets no new ones.
+// TestReweightKeepsItsShare checks that a device with reweight w keeps a fraction w of its replicas, and gets no new
+// ones.
 func TestReweightKeepsItsShare(t *testing.T) {
 	t.Parallel()
 	m := cluster(2, 4, 4)
@@ -187,8 +190,8 @@ func TestReweightKeepsItsShare(t *testing.T) {
 	}
 }
 
-// TestIndepKeepsPositions marks a device out, and checks that other positions keep their devices. In rare cases another
-// position changes, too, because its device was chosen as the replacement.
+// TestIndepKeepsPositions marks a device out, and checks that the other positions of an indep mapping keep their
+// devices. In rare cases a second position changes too, because its device was chosen to replace the out device.
 func TestIndepKeepsPositions(t *testing.T) {
 	t.Parallel()
 	m := cluster(4, 4, 4)
@@ -247,7 +250,7 @@ func TestFirstnShiftsLaterItems(t *testing.T) {
 }
 
 // TestReplicasNeverShareADomain checks mappings with more replicas than failure domains, and with many devices out.
-// They are short (firstn) or have holes (indep), but never have two replicas in one domain.
+// Such mappings may be too short (firstn) or have holes (indep), but must never put two replicas in one domain.
 func TestReplicasNeverShareADomain(t *testing.T) {
 	t.Parallel()
 	m := cluster(3, 3, 2)

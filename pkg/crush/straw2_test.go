@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestNegLogIsPinned hashes the tables and every logarithm. Each value was verified against crushtool
-// (docs/decisions/0002-crush-numbers.md), and changing any of them would move data.
+// TestNegLogIsPinned pins a hash of the lookup tables and of every fixed-point logarithm value. Each value was verified
+// against crushtool (docs/decisions/0002-crush-numbers.md), and changing any of them would move data.
 func TestNegLogIsPinned(t *testing.T) {
 	t.Parallel()
 	h := sha256.New()
@@ -22,8 +22,8 @@ func TestNegLogIsPinned(t *testing.T) {
 	}
 }
 
-// TestNegLogIsCloseToTheLogarithm compares the fixed-point logarithm with the real one. It must decrease as u grows,
-// except for the last u, because Ceph's table ends 2^32 below 2^48.
+// TestNegLogIsCloseToTheLogarithm compares the fixed-point negative logarithm with the exact one. The value must
+// decrease as its input u grows, except at the largest u, because the last entry of Ceph's table is 2^32 short of 2^48.
 func TestNegLogIsCloseToTheLogarithm(t *testing.T) {
 	t.Parallel()
 	const unit = 1 << 44
@@ -64,8 +64,9 @@ func TestStraw2WithoutDivision(t *testing.T) {
 	}
 }
 
-// TestDrawsFollowWeights checks for each algorithm and hash that items win in proportion to their weights, within five
-// standard deviations. It does not check straw, whose lengths do not give exact shares; that is why straw2 replaced it.
+// TestDrawsFollowWeights checks, for each bucket algorithm and hash, that items are chosen in proportion to their
+// weights, within five standard deviations. It skips the straw algorithm, whose straw lengths do not give exact
+// proportions; that flaw is why straw2 replaced it.
 func TestDrawsFollowWeights(t *testing.T) {
 	t.Parallel()
 	const draws = 200_000

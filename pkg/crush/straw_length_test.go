@@ -25,9 +25,9 @@ func TestStrawLengthsWithoutWeightAreZero(t *testing.T) {
 	}
 }
 
-// TestRootIsRoundedCorrectly compares root with a C library whose pow rounds correctly. An error in the last digit
-// would make some straw lengths too small by one. The exponent is the float64 nearest to 1/n, so the cube root of 64 is
-// slightly below 4.
+// TestRootIsRoundedCorrectly compares root with the results of a C library's correctly rounded pow. An error in the
+// last digit would make some straw lengths too small by one. The exponent for an nth root is the float64 nearest to
+// 1/n, which is why the cube root of 64 comes out slightly below 4.
 func TestRootIsRoundedCorrectly(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

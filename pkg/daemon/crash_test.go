@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestCrashHandler checks that the process dies when a placement group reaches the named state, and
-// at no other time. The log must not change.
+// TestCrashHandler checks that the process dies when a placement group reaches the state named in Common.Fail, and at
+// no other time. The handler must not alter the log output.
 func TestCrashHandler(t *testing.T) {
 	var out bytes.Buffer
 	died := 0

@@ -27,8 +27,8 @@ func program(c *Common, n *int, run func() error) *cobra.Command {
 	return root
 }
 
-// TestWhereSettingsComeFrom checks the order of the sources: command line, environment, file,
-// default.
+// TestWhereSettingsComeFrom checks the precedence of settings, from highest to lowest: command line, environment,
+// config file, default.
 func TestWhereSettingsComeFrom(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "toy.yaml")
 	text := "toy-number: 3\nlisten: [control=tcp://h:1, bulk=tcp://h:2]\ndata: /file\n"
@@ -68,7 +68,8 @@ func TestWhereSettingsComeFrom(t *testing.T) {
 	}
 }
 
-// TestNumbersAndTexts checks for each source that numbers are decimal, and that strings stay as written.
+// TestNumbersAndTexts checks, for each source of settings, that numbers are parsed as decimal and that strings are kept
+// verbatim.
 func TestNumbersAndTexts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "toy.yaml")
 	for _, tt := range []struct {
@@ -132,7 +133,7 @@ func TestWhatIsWrongWithACommandLine(t *testing.T) {
 	}
 }
 
-// TestEndTimeout checks that the command exits even if its function does not return.
+// TestEndTimeout checks that a canceled command exits after a timeout even if its run function never returns.
 func TestEndTimeout(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestReplace checks that a daemon may replace a file that it holds, and still notices when another process does.
+// TestReplace checks that a daemon may replace one of the data files that it holds open, and still detects when another
+// process replaces the file.
 func TestReplace(t *testing.T) {
 	c := &Common{Data: t.TempDir()}
 	file := filepath.Join(c.Data, "kv.db")

@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// TestMonitors checks that a daemon can start whatever its stored monitor list contains, because the cluster file also
-// lists monitors.
+// TestMonitors checks that a daemon can start regardless of what its stored monitor list contains, because it can fall
+// back on the monitors in the cluster file.
 func TestMonitors(t *testing.T) {
 	file := &world.Cluster{FSID: osdmap.UUID{1}, Mons: []world.ClusterMon{{Name: "a", Control: "tcp://h:1"}}}
 	kept := &Common{Data: t.TempDir()}

@@ -44,7 +44,7 @@ func TestEndsAtOnceWithoutWait(t *testing.T) {
 func TestAwaitDispensable(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
-		answers []string // the last answer is repeated
+		answers []string // successive replies; the last one repeats indefinitely
 		took    time.Duration
 		said    []string
 	}{

@@ -48,7 +48,8 @@ func TestWriteFileKeepsOldOnFailure(t *testing.T) {
 	if err := os.WriteFile(path, []byte("old"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir(path+Suffix, 0o755); err != nil { // so that the replacement cannot be created
+	// a directory at this path makes creating the temporary file fail
+	if err := os.Mkdir(path+Suffix, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if err := WriteFile(path, []byte("new"), 0o644); err == nil {

@@ -77,7 +77,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// possibleHistory returns a long linearizable history. Clients take turns and know the current values.
+// possibleHistory returns a long history that is linearizable by construction: clients take turns, and each result
+// reflects the object's current value.
 func possibleHistory(n int) []Operation {
 	var ops []Operation
 	value := make(map[string]string)
@@ -115,7 +116,7 @@ func TestEditedHistoriesFail(t *testing.T) {
 			continue
 		}
 		switch i % 3 {
-		case 0: // the value before the last change
+		case 0: // a stale read: return the value from before the last change
 			op.Value = ops[i-28].Value
 		case 1:
 			op.Value += "x"

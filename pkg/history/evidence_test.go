@@ -10,7 +10,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// TestWithoutTraces checks that the result is the same with and without the operations that had no observable effect.
+// TestWithoutTraces checks that pruning the operations that had no observable effect does not change the result of the
+// linearizability check.
 func TestWithoutTraces(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
@@ -60,7 +61,9 @@ func randomHistory(r *rand.Rand) []Operation {
 		}
 		ops = append(ops, op)
 	}
-	for i := range ops { // each read and compare gets the value of one operation, of two concatenated, or none
+	// Give each read and compare-and-swap a random observed value: one operation's value, two values concatenated, or
+	// none.
+	for i := range ops {
 		if op := &ops[i]; op.Kind == Read || op.Kind == Swap {
 			v := ops[r.IntN(len(ops))].Value
 			if r.IntN(3) == 0 {

@@ -46,7 +46,7 @@ func TestCopy(t *testing.T) {
 		// In the copied osdmap, the original lab's OSD is still marked up.
 		t.Errorf("asked %q, want %q", f.commands, want)
 	}
-	// The advice includes --dir because two labs are running.
+	// The printed hint must include --dir, because two labs are running.
 	if want := "stop: zeph lab down --dir " + dir; !strings.Contains(talk.String(), want) {
 		t.Errorf("no %q in\n%s", want, talk.String())
 	}
@@ -150,7 +150,7 @@ func TestPortTaken(t *testing.T) {
 	}
 }
 
-// The kernel assigns ports in this range only to programs that request them explicitly.
+// A monitor binds ports in the stablePorts range, which the kernel never assigns as ephemeral ports.
 func TestStablePorts(t *testing.T) {
 	low, high := stablePorts()
 	if high <= low {

@@ -31,8 +31,8 @@ func TestRules(t *testing.T) {
 		refused = " -j REJECT --reject-with tcp-reset"
 	)
 	out1 := []string{
-		from0 + "ORIGINAL -m multiport --dports 7002", // sent on connections that it opened
-		from1 + "REPLY -m multiport --sports 7001",    // sent on connections that the other opened
+		from0 + "ORIGINAL -m multiport --dports 7002", // packets that osd.0 sends on connections it opened
+		from1 + "REPLY -m multiport --sports 7001",    // packets that osd.0 sends on connections its peer opened
 	}
 	for _, tt := range []struct {
 		cut  Cut
@@ -79,8 +79,8 @@ func dial(t *testing.T, d Daemon, want string) string {
 	return outcome(net.DialTimeout("tcp", strings.TrimPrefix(d.Addresses[0].Addr, "tcp://"), patience(want)))
 }
 
-// patience returns how long to wait for a connection. Unless the test expects a timeout, this is long enough for a busy
-// machine.
+// patience returns the dial timeout. It is short if the test expects the dial to time out, and otherwise long enough
+// for a busy machine.
 func patience(want string) time.Duration {
 	if want == "silence" {
 		return 300 * time.Millisecond
@@ -167,7 +167,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// A new lab removes the rules of a lab whose daemons exited without Down.
+// A new lab removes the stale iptables rules of a lab whose daemons exited without a call to Down.
 func TestStaleRules(t *testing.T) {
 	testenv.Needs(t, CanCut("127.0.0.1"))
 	gone := &Lab{dir: t.TempDir() + "/a folder"}
@@ -251,13 +251,14 @@ func TestHang(t *testing.T) {
 	if err := l.Down(ctx); err != nil {
 		t.Fatal(err)
 	}
-	seen(Stopped) // Down released the disk first, so the daemon could exit after SIGTERM
+	seen(Stopped) // Down unblocked the hung disk first, so the daemon could exit on SIGTERM
 	if _, there := running.FindProcess(holder); there {
 		t.Errorf("strace, pid %d, still runs", holder)
 	}
 }
 
-// A process may be unable to exit until its disk is released. Until then, no other process can use its files.
+// A process with I/O stuck on a hung disk may be unable to exit until the disk is unblocked. Until then, no other
+// process can use its files.
 func TestExitWhileDiskHangs(t *testing.T) {
 	testenv.Needs(t, CanHang())
 	f := &fakeMons{}
@@ -289,7 +290,7 @@ func TestExitWhileDiskHangs(t *testing.T) {
 		}
 		await(step.what, step.ok)
 	}
-	if !d.hasExited() { // on some systems, SIGTERM releases the blocked thread
+	if !d.hasExited() { // on some systems, SIGTERM has already unblocked the stuck thread
 		if err := l.Unhang(t.Context(), "osd.0"); err != nil {
 			t.Error(err)
 		}

@@ -11,8 +11,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// Delayed packets arrive later, complete and in order. When the delay is healed or its process exits, packets pass
-// immediately.
+// Delayed packets arrive late, but complete and in order. Once the delay fault is healed, or the process that applies
+// it exits, packets pass without delay.
 func TestDelay(t *testing.T) {
 	testenv.Needs(t, CanDelay())
 	f := &fakeMons{}
@@ -28,7 +28,7 @@ func TestDelay(t *testing.T) {
 	if d := find(t, l, "osd.0"); !slices.Equal(d.Faults, []string{"delayed (out)"}) {
 		t.Errorf("%q", d.Faults)
 	}
-	began := time.Now() // the daemon sends a packet on each new connection
+	began := time.Now() // the daemon's handshake packet is delayed, so the dial is slow
 	if got := dial(t, find(t, l, "osd.0"), "open"); got != "open" {
 		t.Error(got)
 	}
@@ -47,7 +47,7 @@ func TestDelay(t *testing.T) {
 	}
 }
 
-// TestQueue sends a stream through a queue that is closed midway.
+// TestQueue sends a TCP stream through a packet delay Queue, and closes the Queue midway.
 func TestQueue(t *testing.T) {
 	testenv.Needs(t, CanDelay())
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -97,7 +97,7 @@ func TestQueue(t *testing.T) {
 		if _, err := c.Write(part); err != nil {
 			t.Fatal(err)
 		}
-		if q != nil { // like a process that exits without removing the rule
+		if q != nil { // Close the queue but keep its iptables rule, as if the owning process had exited.
 			if err := q.Close(); err != nil {
 				t.Error(err)
 			}
@@ -147,13 +147,14 @@ func TestThrottle(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer end.Close()
-	const first, rest = rate / 4, 64 * rate // at this rate, the rest would take more than a minute
+	const first, rest = rate / 4, 64 * rate // at the throttled rate, "rest" bytes would take over a minute
 	go c.Write(make([]byte, first+rest))
 	began := time.Now()
 	if _, err := io.CopyN(io.Discard, end, first); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(began); took < time.Second/8 { // half the expected time: some bytes were in flight
+	// Require only half the expected time, because some bytes were already in flight.
+	if took := time.Since(began); took < time.Second/8 {
 		t.Errorf("%d bytes arrived in %v, expected %d a second", first, took, rate)
 	}
 	if err := q.Close(); err != nil {

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// TestMain also acts as the daemons: the lab starts this test binary with their flags.
+// TestMain also lets the test binary act as a fake daemon: the lab starts the binary with a daemon's flags.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == s3Program {
 		os.Exit(fakeS3())
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	os.Setenv("XDG_RUNTIME_DIR", dir) // give the tests their own registries
+	os.Setenv("XDG_RUNTIME_DIR", dir) // isolate the tests from the user's lab registries
 	os.Setenv("XDG_STATE_HOME", dir)
 	os.Setenv("GORACE", "atexit_sleep_ms=0") // by default, a binary built with -race takes a second to exit
 	code := m.Run()
@@ -80,7 +80,7 @@ func fakeDaemon(verb string, args []string) error {
 	if verb == "mkfs" {
 		err := os.WriteFile(filepath.Join(flags["--data"], "kv.db"), nil, 0o644)
 		for n, _ := strconv.Atoi(flags["--together"]); err == nil; time.Sleep(time.Millisecond) {
-			// Wait until n directories are being created.
+			// Block until mkfs has started for n OSDs, which shows that they are created concurrently.
 			if begun, _ := filepath.Glob(filepath.Join(flags["--data"], "..", "osd.*", "kv.db")); len(begun) >= n {
 				break
 			}
@@ -132,7 +132,7 @@ type fakeMons struct {
 	mu        sync.Mutex
 	commands  []string
 	unhealthy bool
-	check     string // code of the health warning if unwell; default OSD_DOWN
+	check     string // health check code to report if unhealthy is set; default OSD_DOWN
 	osds      string // reply to osd ls
 	status    string // reply to status, overriding the default
 	onStatus  func()

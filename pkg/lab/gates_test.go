@@ -14,8 +14,10 @@ func TestGatesAndPartitions(t *testing.T) {
 	}
 	far := []string{"osd.2"}
 	for _, c := range []struct {
-		cuts         []Cut
-		rules, sides string // for each OSD, the ports that it does not send to and does not receive from
+		cuts []Cut
+		// rules lists, for each OSD, the ports that it may not send to and may not receive from. sides lists the groups
+		// of partitioned daemons.
+		rules, sides string
 	}{
 		{[]Cut{{Daemon: "osd.0"}}, "[{[-1] [-1]} {[70] [70]} {[70] [70]}]", "[[osd.0]]"},
 		{[]Cut{{Daemon: "osd.0", From: far, Direction: Out}}, "[{[72] []} {[] []} {[] [70]}]", "[[osd.0]]"},

@@ -34,7 +34,7 @@ func TestKeep(t *testing.T) {
 		if line := <-lines; !strings.HasPrefix(line, want) {
 			t.Fatalf("%s, want %s", line, want)
 		}
-		for find(t, l, "osd.1").State == Dead && i < maxEnds { // until lab.json is written
+		for find(t, l, "osd.1").State == Dead && i < maxEnds { // wait until lab.json records the restart
 			if err := Sleep(t.Context(), pollInterval); err != nil {
 				t.Fatal(err)
 			}

@@ -318,7 +318,7 @@ func TestUpFails(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		f := &fakeMons{unhealthy: true}
 		f.onStatus = func() {
-			if len(f.commands) == 2 { // rule and pool exist; only health is missing
+			if len(f.commands) == 2 { // the rule and the pool have been created; Up now only waits for health
 				cancel(context.DeadlineExceeded)
 			}
 		}
@@ -348,8 +348,8 @@ func TestUpFails(t *testing.T) {
 	})
 }
 
-// An interrupted Up is completed by the next one. The daemons' data is kept, since lab.json does not record whether a
-// write was acknowledged.
+// An interrupted Up is completed by the next Up. The daemons' data is kept, because lab.json does not record whether
+// the cluster has already acknowledged a write.
 func TestUpAfterCutShort(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -437,7 +437,8 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// If a monitor was recovered without the others, those others must not start from their old directories.
+// After one monitor has been recovered on its own, the monitors that the recovery removed must not start from their old
+// data directories.
 func TestRemovedMonitors(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -482,7 +483,8 @@ func TestRemovedMonitors(t *testing.T) {
 	if err := l.Down(ctx); err != nil {
 		t.Fatal(err)
 	}
-	write(filepath.Join(b.Folder, "removed"), "a/"+a.Store+"\nc/5\n") // two monitors were recovered
+	// now two monitors were recovered independently, each removing the other
+	write(filepath.Join(b.Folder, "removed"), "a/"+a.Store+"\nc/5\n")
 	if _, err := Up(ctx, Options{Dir: l.Dir(), Bin: opts.Bin, connect: opts.connect}); !errors.As(err, &not) {
 		t.Errorf("up: %v", err)
 	}

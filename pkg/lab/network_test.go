@@ -40,7 +40,8 @@ func TestRouterRules(t *testing.T) {
 	}
 }
 
-// Each daemon is a separate node that partitions can distinguish. Afterwards, nothing of the network is left.
+// With network namespaces, each daemon is a separate network node that can be partitioned individually. Taking the lab
+// down removes the whole network.
 func TestNetns(t *testing.T) {
 	testenv.Needs(t, CanNetns())
 	f := &fakeMons{}
@@ -98,7 +99,8 @@ func TestStaleNetwork(t *testing.T) {
 	if err := os.Mkdir(gone.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	unlock, err := gone.lock(t.Context()) // otherwise other labs would remove it as stale immediately
+	// Hold the lab's lock, or other labs would immediately remove its network as stale.
+	unlock, err := gone.lock(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

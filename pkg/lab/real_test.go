@@ -44,8 +44,8 @@ func (w progressLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestRealCluster runs the real daemons. Data survives a killed OSD, the lab knows every socket, a client in another
-// language works, and nothing is left behind.
+// TestRealCluster runs the real daemons. It checks that data survives a killed OSD, that the lab lists every socket
+// that the daemons use, that the Python client works, and that nothing is left behind.
 func TestRealCluster(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	opts := Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 4, Hosts: 4, Cuts: CanRepeat() == nil, Bin: daemons(t), Progress: progressLog{t}}
@@ -232,7 +232,7 @@ func testSockets(t *testing.T, l *Lab) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed := make(map[string]string) // daemon, by address
+	listed := make(map[string]string) // maps each address to its daemon
 	pids := make(map[int]string)
 	for _, d := range list(t, l) {
 		pids[d.Pid] = d.Name
@@ -272,8 +272,8 @@ func testSockets(t *testing.T, l *Lab) {
 	}
 }
 
-// testPython runs the client that was written from docs/reference/wire.md alone, and reads its objects with our own
-// client. There is no zeph in the Python client's PATH.
+// testPython runs the Python client, which was written from docs/reference/wire.md alone, and reads its objects back
+// with the Go client. The zeph binary is not in the Python client's PATH, so that client cannot rely on it.
 func testPython(t *testing.T, l *Lab) {
 	python := testenv.Python(t, "zmq", "python3-zmq")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

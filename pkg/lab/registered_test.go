@@ -32,7 +32,7 @@ func TestFoundFromCron(t *testing.T) {
 		setAll(t, envs[1])
 		labs, err := RunningLabs()
 		found := 0
-		for _, other := range labs { // labs of the user running the test
+		for _, other := range labs { // the list may include other labs of the user running the test
 			if other.Dir() == l.Dir() {
 				found++
 			}

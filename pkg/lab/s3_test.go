@@ -25,7 +25,7 @@ func fakeS3() int {
 	return 0
 }
 
-// s3Lab returns options for a lab of fake daemons with an S3 server, and what Up prints.
+// s3Lab returns options for a lab of fake daemons with an S3 server, and a buffer that collects Up's output.
 func s3Lab(t *testing.T) (Options, *strings.Builder) {
 	t.Helper()
 	self, err := os.Executable()
@@ -67,7 +67,8 @@ func TestS3(t *testing.T) {
 		t.Errorf("file with the keys: %v, %v", info.Mode(), err)
 	}
 
-	// A lab that had an S3 server restarts it with the same address and keys. The first bucket may be gone by then.
+	// When a lab that had an S3 server restarts, the server keeps its address and keys. The restart must work even if
+	// the initial bucket has been deleted.
 	if err := l.Down(t.Context()); err != nil {
 		t.Fatal(err)
 	}

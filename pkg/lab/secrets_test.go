@@ -89,7 +89,8 @@ func useKeys(t *testing.T, l *Lab) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	secrets := map[string]string{"client.app": second[:40]} // 40 characters are 30 bytes of the secret half
+	// the first 40 base64 characters encode 30 bytes of the private key
+	secrets := map[string]string{"client.app": second[:40]}
 	for _, e := range ring.Entries {
 		if text := e.Key.Text(); e.Name != auth.MonName {
 			secrets[e.Name] = text[:40]

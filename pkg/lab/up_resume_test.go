@@ -11,7 +11,7 @@ import (
 func TestResumeWithProblems(t *testing.T) {
 	for _, tt := range []struct {
 		name, flag, health, code, pgs string
-		args                          []string // make fake daemons fail
+		args                          []string // extra arguments that make the fake daemons fail
 		timeout                       time.Duration
 		want, exited                  string
 	}{

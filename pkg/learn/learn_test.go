@@ -119,7 +119,7 @@ func demand(t *testing.T, text string, phrases []string) {
 	}
 }
 
-// formatted returns everything that a grade says.
+// formatted returns the full text of a grade.
 func formatted(g *Grade) string {
 	var b strings.Builder
 	for i := range g.Claims {

@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestOnCall solves lab 6 on real processes. The packed answer gets the same result when the cluster is gone.
+// TestOnCall solves exercise 6 on a cluster of real processes. The packed answer must get the same grade after the
+// cluster is gone.
 func TestOnCall(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// TestMain runs the tests, or one of the programs with which the tests answer lab 4.
+// TestMain runs the tests, or acts as one of the placement programs that the tests submit as answers to exercise 4.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "place" {
 		placeBy(os.Args[2])
@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// node is a line of the input.
+// node is a storage node, parsed from one line of the placement program's input.
 type node struct {
 	id     uint32
 	weight float64
@@ -75,7 +75,8 @@ func placeBy(way string) {
 	}
 }
 
-// lottery generates a number for each node, and returns the three winning nodes.
+// lottery places x by rendezvous hashing: it computes a pseudorandom draw for each node, and returns the ids of the
+// three winning nodes.
 func lottery(way string, nodes []node, x uint32) []any {
 	type ticket struct {
 		node

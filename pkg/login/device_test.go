@@ -15,12 +15,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scriptedIssuer is an issuer without a network. Each endpoint first gives its scripted responses, then a successful
-// one. A response is an OAuth error code, an HTTP status with an optional Retry-After ("429 30"), or "hang".
+// scriptedIssuer is an in-memory token issuer. Each endpoint first returns its scripted responses, and then succeeds. A
+// scripted response is an OAuth error code, an HTTP status with an optional Retry-After ("429 30"), or "hang".
 type scriptedIssuer struct {
 	signer   *fakeIssuer
 	interval int
-	script   map[string][]string // by path
+	script   map[string][]string // scripted responses, keyed by URL path
 	polls    []time.Time
 }
 

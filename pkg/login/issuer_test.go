@@ -26,7 +26,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// fakeIssuer is an issuer on loopback that can misbehave, and whose tokens can be wrong.
+// fakeIssuer is a token issuer on the loopback interface. Tests can make it misbehave or issue invalid tokens.
 type fakeIssuer struct {
 	*httptest.Server
 	rsa   *rsa.PrivateKey
@@ -35,7 +35,7 @@ type fakeIssuer struct {
 	serve atomic.Pointer[http.HandlerFunc] // if set, replaces all responses
 }
 
-// ownKey and otherKey return keys that are generated only once, because that is slow.
+// ownKey and otherKey return RSA keys that are generated once and cached, because key generation is slow.
 var ownKey, otherKey = sync.OnceValue(newRSA), sync.OnceValue(newRSA)
 
 func newRSA() *rsa.PrivateKey {
@@ -115,7 +115,7 @@ func (f *fakeIssuer) sign(alg, header, payload string) string {
 			panic(err)
 		}
 		signature = append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...)
-	case "HS256": // the secret is the public key, which is not secret
+	case "HS256": // algorithm confusion attack: use the public key as the HMAC secret
 		der, err := x509.MarshalPKIXPublicKey(f.rsa.Public())
 		if err != nil {
 			panic(err)
@@ -154,7 +154,7 @@ func checkToken(t *testing.T, c *Checker, f *fakeIssuer, token string) (claims, 
 	return all, err
 }
 
-// laterClock is the system's clock, which a test can advance.
+// laterClock is the system clock plus an offset that a test can advance.
 type laterClock struct{ ahead atomic.Int64 }
 
 func (c *laterClock) now() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }

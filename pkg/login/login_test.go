@@ -141,7 +141,7 @@ func TestAttack32_IssuerThatMisbehaves(t *testing.T) {
 			f.serve.Store(&test.serve)
 			var wg sync.WaitGroup
 			token := f.token(nil)
-			for range 100 { // more would only take longer
+			for range 100 { // 100 concurrent checks are enough; more would only slow the test down
 				wg.Go(func() {
 					if _, err := checkToken(t, c, f, token); err == nil || !strings.Contains(err.Error(), test.want) || len(err.Error()) > 500 {
 						t.Errorf("%v; want an error with %q", err, test.want)
@@ -161,7 +161,8 @@ func TestAttack32_IssuerThatMisbehaves(t *testing.T) {
 	}
 }
 
-// TestAttack32_ManyBadTokens checks that tokens signed with unknown keys cause no load on the issuer.
+// TestAttack32_ManyBadTokens checks that a flood of tokens signed with unknown keys causes no extra requests to the
+// issuer.
 func TestAttack32_ManyBadTokens(t *testing.T) {
 	t.Parallel()
 	f, other := newFakeIssuer(t, ownKey()), newFakeIssuer(t, otherKey())
@@ -177,7 +178,7 @@ func TestAttack32_ManyBadTokens(t *testing.T) {
 	}
 }
 
-// slow responds after a delay.
+// slow is an http.RoundTripper that responds after the given delay.
 type slow time.Duration
 
 func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -292,8 +293,8 @@ func TestAnyParty(t *testing.T) {
 	}
 }
 
-// TestVerifiedFlags checks that email_verified is parsed as true or false whatever its JSON type. It must never be
-// dropped, because a missing flag does not cause a claim to be rejected.
+// TestVerifiedFlags checks that email_verified is parsed as true or false regardless of its JSON type. The flag must
+// never be dropped, because an email claim without the flag is accepted.
 func TestVerifiedFlags(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]string{

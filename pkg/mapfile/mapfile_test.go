@@ -174,7 +174,7 @@ func FuzzFind(f *testing.F) {
 		}
 		v, _, err := Find(text, "a")
 		if len(text) > 1000 {
-			return // plain would take too long: it reads each value once for each level around it
+			return // the plain function would be too slow: it rereads each value once per enclosing level
 		}
 		if err == nil {
 			plain(v)

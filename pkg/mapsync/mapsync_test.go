@@ -12,7 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// steps returns the steps to the epochs 1 to n, indexed by epoch. The map of epoch e is made at the time 1000·e.
+// steps returns the Steps (an encoded change and the resulting map) for epochs 1 to n, indexed by epoch. The map of
+// epoch e has the timestamp 1000·e ms.
 func steps(t *testing.T, fsid byte, n int) []Step {
 	t.Helper()
 	all := []Step{{Map: osdmap.New(osdmap.UUID{fsid}, 0)}}
@@ -53,7 +54,7 @@ func encoded(t *testing.T, m *osdmap.Map) []byte {
 	return b
 }
 
-// A history returns the map of each of its epochs, also after trimming and decoding.
+// A History returns the map of each of its epochs, even after it has been trimmed, or encoded and decoded.
 func TestHistory(t *testing.T) {
 	t.Parallel()
 	all := steps(t, 1, 200)
@@ -95,7 +96,7 @@ func TestApply(t *testing.T) {
 	all, foreign := steps(t, 1, 8), steps(t, 2, 8)
 	for _, tt := range []struct {
 		name    string
-		changes [][]byte // for the map of epoch 3
+		changes [][]byte // encoded changes to apply on top of the map of epoch 3
 		want    []osdmap.Epoch
 		err     error
 	}{
@@ -125,7 +126,7 @@ func TestContinues(t *testing.T) {
 	all := steps(t, 1, 5)
 	for _, tt := range []struct {
 		name string
-		push wire.Maps // for the map of epoch 3
+		push wire.Maps // message to apply on top of the map of epoch 3
 		want bool
 	}{
 		{"the same history", wire.Maps{Changes: changesOf(all, 4), Made: 3000}, true},
@@ -190,7 +191,8 @@ func TestChangesFitIntoMessage(t *testing.T) {
 	}
 }
 
-// A follower that asks for the newest map gets all parts from one epoch, even if a newer one is made meanwhile.
+// When a follower fetches the newest map in several parts, all parts come from one epoch, even if a newer epoch is
+// committed during the transfer.
 func TestWholeMapInParts(t *testing.T) {
 	t.Parallel()
 	all := steps(t, 1, 4)

@@ -28,7 +28,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// storeOldKey stores a key of client.app as release 0.2 does. Its secret is secret-of-NAME.
+// storeOldKey stores an access key for client.app in the plaintext format of release 0.2. The key's secret is
+// "secret-of-" followed by name.
 func storeOldKey(t *testing.T, pool client.Pool, name string) api.Credentials {
 	t.Helper()
 	entry := `{"secret":"secret-of-` + name + `","entity":"client.app","created":"2026-01-02T03:04:05Z"}`
@@ -36,7 +37,7 @@ func storeOldKey(t *testing.T, pool client.Pool, name string) api.Credentials {
 	return api.Credentials{AccessKey: name, SecretKey: "secret-of-" + name}
 }
 
-// inClear reports whether the entry of a key reveals its secret.
+// inClear reports whether the stored omap entry of an access key contains its secret in plaintext.
 func inClear(t *testing.T, pool client.Pool, key api.Credentials) bool {
 	t.Helper()
 	entry, err := pool.GetOmap(t.Context(), "keys", key.AccessKey)
@@ -107,7 +108,8 @@ func TestKeyEncryption(t *testing.T) {
 			t.Errorf("after the migration, Get returned %+v, %v", got, err)
 		}
 
-		// Release 0.2 would parse the entries as a Key. It starts only with format 1, so the format must have changed.
+		// Release 0.2 would misread the encrypted entries as plaintext Key values. It starts only on a pool with format
+		// 1, so the migration must have changed the format.
 		if format, err := pool.GetXattr(ctx, "runs", "s3.format"); err != nil || string(format) == "1" {
 			t.Errorf("the format is %q, %v", format, err)
 		}

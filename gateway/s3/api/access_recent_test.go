@@ -67,7 +67,8 @@ func TestRecent(t *testing.T) {
 	})
 }
 
-// A caller does not reuse an in-flight read that started before the requested time.
+// get does not share the result of an in-flight read that started before the time passed to get, because that result
+// may be stale.
 func TestRecentDuringRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &source{value: 1, delay: patience / 2}

@@ -19,7 +19,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// user uses a server with an access key.
+// user is an S3 client that authenticates with an access key.
 type user struct {
 	*minio.Client
 	t *testing.T

@@ -12,8 +12,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// TestChecksumFields checks that all requests and responses have a field for each algorithm, under the name that this
-// package uses.
+// TestChecksumFields checks that all request and response types have a field for each checksum algorithm, with the
+// field name that this package expects.
 func TestChecksumFields(t *testing.T) {
 	for _, v := range []any{
 		s3response.PutObjectInput{}, s3response.PutObjectOutput{}, s3response.Part{}, s3response.CopyObjectResult{}, s3response.CopyPartResult{},
@@ -28,7 +28,7 @@ func TestChecksumFields(t *testing.T) {
 	}
 }
 
-// TestDefaultChecksum compares the checksum of this package with the library's.
+// TestDefaultChecksum checks that this package computes the same CRC64NVME checksum as versitygw.
 func TestDefaultChecksum(t *testing.T) {
 	text := strings.Repeat("hello world", 1000)
 	theirs, err := utils.NewHashReader(strings.NewReader(text), "", utils.HashTypeCRC64NVME)

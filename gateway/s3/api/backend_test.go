@@ -20,7 +20,7 @@ import (
 	"zeph/zephtest"
 )
 
-// requester calls a backend as versitygw does.
+// requester calls the backend's methods directly, the way versitygw does.
 type requester struct {
 	*testing.T
 	b      *s3Backend
@@ -90,7 +90,7 @@ func (c *requester) get(key string) string {
 	return string(data)
 }
 
-// keys returns the current objects of the bucket.
+// keys returns the keys of the bucket's current objects.
 func (c *requester) keys() []string {
 	c.Helper()
 	out, err := c.b.ListObjectsV2(c.Context(), &s3.ListObjectsV2Input{Bucket: &c.bucket, MaxKeys: new(int32(1000))})
@@ -133,7 +133,8 @@ func testCopyOntoItself(c *requester) {
 	}
 }
 
-// testLifecyclePass checks that a lifecycle pass removes what has expired, once, and leaves everything else.
+// testLifecyclePass checks that a lifecycle pass runs once per day, removes expired objects and uploads, and leaves
+// everything else.
 func testLifecyclePass(c *requester) {
 	for _, key := range []string{"logs/1", "logs/2", "photo"} {
 		_, err := c.put(key, key)
@@ -146,8 +147,8 @@ func testLifecyclePass(c *requester) {
 	up, err := c.b.CreateMultipartUpload(c.Context(), s3response.CreateMultipartUploadInput{Bucket: &c.bucket, Key: new("big")})
 	c.check(err)
 
-	// Lifecycle passes are due at midnight, so their times are relative to the next midnight. It is computed after the
-	// puts, in case the date changed while they ran.
+	// Lifecycle passes are due at midnight, so the test gives their times relative to the next midnight. That midnight
+	// is computed after the puts, in case the date changed while they ran.
 	midnight := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 	pass := func(after time.Duration, want ...string) {
 		c.Helper()
@@ -162,7 +163,7 @@ func testLifecyclePass(c *requester) {
 	c.wantCode(err, "NoSuchUpload")
 	_, err = c.put("logs/3", "x")
 	c.check(err)
-	pass(49*time.Hour, "logs/3", "photo") // the next pass is at midnight
+	pass(49*time.Hour, "logs/3", "photo") // logs/3 survives, because no pass is due until the next midnight
 	pass(72*time.Hour, "photo")
 }
 
@@ -206,7 +207,7 @@ func testLifecycleOfVersions(c *requester) {
 	c.check(c.b.set(c.bucket, settingLifecycle, []byte(`<LifecycleConfiguration><Rule><ID>1</ID><Status>Enabled</Status><Prefix/>
 		<Expiration><Days>3</Days></Expiration><NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>
 		</Rule></LifecycleConfiguration>`)))
-	now := time.Now().UTC() // in UTC, days have 24 hours
+	now := time.Now().UTC() // UTC has no daylight saving time, so every day is 24 hours long
 	for _, step := range []struct {
 		days              int
 		versions, markers int
@@ -220,8 +221,8 @@ func testLifecycleOfVersions(c *requester) {
 	}
 }
 
-// testLocksInUpdate checks that the backend enforces locks itself. versitygw checks them only before it calls the
-// backend, and overlooks a legal hold once the retention has expired.
+// testLocksInUpdate checks that the backend enforces object locks itself. versitygw checks locks only before it calls
+// the backend, and it misses a legal hold once the retention period has expired.
 func testLocksInUpdate(c *requester) {
 	c.check(c.b.PutBucketVersioning(c.Context(), c.bucket, types.BucketVersioningStatusEnabled))
 	c.check(c.b.PutObjectLockConfiguration(c.Context(), c.bucket, []byte(`{"Enabled":true}`)))

@@ -9,7 +9,8 @@ import (
 
 const denyGet = `"Effect":"Deny","Principal":"*","Action":"s3:GetObject"`
 
-// statements maps each statement to a substring of its error, or to "" if it is enforced entirely.
+// statements maps each policy statement to a substring of the expected error, or to "" if the gateway can fully enforce
+// the statement.
 var statements = map[string]string{
 	denyGet + `,"Resource":"ARN/*","Sid":"a"`:                                            "",
 	denyGet + `,"Resource":["ARN*","ARN/a"]`:                                             "",

@@ -8,7 +8,7 @@ import (
 
 var filterSchema = schema{"Filter": {"Prefix": nil, "Tag*": tagSchema}}
 
-var filterDocuments = map[string]bool{ // whether each is valid
+var filterDocuments = map[string]bool{ // filterDocuments maps each XML document to whether it is valid.
 	"<Filter/>": true,
 	"\ufeff<?xml version='1.0'?>\r\n<!-- a --><Filter xmlns='urn:s3'>\n <Prefix><![CDATA[<]]></Prefix><Tag/><Tag/></Filter>\n": true,
 

@@ -6,7 +6,7 @@ import (
 	"github.com/versity/versitygw/auth"
 )
 
-// policyOf returns a policy with statements in which ARN stands for the bucket.
+// policyOf returns a policy document with the given statements, replacing the placeholder "ARN" with the bucket's ARN.
 func policyOf(bucket string, statements ...string) string {
 	doc := `{"Version":"2012-10-17","Statement":[` + strings.Join(statements, ",") + `]}`
 	return strings.ReplaceAll(doc, "ARN", auth.ResourceArnPrefix+bucket)
@@ -76,7 +76,8 @@ func testDeny(w *wire) {
 		policyOf(w.bucket, `{"Effect":"Deny","NotPrincipal":{"AWS":"alice"},"Action":"s3:*","Resource":"ARN/*"}`))
 }
 
-// testStoredPolicy checks policies that release 0.2 accepted.
+// testStoredPolicy checks how stored policies are enforced when they contain unsupported elements that release 0.2
+// accepted.
 func testStoredPolicy(w *wire) {
 	const get = `"Action":"s3:GetObject"`
 	for _, c := range []struct {

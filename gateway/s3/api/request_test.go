@@ -32,11 +32,11 @@ const (
 	root, alice, nobody = "root", "alice", ""
 )
 
-// wire sends HTTP requests to a bucket, exactly as a test spells them.
+// wire sends raw HTTP requests to a bucket, exactly as the test writes them.
 type wire struct {
 	*testing.T
 	server  *Server
-	client  *http.Client // connects to the server, whatever the host
+	client  *http.Client // always dials the test server, regardless of the URL's host
 	bucket  string
 	user    string
 	virtual bool // the bucket name is part of the host name
@@ -47,7 +47,7 @@ type wire struct {
 type reply struct {
 	header http.Header
 	body   string
-	result string // the error code, or otherwise the status
+	result string // the S3 error code, or the HTTP status if there is no error code
 }
 
 // TestRequests runs tests over HTTP, against one server. Each test has its own bucket, which contains the object k.
@@ -166,7 +166,7 @@ func (w *wire) has(text string, parts ...string) {
 	}
 }
 
-// intact checks that the object k is as it was at the start.
+// intact checks that the object "k" is unchanged since the start of the test.
 func (w *wire) intact() {
 	w.Helper()
 	if r := w.send("GET /k", ""); r.body != "precious" {
@@ -176,8 +176,9 @@ func (w *wire) intact() {
 
 func (w *wire) source(key string) string { return copySource + ": " + w.bucket + "/" + key }
 
-// post uploads a form with fields such as "key=a", signed with a policy that covers them unless the user is anonymous.
-// A field with the name file is sent without a file name, in the place of the usual file.
+// post sends a browser-style POST upload with form fields such as "key=a". Unless the user is anonymous, it adds a
+// signed policy that covers the fields. If the first field is named "file", it is sent without a file name and replaces
+// the default file.
 func (w *wire) post(result string, fields ...string) {
 	w.Helper()
 	if now := time.Now().UTC(); w.user != nobody {
@@ -254,8 +255,8 @@ func testDefaultInputs(w *wire) {
 		w.want("200", "PUT /other?x-id=PutObject", "new", h)
 		w.want("200", "POST /other?uploads", "", h)
 	}
-	// s3cmd repeats the headers of the source in a copy, and the AWS Common Runtime repeats a put's headers in each
-	// request.
+	// The server must tolerate redundant headers: s3cmd resends the source object's headers in a copy request, and the
+	// AWS Common Runtime repeats a put's headers in every request of the upload.
 	const algorithm = "x-amz-sdk-checksum-algorithm: CRC32"
 	w.want("200", "PUT /other", "", w.source("k"), "x-amz-metadata-directive: REPLACE", "x-amz-tagging-count: 1")
 	w.want("200", "POST /other?uploads", "", "x-amz-metadata-directive: COPY", "x-amz-tagging-count: 1")
@@ -374,7 +375,7 @@ func testWriteConditions(w *wire) {
 	w.want("NoSuchKey", "GET /k", "")
 }
 
-// element returns the text of the first XML element with a name.
+// element returns the text of the first XML element in doc that has the given name.
 func (w *wire) element(doc, name string) string {
 	w.Helper()
 	m := regexp.MustCompile("<" + name + ">([^<]*)").FindStringSubmatch(doc)
@@ -447,7 +448,7 @@ func testChunked(w *wire) {
 			w.Errorf("sent %q, stored %v, %v", sent, o.Headers, err)
 		}
 		err = w.server.backend.edit(subject{bucket: w.bucket, key: "k"}, func(o *bucket.Object) error {
-			// Rewrite the object as 0.2 stored it.
+			// Rewrite the object's encoding header the way release 0.2 stored it.
 			o.Headers = with(o.Headers, headerEncoding, strings.ReplaceAll(sent, "\n", ","))
 			return nil
 		})

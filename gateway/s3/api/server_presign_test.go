@@ -69,7 +69,7 @@ func TestOldPresigned(t *testing.T) {
 	}
 	request.Header.Set("X-Amz-Meta-Color", "blue")
 	request = signer.PreSignV2(*request, s.AccessKey, s.SecretKey, 60, false)
-	request.Header.Del("Expires") // it would become a part of the object
+	request.Header.Del("Expires") // the server would store this header as object metadata
 	described, err := http.DefaultClient.Do(request)
 	if err != nil {
 		t.Fatal(err)

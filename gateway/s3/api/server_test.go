@@ -12,7 +12,7 @@ import (
 	"zeph/gateway/s3/s3test"
 )
 
-// Programs that were written for other servers use any region.
+// The gateway accepts any region, because applications written for other S3 servers may be configured with any.
 func TestRegions(t *testing.T) {
 	s := s3test.Start(t, s3test.OSDs(1))
 	for _, region := range []string{"us-east-1", "eu-central-1", "mars-1"} {

@@ -36,7 +36,7 @@ func benchPool(b *testing.B) client.Pool {
 	return pool
 }
 
-// benchParts is the number of parts in which the bucket is filled.
+// benchParts is the number of batches in which the benchmark fills the bucket.
 const benchParts = 20
 
 // benchKey returns the key of an object: there are 100 directories, each with 100 subdirectories.
@@ -68,8 +68,8 @@ func (b *space) fill(t testing.TB, from, to int) {
 	}
 }
 
-// BenchmarkList lists a bucket of many objects: a page of 1000 keys from anywhere, the 100 directories, and all pages.
-// The bucket stays, so that a cluster needs to be filled only once.
+// BenchmarkList measures three listings of a large bucket: one page of 1000 keys from an arbitrary position, the 100
+// top-level directories, and all pages. The bucket is kept afterwards, so that a cluster needs to be filled only once.
 func BenchmarkList(b *testing.B) {
 	s, err := Open(b.Context(), Config{Pool: benchPool(b)})
 	if err != nil {
@@ -85,7 +85,7 @@ func BenchmarkList(b *testing.B) {
 		b.Fatal(err)
 	}
 	for began, first := time.Now(), len(bucket.Settings["filled"]); ; {
-		// The setting gains one byte per completed part, so that an interrupted run can resume.
+		// The "filled" setting grows by one byte per completed batch, so that an interrupted run can resume.
 		done := len(bucket.Settings["filled"])
 		if done == benchParts {
 			b.Logf("%d rows were written in %v", *objects/benchParts*(done-first), time.Since(began).Round(time.Millisecond))

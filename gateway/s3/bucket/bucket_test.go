@@ -45,7 +45,7 @@ func put(t *testing.T, s *Store, key, body string) Object {
 	return o
 }
 
-// get returns the bytes of a version, or the error.
+// get returns the content of an object version, or the error text if the read fails.
 func get(t *testing.T, s *Store, key, version string) string {
 	t.Helper()
 	o, err := s.Head(t.Context(), "b", key, version)
@@ -153,7 +153,7 @@ func testConditions(t *testing.T, s *Store) {
 	want(t, "delete with another ETag", err, ErrCondition)
 }
 
-// testVersions follows one key through a bucket whose versioning is off, enabled and suspended.
+// testVersions checks one key's versions while the bucket's versioning is first off, then enabled, then suspended.
 func testVersions(t *testing.T, s *Store) {
 	ctx := t.Context()
 	versioning := func(state string) {
@@ -206,7 +206,7 @@ func testVersions(t *testing.T, s *Store) {
 	check("null removed", map[string]string{"": "two", "null": ErrNoVersion.Error()})
 }
 
-// testUpload uploads an object in parts, and checks each rule of a completion.
+// testUpload runs a multipart upload, and checks each validation rule that applies when the upload is completed.
 func testUpload(t *testing.T, s *Store) {
 	ctx := t.Context()
 	u, err := s.Begin(ctx, "b", Object{Key: "a", Meta: map[string]string{"m": "v"}})

@@ -72,7 +72,7 @@ type chaosUser struct {
 	answers  int
 }
 
-// run uses a gateway until it crashes.
+// run sends requests through a new gateway until that gateway crashes.
 func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	cut := &cutter{Transport: cluster.Transport(), left: -1}
 	c, err := client.Connect(context.Background(), client.Config{Cluster: cluster.File(), Transport: cut})
@@ -88,7 +88,7 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	if err != nil {
 		return err
 	}
-	defer func() { // without Close, which would clean up
+	defer func() { // simulate a crash: skip Close, which would clean up
 		s.stop()
 		s.work.Wait()
 	}()
@@ -112,7 +112,8 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	return nil
 }
 
-// change sets an object's content with one of the methods that S3 offers.
+// change sets an object's content to text, choosing randomly between a put and a multipart upload. If text is the
+// message of ErrNoKey, it deletes the object instead.
 func change(s *Store, key, text string) error {
 	ctx := context.Background()
 	if text == ErrNoKey.Error() {

@@ -16,13 +16,13 @@ import (
 // quick is the heartbeat timing for tests.
 var quick = times{beat: 50 * time.Millisecond, dead: 500 * time.Millisecond}
 
-// openQuick opens the buckets of a pool. Replaced data is kept only briefly.
+// openQuick opens a Store on a pool, with a very short grace period before replaced data is garbage collected.
 func openQuick(t *testing.T, pool client.Pool) *Store {
 	t.Helper()
 	return openFor(t, pool, time.Millisecond)
 }
 
-// openFor opens the buckets of a pool. Replaced data is kept for the given time.
+// openFor opens a Store on a pool, with the given grace period before replaced data is garbage collected.
 func openFor(t *testing.T, pool client.Pool, grace time.Duration) *Store {
 	t.Helper()
 	s, err := open(t.Context(), Config{Pool: pool, Shards: 2, Grace: grace, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}, quick)
@@ -93,7 +93,7 @@ func needed(t *testing.T, s *Store) (names []string) {
 	return slices.Compact(names)
 }
 
-// partData returns the data that belongs to an upload.
+// partData returns the names of the Zeph objects that hold the parts of a multipart upload.
 func (b *space) partData(t *testing.T, upload *Object) (names []string) {
 	t.Helper()
 	for row, err := range b.pool.Omap(t.Context(), upload.Data, "") {
@@ -212,7 +212,7 @@ func testGarbage(t *testing.T, s *Store) {
 	}
 	want(t, "close", slow.Close(), nil)
 
-	// Garbage that is pending when a gateway exits is removed by another one.
+	// If a gateway exits with garbage still pending, another gateway collects that garbage.
 	slow = openFor(t, pool, time.Second)
 	want(t, "create", slow.Create(ctx, Bucket{Name: "b"}), nil)
 	put(t, slow, "a", "one")
@@ -239,8 +239,8 @@ func testGarbage(t *testing.T, s *Store) {
 	})
 }
 
-// testFull removes objects from a pool that has reached its quota. Their data must be removed immediately, and puts
-// must fail immediately.
+// testFull deletes objects from a pool that has reached its quota. Their data must be freed without waiting for the
+// grace period, and puts to the full pool must fail rather than block.
 func testFull(t *testing.T, cluster *zephtest.Cluster) {
 	pool := cluster.Pool("full")
 	s := openFor(t, pool, time.Hour)

@@ -85,8 +85,8 @@ func contentAfter(steps int) string {
 	return crashSteps[min(steps, len(crashSteps))-1].content
 }
 
-// crashAt runs the steps with a gateway that crashes when it sends a message. It returns how many steps were
-// acknowledged.
+// crashAt runs crashSteps through a gateway that crashes when it sends the message whose number is given by "at". It
+// returns how many steps were acknowledged.
 func crashAt(t *testing.T, cluster *zephtest.Cluster, at int, key string) (answered int) {
 	t.Helper()
 	cut := &cutter{Transport: cluster.Transport(), left: -1}
@@ -140,7 +140,7 @@ func (c *cutter) isCut() bool {
 	return c.left == 0
 }
 
-// write counts a write, and reports whether it may happen.
+// write counts a write, and reports whether the transport should let it through.
 func (c *cutter) write() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -185,7 +185,7 @@ func TestSweptTooEarly(t *testing.T) {
 	defer s.Close()
 	_, err = slow.Put(t.Context(), "b", Object{Key: "a"}, strings.NewReader("x"), Conditions{}, func(*Object) error {
 		waitClean(t, s)
-		return slow.run.beat(t.Context()) // it is alive again, but its data is gone
+		return slow.run.beat(t.Context()) // the paused gateway heartbeats again, but its data is already gone
 	})
 	if err == nil {
 		t.Errorf("a put whose data were removed has succeeded, and the object has %q", get(t, s, "a", ""))
@@ -197,7 +197,8 @@ func TestSweptTooEarly(t *testing.T) {
 	}
 }
 
-// TestUploadWhileOSDDies kills an OSD during a multipart upload. The object must have the bytes of the parts.
+// TestUploadWhileOSDDies kills an OSD during a multipart upload. The completed object must contain the data of all
+// parts.
 func TestUploadWhileOSDDies(t *testing.T) {
 	t.Parallel()
 	cluster := zephtest.Start(t, 1, 3)
@@ -236,7 +237,8 @@ func TestUploadWhileOSDDies(t *testing.T) {
 	}
 }
 
-// TestUploadAfterCrash resumes an upload on a second gateway, once that gateway has cleaned up after the first.
+// TestUploadAfterCrash resumes a multipart upload on a second gateway, after that gateway has cleaned up what the
+// crashed first gateway left behind.
 func TestUploadAfterCrash(t *testing.T) {
 	t.Parallel()
 	pool := zephtest.Start(t, 1, 1).Pool("s3")
@@ -248,7 +250,7 @@ func TestUploadAfterCrash(t *testing.T) {
 	body := strings.Repeat("x", testPart)
 	p1, err := first.PutPart(ctx, "b", "a", u.ID, Part{Number: 1}, strings.NewReader(body), nil)
 	want(t, "put a part", err, nil)
-	first.stop() // without Close, which would clean up
+	first.stop() // simulate a crash: skip Close, which would clean up
 	first.work.Wait()
 
 	s := openQuick(t, pool)

@@ -100,7 +100,8 @@ func allPages(t *testing.T, s *Store, what string, opt ListOptions, limit int) s
 	}
 }
 
-// testListNull continues a listing of versions after the null version, which is older than another one.
+// testListNull pages through the versions of a key whose oldest version is the null version (written before versioning
+// was enabled).
 func testListNull(t *testing.T, s *Store) {
 	put(t, s, "a", "null")
 	setVersioning(t, s, Enabled)

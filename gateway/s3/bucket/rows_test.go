@@ -9,8 +9,8 @@ import (
 	"zeph/gateway/s3/index"
 )
 
-// TestPlaces checks that the sort keys returned by place put the newest version first, whether it has an ID or is the
-// null version.
+// TestPlaces checks that the sort keys returned by the place function order the newest version first, whether that
+// version has an ID or is the null version.
 func TestPlaces(t *testing.T) {
 	at := time.Date(2026, 12, 21, 1, 2, 3, 4, time.UTC)
 	places := []string{

@@ -33,7 +33,7 @@ func BenchmarkObjects(b *testing.B) {
 			_, err := c.PutObject(b.Context(), bucket, fmt.Sprintf("%s/%d", size.name, i), bytes.NewReader(data), int64(len(data)), minio.PutObjectOptions{})
 			return err
 		}
-		const kept = 16 // objects to read
+		const kept = 16 // number of objects that the get benchmark reads
 		get := func(i int) error {
 			object, err := c.GetObject(b.Context(), bucket, fmt.Sprintf("%s/%d", size.name, i%kept), minio.GetObjectOptions{})
 			if err != nil {

@@ -55,7 +55,8 @@ func read(t *testing.T, c *minio.Client, bucket, key string, o minio.GetObjectOp
 	return data
 }
 
-// testLarge uploads a stream of unknown length in parts, which the client checks, and composes objects on the server.
+// testLarge uploads a stream of unknown length as a multipart upload that the client verifies, and then composes
+// objects on the server.
 func testLarge(t *testing.T, c *minio.Client, bucket string) {
 	ctx := t.Context()
 	data := make([]byte, 11<<20+1)
@@ -84,7 +85,7 @@ func testLarge(t *testing.T, c *minio.Client, bucket string) {
 	}
 }
 
-// testConditions writes and reads under conditions.
+// testConditions checks conditional writes and reads.
 func testConditions(t *testing.T, c *minio.Client, bucket string) {
 	put := func(text string, set func(*minio.PutObjectOptions)) (string, string) {
 		var o minio.PutObjectOptions
@@ -150,7 +151,7 @@ func equal(t *testing.T, got, want []string) {
 	}
 }
 
-// testVersions removes an object from a versioned bucket, and then reads it.
+// testVersions deletes an object from a versioned bucket, and then reads the old version by its ID.
 func testVersions(t *testing.T, c *minio.Client, bucket string) {
 	ctx := t.Context()
 	check(t, c.EnableVersioning(ctx, bucket))
@@ -204,8 +205,8 @@ func testSettings(t *testing.T, c *minio.Client, bucket string) {
 	}
 }
 
-// testChunks sends a body without a length, as minio-go does for empty objects. The server does not read all of it, so
-// it must not reuse the connection.
+// testChunks sends a body with chunked transfer encoding and no Content-Length, as minio-go does for empty objects. The
+// server does not read the whole body, so it must close the connection.
 func testChunks(t *testing.T, s server, bucket string) {
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, s.url+"/"+bucket+"/empty", io.MultiReader(strings.NewReader("x")))
 	check(t, err)

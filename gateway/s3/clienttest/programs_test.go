@@ -10,7 +10,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// python is Debian's, because the AWS command line, s3cmd and boto3 are installed for it.
+// python is the path of Debian's Python interpreter, for which the AWS CLI, s3cmd and boto3 are installed.
 const python = "/usr/bin/python3"
 
 // TestPrograms runs the S3 clients that Debian packages.
@@ -35,8 +35,8 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
-// program returns a command that runs a script from testdata in a new directory, with an environment that describes
-// only the server.
+// program returns a command that runs a script from testdata in a new directory, with a minimal environment that points
+// the script at the server s.
 func program(t *testing.T, s server, name string, args ...string) *exec.Cmd {
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {

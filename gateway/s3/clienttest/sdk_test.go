@@ -27,7 +27,8 @@ func TestEveryOperation(t *testing.T) {
 			return aws.Credentials{AccessKeyID: s.accessKey, SecretAccessKey: s.secretKey}, nil
 		}),
 		APIOptions: []func(*middleware.Stack) error{func(stack *middleware.Stack) error {
-			_, _ = stack.Initialize.Remove("OperationInputValidation") // so that required documents can be left out
+			// Disable client-side validation, so that the test can omit required request bodies.
+			_, _ = stack.Initialize.Remove("OperationInputValidation")
 			return nil
 		}},
 	})
@@ -45,7 +46,8 @@ func TestEveryOperation(t *testing.T) {
 	implemented, rejected := documentedOperations(t), 0
 	for method, call := range reflect.ValueOf(c).Methods() {
 		name := method.Name
-		if name == "Options" || name == "WriteGetObjectResponse" { // not an operation; sent to a different host
+		// Options is not an S3 operation, and WriteGetObjectResponse is sent to a different host.
+		if name == "Options" || name == "WriteGetObjectResponse" {
 			continue
 		}
 		if implemented[name] {
@@ -56,7 +58,7 @@ func TestEveryOperation(t *testing.T) {
 		}
 		rejected++
 		for _, bucket := range []string{kept, empty} {
-			// PutBucketWebsite validates its document first.
+			// PutBucketWebsite validates its request body first, so it may fail with a different error code.
 			if code := invoke(t, call, bucket, key); code != "NotImplemented" && (name != "PutBucketWebsite" || code == "") {
 				t.Errorf("%s: got %q, want NotImplemented", name, code)
 			}

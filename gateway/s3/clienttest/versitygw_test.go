@@ -16,8 +16,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// flow is the environment variable that makes the test binary run versitygw's tests. They print their results, and may
-// exit the process.
+// flow is the environment variable that makes the test binary run versitygw's tests. Those tests need a separate
+// process, because they print their results and may call os.Exit.
 const flow = "CLIENTTEST_FLOW"
 
 func TestMain(m *testing.M) {
@@ -53,9 +53,9 @@ var groups = []func(*integration.TestState){
 	integration.TestGatewayIAM, integration.TestServer,
 }
 
-// runFlow runs versitygw's tests in a few parallel flows, because some of them wait for seconds. The versitygw command
-// runs either one test or a hundred at a time. A hundred would overload a busy machine, and requests time out after 10
-// s.
+// runFlow runs versitygw's tests with limited parallelism, because some of them sleep for seconds. The versitygw
+// command itself runs either one test at a time or a hundred, and a hundred would overload a busy machine until
+// requests hit their 10 s timeout.
 func runFlow() {
 	state := integration.NewTestState(context.Background(), integration.NewS3Conf(
 		integration.WithEndpoint(os.Getenv("URL")), integration.WithRegion(os.Getenv("AWS_DEFAULT_REGION")),

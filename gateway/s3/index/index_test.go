@@ -45,7 +45,7 @@ func create(t *testing.T, pool client.Pool, shards int) *Index {
 	return x
 }
 
-// set returns a function for Change that sets a row.
+// set returns a callback for Change that sets an index entry to value.
 func set(value string) func(*Rows) error {
 	return func(r *Rows) error {
 		r.Set(kind, "", []byte(value))
@@ -190,7 +190,8 @@ func (c *counting) Apply(ctx context.Context, name string, w *client.Write) (cli
 	return c.pool.Apply(ctx, name, w)
 }
 
-// testMany queues changes while a read is in flight. They must be batched into a few writes, although many are large.
+// testMany queues changes while a read is in flight. The changes must be batched into a few writes, even though many of
+// them are large.
 func testMany(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	h := &held{x.pool, make(chan struct{})}
@@ -239,7 +240,7 @@ func testMany(t *testing.T, pool client.Pool) {
 	}
 }
 
-// held is a pool whose reads wait.
+// held is a pool whose reads block until release is closed.
 type held struct {
 	pool
 	release chan struct{}
@@ -250,7 +251,7 @@ func (h *held) State(ctx context.Context, name string, ranges ...client.OmapRang
 	return h.pool.State(ctx, name, ranges...)
 }
 
-// testLeave checks that a change returns when its context is done, and that its function is not called afterwards.
+// testLeave checks that Change returns when its context is canceled, and that its callback is not called afterwards.
 func testLeave(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	h := &held{x.pool, make(chan struct{})}
@@ -267,7 +268,7 @@ func testLeave(t *testing.T, pool client.Pool) {
 		t.Errorf("a canceled change returned %v", err)
 	}
 	close(h.release)
-	mustChange(t, x, "a", set("v")) // comes after the canceled change
+	mustChange(t, x, "a", set("v")) // this change is queued behind the canceled one
 	if calls != 1 {
 		t.Errorf("the function of a canceled change was called %d times", calls)
 	}
@@ -402,7 +403,8 @@ func testRemove(t *testing.T, pool client.Pool) {
 	mustChange(t, x, "a", set("v")) // a delayed removal of the old index must not remove the new one
 }
 
-// testRace adds a row and removes the index concurrently from different gateways. Exactly one of the two must succeed.
+// testRace has one gateway add an entry while another removes the index. Exactly one of the two operations must
+// succeed.
 func testRace(t *testing.T, pool client.Pool) {
 	outcomes := map[string]int{}
 	for i := range 40 {
@@ -411,7 +413,8 @@ func testRace(t *testing.T, pool client.Pool) {
 		var added error
 		var removed [2]error
 		all.Go(func() {
-			time.Sleep(time.Duration(i) * 20 * time.Microsecond) // let the removal get further each time
+			// Give the removal a longer head start in each iteration.
+			time.Sleep(time.Duration(i) * 20 * time.Microsecond)
 			added = New(pool, 3).Change(t.Context(), fmt.Sprint(i), set("v"))
 		})
 		for g := range removed {
@@ -433,7 +436,7 @@ func testRace(t *testing.T, pool client.Pool) {
 	t.Log(outcomes)
 }
 
-// crowded is a pool that rejects the next write, as if the shard had too many rows.
+// crowded is a pool that rejects the next write, as if the index shard had too many omap entries.
 type crowded struct {
 	pool
 	refuse bool
@@ -447,7 +450,7 @@ func (c *crowded) Apply(ctx context.Context, name string, w *client.Write) (clie
 	return c.pool.Apply(ctx, name, w)
 }
 
-// testFull checks that a shard without space for rows still accepts removals.
+// testFull checks that an index shard that has no room for more entries still accepts deletions.
 func testFull(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	mustChange(t, x, "a", set("v"))

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// A program keeps working while an OSD is down.
+// An S3 client keeps working while an OSD is down.
 func TestStart(t *testing.T) {
 	s := s3test.Start(t)
 	c, err := minio.New(s.Addr, &minio.Options{Creds: credentials.NewStaticV4(s.AccessKey, s.SecretKey, "")})
@@ -48,7 +48,7 @@ func TestStart(t *testing.T) {
 	}
 }
 
-// A listing continues with its token after the pool's PGs have split, and the objects are still there.
+// A listing's continuation token remains valid after the pool's PGs have split, and no objects are lost.
 func TestListAcrossSplit(t *testing.T) {
 	t.Parallel()
 	s := s3test.Start(t)

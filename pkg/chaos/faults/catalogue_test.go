@@ -27,7 +27,8 @@ func TestKindsMatchCatalogue(t *testing.T) {
 	}
 }
 
-// Each target has an action for exactly the verbs that pkg/scenario lists for it. Operator commands need none.
+// Each target implements exactly the step verbs that pkg/scenario lists for it. Verbs that are operator commands need
+// no target-specific action.
 func TestVerbsMatchCatalogue(t *testing.T) {
 	t.Parallel()
 	for name := range stepFuncs {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Changes are restored in order, even after an error. Only the first change for each key is restored.
+// restoreAll runs the undo functions in the order they were registered, even if one fails. For each key passed to
+// restoreOnce, it runs only the first undo function.
 func TestRestoreAll(t *testing.T) {
 	t.Parallel()
 	var o operator

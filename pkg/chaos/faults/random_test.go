@@ -44,7 +44,8 @@ func (f flapping) LastSample() record.Sample {
 	return record.Sample{Up: []int{1, 2, 0}[:3-f.now()/f.every%2]}
 }
 
-// inVirtualTime calls strike with a striker for three healthy OSDs. It returns the fault times and the striker.
+// inVirtualTime calls strike in virtual time, passing it a striker (the random fault injector) for three healthy OSDs.
+// It returns the times at which faults were injected, and the striker.
 func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done []time.Duration, st *striker) {
 	t.Helper()
 	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))
@@ -76,7 +77,7 @@ func TestStrikeDouble(t *testing.T) {
 	}
 }
 
-// An OSD's state changes in the osdmap are counted while its link flaps. Too many fail the run.
+// While an OSD's link flaps, its up/down transitions in the osdmap are counted. Too many transitions fail the run.
 func TestFlappingLink(t *testing.T) {
 	for every, wrong := range map[time.Duration]bool{time.Hour: false, 100 * time.Millisecond: true} {
 		cuts, st := inVirtualTime(t, func(ctx context.Context, st *striker) {
@@ -90,7 +91,8 @@ func TestFlappingLink(t *testing.T) {
 	}
 }
 
-// TestPlanAcceptsLabels checks that both names of a fault kind give the same plan, and one that runStrikes can execute.
+// TestPlanAcceptsLabels checks that a fault kind's short name ("wall") and its label ("clock-jump") produce the same
+// plan, and that the plan uses the short name, which runStrikes needs.
 func TestPlanAcceptsLabels(t *testing.T) {
 	t.Parallel()
 	plan := func(kind string) []strike {

@@ -34,7 +34,7 @@ func layoutOf(leader string, names ...string) *scenario.Layout {
 	return newLayout(daemons, nil, nil, leader, nil)
 }
 
-// A partition, refusal or delay names the right daemons on each side.
+// A step that injects a partition, connection refusal or delay resolves to the right daemons on each side of the link.
 func TestCutSides(t *testing.T) {
 	l := layoutOf("", "mon.a", "osd.0", "osd.1", "osd.2")
 	for step, want := range map[string]string{
@@ -57,7 +57,7 @@ func TestCutSides(t *testing.T) {
 	}
 }
 
-// A step waits for a victim that does not exist yet, and fails if none appears.
+// A step waits until a daemon matches its victim selector, and fails if none ever does.
 func TestVictimsAreWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, comes := range []time.Duration{0, time.Second, time.Hour} {
@@ -86,7 +86,8 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 	}
 }
 
-// A step waits while the target cannot list its daemons. Otherwise a partition would find no daemon on its other side.
+// A step waits until the target can list its daemons again. Without that list, a partition would have no daemons on its
+// far side.
 func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, lasts := range []time.Duration{time.Second, time.Hour} {
@@ -105,7 +106,7 @@ func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 	}
 }
 
-// A daemon that is on both sides of a partition stays connected.
+// A step that selects the same daemon for both sides of a partition does not partition the daemon from itself.
 func TestDaemonOnBothSides(t *testing.T) {
 	one := scenario.Selectors{{Kind: scenario.OneOSD}}
 	if all, err := linkFaultsOf(&scenario.Step{Do: "cut", On: one, From: one}, layoutOf("", "mon.a", "osd.0"), []string{"osd.0"}); len(all) > 0 || err == nil {

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Real OSDs have no setting for the PG log length. A scenario that sets it runs without it, and the report says so.
+// Real OSDs have no setting for the PG log length. If a scenario sets it, the setting is ignored and the report says
+// so.
 func TestShortLogsAreLeftOut(t *testing.T) {
 	for text, want := range map[string]string{"settings: {osd_min_pg_log_entries: 2}": "[osd_min_pg_log_entries]", "settings: {}": "[]"} {
 		s, err := scenario.Parse("f", []byte(text))
@@ -23,8 +24,8 @@ func TestShortLogsAreLeftOut(t *testing.T) {
 	}
 }
 
-// A kill with `power: true` needs a packet filter. Without one, the kernel would refuse connections to the killed
-// process.
+// A kill with `power: true` simulates a powered-off host, so it needs a packet filter. Without one, the kernel would
+// refuse connections to the killed process instead of silently dropping them.
 func TestPowerNeedsCuts(t *testing.T) {
 	s, err := scenario.Parse("f", []byte("name: dark\nsteps: [{do: kill, osd: 1, power: true}]"))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// recorded is the directory of a run on a lab in which an OSD was killed.
+// recorded is the directory of a recorded chaos run in which one OSD of a lab cluster was killed.
 const recorded = "../testdata/kill-one"
 
 func TestBadFolders(t *testing.T) {

@@ -6,7 +6,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Health is ok only if the leading monitor has reports from all OSDs and finds no problem in them.
+// The condition "health is ok" holds only if the monitor leader has reports from all OSDs and those reports show no
+// problem.
 func TestHealthIsOK(t *testing.T) {
 	ok := scenario.Condition{Of: "health", Is: "ok"}
 	for _, test := range []struct {

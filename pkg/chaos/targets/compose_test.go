@@ -110,8 +110,8 @@ func TestBridgeRules(t *testing.T) {
 	}
 }
 
-// If the engine wrongly counts endpoints in an empty network, removeNetworks leaves the network in place and reports
-// it. A network that is in use is an error.
+// If the container engine counts stale endpoints in an empty network, removeNetworks leaves the network in place and
+// reports that it did. A network that is really in use is an error.
 func TestEmptyNetworksCanStay(t *testing.T) {
 	dir := t.TempDir()
 	engine := `#!/bin/sh

@@ -26,7 +26,7 @@ func TestPower(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // give the test its own registries
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolate the test from the user's lab registries
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	s, err := scenario.Parse("f", []byte("cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 1}"))
 	if err != nil {

@@ -24,7 +24,7 @@ func TestNoEditPasses(t *testing.T) {
 	objects := workload.ObjectNames(honest.Scenario)
 	isRead := func(o *record.Op) bool { return o.Kind == "read" && o.Outcome == "done" }
 
-	// Each edit returns nil if it does not apply to the operation or object that was picked.
+	// Each edit function returns nil if it does not apply to the randomly picked operation or object.
 	edits := map[string]func(ops []record.Op, at *record.Op, object string) []record.Op{
 		"reads after the healing dropped": func(ops []record.Op, _ *record.Op, object string) []record.Op {
 			return slices.DeleteFunc(ops, func(o record.Op) bool { return o.Object == object && o.Kind == "read" && o.Begin >= healed })
@@ -37,7 +37,8 @@ func TestNoEditPasses(t *testing.T) {
 				}
 			}
 			if !slices.ContainsFunc(ops, func(o record.Op) bool { return o.Object == object && o.Kind != "read" && o.Begin > healed }) {
-				return nil // two clients read the object after its last change, so dropping one read hides nothing
+				// Two clients read the object after its last change, so dropping only one of the reads is harmless.
+				return nil
 			}
 			return slices.Delete(ops, last, last+1)
 		},
@@ -101,7 +102,7 @@ func TestNoEditPasses(t *testing.T) {
 				}
 			}
 			if !read {
-				return nil // the append was removed with its object
+				return nil // the object was removed before any read saw the append
 			}
 			return ops
 		},

@@ -16,10 +16,10 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// recorded is the directory of a run on a lab in which an OSD was killed.
+// recorded is the directory of a recorded chaos run in which one OSD of a lab cluster was killed.
 const recorded = "../testdata/kill-one"
 
-// judgeEdited checks a copy of the recorded run whose history was changed by edit.
+// judgeEdited runs the checkers on a copy of the recorded run, after edit has modified its operation history.
 func judgeEdited(t *testing.T, edit func([]record.Op) []record.Op) *Verdict {
 	t.Helper()
 	folder := t.TempDir()
@@ -107,7 +107,7 @@ func TestEditedHistoriesFail(t *testing.T) {
 		t.Parallel()
 		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
 			last := lastRead(t, ops)
-			// An earlier read, of a value from before the write of the last value started.
+			// Find a read that returned a different value and finished before the last value's write started.
 			write := findOp(t, ops, func(o *record.Op) bool { return o.Object == last.Object && o.Kind != "read" && o.Value == last.Value })
 			first := findOp(t, ops, func(o *record.Op) bool {
 				return o.Object == last.Object && o.Kind == "read" && o.Outcome == "done" && o.End < write.Begin && o.Value != last.Value
@@ -142,7 +142,8 @@ func TestEditedHistoriesFail(t *testing.T) {
 	t.Run("what was deleted is there again", func(t *testing.T) {
 		t.Parallel()
 		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
-			// Drop everything after a removal of the object, then add a read of its value from before.
+			// Drop all operations after the object's removal, then add a read that returns the value it had before the
+			// removal.
 			gone := findOp(t, ops, func(o *record.Op) bool { return o.Kind == "remove" && o.Outcome == "done" && o.Begin > 2*time.Second })
 			was := findOp(t, ops, func(o *record.Op) bool {
 				return o.Object == gone.Object && o.Kind == "write" && o.Outcome == "done" && o.End < gone.Begin
@@ -179,7 +180,7 @@ func TestEditedHistoriesFail(t *testing.T) {
 	})
 }
 
-// A run with too few operations is inconclusive, whatever else it shows.
+// A run with too few operations is inconclusive, regardless of its other results.
 func TestTooFewOperationsDoNotCount(t *testing.T) {
 	t.Parallel()
 	rec, err := record.Read(recorded)
@@ -234,7 +235,8 @@ func TestNoFaultsDoNotCount(t *testing.T) {
 	}
 }
 
-// Problems that show only in the facts or samples also fail the run.
+// Problems that appear only in the run's recorded Facts or status samples, and not in the operation history, also fail
+// the run.
 func TestFactsFailRun(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -261,7 +263,7 @@ func TestFactsFailRun(t *testing.T) {
 	}
 }
 
-// The picture shows the faults.
+// The chart drawn for a run shows the injected faults.
 func TestPicture(t *testing.T) {
 	t.Parallel()
 	rec, err := record.Read(recorded)
@@ -301,7 +303,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// A map change is attributed to the victim's most recent fault, not to an earlier one.
+// An osdmap change is attributed to the most recent fault injected into the affected daemon, not to an earlier fault.
 func TestDetectionCountsForLastFault(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -319,7 +321,8 @@ func TestDetectionCountsForLastFault(t *testing.T) {
 	}
 }
 
-// Clients that are partitioned together with a daemon do not count as waiting for the cluster.
+// The stalls of clients that are on the isolated daemon's side of a partition do not count against the cluster's
+// availability.
 func TestCutOffClientsDoNotCount(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -340,7 +343,8 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 	}
 }
 
-// An operation that times out does not count as served, because the time at which it ends depends only on the client.
+// An operation that times out does not count as served, because its end time reflects only the client's timeout, not a
+// reply from the cluster.
 func TestTimeoutIsNoAnswer(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -377,8 +381,8 @@ func TestClaimsUsePGStates(t *testing.T) {
 	s := time.Second
 	for _, c := range []struct {
 		claim  string
-		gap    time.Duration // time without all PGs active; clients have a gap of 4 s
-		apart  time.Duration // time between two polls of the states
+		gap    time.Duration // how long some PG is inactive; the clients' stall is always 4 s
+		apart  time.Duration // interval between polls of the PG states
 		result string
 	}{
 		{"no gap over 3s", 2 * s, s, ""},

@@ -24,7 +24,7 @@ func TestMovedBytes(t *testing.T) {
 		}})
 	}
 	all, two := []osdmap.OSDID{0, 1, 2}, []osdmap.OSDID{0, 1}
-	look("active+clean", 500, 0, all, all) // copied before the run
+	look("active+clean", 500, 0, all, all) // these 500 bytes were recovered before the run started
 	look("active+undersized+degraded", 500, 0, two, two)
 	look("active+recovering+degraded", 520, 0, all, all)
 	look("active+clean", 530, 0, all, all)
@@ -58,7 +58,8 @@ func TestMovedBytes(t *testing.T) {
 	}
 }
 
-// A PG moves, splits, and its child moves immediately. Both moves count for the child's objects.
+// A PG moves and then splits, and the child PG immediately moves again. Both moves are attributed to the child's
+// objects.
 func TestMovedBytesAcrossSplit(t *testing.T) {
 	t.Parallel()
 	var m movedBytes

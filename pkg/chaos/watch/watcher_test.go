@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// A condition ignores samples taken before the wait for it started. Right after a kill, the last sample still shows all
-// PGs clean.
+// Waiting for a condition ignores samples taken before the wait started. Otherwise the wait could succeed right after a
+// kill, when the latest sample still shows all PGs clean.
 func TestOldSamplesDoNotCount(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -35,8 +35,8 @@ func exampleMap(t *testing.T) *osdmap.Map {
 	return m
 }
 
-// A reader in an OSD's network must not start an operation that needs another OSD. The operation would block until the
-// partition heals, and the reader could not notice that the OSD still serves stale values.
+// A reader that shares an OSD's network must not start an operation that needs another OSD. During a partition, that
+// operation would block until the partition heals, so the reader could not detect stale reads from its own OSD.
 func TestReadersBesideAnOSDReadOnlyFromIt(t *testing.T) {
 	t.Parallel()
 	m := exampleMap(t)

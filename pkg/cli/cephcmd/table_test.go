@@ -65,7 +65,8 @@ func CheckTables(t *testing.T, root func() *cobra.Command) {
 	}
 }
 
-// dropsArgument returns an argument of the pattern that has no effect in some format, or "".
+// dropsArgument returns the name of an argument in the command's pattern that is ignored for some output format, or ""
+// if every argument is used.
 func (c *cephCommand) dropsArgument() string {
 	if c.not != "" || cephDiffers[c.ceph] != "" || c.answer != nil && c.answer.run != nil {
 		return ""
@@ -76,7 +77,7 @@ func (c *cephCommand) dropsArgument() string {
 			if c.answer.replaces(format) {
 				template = c.answer.reply
 			}
-			// translate checks that PGP_NUM equals PG_NUM.
+			// PGP_NUM is exempt: no template uses it, but translate checks that it equals PG_NUM.
 			if template != asTyped && name != "PGP_NUM" && !slices.Contains(argument.FindAllString(template, -1), name) {
 				return name
 			}

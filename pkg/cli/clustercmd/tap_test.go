@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// TestTapText checks the human-readable output. Names from the network must not be able to control the terminal.
+// TestTapText checks the human-readable output of zeph tap. Control characters in names received from the network must
+// not reach the terminal.
 func TestTapText(t *testing.T) {
 	line := tappedLine{WireLine: messenger.WireLine{
 		Dir: "sent", Peer: "client.admin/12ab", Type: "write", PG: "1.3", Namespace: "prod", Object: "cat\x1b[2J", Body: 40, Bulk: 0, Result: "ok", Took: 7449,

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestErrors checks that the kind and the advice of an error survive wrapping, and that the latest advice wins.
+// TestErrors checks that an error's kind (usage error or not) and its advice text survive wrapping, and that the
+// outermost advice takes precedence.
 func TestErrors(t *testing.T) {
 	t.Parallel()
 	tree := Verb("tree", "", nil, nil)

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// TestAfterInterruptedRun checks that the message about an interrupted chaos run says what is left of it.
+// TestAfterInterruptedRun checks that the message about an interrupted chaos run says what the run left behind.
 func TestAfterInterruptedRun(t *testing.T) {
 	t.Parallel()
 	for err, want := range map[error]string{

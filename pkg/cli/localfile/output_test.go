@@ -31,8 +31,8 @@ func wantFile(t *testing.T, path, text string, mode os.FileMode) {
 	}
 }
 
-// TestFileModes checks that a new file gets its mode from the umask, and that a replaced one keeps its mode. The umask
-// belongs to the process, so this test is not parallel.
+// TestFileModes checks that a new file gets its mode from the umask, and that a replaced file keeps its mode. The umask
+// is process-wide, so this test cannot run in parallel.
 func TestFileModes(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0o077))
 	path := filepath.Join(t.TempDir(), "f")
@@ -61,7 +61,7 @@ func TestWriteThroughLinks(t *testing.T) {
 		{"dangling", "a/new", "a/new"},
 		{"b/absolute", filepath.Join(dir, "a/abs"), "a/abs"},
 		{"short", "a/deep", ""},
-		{"b/long", "../short/../up", "a/up"}, // the parent of a/deep, not of the link
+		{"b/long", "../short/../up", "a/up"}, // ".." applies to the link's target a/deep, not to the link itself
 		{"chain", "dangling", "a/new"},
 	} {
 		link := filepath.Join(dir, c.link)

@@ -27,7 +27,7 @@ func TestYAML(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(out.String()), &read); err != nil {
 		t.Fatalf("%v in\n%s", err, out.String())
 	}
-	back, err := json.Marshal(read) // so that both sides have JSON's number types
+	back, err := json.Marshal(read) // round-trip through JSON, so that both sides use the same number types
 	if err != nil {
 		t.Fatal(err)
 	}

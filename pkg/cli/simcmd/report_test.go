@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// TestFailureTellsAFewOfEachKind checks that many violations of one kind do not hide the others.
+// TestFailureTellsAFewOfEachKind checks that many violations of one kind do not crowd other kinds out of the report.
 func TestFailureTellsAFewOfEachKind(t *testing.T) {
 	t.Parallel()
 	r := simResult{Report: &sim.Report{}}

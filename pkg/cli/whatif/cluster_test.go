@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// oneAnswer is a cluster that supports one command.
+// oneAnswer is a fake cluster that supports a single command, with a fixed reply.
 type oneAnswer struct {
 	app.Commander
 	command, answer string
