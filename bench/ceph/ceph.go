@@ -19,7 +19,7 @@ const (
 	cephName  = "ceph"
 	cephPool  = "bench"
 	cephOSDs  = 3
-	cephStart = 5 * time.Minute // startup timeout; startup takes ten seconds on an idle machine
+	cephStart = 5 * time.Minute // startup timeout; startup normally takes ten seconds on an idle machine
 )
 
 const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-mgr ceph-common librados-dev gcc libc6-dev"
@@ -27,7 +27,7 @@ const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-
 // ceph is a Ceph cluster whose daemons (a monitor, a manager and the OSDs) run as child processes.
 type ceph struct {
 	folder  string
-	daemons []*exec.Cmd // the OSDs come last
+	daemons []*exec.Cmd // in start order, so the OSDs are last
 }
 
 // cephConf is the ceph.conf template. It overrides Ceph's defaults only as needed to run on one machine without
@@ -207,7 +207,8 @@ func (c *ceph) clear(ctx context.Context, r row) error {
 	return output(c.load(ctx, "remove", r, 0), nil)
 }
 
-// freePort returns a free port below the kernel's ephemeral range. Ceph's other daemons find free ports themselves.
+// freePort returns a free port below the kernel's ephemeral range, for the monitor. The other Ceph daemons pick their
+// own ports.
 func freePort() (int, error) {
 	lowest := 32768
 	if text, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range"); err == nil {

@@ -19,7 +19,7 @@ import (
 )
 
 func main() {
-	runtime.LockOSThread() // child processes are killed when the thread that started them exits
+	runtime.LockOSThread() // pin main to its thread: a child process is killed when the thread that started it exits
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()

@@ -136,7 +136,7 @@ func (r *report) medians() figures.Table {
 	return t
 }
 
-// base returns the baseline system: Ceph, or else the first build.
+// base returns the name of the baseline system: Ceph if it was measured, and the first Zeph build otherwise.
 func (r *report) base() string {
 	systems := r.systems()
 	if slices.Contains(systems, cephName) {
@@ -145,8 +145,8 @@ func (r *report) base() string {
 	return systems[0]
 }
 
-// ratios compares each system with the base. Ratios are computed per round (turn) and the median is reported, which
-// reduces the effect of background load that lasts a whole round.
+// ratios compares each system with the baseline system. It computes the ratios separately for each round of
+// measurements and reports their median, which reduces the effect of background load that lasts a whole round.
 func (r *report) ratios() figures.Table {
 	base := r.base()
 	t := figures.Table{Title: "Ratios to " + base, Words: 2, Head: []string{"", "", "ops/s", "p99", "OSDs' CPU", "client's CPU"}}
@@ -179,8 +179,8 @@ func (r *report) ratios() figures.Table {
 // comparison holds the ratios of one system's metrics to the baseline system's.
 type comparison struct{ ops, p99, osds, client float64 }
 
-// compare compares a system's readings with the base's readings from the same round. It returns false if they have no
-// round in common.
+// compare compares each of a system's readings with the baseline system's reading from the same round. It returns false
+// if the two systems have no round in common.
 func compare(system, base []reading) (comparison, bool) {
 	var ops, p99, osds, client []float64
 	for _, a := range system {

@@ -1,6 +1,6 @@
 package main
 
-// The targets for Zeph, compared with Ceph on the same machine in the same run.
+// Performance targets for Zeph. The ratios are relative to Ceph, measured on the same machine in the same run.
 const (
 	p99Target    = 1.0 // fraction of Ceph's p99 latency
 	cpuTarget    = 1.0 // fraction of Ceph's CPU time, for both the OSDs and the client

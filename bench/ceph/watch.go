@@ -75,7 +75,7 @@ func (w *watched) sample(osds []int, client time.Duration) error {
 	return nil
 }
 
-// last returns the CPU time consumed during the last d of the command's run time.
+// last returns the CPU time consumed during the final period of the command's run; d is the length of that period.
 func (w *watched) last(d time.Duration) sample {
 	end := w.samples[len(w.samples)-1]
 	from := w.samples[0]

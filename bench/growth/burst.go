@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// measureBurst measures many clients writing at full speed, each on its own connections.
+// measureBurst measures the cluster while many clients, each with its own connections, write at full speed.
 func measureBurst(ctx context.Context, b *bench) error {
 	for _, burst := range []struct {
 		size  int

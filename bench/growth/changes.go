@@ -57,8 +57,8 @@ func measureRecovery(ctx context.Context, b *bench) error {
 	})
 }
 
-// measureChange calls do to change the cluster under client load, and measures until the resulting data movement has
-// finished.
+// measureChange calls do to change the cluster while clients keep it under load, and keeps measuring until the
+// resulting data movement has finished.
 func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(context.Context) error) (values, error) {
 	was, err := c.pgs(ctx)
 	if err != nil {
@@ -92,7 +92,8 @@ func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(c
 		earlier, meanwhile := figuresOf(r.Between(began, changed)), figuresOf(r.Between(changed, clean))
 		later := figuresOf(r.Between(clean, ended))
 		v[before], v[during], v[after] = earlier[opsPerS], meanwhile[opsPerS], later[opsPerS]
-		// Speed depends on the number of OSDs, so the baseline is the mean of the rates before and after the change.
+		// Throughput depends on the number of OSDs, so the baseline is the mean of the rates before and after the
+		// change.
 		v[slower] = 100 * (1 - meanwhile[opsPerS]/((earlier[opsPerS]+later[opsPerS])/2))
 		v[p99Before], v[p99During] = earlier[p99], meanwhile[p99]
 	}
@@ -201,8 +202,8 @@ func (c *cluster) addTogether(ctx context.Context, n int) error {
 	return nil
 }
 
-// added returns the number of distinct map epochs in which new OSDs came up. was and is map each OSD to the epoch in
-// which it came up, before and after the OSDs were added.
+// added returns the number of distinct map epochs in which new OSDs came up. Both arguments map each OSD to the epoch
+// in which it came up: "was" is the state before the OSDs were added, and "is" the state afterwards.
 func added(was, is map[osdmap.OSDID]osdmap.Epoch) int {
 	in := map[osdmap.Epoch]bool{}
 	for id, from := range is {

@@ -52,8 +52,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return failed
 }
 
-// measureAll runs the measurements that the options select. The first error lists the failed measurements; the second
-// means that no report could be produced.
+// measureAll runs the measurements that the options select. The first error result lists the measurements that failed;
+// the second is non-nil if no report could be produced at all.
 func measureAll(ctx context.Context, o options, args []string, stdout, stderr io.Writer) (*report, error, error) {
 	r := &report{runs: []header{{Command: commandLine(args), Machine: figures.Machine()}}}
 	save := func(any) error { return nil }

@@ -14,7 +14,7 @@ type series struct {
 	name    string
 	title   string
 	grows   string   // column heading for the quantity that the series varies; empty if there is none
-	columns []string // names of the figures, with their units
+	columns []string // names of the metrics, including their units
 	measure func(context.Context, *bench) error
 }
 
@@ -112,7 +112,8 @@ func (b *bench) add(row string, at float64, v values) error {
 	return b.save(r)
 }
 
-// either chooses between two values of a benchmark parameter: quick if b.quick is set, and whole otherwise.
+// either selects the value of a benchmark parameter. It returns the argument quick in a quick run, and the argument
+// whole in a full run.
 func either[T any](b *bench, whole, quick T) T {
 	if b.quick {
 		return quick

@@ -11,10 +11,10 @@ const (
 	mib = 1 << 20
 )
 
-// three is a cluster of three OSDs on separate hosts.
+// three describes a cluster of three OSDs on separate hosts.
 var three = lab.Options{OSDs: 3, Hosts: 3, Racks: 1}
 
-// hot is the number of objects that are written and read repeatedly.
+// hot is the size of the working set: the number of objects that are written and read repeatedly.
 const hot = 1024
 
 func measureFlight(ctx context.Context, b *bench) error {
@@ -89,7 +89,8 @@ func measureIdle(ctx context.Context, b *bench) error {
 			if err := c.close(); err != nil {
 				return err
 			}
-			if err := sleep(ctx, 3*b.each()); err != nil { // startup causes background work for a few seconds
+			// let the background work caused by startup finish, which takes a few seconds
+			if err := sleep(ctx, 3*b.each()); err != nil {
 				return err
 			}
 			v := values{healthy: c.healthyAfter.Seconds()}

@@ -16,12 +16,13 @@ import (
 const splitPGs = 128
 
 // written describes the objects that clients write during the split benchmark. Recovery is expected to copy some of
-// them, because peering recovers writes that had not reached all replicas. They are only one byte each, so a large
-// value in a PG's recovered-bytes counter shows that the preloaded objects were copied too.
+// them, because peering recovers writes that had not reached all replicas. The objects are only one byte each so that
+// they barely affect a PG's recovered-bytes counter: a large value there means that the preloaded objects were copied
+// too.
 var written = load{size: 1, objects: 1000}
 
-// measureSplit measures increasing a pool's PG count from 32 while clients write and read. It sets the norebalance flag
-// so that the split can be measured separately from the pgp_num increases, which move data.
+// measureSplit measures the cost of increasing a pool's PG count, initially 32, while clients write and read. It sets
+// the norebalance flag so that the split can be measured separately from the pgp_num increases, which move data.
 func measureSplit(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{OSDs: 6, Hosts: 3, Racks: 1, Pool: lab.Pool{PGs: 32}}, func(c *cluster) error {
 		l := load{read: true, size: 256, objects: either(b, 100_000, 2_000), inFlight: 16, rate: 400}
@@ -101,7 +102,8 @@ func (p resizePhase) measure(ctx context.Context, b *bench, row string, c *clust
 	v := figuresOf(ops)
 	v[failed], v[took] = float64(ops.Failed), clean.Sub(began).Seconds()
 	v[mislisted] = float64(list.wrong(l) + list.wrong(written))
-	if row == "split" { // only here are a PG's counters reliable: later phases change primaries, which resets them
+	// Per-PG counters are reliable only in the split phase. Later phases change primaries, which resets the counters.
+	if row == "split" {
 		pgs, err := c.pgs(ctx)
 		if err != nil {
 			return err

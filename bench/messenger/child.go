@@ -79,7 +79,9 @@ func clientEnd(v *variant, addr string, args []string, in io.Reader, out io.Writ
 		return err
 	}
 	writeLine(out, "sample", toJSON(s))
-	select {} // stay connected: a server may exit when its client does, and the parent has yet to read its usage
+	// Stay connected, because the server may exit when its client does, and the parent has not yet collected the
+	// server's resource usage.
+	select {}
 }
 
 // writeLine prints a line with a single write, so that lines do not interleave.

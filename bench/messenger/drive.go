@@ -45,7 +45,7 @@ type driver struct {
 	load
 	start     time.Time
 	client    atomic.Pointer[client]
-	latencies atomic.Pointer[stats.Histogram] // latencies of the current phase
+	latencies atomic.Pointer[stats.Histogram] // call latencies; replaced when the measurement period starts and ends
 	sent      []atomic.Int64                  // send time of each slot's current call, in nanoseconds since start
 	stopping  atomic.Bool
 	open      sync.WaitGroup
@@ -53,7 +53,8 @@ type driver struct {
 	broken    chan error
 }
 
-// answered handles a reply. It reads the clock only once, because the end of one call is the start of the next.
+// answered handles a reply. It reads the clock only once, because the completion time of a call is also the start time
+// of the slot's next call.
 func (d *driver) answered(slot uint64) {
 	if d.oneWay {
 		d.counted <- struct{}{}

@@ -40,7 +40,7 @@ func measureHeartbeat(ctx context.Context, pings int) (*heartbeat, error) {
 	return pingBeside(ctx, m, to, l, pings)
 }
 
-// pingBeside sends pings concurrently with the load.
+// pingBeside sends pings while the load l is running.
 func pingBeside(ctx context.Context, m *messenger.Messenger, to messenger.Peer, l load, pings int) (*heartbeat, error) {
 	begun, ended := make(chan struct{}), make(chan error, 1)
 	var bulk sample

@@ -60,8 +60,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return errors.Join(show(stdout, r, o.format), failed)
 }
 
-// runAll runs the measurements that the options select. The first error lists the failed measurements; the second means
-// that no report could be produced.
+// runAll runs the measurements that the options select. The first error result lists the measurements that failed; the
+// second is non-nil if no report could be produced at all.
 func runAll(ctx context.Context, o options, args []string, progress io.Writer) (*report, error, error) {
 	if o.profile != "" {
 		os.Setenv(profileEnv, o.profile) // read by both processes of a measurement

@@ -16,7 +16,7 @@ type flags uint16
 const (
 	request flags = 1 << iota // the server replies, echoing the slot number
 	oneWay                    // the server counts the message and does not reply
-	// the server replies after counting all one-way messages; the slot field holds their number
+	// the server replies once it has received all one-way messages; the slot field holds the number to expect
 	count
 )
 

@@ -46,7 +46,7 @@ func (r *report) plot(w io.Writer) error {
 	return svg.End(w)
 }
 
-// plotter holds the data to draw.
+// plotter holds the data to be plotted.
 type plotter struct {
 	report *report
 	sizes  []int
@@ -131,7 +131,8 @@ func (p *plotter) group(w io.Writer, bare result, left, width float64, y int) {
 	}
 }
 
-// level returns the y coordinate of the top of a bar with the value share, in the panel whose top edge is at y.
+// level returns the y coordinate of the top of a bar. share is the bar's value, as a fraction of the bare TCP rate, and
+// y is the top edge of the panel.
 func level(y int, share float64) float64 {
 	return float64(y+plotTop) + plotHeight*(1-share/ceiling)
 }

@@ -49,7 +49,7 @@ func answerRaw(conn net.Conn, size int) error {
 		}
 		if flagsOf(head) != oneWay {
 			stamp(answer, 0, slotOf(head))
-			w.Write(answer) // bufio.Writer remembers an error, which Flush returns below
+			w.Write(answer) // bufio.Writer errors are sticky, so the Flush below reports any failure
 		}
 		if r.Buffered() < headSize {
 			if err := w.Flush(); err != nil {

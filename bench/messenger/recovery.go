@@ -114,8 +114,8 @@ func (p *recoveryClient) start(ctx context.Context) (time.Time, error) {
 	return time.Unix(0, ns), err
 }
 
-// restart kills the server and starts it again after a pause. It returns the time in milliseconds from when the new
-// server started listening to the first successful call.
+// restart kills the server and starts it again after the delay given by dead. It returns the milliseconds between the
+// new server starting to listen and the first successful call.
 func (p *recoveryClient) restart(ctx context.Context, dead time.Duration) (float64, error) {
 	p.srv.cmd.Process.Kill()
 	p.srv.cmd.Wait()

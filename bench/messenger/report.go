@@ -62,7 +62,7 @@ type recovery struct {
 	RestartP50   float64 `json:"restart_median_ms"` // measured from when the new server starts listening
 	RestartWorst float64 `json:"restart_worst_ms"`
 	Stops        int     `json:"stops"`
-	ContP50      float64 `json:"cont_median_ms"` // time from SIGCONT
+	ContP50      float64 `json:"cont_median_ms"` // measured from when SIGCONT resumes the server
 	ContWorst    float64 `json:"cont_worst_ms"`
 }
 

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// sealed is the zeph variant with mutual authentication, in which all messages are encrypted and authenticated.
+// sealed is the zeph variant with security enabled: the peers authenticate each other, and every message is encrypted
+// and integrity-protected.
 var sealed = &variant{
 	name:  "sealed",
 	about: "the same between two ends with keys: everything is encrypted and authenticated",

@@ -18,7 +18,7 @@ type dialer func(addr string, l load, answered func(slot uint64), failed func(er
 // client is the sending side of a connection. The initial sends all come from one goroutine; later sends come from
 // whichever goroutines run the dialer's answered callback.
 type client interface {
-	// send queues a message. It may wait for space, but not for a reply.
+	// send queues a message. It may block until the queue has room, but never waits for a reply.
 	send(f flags, slot uint64) error
 
 	// flush sends any queued messages. It is called when the sender is about to go idle, and never from the dialer's

@@ -125,7 +125,7 @@ func answerPing(m *messenger.Message) {
 func dialZeph(party func(string) *messenger.Party) dialer {
 	return func(addr string, l load, answered func(uint64), failed func(error)) (client, error) {
 		cfg := messenger.Config{Transport: zmq.New(zmq.Settings{})}
-		if l.oneWay { // limits the queue to a few megabytes, as in the other variants
+		if l.oneWay { // Limit the send queue to 16 MiB, so that it stays small, as in the other variants.
 			cfg.Limits.Class[wire.Data].Outbox = 16 << 20
 		}
 		to, err := zephPeer(addr)
@@ -225,7 +225,8 @@ func (c *zephClient) send(f flags, slot uint64) error {
 	if f == oneWay {
 		return c.sendOneWay()
 	}
-	s := &c.slots[slot%uint64(len(c.slots))] // for a count request, slot holds the message count and must be wrapped
+	// For a count request, slot holds the message count instead of an index, so reduce it modulo the number of slots.
+	s := &c.slots[slot%uint64(len(c.slots))]
 	for {
 		s.full = false
 		c.link.Go(s.ready(), callTimeout, s.done)

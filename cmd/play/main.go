@@ -1,6 +1,6 @@
 //go:build !js
 
-// Play prints about.json for the static web UI. When compiled to WebAssembly, this package is instead the simulator
+// Play prints about.json for the static web UI. When compiled to WebAssembly, this package instead builds the simulator
 // that runs in that UI; see main_js.go.
 package main
 

@@ -32,20 +32,22 @@ type AdviceOptions struct {
 
 // Advice is the number of PGs that a pool should have.
 type Advice struct {
-	Pool   osdmap.PoolID `json:"pool"`
-	Name   string        `json:"name"`
-	Bytes  uint64        `json:"bytes"`        // total size of the pool's PGs, counting one replica or shard each
-	PGNum  uint32        `json:"pg_num"`       // the pool's pg_num, or its target while growing
-	Ideal  uint32        `json:"ideal_pg_num"` // may be below PGNum, even though PGs cannot be merged
-	Urgent bool          `json:"urgent"`       // Ideal is at least 4 × PGNum, so the autoscaler warns or raises pg_num
-	Reason string        `json:"reason"`
+	Pool osdmap.PoolID `json:"pool"`
+	Name string        `json:"name"`
+	// total size of the pool's PGs, counting only one replica or shard per PG
+	Bytes  uint64 `json:"bytes"`
+	PGNum  uint32 `json:"pg_num"`       // the pool's pg_num, or its target while growing
+	Ideal  uint32 `json:"ideal_pg_num"` // may be below PGNum, even though PGs cannot be merged
+	Urgent bool   `json:"urgent"`       // Ideal is at least 4 × PGNum, so the autoscaler warns or raises pg_num
+	Reason string `json:"reason"`
 }
 
 // Advise returns advice for each pool, by ascending id.
 //
 // Each OSD has a budget of PGsPerOSD replicas. The budget is divided among the pools that can use the OSD, in
-// proportion to the bytes that each would store there in a balanced cluster, so overlapping roots need no special
-// handling. A pool's ideal pg_num is the sum of its portions, divided by the pool's size and rounded to a power of two.
+// proportion to the bytes that each would store there in a balanced cluster, so overlapping CRUSH roots need no special
+// handling. A pool's ideal pg_num is the sum of its portions of all budgets, divided by the pool's size (replica or
+// shard count) and rounded to a power of two.
 func Advise(in Input, opt AdviceOptions) []Advice {
 	opt.PGsPerOSD, opt.MinPGNum = cmp.Or(opt.PGsPerOSD, DefaultPGsPerOSD), cmp.Or(opt.MinPGNum, DefaultMinPGNum)
 	c := newCluster(in, Options{})

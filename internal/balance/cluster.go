@@ -50,10 +50,10 @@ type pool struct {
 	rule    *rule
 	pgs     []pg
 	skipped bool    // see Options.SkipPools
-	surplus []int64 // by OSD: its PG count minus its fair share, in units of 1/pgUnit
+	surplus []int64 // by OSD: the number of this pool's PGs on the OSD minus its fair share, in units of 1/pgUnit
 }
 
-// pgUnit represents one PG in fixed-point PG counts.
+// pgUnit is the fixed-point scale for fractional PG counts: a value of pgUnit represents one PG.
 const pgUnit = 1 << 16
 
 type pg struct {
@@ -63,14 +63,14 @@ type pg struct {
 	raw    []osdmap.OSDID // the mapping that CRUSH computes, before upmaps
 	start  []osdmap.OSDID // the mapping before the plan, including OSDs that are down
 	osds   []osdmap.OSDID // the mapping after the moves planned so far; the slice is replaced, never modified in place
-	acting []osdmap.OSDID // the OSDs that have its data, including OSDs that are down
+	acting []osdmap.OSDID // the OSDs that have the PG's data, including OSDs that are down
 	pinned bool           // upmap items cannot move this PG
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
 
-// holds reports whether mapping has OSD id at position at. The position matters only for erasure-coded shards; in a
-// replicated pool, the OSD may be anywhere in the mapping.
+// holds reports whether mapping contains the given OSD at the given position. The position matters only for
+// erasure-coded shards; in a replicated pool, the OSD may be anywhere in the mapping.
 func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
 	if p.pool.CanShift() {
 		return slices.Contains(mapping, id)

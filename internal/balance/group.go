@@ -11,10 +11,11 @@ import (
 	"zeph/pkg/placement"
 )
 
-// group is a set of OSDs that would be equally full if data could be divided freely within each rule's root buckets.
+// group is a set of OSDs that should be equally full. They would be if each rule's data could be divided freely among
+// the OSDs under the rule's root buckets.
 type group struct {
 	osds   big.Int // bit set
-	roots  []*root // the roots whose data belongs on these OSDs
+	roots  []*root // the CRUSH roots whose data belongs on this group's OSDs
 	load   uint64
 	weight uint64
 }
@@ -22,7 +23,7 @@ type group struct {
 // root is a bucket that a CRUSH rule's take step starts from.
 type root struct {
 	id   crush.ItemID
-	osds big.Int // bit set of the OSDs below it that have weight
+	osds big.Int // bit set of the OSDs under this bucket that have nonzero weight
 	load uint64
 }
 
@@ -38,11 +39,12 @@ func (g *group) name(m *crush.Map) string {
 	return strings.Join(names, "+")
 }
 
-// setShares divides the OSDs into groups, and gives each its share and limit.
+// setShares divides the OSDs into groups, and computes each OSD's fair share of the load and its load limit.
 //
-// CRUSH roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. These
-// OSDs cannot all reach the same fill, because most data cannot move between classes. Instead, the root with the
-// highest load per unit of weight forms a group, and the process repeats with the remaining roots and OSDs.
+// CRUSH roots may overlap: most clusters with a rule for each device class also have a small pool that spans all
+// devices. The OSDs of such a cluster cannot all reach the same fill, because most data cannot move between classes.
+// Instead, the OSDs of the root with the highest load per unit of weight form a group, and the process repeats with the
+// remaining roots and OSDs.
 func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	var taken big.Int
 	for roots := c.roots(); len(roots) > 0; {
@@ -69,8 +71,8 @@ func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	}
 }
 
-// groupOf returns a group made of the OSDs under r that no group has taken yet. The group's load is the total load of
-// all roots whose ungrouped OSDs lie entirely within it.
+// groupOf returns a group made of the OSDs under r that do not belong to a group yet. The group's load is the total
+// load of all roots whose ungrouped OSDs are all in the new group.
 func (c *cluster) groupOf(r *root, roots []*root, taken *big.Int) *group {
 	g := new(group)
 	g.osds.AndNot(&r.osds, taken)

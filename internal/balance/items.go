@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// applyItems applies upmap items in the same way as the mapper. It returns the resulting mapping, the items that took
-// effect, and an error explaining why the first ignored item was ignored.
+// applyItems applies upmap items in the same way as the mapper. It returns the resulting mapping and the items that
+// took effect. If any item had no effect, the error explains why for the first such item.
 func applyItems(m *osdmap.Map, base []osdmap.OSDID, items []osdmap.UpmapItem) (
 	mapping []osdmap.OSDID, used []osdmap.UpmapItem, unused error,
 ) {
@@ -49,7 +49,9 @@ func itemsFor(raw, want []osdmap.OSDID) (items []osdmap.UpmapItem, ok bool) {
 	}
 	for i, it := range items {
 		if slices.ContainsFunc(items[:i], func(old osdmap.UpmapItem) bool { return old.From == it.From }) {
-			return nil, false // CRUSH chose an OSD twice, but a map accepts it as a source only once
+			// CRUSH chose the same OSD twice, but an OSD map allows an OSD to be the source of only one of a PG's upmap
+			// items.
+			return nil, false
 		}
 	}
 	return items, slices.Equal(now, want)
@@ -82,7 +84,7 @@ func (c *cluster) permits(p *pg, mapping []osdmap.OSDID) bool {
 	if !r.allows(mapping) {
 		return false
 	}
-	// Ceph checks the mapping after pg_upmap_primaries has reordered it.
+	// Ceph validates a mapping after pg_upmap_primaries has reordered it, so check the reordered mapping too.
 	if primary, ok := c.osdmap.UpmapPrimary(p.id); ok && r.forCeph && !r.cephKeeps(withPrimary(mapping, primary)) {
 		return false
 	}

@@ -46,13 +46,14 @@ func (p *Plan) nearMiss(opt Options) bool {
 	return len(p.Moves) > 0 && !p.cutShort() && miss <= Deviation(opt.tolerance()) && (miss > 0 || p.waste() > p.Least/10)
 }
 
-// Search is an incremental form of Optimize, without the retries with different tie-breaks, for callers that must stay
-// responsive.
+// Search is an incremental form of Optimize, for callers that must stay responsive. Unlike Optimize, it does not retry
+// with different tie-breaks.
 type Search struct {
 	search
 	stuck    []bool // by OSD: no move was found for it in this pass
 	progress bool   // this pass has made a move, so stuck OSDs are worth retrying
-	// number of OSDs, fullest first, that have been checked so far for a reason why they stay above their limit
+	// explained counts the OSDs, fullest first, for which the search has already looked for the reason why they remain
+	// above their limit.
 	explained int
 }
 
@@ -70,7 +71,8 @@ func newSearch(in Input, opt Options, variant uint32) *Search {
 			s.allowance += o.excess() / allowanceDivisor
 		}
 	}
-	s.allowance *= uint64(1 - variant%2) // odd variants minimize bytes moved instead of spreading pools
+	// Odd-numbered variants get no allowance, so they minimize the bytes moved instead of keeping pools evenly spread.
+	s.allowance *= uint64(1 - variant%2)
 	slices.SortFunc(s.byFill, compareFill)
 	return s
 }
@@ -130,8 +132,8 @@ const (
 	// alone can move all PGs of a small pool off an OSD, which concentrates that pool's requests on the other OSDs.
 	maxSurplus = 2 * pgUnit
 
-	// allowanceDivisor limits the extra data that a plan moves to respect maxSurplus. The limit is the OSDs' total load
-	// above their limits at the start of planning, divided by this number.
+	// allowanceDivisor limits the extra data that a plan moves in order to respect maxSurplus. The limit is the total
+	// excess load of all OSDs at the start of planning, divided by this number.
 	allowanceDivisor = 20
 
 	// overheadDivisor sets the fixed cost of a move, which is the source OSD's share divided by this number. The cost
@@ -148,7 +150,7 @@ const (
 type search struct {
 	*planner
 	variant   uint32 // selects the tie-breaks; see rank
-	byFill    []*osd // the OSDs with weight, emptiest first
+	byFill    []*osd // the OSDs with nonzero weight, emptiest first
 	allowance uint64 // extra bytes that may still be moved to keep pools spread out
 }
 
@@ -179,15 +181,16 @@ type candidate struct {
 	pg    *pg
 	to    *osd
 	waste uint64 // the part of the PG's load that does not reduce the total excess; at most twice the PG's load
-	yield int64  // excess removed for each byte moved, in fixed point; see perfect
-	// backfills avoided: one if the source has not received the data yet, plus one if the target still has it
+	yield int64  // reduction in excess load per byte moved, in fixed point; see the constant perfect
+	// saves is the number of backfills that the move avoids: one if the source has not received the data yet, plus one
+	// if the target still has it.
 	saves  int
 	rank   uint64 // breaks the remaining ties
 	undoes bool   // the target is the OSD that CRUSH chose, so the move undoes an upmap
 }
 
-// perfect is the candidate.yield of a move whose bytes all reduce excess load, and that is large enough to justify the
-// fixed cost of a move.
+// perfect is the best possible candidate.yield. A move achieves it if every byte moved reduces excess load and the PG
+// is large enough to justify the fixed cost of a move.
 const perfect = 1 << 30
 
 func (c *candidate) betterThan(other *candidate) bool {
@@ -288,7 +291,8 @@ func (s *search) worthMoving(from *osd) []*pg {
 		if sum += p.load(); sum >= from.excess()/negligibleDivisor {
 			break
 		}
-		if i == 0 || pgs[i-1].load() > 2*p.load() { // PGs of similar size are all kept or all omitted
+		// cut the list only at a large gap in size, so that PGs of similar size are all kept or all omitted
+		if i == 0 || pgs[i-1].load() > 2*p.load() {
 			keep = i
 		}
 	}
@@ -300,14 +304,15 @@ func (s *search) improves(p *pg, from, to *osd) bool {
 	return to.group != nil && to.fillAt(to.load+p.load()) < from.fill && s.osdmap.IsUp(to.id)
 }
 
-// canMove reports whether a move is legal and does not reduce the PG's failure domains.
+// canMove reports whether a move is legal and does not reduce the number of failure domains that the PG spans.
 func (s *search) canMove(p *pg, from, to *osd) bool {
 	mapping, r := s.moved(p, p.position(from), to.id), p.pool.rule
 	return s.permits(p, mapping) && (len(r.Takes()) == 1 || r.Domains(mapping) >= r.Domains(p.osds))
 }
 
-// least computes Plan.Least, the lower bound on the bytes moved. It assumes that each OSD only had to drop to the final
-// fill of the fullest OSD in its group, capped at its own limit so that one overfull OSD does not distort the bound.
+// least computes Plan.Least, a lower bound on the bytes that had to move. It assumes that each OSD only had to shed
+// load until it reached the final fill of the fullest OSD in its group. That target is capped at the OSD's own limit,
+// so that one overfull OSD does not distort the bound.
 func (s *search) least() uint64 {
 	final := make(map[*group]*osd) // the fullest OSD of each group
 	for _, o := range s.byFill {

@@ -17,15 +17,16 @@ type Options struct {
 	Tolerance osdmap.Ratio // 0 means DefaultTolerance
 	MaxMoves  int          // 0 means no limit
 
-	// MaxBytes limits Plan.Bytes; 0 means no limit. The plan ends before the first move that would exceed it, so it is
-	// empty if the limit is below the size of one PG, unless AtLeastOne is set.
+	// MaxBytes limits Plan.Bytes; 0 means no limit. The plan ends before the first move that would exceed the limit. If
+	// the limit is below the size of one PG, the plan is therefore empty, unless AtLeastOne is set.
 	MaxBytes   uint64
 	AtLeastOne bool
 
 	SkipPools []osdmap.PoolID // pools whose PGs count towards the load, but are not moved
 	Primaries bool            // also balance primaries; clients must support pg_upmap_primaries
 	KeepData  bool            // move no data, so that only primaries can be balanced
-	// plan only upmaps that Ceph's monitors would not remove; Ceph's check is stricter for some rules
+	// ForCeph restricts the plan to upmaps that Ceph's monitors would not remove. Their validity check is stricter than
+	// Zeph's for some CRUSH rules.
 	ForCeph bool
 }
 
@@ -43,7 +44,7 @@ type Plan struct {
 	Bytes    uint64 // total size of those replicas
 
 	// Least is a lower bound on Bytes for any plan with the same result. It is the total amount by which the OSDs'
-	// initial loads exceeded their final levels, and is 0 for a plan from Hold.
+	// initial loads exceeded their final levels. It is 0 for plans computed by Hold.
 	Least uint64
 
 	// BackfillBefore and BackfillAfter are the bytes waiting to be backfilled, before and after the plan is applied.
@@ -84,7 +85,7 @@ func (m *Move) Command() string {
 	return "ceph osd pg-upmap-items " + m.Entry()
 }
 
-// AddTo adds moves to an osdmap.Change. The change must apply to the map for which the moves were planned.
+// AddTo adds moves to an osdmap.Change. The change must be based on the map for which the moves were planned.
 func AddTo(c *osdmap.Change, moves []Move) {
 	for _, m := range moves {
 		switch m.Kind {

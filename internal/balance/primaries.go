@@ -29,11 +29,13 @@ func (pl *planner) balancePrimaries() {
 	}
 }
 
-// primaryUnit represents one primary in fixed point. It is divisible by every number up to 16, so shares are exact.
+// primaryUnit is the fixed-point scale for fractional primary counts: a value of primaryUnit represents one primary. It
+// is divisible by every number up to 16, so shares are exact.
 const primaryUnit = 720720
 
-// election assigns the primaries of one pool. Each PG adds equally to the shares of the OSDs that can be its primary,
-// so there is always an assignment in which every OSD is within one primary of its share.
+// election assigns the primaries of one pool. To compute each OSD's fair share of primaries, every PG is split equally
+// among the OSDs that are eligible to be its primary. This guarantees that an assignment exists in which every OSD is
+// within one primary of its share.
 type election struct {
 	seats []seat    // by PG
 	led   [][]*seat // by OSD: the PGs for which it is primary
@@ -78,7 +80,9 @@ func (c *cluster) newElection(p *pool) *election {
 			e.share[id] += primaryUnit / int64(len(s.eligible))
 		}
 		if _, remapped := c.osdmap.PGTemp(g.id); p.rule.forCeph && (remapped || !slices.Equal(g.osds, g.start)) {
-			s.eligible = nil // skip a remapped PG, because Ceph's monitors check a new primary against the acting set
+			// Skip a remapped PG, because Ceph's monitors check a new primary against the acting set, which may differ
+			// from the planned mapping.
+			s.eligible = nil
 		}
 	}
 	return e

@@ -136,12 +136,13 @@ func legalItems(m *osdmap.Map, r *rule, base []osdmap.OSDID, items []osdmap.Upma
 	return nil, illegal
 }
 
-// repair starts the plan with those fixes from Review that change a PG's mapping. Otherwise the monitors would apply
-// the fixes later, and the cluster would not end up in the planned state.
+// repair starts the plan with the fixes proposed by Review that change a PG's mapping. If the plan left them out, the
+// monitors would apply them later, and the cluster would not end up in the planned state.
 func (pl *planner) repair() {
 	for _, f := range review(pl.in.Table, pl.opt.ForCeph) {
 		p := pl.pg(f.PG)
-		_, whole := pl.osdmap.Upmap(f.PG) // removing a pg_upmap can activate items that it masked
+		// Never skip the removal of a pg_upmap, because it can activate upmap items that the pg_upmap was overriding.
+		_, whole := pl.osdmap.Upmap(f.PG)
 		if p.pool.skipped || f.Kind == SetPrimary || slices.Equal(f.mapping, p.start) && !whole {
 			continue
 		}

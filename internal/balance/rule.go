@@ -72,7 +72,8 @@ func cephSteps(m *crush.Map, p *osdmap.Pool) []cephStep {
 	return steps
 }
 
-// findBuckets fills s.buckets for the devices below id. found is the bucket of the wanted type above id, or 0.
+// findBuckets fills s.buckets for the devices under the item id. found is the item's ancestor bucket of type kind, or 0
+// if it has none.
 func (s *cephStep) findBuckets(m *crush.Map, kind crush.TypeID, id, found crush.ItemID) {
 	b, ok := m.Bucket(id)
 	if !ok {

@@ -18,7 +18,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// movesPerEpoch keeps a command and the resulting map change well below the message size limit.
+// movesPerEpoch limits the moves applied in one map epoch, which keeps the monitor command and the resulting map change
+// well below the message size limit.
 const movesPerEpoch = 4096
 
 // checkExecute rejects --execute together with flags that base the plan on something other than the running cluster's

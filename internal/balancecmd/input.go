@@ -37,7 +37,7 @@ type snapshot struct {
 	balance.Input
 	epoch      osdmap.Epoch
 	unknown    []string         // pools of unknown size, when the sizes of other pools are known
-	averaged   bool             // see pgsizes.Sizes
+	averaged   bool             // some PG sizes are estimated from pool totals; see pgsizes.Sizes
 	ceph       bool             // the snapshot comes from a Ceph dump
 	settings   []status.Setting // overridden settings; empty for dumps
 	balancer   *status.Balancer // nil for dumps, and if the monitors have no balancer
@@ -140,7 +140,7 @@ func (s *snapshot) setting(name string) string {
 	return ""
 }
 
-// maxTotalBytes limits the size of all replicas, so that no sum overflows.
+// maxTotalBytes limits the total size of all replicas, so that sums of sizes cannot overflow.
 const maxTotalBytes = 1 << 62
 
 func checkInput(m *osdmap.Map, sizeOf placement.Bytes) error {

@@ -114,7 +114,7 @@ type jsonMove struct {
 	PG      string        `json:"pg"`
 	Command string        `json:"command"`
 	Items   []status.Move `json:"items,omitzero"`    // all pg_upmap_items of the PG, if the move sets them
-	Primary *osdmap.OSDID `json:"primary,omitempty"` // its entry in pg_upmap_primaries, if the move sets one
+	Primary *osdmap.OSDID `json:"primary,omitempty"` // the PG's entry in pg_upmap_primaries, if the move sets one
 	Bytes   uint64        `json:"bytes"`
 	Reason  string        `json:"reason"`
 }

@@ -246,7 +246,8 @@ func df(q *request) Reply {
 	}}
 }
 
-// logLevels are Ceph's levels in ascending order, and logPriorities their labels.
+// logLevels lists Ceph's log levels in order of increasing severity, and logPriorities maps them to the labels that
+// Ceph prints.
 var (
 	logLevels     = []string{"debug", "info", "sec", "warn", "error"}
 	logPriorities = map[string]string{"info": "[INF]", "warn": "[WRN]", "error": "[ERR]"}

@@ -9,7 +9,7 @@ import (
 
 func isChanged(s status.Setting) bool { return s.Who != "default" }
 
-// unitValues gives the units of settings in seconds or bytes.
+// unitValues maps the unit suffix of a setting to its value in seconds or bytes.
 var unitValues = map[string]uint64{"s": 1, "m": 60, "h": 3600, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30}
 
 // withoutUnits converts durations to seconds and sizes to bytes, which is how Ceph prints them.

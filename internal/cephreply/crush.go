@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// hierarchy is an osdmap with its CRUSH map, parsed from Ceph's format so that it includes the shadow buckets.
+// hierarchy is an osdmap together with its CRUSH map. The CRUSH map is parsed from Ceph's format, so that it includes
+// the shadow buckets of the device classes.
 type hierarchy struct {
 	m   *osdmap.Map
 	raw json.RawMessage
@@ -71,7 +72,7 @@ type node struct {
 	osds              []int32 // the OSDs at or below the node
 }
 
-// walk returns the nodes at and below the buckets that isTop selects, each before its children.
+// walk returns the subtrees rooted at the buckets for which isTop returns true, in pre-order.
 func (h *hierarchy) walk(isTop func(id int32, name string) bool) (nodes []node) {
 	buckets, classes := make(map[int32]int), make(map[int32]string)
 	for i, b := range h.Buckets {

@@ -47,7 +47,8 @@ type daemon struct {
 }
 
 func newDaemon(name, software string, running bool, metadata object) daemon {
-	// Ceph keeps the last version of a daemon that is down, and agents expect the keys for every daemon.
+	// Set the version keys even for a daemon that is down, because Ceph still reports its last version and monitoring
+	// agents expect these keys for every daemon.
 	maps.Copy(metadata, object{"ceph_version": "", "ceph_version_short": release, "ceph_release": releaseName})
 	if running {
 		metadata["ceph_version"] = versionOf(software).Text()
@@ -67,7 +68,8 @@ func monsMetadata(q *request) []daemon {
 
 func osdsMetadata(q *request) []daemon {
 	return each(ask[status.OSDList](q, "osd ls", nil).OSDs, func(o status.OSD) daemon {
-		// An OSD does not inspect its disk. Ceph, too, reports empty strings for devices that it cannot identify.
+		// Zeph OSDs do not inspect their disks, so the device fields are empty, as they are in Ceph for a device that
+		// it cannot identify.
 		metadata := object{
 			"id": o.ID, "osd_objectstore": "zeph",
 			"devices": "", "device_ids": "", "device_paths": "", "default_device_class": "",
@@ -152,7 +154,8 @@ func nodes(q *request) Reply {
 	return Reply{JSON: all}
 }
 
-// features groups daemons and older clients by their features, as Ceph does. The bits are Zeph's own.
+// features groups daemons and older clients by their feature sets, as Ceph does. The feature bits are Zeph's, not
+// Ceph's.
 func features(q *request) Reply {
 	f, groups := ask[status.Features](q, "features", nil), map[string][]object{}
 	for _, peer := range only(slices.Concat(f.Daemons, f.OldClients), func(peer status.Supporter) bool { return peer.Known }) {
@@ -165,7 +168,7 @@ func features(q *request) Reply {
 		bits := fmt.Sprintf("%#x", uint64(set))
 		at := slices.IndexFunc(groups[kind], func(g object) bool { return g["features"] == bits })
 		if at < 0 {
-			name := "luminous" // Ceph's name for clients that support upmaps but not pg_upmap_primaries
+			name := "luminous" // the Ceph release whose clients support upmaps but not pg_upmap_primaries
 			if set&osdmap.FeatureUpmapPrimaries != 0 {
 				name = releaseName
 			}

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// quorumOf returns the ranks and names of the leader and the monitors that respond to it. A monitor's rank is its
-// position in the list.
+// quorumOf returns the ranks and names of the monitors in the quorum: the leader and the monitors that respond to it. A
+// monitor's rank is its position in the list.
 func quorumOf(l *status.MonList) (ranks []int, names []string) {
 	ranks, names = []int{}, []string{}
 	for rank, m := range l.Mons {
@@ -21,7 +21,7 @@ func quorumOf(l *status.MonList) (ranks []int, names []string) {
 	return ranks, names
 }
 
-// rankOf returns the rank of a monitor, or -1 if there is none of that name.
+// rankOf returns the rank of the named monitor, or -1 if there is no such monitor.
 func rankOf(l *status.MonList, name string) int {
 	return slices.IndexFunc(l.Mons, func(m status.Mon) bool { return m.Name == strings.TrimPrefix(name, "mon.") })
 }
@@ -123,7 +123,8 @@ func monOkToStop(q *request) Reply {
 		}
 		delete(staying, name)
 	}
-	if 2*len(staying) <= len(voters) { // stopping all of them together would lose quorum
+	// Each monitor is safe to stop on its own, but stopping all of them together must still leave a majority.
+	if 2*len(staying) <= len(voters) {
 		return q.fail(EBUSY, "the remaining monitors (%s) would not form a quorum", commas(slices.Sorted(maps.Keys(staying))))
 	}
 	return Reply{}

@@ -87,13 +87,15 @@ func (q *request) dump() (all object, pools, osds []object) {
 		p["pg_autoscale_mode"] = cmp.Or(modes[fmt.Sprint(p["pool"])], "off")
 	}
 	osds = objects("osds")
-	if q.number("epoch", 0) == 0 { // past flags are not kept
+	// Per-OSD and per-bucket flags have no history, so report them only for the current epoch.
+	if q.number("epoch", 0) == 0 {
 		all["crush_node_flags"] = q.groupFlags(osds)
 	}
 	return all, pools, osds
 }
 
-// groupFlags adds the flags of single OSDs to their states in a dump, and returns the flags of buckets by name.
+// groupFlags appends each OSD's individual flags to its "state" list in an "osd dump" reply, and returns the flags that
+// are set on CRUSH buckets, keyed by bucket name.
 func (q *request) groupFlags(osds []object) object {
 	buckets := object{}
 	for _, g := range askIfAble[status.Flags](q, "flag ls").Groups {
@@ -160,7 +162,8 @@ func maxOSD(q *request) Reply {
 	return Reply{JSON: object{"epoch": m.Epoch(), "max_osd": m.MaxOSD()}, Text: sprintf("max_osd = %d in epoch %d", m.MaxOSD(), m.Epoch())}
 }
 
-// osdStatus prints the table of Ceph's status module, which has no JSON form. Zeph measures no rates per OSD.
+// osdStatus prints the same table as Ceph's status module, which has no JSON form. The I/O rate columns have no values,
+// because Zeph does not measure rates per OSD.
 func osdStatus(q *request) Reply {
 	osds := ask[status.OSDDF](q, "osd df", nil).OSDs
 	if bucket := q.args["bucket"]; bucket != "" {
@@ -262,8 +265,8 @@ func osdOkToStop(q *request) Reply {
 	return reply
 }
 
-// safeToDestroy implements "osd safe-to-destroy". As in Ceph, an OSD that is still needed makes the command fail only
-// with plain output, not with JSON.
+// safeToDestroy implements "osd safe-to-destroy". If an OSD is still needed, the command fails in the plain output
+// format but succeeds in JSON, as in Ceph.
 func safeToDestroy(q *request) Reply {
 	lists := map[string][]osdmap.OSDID{"safe_to_destroy": {}, "active": {}, "missing_stats": {}, "stored_pgs": {}}
 	pgs := ask[status.PGList](q, "pg dump", nil).PGs

@@ -161,8 +161,8 @@ func holds(p *status.PG, id osdmap.OSDID) bool {
 
 func leads(p *status.PG, id osdmap.OSDID) bool { return p.Primary == id }
 
-// selected returns the PGs that match the request's arguments. onOSD decides whether a PG matches an OSD given in the
-// argument "osd".
+// selected returns the PGs that match the request's arguments. If the "osd" argument is given, onOSD decides whether a
+// PG counts as being on that OSD.
 func (t *pgTable) selected(q *request, onOSD func(*status.PG, osdmap.OSDID) bool) []status.PG {
 	pgs := t.PGs
 	if name := cmp.Or(q.args["poolstr"], q.args["pool"]); name != "" {
@@ -175,7 +175,8 @@ func (t *pgTable) selected(q *request, onOSD func(*status.PG, osdmap.OSDID) bool
 		pgs = only(pgs, func(p status.PG) bool { return p.Pool == name })
 	}
 	if q.args["osd"] != "" {
-		ids := each(q.osdIDs("osd"), func(id osdmap.OSDID) osdmap.OSDID { return q.osd(id.String()).ID }) // each must exist
+		// q.osd fails the request if an OSD does not exist.
+		ids := each(q.osdIDs("osd"), func(id osdmap.OSDID) osdmap.OSDID { return q.osd(id.String()).ID })
 		pgs = only(pgs, func(p status.PG) bool {
 			return slices.ContainsFunc(ids, func(id osdmap.OSDID) bool { return onOSD(&p, id) })
 		})
@@ -215,14 +216,15 @@ func briefTable(pgs []status.PG) string {
 }
 
 // pgsStuck lists the PGs that have been in a bad state for at least a threshold, in seconds. The threshold defaults to
-// 0 because the monitors know only when a PG last changed state, so a higher one would miss a PG that alternates
+// 0 because the monitors know only when a PG last changed state, so a higher threshold would miss a PG that alternates
 // between bad states.
 func pgsStuck(q *request) Reply {
 	t, states, threshold := q.pgs(), q.list("stuckops", PGStates+" inactive unclean"), q.number("threshold", 0)
 	if len(states) == 0 {
 		states = []string{"unclean"}
 	}
-	pgs := only(t.PGs, func(p status.PG) bool { // the time in state is unknown for a PG that no primary reports
+	// Unknown and stale PGs ignore the threshold, because no primary reports how long they have been in that state.
+	pgs := only(t.PGs, func(p status.PG) bool {
 		return hasAnyState(&p, states) && (p.Seconds >= int64(threshold) || hasAnyState(&p, []string{"unknown", "stale"}))
 	})
 	reply := Reply{JSON: object{"pg_ready": t.Known, "stuck_pg_stats": each(pgs, t.full)}, Text: sprintf("")}

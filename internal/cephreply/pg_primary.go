@@ -13,7 +13,8 @@ func askPrimary[T any](q *request, name string) *T {
 	return ask[T](q, name, Args{"to_pg": q.args["pgid"]})
 }
 
-// pgQuery combines the primary's state with its last report to the monitors.
+// pgQuery implements "pg query". It combines the PG's live state, fetched from its primary, with the primary's last
+// report to the monitors.
 func pgQuery(q *request) Reply {
 	t := q.pgs()
 	stats, p := t.full(t.pg(q)), askPrimary[status.Query](q, "pg query")
@@ -69,7 +70,7 @@ func inconsistentPGs(q *request) Reply {
 	return ids
 }
 
-// inconsistentObjects lists the findings of a PG's last scrub. The names of the errors are Zeph's.
+// inconsistentObjects lists the findings of a PG's last scrub. It uses Zeph's error names, not Ceph's.
 func inconsistentObjects(q *request) Reply {
 	p, found := q.pgs().pg(q), askPrimary[status.Inconsistent](q, "pg list-inconsistent")
 	return Reply{JSON: object{"epoch": p.Interval, "inconsistents": each(found.Objects, func(o status.InconsistentOne) object {

@@ -161,7 +161,7 @@ func poolApplications(q *request) Reply {
 // radosPools lists the pools. Like "rados lspools", it prints plain text regardless of the requested format.
 func radosPools(q *request) Reply { return Reply{Text: poolList(q).Text} }
 
-// radosDF reports the space of the pools, including all replicas. The totals in JSON are in KiB.
+// radosDF reports the space used by each pool, including all replicas. In JSON output, the totals are in KiB.
 func radosDF(q *request) Reply {
 	d, pgs, traffic := ask[status.DF](q, "df", nil), q.pgs(), q.poolIO()
 	if q.args["pool"] != "" {

@@ -40,7 +40,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Text }
 
-// Linux's errnos, which the ceph command uses as exit codes on every system.
+// Linux errno values, which the ceph command uses as exit codes on every platform.
 const (
 	EPERM  = 1
 	ENOENT = 2
@@ -52,7 +52,7 @@ const (
 	EINVAL = 22
 )
 
-// Errno returns the errno with which Ceph reports an error like err.
+// Errno returns the errno that Ceph would report for the equivalent of err.
 func Errno(err error) int {
 	var ours *Error
 	var rejected *wire.Error
@@ -146,8 +146,8 @@ func ask[T any](q *request, name string, args Args) *T {
 	return value
 }
 
-// askIfAble is like ask, but returns the zero value if the monitors are too old for the command or the client's caps
-// do not include it.
+// askIfAble is like ask, but returns the zero value if the monitors are too old to support the command or the client's
+// caps do not permit it.
 func askIfAble[T any](q *request, name string) *T {
 	hadFailed := q.err != nil
 	value := ask[T](q, name, nil)

@@ -27,7 +27,8 @@ func listed[T any](list []T) Reply {
 	return Reply{JSON: list, Text: lines(list, func(element T) string { return fmt.Sprint(element) })}
 }
 
-// table formats rows as Ceph does. The headings are separated by "|", and one that ends in "<" is left-aligned.
+// table formats rows as Ceph does. The headings are separated by "|"; a heading that ends in "<" makes its column
+// left-aligned.
 func table(headings string, rows [][]any) string {
 	heads := strings.Split(headings, "|")
 	cells := [][]string{each(heads, func(head string) string { return strings.TrimSuffix(head, "<") })}
@@ -62,8 +63,8 @@ func fixed(d status.Decimal, places int) string {
 	return fmt.Sprintf("%d.%0*d", int64(d/status.Unit), places, int64(d%status.Unit/step))
 }
 
-// scaled divides n by base until it is below base, and returns it with the prefix of its unit. Like Ceph, it shows a
-// decimal place only for an inexact value below 10.
+// scaled repeatedly divides n by base until the result is less than base, and returns the digits and the matching unit
+// prefix. Like Ceph, it shows a decimal place only for an inexact value below 10.
 func scaled(n, base uint64) (digits, prefix string) {
 	unit := uint64(1)
 	for i := 0; n/unit >= base; i++ {
@@ -92,7 +93,7 @@ func count(n uint64) string { return oneWord(scaled(n, 1000)) }
 
 func oneWord(digits, prefix string) string { return digits + strings.Replace(prefix, "K", "k", 1) }
 
-// age formats a number of seconds in the largest unit of which there are at least two, such as "3m".
+// age formats a number of seconds, such as "3m". It uses the largest unit that gives a value of at least 2.
 func age(seconds int64) string {
 	for _, unit := range []struct {
 		seconds int64

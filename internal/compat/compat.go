@@ -38,7 +38,8 @@ const (
 	maxSoftware = 64 // characters
 )
 
-// Clients remembers the most recent clients that lack a client feature. The zero value is ready for use.
+// Clients tracks the most recently seen clients that do not support all client features. The zero value is ready for
+// use.
 type Clients struct {
 	seen []client // least recently seen first
 }
@@ -50,8 +51,8 @@ type client struct {
 	at       time.Duration
 }
 
-// Note records a message's sender if it is a client that is missing a client feature. It reports whether that client is
-// newly recorded.
+// Note records a message's sender if it is a client that does not support all client features. It reports whether that
+// client is newly recorded.
 func (c *Clients) Note(m *core.Received, now time.Duration) bool {
 	if m.Lacks.Client() == 0 || m.From.Entity.Kind() != wire.Client {
 		return false

@@ -25,7 +25,7 @@ import (
 // Env is the environment variable that holds the path of a daemon's rules file.
 const Env = "ZEPH_LAB_CUTS"
 
-// Everyone, used as a port, matches all connections, including those that the daemon has accepted.
+// Everyone is a wildcard port for Rules. It matches all connections, including inbound ones.
 const Everyone = -1
 
 // Rules lists the peers that a daemon is partitioned from, by the ports that they listen on.

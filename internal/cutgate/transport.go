@@ -119,7 +119,8 @@ func (c *conn) Handshake(deadline time.Time) error {
 	return c.Conn.Handshake(deadline)
 }
 
-// Read checks the rules after reading, because a partition may start while it waits for bytes.
+// Read reads from the connection and then waits while the rules block incoming traffic. It checks the rules after
+// reading, because a partition may start while the read is blocked.
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if !c.file.await(c.open, (*Rules).blocksIn, c.port) {

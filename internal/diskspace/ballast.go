@@ -20,8 +20,8 @@ const (
 	ballastAbove = 128 << 20 // files are only added while free space exceeds this
 )
 
-// Adjust removes or adds at most one file, given the disk's free space in bytes. Space is released one file at a time,
-// because the process that filled the disk may consume the freed space too, and some reserve should remain.
+// Adjust removes or adds at most one file, given the disk's free space in bytes. It releases one file at a time because
+// the process that filled the disk may consume the freed space too, so part of the reserve should be kept for later.
 func (b Ballast) Adjust(free uint64) error {
 	if free >= ballastStep && free <= ballastAbove {
 		return nil

@@ -13,7 +13,7 @@ import (
 // Limits holds the inputs that come from the osdmap.
 type Limits struct {
 	ratios  osdmap.Ratios
-	writers uint64 // OSDs that are up; any of them may be a primary and write to any store
+	writers uint64 // number of OSDs that are up; any of them may be a primary and write to any store
 }
 
 // Of returns the limits that apply under the osdmap m.
@@ -31,8 +31,8 @@ func Of(m *osdmap.Map) Limits {
 // WithOverhead estimates the disk space that the given number of new bytes occupies, including partly filled pages.
 func WithOverhead(growth uint64) uint64 { return growth + growth/4 }
 
-// Share returns the disk space that one OSD's in-flight writes may take in a store: half of the free space, divided
-// among all writers.
+// Share returns the disk space that the in-flight writes of one primary OSD may use in a store: half of the free space,
+// divided among all OSDs that are up.
 func (l Limits) Share(used, size uint64) uint64 {
 	limit := size / 1_000_000 * store.FullAt
 	return (limit - min(limit, used)) / (2 * l.writers)
@@ -63,8 +63,8 @@ func (l Limits) StopsRecovery(used, size uint64) bool {
 	return reaches(used, size, l.ratios.BackfillFull) || reaches(used+forClients, size, store.FullAt)
 }
 
-// StopsUrgentRecovery is like StopsRecovery, but for an object that a client is waiting for. The limit is higher,
-// because a client cannot even delete the object to free space until it has been recovered.
+// StopsUrgentRecovery is like StopsRecovery, but for an object that a client is waiting for. The limit is higher
+// because, until the object has been recovered, a client cannot even delete it to free space.
 func (l Limits) StopsUrgentRecovery(used, size uint64) bool {
 	return reaches(used, size, (l.ratios.BackfillFull+l.ratios.Full)/2)
 }

@@ -110,7 +110,7 @@ func (d *Driver) Stop() *Result {
 	return d.Lap()
 }
 
-// Between returns the result for the operations that succeeded within a period. It requires Load.Trace.
+// Between returns the result for the operations that succeeded within a period. It requires Load.Trace to be set.
 func (d *Driver) Between(from, to time.Time) *Result {
 	d.mu.Lock()
 	defer d.mu.Unlock()

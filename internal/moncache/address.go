@@ -35,8 +35,8 @@ func At(name, addr string) (world.ClusterMon, error) {
 	return world.ClusterMon{Name: name, Control: endpoint(port), Bulk: endpoint(port + 1), Hints: endpoint(port + 2)}, nil
 }
 
-// Identify returns the name of the cluster's monitor at a control address. The reply is not authenticated, so the name
-// must be used only to open a session.
+// Identify asks the monitor at a control address for its name. The reply is not authenticated, so the name must be used
+// only to open a session.
 func Identify(ctx context.Context, transport messenger.Transport, fsid osdmap.UUID, control string) (string, error) {
 	self, err := wire.ParseEntity("client.probe")
 	if err != nil {
@@ -61,7 +61,7 @@ func Identify(ctx context.Context, transport messenger.Transport, fsid osdmap.UU
 	return name, nil
 }
 
-// ClusterOf returns the cluster file that matches the reply to "mon dump".
+// ClusterOf builds a cluster file from the reply to "mon dump".
 func ClusterOf(l *status.MonList) (*world.Cluster, error) {
 	fsid, err := osdmap.ParseUUID(l.FSID)
 	if err != nil {
@@ -80,5 +80,5 @@ func ClusterOf(l *status.MonList) (*world.Cluster, error) {
 			Name: m.Name, Control: m.Addrs["control"], Bulk: m.Addrs["bulk"], Hints: m.Addrs["hints"], Store: store,
 		})
 	}
-	return world.ParseCluster(c.Encode()) // validates the names
+	return world.ParseCluster(c.Encode()) // round-trip through the parser to validate the monitor names
 }

@@ -28,7 +28,7 @@ import (
 
 // entry is the content of one cache file.
 type entry struct {
-	Version uint64 `json:"version"` // of the monmap
+	Version uint64 `json:"version"` // version of the cached monmap
 	File    []mon  `json:"file"`    // the monitors in the cluster file
 	Mons    []mon  `json:"mons"`    // the monitors in the monmap
 }

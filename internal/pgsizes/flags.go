@@ -27,7 +27,7 @@ type Sizes struct {
 	Of         placement.Bytes // size of one replica or shard of a PG; nil if unknown
 	Unknown    []string        // names of pools of unknown size, which count as empty
 	Averaged   bool            // some PG sizes are estimated from the pool totals in "ceph report"
-	Incomplete bool            // some OSDs have not reported to the leader yet
+	Incomplete bool            // some OSDs have not reported to the monitor leader yet
 
 	Disks map[osdmap.OSDID]balance.Disk // capacity and usage of the OSDs, if the dump includes them
 }
@@ -60,7 +60,7 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 	if err != nil {
 		return Sizes{}, err
 	}
-	text, _ := mapfile.Text(osdmapFile) // already parsed successfully as a map
+	text, _ := mapfile.Text(osdmapFile) // cannot fail, because the file has already been parsed as a map
 	byPool, err := parsePoolSizes(text)
 	if err != nil {
 		return Sizes{}, fmt.Errorf("pool sizes in the report: %w", err)

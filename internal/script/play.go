@@ -103,7 +103,8 @@ func play(t testing.TB, name, path string, m Machine, update bool) {
 	}
 }
 
-// run executes the command and returns its results. If the machine fails the test or panics, run logs the command.
+// run executes the step's command and returns its results. If the Machine fails the test or panics, run logs the
+// command that caused it.
 func (s Step) run(t testing.TB, name string, m Machine) []string {
 	failedBefore, returned := t.Failed(), false
 	defer func() {

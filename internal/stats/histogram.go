@@ -16,7 +16,8 @@ type Histogram struct {
 	sum, max atomic.Int64 // nanoseconds
 }
 
-// All durations in a bucket have the same highest set bit and the same bucketBits bits below it.
+// bucketBits sets the histogram's resolution. All durations in a bucket share the position of their highest set bit and
+// the next bucketBits bits after it.
 const bucketBits = 6
 
 func bucketOf(d time.Duration) int {

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// Corpus runs a file of test cases that is shared with python/tests/test_corpus.py. read returns the result for a
-// file's content, or an error.
+// Corpus runs the test cases in a file that is shared with python/tests/test_corpus.py. read is the parser under test:
+// it receives the content of one case and returns its result, or an error.
 //
 // A case is a line "== TITLE -> RESULT" followed by the content, in which %XX is a hex-escaped byte. RESULT is
 // "rejected" if read must return an error. Before the first case, a line "$NAME=TEXT" defines an abbreviation. Each

@@ -4,7 +4,7 @@
 // none of the user's labs, and they run in UTC with the C locale and umask 022. A test that starts a lab points
 // XDG_RUNTIME_DIR and XDG_STATE_HOME at a directory of its own.
 //
-// Tests come in two sizes. "go test -short" runs the tests that need only Go and finish quickly. All other tests start
-// by calling [Long], or [Needs], [Program] or [Python] if they have a prerequisite. A missing prerequisite skips the
-// test, except in CI, where all prerequisites are installed and a missing one is a failure.
+// Tests come in two sizes. "go test -short" runs the tests that need only Go and finish quickly. Every other test
+// starts by calling [Long] or, if it has a prerequisite, [Needs], [Program] or [Python]. A missing prerequisite skips
+// the test, except in CI, where all prerequisites are installed and a missing one is a failure.
 package testenv

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// ShortReason starts the message of each test that -short skips, so that a summary can omit those tests.
+// ShortReason is the prefix of the skip message of every test that -short skips, so that a summary can omit those
+// tests.
 const ShortReason = "not with -short: "
 
 // Long skips the test under -short. The reason says what makes the test slow, such as "compiles the simulator".
@@ -18,8 +19,8 @@ func Long(t testing.TB, reason string) {
 	}
 }
 
-// Needs skips the test under -short, or if missing, the error from checking for a prerequisite, is not nil. In CI, a
-// missing prerequisite fails the test instead.
+// Needs skips the test under -short, or if a prerequisite is missing. The argument missing is the error from checking
+// for that prerequisite, and is nil if it is available. In CI, a missing prerequisite fails the test instead.
 func Needs(t testing.TB, missing error) {
 	t.Helper()
 	Long(t, "needs more than Go")

@@ -46,7 +46,8 @@ type RuleEvent struct {
 }
 
 // Straw is one item's draw in a straw2 bucket, where the longest straw wins. Its length is ln(u)/weight, where u is the
-// hash. Lengths are negative or zero, so zero is the longest. Items with zero weight have no straw.
+// hash scaled to the unit interval. Lengths are negative or zero, so zero is the longest. Items with zero weight have
+// no straw.
 type Straw struct {
 	Item   string   `json:"item"`
 	Weight string   `json:"weight"`
@@ -104,7 +105,7 @@ func strawLength(s crush.Straw2Draw) *float64 {
 	}
 	const unit = 1 << 44 // 1.0 in package crush's fixed-point base-2 logarithm
 	length := -float64(s.Quotient) * float64(crush.One) / unit * math.Ln2
-	length = math.Round(length*1e4)/1e4 + 0 // avoid −0
+	length = math.Round(length*1e4)/1e4 + 0 // adding 0 turns −0 into 0
 	return &length
 }
 

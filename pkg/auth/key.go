@@ -35,7 +35,8 @@ func NewKey() Key {
 	return Key{&private, wire.PublicKey(k.PublicKey().Bytes())}
 }
 
-// ParseKey parses the format that Text returns. It catches most typos, because the private and public keys must match.
+// ParseKey parses the format that Text returns. It catches most typos, because the text holds both the private and the
+// public key, and the two must match.
 func ParseKey(text string) (Key, error) {
 	b, err := decode(text, 64)
 	if err != nil {
@@ -115,7 +116,7 @@ func (k ClusterKey) Public() ClusterPublic {
 func (k ClusterKey) Derive(purpose string) []byte {
 	secret, err := hkdf.Key(sha256.New, k.private.Seed(), nil, "zeph derived secret: "+purpose, 32)
 	if err != nil {
-		panic("auth: " + err.Error()) // only for invalid lengths
+		panic("auth: " + err.Error()) // HKDF fails only if the requested length is invalid
 	}
 	return secret
 }

@@ -16,13 +16,13 @@ import (
 
 // line is a logical line of a keyring: a physical line together with its continuation lines.
 type line struct {
-	number  int    // of the first physical line, counted from 1
+	number  int    // line number of the first physical line, counted from 1
 	raw     string // the original text, without the final line ending
 	section string // the section that the line opens or belongs to
 	kind    lineKind
 
 	name, value string // set for an assignment; words in the name are separated by single spaces
-	comment     string // what follows the value of an assignment, including the space before it
+	comment     string // trailing comment after an assignment's value, including the whitespace before it
 }
 
 type lineKind int
@@ -105,7 +105,7 @@ func fields(text, separators string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(separators, r) })
 }
 
-// errSyntax does not quote the line, which may contain a secret.
+// errSyntax reports a malformed keyring line. It does not quote the line, which may contain a secret.
 var errSyntax = errors.New("expected a section such as [client.app], then lines such as key = …")
 
 // UpdateKeyring returns the text of a keyring file with e's section updated. The keys and ticket are always replaced,

@@ -22,8 +22,9 @@ var suite = noise.NewCipherSuite(noise.DH25519, noise.CipherAESGCM, noise.HashSH
 
 // Lengths of the two messages in bytes, without their payloads.
 const (
-	greetingSize = 32 + 32                  // ephemeral and static public key
-	answerSize   = 32 + 32 + 2*wire.TagSize // both keys again, with the static key encrypted
+	greetingSize = 32 + 32 // the initiator's ephemeral and static public keys
+	// the responder's ephemeral key and encrypted static key, plus two authentication tags
+	answerSize = 32 + 32 + 2*wire.TagSize
 )
 
 // GreetingSize returns the length of the first handshake message, which the initiator sends, with payload p.
@@ -37,7 +38,8 @@ type Handshake struct {
 	state *noise.HandshakeState
 }
 
-// Channel is the result of a handshake: the peer's key, and the keys that seal the session's messages.
+// Channel is the result of a handshake: the peer's public key, and the Sealers that encrypt and decrypt the session's
+// messages.
 type Channel struct {
 	Peer    wire.PublicKey
 	Out, In *Sealer

@@ -8,8 +8,9 @@ import (
 	"math"
 )
 
-// Sealer encrypts or decrypts the frames of one direction of a session. Each frame has a body and optional bulk data,
-// each with its own nonce. Nonces are derived from the frame's counter, so none is ever reused.
+// Sealer encrypts or decrypts the frames of one direction of a session. A frame consists of a body and an optional bulk
+// payload, which are encrypted with separate nonces. Nonces are derived from the frame's counter, so none is ever
+// reused.
 //
 // A Sealer is not safe for concurrent use.
 type Sealer struct {
@@ -75,8 +76,8 @@ func (s *Sealer) SealBulk(counter uint64, dst, bulk []byte) []byte {
 	return s.part.aead.Seal(dst, s.part.number(2*counter+1), bulk, nil)
 }
 
-// LaterBulk returns a value that can encrypt a frame's bulk data later, on any goroutine, even after the Sealer has
-// rekeyed.
+// LaterBulk returns an encrypter for the bulk data of the frame with the given counter. The encrypter can be used
+// later, on any goroutine, even after the Sealer has rekeyed.
 func (s *Sealer) LaterBulk(counter uint64) *LaterBulk {
 	s.turnTo(counter)
 	return &LaterBulk{part{aead: s.part.aead}, 2*counter + 1}

@@ -19,12 +19,13 @@ const Align = 4 << 10
 // writeback error only once per file descriptor and then marks the pages clean, so the next sync would succeed even
 // though the data is not on disk.
 type File struct {
-	name       string
-	random     *os.File // buffered, without readahead
-	long       *os.File // buffered, with readahead
-	direct     *os.File // direct I/O; the same as random if the file system does not support it
+	name   string
+	random *os.File // buffered, without readahead
+	long   *os.File // buffered, with readahead
+	// opened for direct I/O; the same handle as the field random if the file system does not support direct I/O
+	direct     *os.File
 	recorder   Recorder
-	*syncState // a pointer, so that File stays comparable
+	*syncState // embedded as a pointer so that the File type remains comparable
 }
 
 // syncState serializes a file's syncs and remembers whether one has failed.
@@ -173,7 +174,8 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 		return err
 	}
 	if err := f.Sync(); err != nil {
-		return fmt.Errorf("%v", err) // not wrapped: a failed sync must never look like a full disk
+		// The error is not wrapped, so that callers never mistake a failed sync for a full disk.
+		return fmt.Errorf("%v", err)
 	}
 	return nil
 }
@@ -231,8 +233,8 @@ func (f *File) Extend(size int64) error {
 	return nil
 }
 
-// DropCache removes the file's content from the page cache. After a failed sync, the cache may have
-// data that is not on the disk.
+// DropCache evicts the file's content from the page cache. This is needed after a failed sync, when the cache may hold
+// data that never reached the disk.
 func DropCache(name string) error {
 	f, err := os.Open(name)
 	if err != nil {

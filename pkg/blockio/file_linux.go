@@ -27,8 +27,8 @@ const (
 	adviceUnneeded = 4
 )
 
-// adviseRandom disables readahead. It also stops ext4 from caching the file in large folios (the default since Linux
-// 6.16), which make small overwrites slow.
+// adviseRandom disables readahead. It also stops ext4 from caching the file in large folios, which are the default
+// since Linux 6.16 and make small overwrites slow.
 func adviseRandom(f *os.File)   { advise(f, adviceRandom) }
 func adviseUnneeded(f *os.File) { advise(f, adviceUnneeded) }
 
@@ -39,7 +39,8 @@ func advise(f *os.File, advice uintptr) {
 
 const nowait = 8 // RWF_NOWAIT of preadv2
 
-// readCached reports false if the content is not in the page cache, or if the kernel cannot tell.
+// readCached reads from the page cache without blocking. It reports false if the data is not cached, or if the kernel
+// cannot tell.
 func readCached(f *os.File, b []byte, off int64) bool {
 	if preadv2 == 0 || len(b) == 0 {
 		return len(b) == 0

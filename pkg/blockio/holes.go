@@ -30,7 +30,7 @@ func (f *File) Shorten(size int64) error {
 	return f.random.Truncate(size)
 }
 
-// recordZeros tells the recorder that a range has lost its content.
+// recordZeros tells the recorder that a range now reads as zeros.
 func (f *File) recordZeros(off, n int64) {
 	if f.recorder != nil {
 		f.recorder.Wrote(f.name, off, make([]byte, n))

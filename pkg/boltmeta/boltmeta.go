@@ -9,8 +9,8 @@
 //
 // Bbolt ignores a meta page with a bad checksum and uses the newest valid one. That is correct for a commit interrupted
 // by a crash, which was never acknowledged. But if a meta page is corrupted after its commit, the file silently rolls
-// back by one commit. The contents of a meta page fit in its first sector, which disks write atomically, so a crash
-// never leaves a bad checksum. A bad checksum therefore always means corruption; see Check.
+// back by one commit. In practice a crash never leaves a bad checksum, because the contents of a meta page fit in its
+// first sector, which disks write atomically. A bad checksum therefore always means corruption; see Check.
 //
 // No other page has a checksum. Repair validates the other pages by cross-checking them against each other.
 package boltmeta
@@ -72,8 +72,8 @@ func View(db *bbolt.DB, read func(*bbolt.Tx) error) error {
 }
 
 // Update runs a function in a read-write transaction and commits it. After an error or a panic, the caller must close
-// db without using it again. Update avoids bbolt's DB.Update, which reloads the freelist after a panic and may then
-// panic again in another goroutine.
+// db without using it again. Update does not call bbolt's DB.Update, because that method reloads the freelist after a
+// panic and may then panic again in another goroutine.
 func Update(db *bbolt.DB, write func(*bbolt.Tx) error) error {
 	return Guard(func() error {
 		tx, err := db.Begin(true)

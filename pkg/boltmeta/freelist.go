@@ -14,10 +14,10 @@ var errLost = errors.New("the tree and the freelist do not match: the tree conta
 // order. If the number of ids does not fit in the header's count field, it is stored just before the ids. The list does
 // not include its own pages.
 //
-// If the stored list differs from the expected one, either the list or the tree may be corrupt, because a flipped bit
-// in a child pointer can point to a stale copy of a node that looks valid. The freelist is therefore considered corrupt
-// only if it differs from the expected one in a single bit or is not a freelist at all. For any other difference,
-// freelistIsDamaged returns an error.
+// If the stored list differs from the expected one, the corruption may be in either the list or the tree, because a
+// flipped bit in a child pointer can make it point to a stale copy of a node that looks valid. The freelist is
+// therefore considered corrupt only if it differs from the expected one in a single bit or is not a freelist at all.
+// For any other difference, freelistIsDamaged returns an error.
 func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if id == noFreelist {
 		return false, nil
@@ -39,7 +39,8 @@ func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if !t.isFreelist(id, stored) {
 		return true, nil
 	}
-	for bit := range 33 { // try flipping each bit of the overflow count, and finally no bit
+	// Try the overflow count with each of its 32 bits flipped in turn; the last iteration tries it unchanged.
+	for bit := range 33 {
 		right := further ^ uint32(uint64(1)<<bit)
 		if uint64(right) < t.pages-id && distance(stored, freelistBytes(id, right, unused)) == 1 {
 			return true, nil
@@ -66,7 +67,8 @@ func freelistBytes(id uint64, further uint32, unused []uint64) []byte {
 
 const manyFree = 0xffff
 
-// distance returns the number of bits in which the start of stored differs from want. It stops counting at two bits.
+// distance returns the Hamming distance in bits between want and the equally long prefix of stored. It stops counting
+// at two.
 func distance(stored, want []byte) (n int) {
 	if len(want) > len(stored) {
 		return 2

@@ -24,8 +24,9 @@ const (
 	branchType   = 1
 	leafType     = 2
 	freelistType = 16
-	unit         = 16 // size of the header, of an element, and of the bucket header that precedes an inline node
-	bucketFlag   = 1  // flag of an element whose value is a bucket
+	// size in bytes of a node header, of an element, and of the bucket header that precedes an inline node
+	unit       = 16
+	bucketFlag = 1 // flag of an element whose value is a bucket
 )
 
 // node is a node that parseNode has validated. body is the whole node, with its header.
@@ -81,7 +82,7 @@ func (n node) value(i int) []byte {
 // flags returns the flags of an element in a leaf.
 func (n node) flags(i int) uint32 { return binary.NativeEndian.Uint32(n.element(i)) }
 
-// flags returns the flags that every element must have in a leaf at position p in the tree.
+// flags returns the flags that all elements of the leaf at position p must have.
 func (p position) flags() uint32 {
 	if p.bucket == nil {
 		return bucketFlag
@@ -89,8 +90,8 @@ func (p position) flags() uint32 {
 	return 0
 }
 
-// child returns the page id of the node below an element: the child of a branch, or the root of a
-// bucket. It returns 0 for a small bucket, which is stored in the value of its element.
+// child returns the page id of the node that an element points to: a child node for a branch element, or the bucket's
+// root for a leaf element. It returns 0 for an inline bucket, which is stored in the element's value.
 func (n node) child(i int) uint64 {
 	if n.leaf {
 		return binary.NativeEndian.Uint64(n.value(i))

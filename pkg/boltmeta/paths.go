@@ -13,7 +13,7 @@ import (
 type Paths struct {
 	file *os.File
 	tree tree
-	seen map[uint64]node // nodes already validated in the commit that the transaction builds on, by page id
+	seen map[uint64]node // nodes of the transaction's base commit that have already been validated, by page id
 }
 
 // OpenPaths opens a file for validation. Bbolt may have the file open at the same time. space is the number of bytes of
@@ -62,7 +62,7 @@ func (p *Paths) Begin() error {
 }
 
 // Check validates the nodes on the path to a key that is about to be set or deleted. For a deletion it also validates
-// their siblings, because bbolt merges small nodes.
+// the siblings of those nodes, because bbolt may merge an underfull node with a sibling.
 func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 	at, want := position{id: p.tree.root}, bucket
 	for range maxDepth {

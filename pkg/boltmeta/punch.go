@@ -13,7 +13,7 @@ import (
 const shortestHole = 8
 
 // PunchFree returns the space of free pages to the file system, and reports how many pages it released. While it runs,
-// no transaction may write to the file or read any commit but the newest.
+// there must be no write transaction, and no read transaction on an older commit.
 func PunchFree(name string) (pages uint64, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {

@@ -50,7 +50,8 @@ func (t *tree) levels(n node, p position) (levels int) {
 	return levels
 }
 
-// markPages marks as used the pages of a branch node and of all branches below it, and the first page of each leaf.
+// markPages marks pages as used: all pages of a branch node and of the branches below it, and the first page of each
+// leaf.
 func (t *tree) markPages(p position, n node, levels int) error {
 	for i := range len(n.body) / t.size {
 		t.use(p.id + uint64(i))
@@ -110,7 +111,8 @@ func (t *tree) isInLeaf(page uint64) bool {
 	for start := page - 1; start >= 2; start-- {
 		if t.isUsed(start) {
 			n, err := t.node(start)
-			if err != nil { // start may be an overflow page of a branch, which has no header
+			// the page at start may itself be an overflow page of a branch, in which case it has no header
+			if err != nil {
 				return binary.NativeEndian.Uint64(t.data[int(start)*t.size:]) == start
 			}
 			return start+uint64(len(n.body)/t.size) > page
@@ -128,9 +130,9 @@ func freePages(list []byte) (ids []byte, count uint64) {
 	return ids, count
 }
 
-// isLengthOf reports whether own is a valid length, in pages, for a freelist with count entries. Bbolt computes the
-// list's size before allocating pages for it, so if it takes those pages from the freelist itself, the stored list has
-// that many fewer entries than it was sized for.
+// isLengthOf reports whether a freelist with count entries can occupy the number of pages given by own. Bbolt computes
+// the list's size before allocating pages for it, so if it takes those pages from the freelist itself, the stored list
+// has that many fewer entries than it was sized for.
 func isLengthOf(own, count uint64, size int) bool {
 	pages := func(count uint64) uint64 {
 		if count >= manyFree {

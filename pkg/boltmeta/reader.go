@@ -13,11 +13,11 @@ import (
 
 // Reader reads the key-value pairs (rows) of one commit. It is safe for concurrent use.
 //
-// It reads pages with system calls rather than through bbolt's memory map. A thread blocked on a page fault cannot be
-// preempted, so a hung disk would stop the whole process at the next garbage collection.
+// Reader reads pages with system calls rather than through bbolt's memory map. With the memory map, a hung disk would
+// stop the whole process at the next garbage collection, because a thread blocked on a page fault cannot be preempted.
 //
-// Like Repair, it validates each page against its ancestors, so a corrupt page yields ErrDamaged and never a wrong row.
-// A row can still go missing if its key is corrupted without breaking the sort order. That case can be detected by
+// Like Repair, Reader validates each page against its ancestors, so a corrupt page yields ErrDamaged and never a wrong
+// row. A row can still go missing if its key is corrupted without breaking the sort order. That case can be detected by
 // checking the neighboring rows; see Cursor.
 type Reader struct {
 	*commit
@@ -201,7 +201,7 @@ func (r *Reader) cursor(top root) *Cursor {
 	return &Cursor{r: r, root: top, buffer: pageBuffers.Get().(*[]byte)}
 }
 
-// Cursor is a position in the rows of a bucket. Keys and values are valid until it moves.
+// Cursor is a position in the rows of a bucket. The keys and values that it returns are valid until the cursor moves.
 type Cursor struct {
 	r      *Reader
 	root   root

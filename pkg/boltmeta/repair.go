@@ -13,7 +13,7 @@ type Report struct {
 	Freelist bool    // the freelist was corrupt; bbolt rebuilds it when it opens the file
 }
 
-// Repair makes a file safe for writes by bbolt. No process may have it open.
+// Repair makes a file safe for bbolt to write to. No process may have the file open.
 //
 // Bbolt trusts what it reads. A flipped bit in its freelist or in a child pointer makes it overwrite pages that are in
 // use, destroying intact data. Repair reads every page that has keys, and corrects a single-bit error if the rest of

@@ -95,7 +95,7 @@ func Size(n int) string {
 	return strconv.Itoa(n) + " B"
 }
 
-// Machine describes the hardware and software that the figures depend on.
+// Machine describes the hardware and software that the benchmark results depend on.
 func Machine() string {
 	s := fmt.Sprintf("%d CPUs, %s/%s, %s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH, runtime.Version())
 	if info, err := os.ReadFile("/proc/cpuinfo"); err == nil {

@@ -1,4 +1,4 @@
-// Package golden compares the output of a test with a file.
+// Package golden compares the output of a test with a golden file that holds the expected output.
 package golden
 
 import (
@@ -10,7 +10,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the files in testdata")
 
-// Check reports an error if the output differs from the file.
+// Check fails the test if got differs from the contents of the golden file.
 func Check(t *testing.T, file string, got []byte) {
 	t.Helper()
 	if *update {

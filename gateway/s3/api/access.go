@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// access authenticates the sender of a request and decides what the caps (capabilities) of the sender's cluster entity
-// permit. In addition, versitygw permits whatever the bucket's policy or ACL allows.
+// access authenticates the sender of a request and determines what the caps (capabilities) of the sender's cluster
+// entity permit. versitygw additionally permits whatever the bucket's policy or ACL allows.
 //
 // The versitygw account of a cluster entity is named after the entity rather than its access key, so that the entity
 // keeps its bucket grants when its keys are rotated. A gateway user has no entity, so its account is named after its
@@ -33,7 +33,7 @@ type access struct {
 	encrypter encrypter
 
 	mu    sync.Mutex
-	known map[string]*knownKey // recently used keys
+	known map[string]*knownKey // cache of recently used keys, indexed by access key
 }
 
 // knownKey is a recently used access key.
@@ -93,8 +93,8 @@ func readEntities(ctx context.Context, c *client.Client) (map[string]entity, err
 	return all, nil
 }
 
-// entity looks up a cluster entity by name, such as client.app. If the entity is not in the cache and the cache was
-// filled before the time after, it reloads the cache and looks again.
+// entity looks up a cluster entity by name, such as client.app. If the entity is not in the cache and the cache is
+// older than the "after" timestamp, it reloads the cache and looks again.
 func (a *access) entity(name string, after time.Time) (e entity, ok bool, err error) {
 	lately := time.Now().Add(-maxAge)
 	all, err := a.entities.get(lately)
@@ -144,7 +144,8 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	if key.Entity == "" {
 		return key.account(), nil
 	}
-	e, ok, err := a.entity(key.Entity, since) // the entity may have been created just before the key was first used
+	// Pass the key's first-use time, because the entity may have been created just before then and not be cached yet.
+	e, ok, err := a.entity(key.Entity, since)
 	if err != nil {
 		return auth.Account{}, apiError(err, subject{})
 	}
@@ -212,7 +213,7 @@ func (a *access) decider(account string) (func(action auth.Action, bucket, key s
 		case action == auth.ListAllMyBucketsAction, permits(e.osd, a.pool, action, bucket, key):
 			return allowed
 		case a.owns(account, bucket):
-			return denied // the owner's caps no longer permit the action, and ownership must not override caps
+			return denied // the caps forbid the action, and owning the bucket must not override them
 		}
 		return undecided
 	}, nil

@@ -30,11 +30,12 @@ type poolKeys struct {
 	mu      sync.Mutex
 	current string                 // ID of the current encryption key; empty before the first fetch
 	ciphers map[string]cipher.AEAD // by ID
-	missing map[string]time.Time   // by ID: when the monitors last reported that the key is missing
+	missing map[string]time.Time   // when the monitors last reported each key ID as missing
 }
 
 // missingTime is how long the gateway remembers that the monitors do not have a pool key. Without this negative cache,
-// anyone who knows an access key could trigger repeated fetches, each of which writes an audit record.
+// anyone who knows an access key could trigger repeated fetches from the monitors, each of which writes an audit
+// record.
 const missingTime = 10 * time.Minute
 
 // fetch fetches the pool's encryption keys from the monitors. Unless force is set, it fails with ErrDenied while any

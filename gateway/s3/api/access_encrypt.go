@@ -62,8 +62,8 @@ func requiresAuth(ctx context.Context, c *client.Client) (bool, error) {
 }
 
 // Encrypt encrypts the secret keys that are stored in plaintext or under an earlier pool key, and returns how many it
-// encrypted. It does nothing in a cluster that has never required authentication. While gateways or monitors of an
-// older release may be running, it returns an error that says so. Servers call it periodically.
+// encrypted. It does nothing in a cluster that has never required authentication. If gateways or monitors of an older
+// release may still be running, it returns an error explaining this. Servers call it periodically.
 func (k Keys) Encrypt(ctx context.Context) (int, error) {
 	if encrypts, err := k.encrypts(ctx); !encrypts || err != nil {
 		return 0, err
@@ -100,8 +100,8 @@ const (
 	encryptFirst = 3 * time.Second // maximum time that the first check may delay server startup
 )
 
-// encrypter periodically encrypts any plaintext secret keys in a server's pool, including those that an older release's
-// "zeph-s3 key add" stores later.
+// encrypter periodically encrypts any plaintext secret keys in a server's pool. This also catches keys that are added
+// later by an older release's "zeph-s3 key add", which stores them in plaintext.
 type encrypter struct {
 	keys Keys
 	log  *slog.Logger

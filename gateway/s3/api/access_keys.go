@@ -26,7 +26,7 @@ type Key struct {
 	Entity    string    `json:"entity,omitempty"` // such as client.app; empty for a gateway user
 	Created   time.Time `json:"created"`
 
-	// versitygw's attributes of a gateway user.
+	// Account attributes that versitygw defines for a gateway user.
 	Role      string `json:"role,omitempty"`
 	UserID    int    `json:"user_id,omitempty"`
 	GroupID   int    `json:"group_id,omitempty"`
@@ -53,8 +53,9 @@ func (c Credentials) Check() error {
 	return nil
 }
 
-// Keys are the access keys for the buckets of a pool. They are omap entries of the object "keys" in the default
-// namespace. Once the secrets are encrypted (see Encrypt), only a client with a gateway's caps can read or add them.
+// Keys manages the access keys for a pool's buckets. The keys are stored as omap entries of the object "keys" in the
+// default namespace. Once the secrets are encrypted (see Encrypt), only a client with a gateway's caps can read or add
+// them.
 type Keys struct {
 	pool   client.Pool
 	cipher *poolKeys
@@ -75,9 +76,9 @@ type keyEntry struct {
 
 // encryptedKey is the encoding of an entry with an encrypted secret. A plaintext entry is encoded as a Key.
 type encryptedKey struct {
-	// Notice makes release 0.2 fail to parse the entry; otherwise that release would see an empty secret and accept
-	// requests signed with it. Release 0.2 expects a timestamp under "created", so parsing fails and its error message
-	// shows the notice.
+	// Notice is a text that deliberately makes release 0.2 fail to parse the entry; otherwise that release would see an
+	// empty secret and accept requests signed with it. Release 0.2 expects a timestamp in the "created" field, so
+	// parsing fails and the resulting error message quotes the notice.
 	Notice string `json:"created"`
 
 	Key    *Key             `json:"key"`
@@ -146,7 +147,8 @@ func (k Keys) Add(ctx context.Context, key Key) error {
 	})
 }
 
-// update edits a key. It returns ErrNoKey if the key does not exist, and may call edit several times.
+// update calls edit to modify a stored key, and may call it several times. It returns ErrNoKey if the key does not
+// exist.
 func (k Keys) update(ctx context.Context, accessKey string, edit func(*Key) error) error {
 	return k.change(ctx, accessKey, func(old *keyEntry) (*keyEntry, error) {
 		if old == nil {

@@ -13,7 +13,7 @@ type recent[T any] struct {
 
 	mu      sync.Mutex
 	value   T
-	at      time.Time     // when the read of value started; zero if there is no value
+	at      time.Time     // start time of the read that produced value; zero if there is no value
 	err     error         // error of the last read
 	reading chan struct{} // closed when the read in flight finishes; nil if there is none
 }
@@ -24,12 +24,12 @@ const (
 	patience = 500 * time.Millisecond // how long a request waits for a read before using a stale value
 )
 
-// get returns a value that was read from the cluster later than the time after. If the cluster does not respond, it
-// falls back to a stale value no older than maxOld.
+// get returns the value, reading it from the cluster again unless the cached copy is newer than the "after" timestamp.
+// If the cluster does not respond, it falls back to a stale value no older than maxOld.
 func (r *recent[T]) get(after time.Time) (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for range 2 { // try twice, because a read already in flight may have started before the time after
+	for range 2 { // Try twice, because a read that is already in flight may have started before the "after" timestamp.
 		if r.at.After(after) {
 			return r.value, nil
 		}

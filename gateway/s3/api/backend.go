@@ -60,7 +60,7 @@ func texts(m map[string]string) map[string]string {
 	return c
 }
 
-// caller returns the access key that signed a request. It is empty for an anonymous request.
+// caller returns the name of the account that signed a request. It is empty for an anonymous request.
 func caller(ctx context.Context) string {
 	account, _ := ctx.Value("account").(auth.Account)
 	return strings.Clone(account.Access)

@@ -35,7 +35,7 @@ var algorithms = func() (names []string) {
 	return names
 }()
 
-// algorithmOf returns the algorithm of stored checksums, or an empty name if no checksum is stored.
+// algorithmOf returns the name of the algorithm used in an object's stored checksums, or "" if no checksum is stored.
 func algorithmOf(sums map[string]string) string {
 	for a := range sums {
 		if a != checksumType {
@@ -79,8 +79,8 @@ func setChecksums(answer any, sums map[string]string) {
 	}
 }
 
-// body is the body of a request. Reading it computes a checksum, and fails at the end if that checksum differs from the
-// one the client sent.
+// body wraps a request body and computes its checksum as it is read. The final read fails if that checksum differs from
+// the one that the client sent.
 type body struct {
 	io.Reader
 	algorithm string
@@ -91,7 +91,7 @@ type body struct {
 // newBody wraps a request body in a checksumming reader. It uses the algorithm of the checksum that the client sent in
 // the body's trailer or in the request, or the algorithm argument if the client sent none.
 func newBody(r io.Reader, request any, algorithm string) (*body, error) {
-	// r already verifies the trailer's checksum
+	// If the client sends its checksum in a trailer, r already verifies it.
 	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" {
 		return &body{r, strings.ToUpper(trailer.Algorithm()), true, trailer.Checksum}, nil
 	}

@@ -59,9 +59,9 @@ func checkRead(o *bucket.Object, c backend.PreConditions) error {
 	return backend.EvaluatePreconditions(o.ETag, o.Modified.Truncate(time.Second), c)
 }
 
-// pickETag returns etag if it appears in the comma-separated list, and otherwise the list unchanged. This is needed
-// because versitygw can compare an object's ETag only with a single value. cutset holds the characters to trim from
-// each list element.
+// pickETag returns etag if it appears in the comma-separated list; otherwise it returns the list unchanged. This is
+// needed because versitygw can compare an object's ETag only with a single value. cutset holds the characters to trim
+// from each list element.
 func pickETag(list *string, etag, cutset string) *string {
 	for candidate := range strings.SplitSeq(text(list), ",") {
 		if strings.Trim(candidate, cutset) == etag {

@@ -55,7 +55,8 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if err != nil {
 		return none, err
 	}
-	same := from == to // also implies that the source is the current version
+	// The destination never has a version ID, so equality also means that the source is the current version.
+	same := from == to
 	replace := in.MetadataDirective == types.MetadataDirectiveReplace
 	if same && !replace {
 		return none, s3err.GetAPIError(s3err.ErrInvalidCopyDest)

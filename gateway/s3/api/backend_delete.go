@@ -93,7 +93,7 @@ func (b *s3Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput
 		err error
 	}
 	results := make([]result, len(in.Delete.Objects))
-	// built before the goroutines start, because the request is not safe for concurrent use
+	// Build the deletions before starting the goroutines, because the request is not safe for concurrent use.
 	deletions := make([]deletion, len(results))
 	for i, o := range in.Delete.Objects {
 		deletions[i] = newDeletion(ctx, in.Bucket, o)

@@ -70,7 +70,7 @@ func apiError(err error, of subject) error {
 		return s3err.GetAPIError(s3err.ErrInvalidURI)
 	case errors.Is(err, bucket.ErrTooLarge):
 		return invalid("MetadataTooLarge", "%v", err)
-	case errors.Is(err, io.ErrUnexpectedEOF): // from the body, when the client's connection has broken
+	case errors.Is(err, io.ErrUnexpectedEOF): // returned by the request body when the client's connection breaks
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)
 	case errors.Is(err, client.ErrFull):
 		return s3err.GetAPIError(s3err.ErrNoSpaceLeftOnDevice)

@@ -28,8 +28,8 @@ func encoder(ctx context.Context) (types.EncodingType, func(string) *string) {
 // tokenPrefix marks encoded continuation tokens.
 const tokenPrefix = "base64:"
 
-// token converts a key to a continuation token. Clients return tokens verbatim, so the key is encoded only if XML
-// cannot represent it.
+// token converts a key to a continuation token. Clients send tokens back verbatim, so the key itself can serve as the
+// token, and is base64-encoded only if XML cannot represent it.
 func token(key string) string {
 	plain := utf8.ValidString(key) && !strings.HasPrefix(key, tokenPrefix) &&
 		!strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r == utf8.RuneError || r == 0xfffe || r == 0xffff })

@@ -15,7 +15,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// Keys of Object.Extra. They are stored, so they must not change.
+// Keys of the Object.Extra map. They are persisted, so they must not change.
 const (
 	extraRetention = "retention" // JSON of types.ObjectLockRetention
 	extraHold      = "hold"      // 1 if the object has a legal hold, 0 if the hold was released
@@ -141,8 +141,8 @@ func (b *s3Backend) edit(of subject, f func(*bucket.Object) error) error {
 	return apiError(b.store.Edit(b.ctx, of.bucket, of.key, of.version, f), of)
 }
 
-// setLock stores a version's retention or legal hold. It checks within the index update that the retention is not
-// weakened.
+// setLock stores a version's retention or legal hold. It rejects a change that would weaken the retention, and performs
+// that check atomically with the index update.
 func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) error {
 	if config, err := b.lockConfig(of.bucket); err != nil {
 		return err

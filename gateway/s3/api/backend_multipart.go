@@ -41,7 +41,8 @@ func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.Cre
 	if o.Extra, err = b.extra(ctx, of.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
-	if in.ChecksumAlgorithm != "" { // the checksum is filled in when the upload completes
+	// Record the algorithm now. The checksum value is filled in when the upload completes.
+	if in.ChecksumAlgorithm != "" {
 		o.Checksums = map[string]string{text(&in.ChecksumAlgorithm): "", checksumType: text(&in.ChecksumType)}
 	}
 	u, err := b.store.Begin(b.ctx, of.bucket, o)
@@ -125,7 +126,8 @@ func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMu
 	done := &completion{request: in}
 	done.upload, err = b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 	switch {
-	// possibly a retry of a completed upload, for which store.Complete returns the object
+	// The request may be a retry for an upload that has already completed, in which case store.Complete returns the
+	// object.
 	case errors.Is(err, bucket.ErrNoUpload):
 		done = nil
 	case err != nil:

@@ -173,7 +173,8 @@ func (b *s3Backend) head(of subject) (bucket.Object, error) {
 	return o, apiError(err, of)
 }
 
-// find returns the data that a GET or HEAD asks for. For a delete marker it returns both the marker and an error.
+// find returns the object version and byte range that a GET or HEAD request selects. For a delete marker it returns
+// both the marker and an error.
 func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreConditions, ranges string, part *int32, sums bool) (*selected, error) {
 	o, err := b.head(of)
 	if err != nil {

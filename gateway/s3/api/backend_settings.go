@@ -18,7 +18,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// Keys of a bucket's settings. They are stored, so they must not change.
+// Keys of a bucket's settings map. They are persisted, so they must not change.
 const (
 	settingACL         = "acl"          // JSON of auth.ACL
 	settingPolicy      = "policy"       // JSON, as the client sent it
@@ -26,7 +26,7 @@ const (
 	settingOwnership   = "ownership"    // one of types.ObjectOwnership
 	settingTags        = "tags"         // JSON of a map
 	settingLock        = "lock"         // JSON of auth.BucketLockConfig
-	settingLifecycle   = "lifecycle"    // XML encoding of the lifecycle type
+	settingLifecycle   = "lifecycle"    // the lifecycle struct, encoded as XML
 	settingMinimumSize = "minimum-size" // value of minimumSizeHeader sent with the lifecycle; absent for the default
 	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
 )

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	maxRules = 1000      // per bucket
-	maxDays  = 1<<31 - 1 // largest day count in a rule, as on AWS; much larger values would overflow into the past
+	maxRules = 1000 // per bucket
+	// largest day count in a rule, as on AWS; much larger values would overflow and yield a date in the past
+	maxDays = 1<<31 - 1
 )
 
 // lifecycleName is the name of a lifecycle document's root element.
@@ -213,8 +214,8 @@ func (r *rule) selects(o *bucket.Object) bool {
 	return true
 }
 
-// due reports whether the given number of days have passed since a time. As on AWS, the deadline is rounded up to
-// midnight UTC.
+// due reports whether the given number of days has elapsed between since and now. As on AWS, the deadline is rounded up
+// to midnight UTC.
 func due(since time.Time, days int, now time.Time) bool {
 	end := since.UTC().AddDate(0, 0, min(days, maxDays))
 	midnight := end.Truncate(24 * time.Hour)

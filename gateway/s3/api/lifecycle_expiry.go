@@ -104,7 +104,8 @@ func (p *pass) run(ctx context.Context) error {
 		return err
 	}
 	return p.store.Change(ctx, p.bucket, func(e *bucket.Bucket) error {
-		// if it is nil, the rules changed during this pass and another pass is already due
+		// A nil settingNextPass means that the rules changed during this pass, so another pass must remain due
+		// immediately.
 		if e.Settings[settingNextPass] != nil {
 			midnight := p.now.UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 			setSetting(e, settingNextPass, []byte(midnight.Format(time.RFC3339)))
@@ -113,8 +114,8 @@ func (p *pass) run(ctx context.Context) error {
 	})
 }
 
-// scope returns the longest common prefix of the enabled rules for which has returns true, and reports whether there
-// are any such rules.
+// scope returns the longest key prefix shared by all enabled rules that satisfy the predicate has. It also reports
+// whether there are any such rules.
 func (l *lifecycle) scope(has func(*rule) bool) (prefix string, ok bool) {
 	for i := range l.Rules {
 		r := &l.Rules[i]
@@ -145,10 +146,12 @@ func (p *pass) versions(ctx context.Context) error {
 		return nil
 	}
 	var (
-		batch  []removal
-		marker *bucket.Object // a current delete marker, held until it is known whether older versions follow
-		last   bucket.Object  // the previous version in the listing, which lists each key's versions newest first
-		older  int            // number of noncurrent versions of the key seen so far
+		batch []removal
+		// a delete marker that is the key's current version; held back until the listing shows whether older versions
+		// exist
+		marker *bucket.Object
+		last   bucket.Object // the previous version in the listing, which lists each key's versions newest first
+		older  int           // number of noncurrent versions of the key seen so far
 		errs   []error
 	)
 	flush := func() {
@@ -201,7 +204,7 @@ func versionOf(o *bucket.Object) string {
 	return o.Version
 }
 
-// list returns all versions of the keys with a prefix.
+// list iterates over all versions of all keys that start with prefix.
 func (p *pass) list(ctx context.Context, prefix string) iter.Seq2[bucket.Object, error] {
 	return func(yield func(bucket.Object, error) bool) {
 		opt := bucket.ListOptions{Prefix: prefix, Limit: passPage}
@@ -241,7 +244,7 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 		switch {
 		case err == nil:
 			p.removed++
-		// not an error if a client deleted or changed the object after it was listed
+		// Ignore the errors that mean that a client deleted or changed the object after it was listed.
 		case !isMissing(err) && !errors.Is(err, errChanged):
 			errs = append(errs, err)
 		}

@@ -15,8 +15,9 @@ import (
 	"github.com/versity/versitygw/auth"
 )
 
-// versitygw evaluates bucket policies, but skips any parts that it does not recognize. This file finds those parts, so
-// that a new policy is either fully enforced or rejected, and a stored one never allows more than its author intended.
+// versitygw evaluates bucket policies, but skips any parts that it does not recognize. The code in this file detects
+// those parts, so that a new policy is either fully enforced or rejected, and a stored policy never allows more than
+// its author intended.
 
 // member is a name-value pair in a JSON object.
 type member struct {
@@ -209,7 +210,8 @@ func (p *policy) hasPatternFor(key string) bool {
 	return false
 }
 
-// isOperand reports whether versitygw can parse a value for an operator. A value that it cannot parse never matches.
+// isOperand reports whether versitygw can parse value as an operand of the given condition operator. A value that
+// versitygw cannot parse never matches.
 func isOperand(operator, value string) bool {
 	_, notNumber := strconv.ParseFloat(value, 64)
 	_, notTime := time.Parse(time.RFC3339, value)

@@ -26,7 +26,8 @@ type router struct {
 	origin     string // Config.Origin
 }
 
-// request is an S3 request in flight. To versitygw it looks like a path-style request that its own router has matched.
+// request is an S3 request in flight. It presents itself to versitygw as a path-style request that was matched by
+// versitygw's own router.
 type request struct {
 	fiber.Ctx
 	*router
@@ -111,7 +112,8 @@ func (r *request) resolve() error {
 	return middlewares.BucketObjectNameValidator()(r)
 }
 
-// applyCORS sets the CORS headers first, so that a web page can also read error responses.
+// applyCORS sets the CORS response headers. It runs early in request processing, so that a web page can read error
+// responses too.
 func (r *request) applyCORS() error {
 	if r.bucket == "" {
 		return middlewares.ApplyDefaultCORS(r.origin)(r)

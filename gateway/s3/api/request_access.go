@@ -68,12 +68,13 @@ func permission(action auth.Action) auth.Permission {
 // anonymous reports whether the request is missing a valid signature. It is meaningful only after authenticate.
 func (r *request) anonymous() bool { return !utils.ContextKeyAuthenticated.IsSet(r) }
 
-// admitAnonymous authorizes an anonymous request. The controllers authorize only signed ones.
+// admitAnonymous authorizes an anonymous request, because versitygw's controllers authorize only signed requests.
 func (r *request) admitAnonymous() error {
 	if !r.anonymous() {
 		return nil
 	}
-	// a signed request is anonymous here if it is a form whose signature is not in its fields
+	// A signed request can still be anonymous here: a form upload is authenticated only by a signature in its form
+	// fields, not by one in the headers or the URL.
 	if r.bucket == "" || r.signed() {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
@@ -228,7 +229,8 @@ func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
 	if who := r.account().Access; who != "" && (who == o.Owner || who == e.Owner) {
 		return nil
 	}
-	action := auth.GetObjectAction // if the request is a write, the object is being read as the source of a copy
+	// This default also applies to write requests, which read an object only as the source of a copy.
+	action := auth.GetObjectAction
 	if r.reads() {
 		action = r.actions()[0]
 	}

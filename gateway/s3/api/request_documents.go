@@ -89,8 +89,8 @@ func (r *request) checkBody() error {
 			err = invalid("BadDigest", "The Content-MD5 you specified did not match what we received.")
 		}
 	default:
-		// Retention and legal hold requests (summedBody with a key) are not required to have a body here. Their
-		// controllers reject a missing body with MalformedXML, which is the error that S3 returns.
+		// Do not require a body here for retention and legal hold requests (summedBody on an object). Their controllers
+		// reject a missing body with MalformedXML, which is the error that S3 returns.
 		required := kind == requiredBody || kind == summedBody && r.key == ""
 		err = middlewares.VerifyChecksums(kind == streamBody, required, kind == summedBody)(r)
 	}
@@ -112,7 +112,7 @@ func (s schema) checkContent(d *xml.Decoder, parent string) error {
 	seen := map[string]bool{}
 	for {
 		token, err := d.Token()
-		// end of the document; within an element, the decoder reports EOF as a syntax error
+		// EOF means the end of the document, because the decoder reports EOF inside an element as a syntax error.
 		if err == io.EOF && len(seen) > 0 {
 			return nil
 		}

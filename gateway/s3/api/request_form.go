@@ -73,7 +73,9 @@ func (r *request) rewriteForm() error {
 	if kind, _, err := mime.ParseMediaType(r.Get(fiber.HeaderContentType)); err != nil || kind != fiber.MIMEMultipartForm {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
 	}
-	if req.BodyStream() != nil { // the body is still unparsed, and the form parser may leave trailing bytes unread
+	// If the body is still unparsed, close the connection afterwards, because the form parser may leave trailing bytes
+	// unread.
+	if req.BodyStream() != nil {
 		r.Response().SetConnectionClose()
 	}
 	form, err := req.MultipartForm()

@@ -63,8 +63,8 @@ const (
 	sourceEcho = " x-amz-tagging-count"
 	putEcho    = " x-amz-sdk-checksum-algorithm"
 
-	// MinIO's mc client sends the metadata parameter, which only asks for optional response elements. allow-unordered
-	// and unsorted are safe to accept because a sorted listing satisfies both.
+	// The metadata parameter, which MinIO's mc client sends, is safe to accept because it only asks for optional
+	// response elements. So are allow-unordered and unsorted, because a sorted listing satisfies both.
 	listInputs = "prefix delimiter encoding-type metadata allow-unordered unsorted "
 	aclInputs  = "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp " +
 		"x-amz-grant-full-control "
@@ -206,7 +206,7 @@ var operations = []operation{
 		auth.PutObjectAction, noBody, nil, by(ctl.CreateMultipartUpload)},
 }
 
-// route selects the operation of a request.
+// route determines which S3 operation the request invokes.
 func (r *request) route() error {
 	path := "/bucket/key"
 	if r.bucket == "" {
@@ -290,7 +290,7 @@ func (op *operation) takes(name string) bool {
 	return lists(op.inputs, name) || document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name)
 }
 
-// lists reports whether a list of inputs includes a name.
+// lists reports whether name matches an entry in inputs, a space-separated list in which a trailing * is a wildcard.
 func lists(inputs, name string) bool {
 	for input := range strings.FieldsSeq(inputs) {
 		if prefix, wild := strings.CutSuffix(input, "*"); input == name || wild && strings.HasPrefix(name, prefix) {

@@ -105,7 +105,7 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// newApp returns an HTTP server for a region. The options in more are applied first.
+// newApp returns an HTTP server for a region. The extra options passed in "more" are applied before the standard ones.
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
 	controller := controllers.New(s.backend, s.backend.access, nil, nil, nil, false, false, cfg.Domain, 0)
@@ -130,7 +130,8 @@ func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fibe
 }
 
 // closeAfterChunks closes the connection after a request whose body has no declared length. versitygw may leave the end
-// of such a body unread, which would be parsed as the next request. minio-go sends empty objects this way.
+// of such a body unread, and the leftover bytes would be parsed as the next request. minio-go sends empty objects this
+// way.
 func closeAfterChunks(ctx fiber.Ctx) error {
 	err := ctx.Next()
 	if ctx.Request().Header.ContentLength() == -1 {

@@ -81,7 +81,8 @@ func (o *oldPresigned) sign(ctx fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	// reject unsigned parameters, with which anyone holding the URL could change the operation
+	// Reject parameters that the signature does not cover, because anyone holding the URL could add them to change the
+	// operation.
 	for name := range query {
 		if !slices.Contains(slices.Concat(oldParameters, signedParameters, listParameters), name) {
 			return s3err.APIError{
@@ -142,7 +143,7 @@ func sign(h func() hash.Hash, key []byte, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// amazonHeaders returns the headers that every signature covers, as sorted lines.
+// amazonHeaders returns the request's x-amz-* headers, which every signature covers, as sorted lines.
 func amazonHeaders(ctx fiber.Ctx) []string {
 	var all []string
 	for name, value := range ctx.Request().Header.All() {

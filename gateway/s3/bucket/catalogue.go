@@ -25,8 +25,8 @@ type record struct {
 	State string `json:"state,omitempty"`
 }
 
-// The transitional states of a bucket record. If a gateway exits while creating or removing a bucket, the record stays
-// in its state, and the next request for that bucket resumes the work.
+// The transitional states of a bucket record. If a gateway exits while creating or removing a bucket, the record is
+// left in the transitional state, and the next request for that bucket resumes the work.
 const (
 	creating = "creating" // the index may be incomplete, so the bucket does not exist yet
 	removing = "removing" // the bucket exists, but its index may have been removed
@@ -38,7 +38,7 @@ const bucketLifetime = time.Second
 // catalogue caches bucket records. The zero value is ready for use.
 type catalogue struct {
 	mu      sync.Mutex
-	changes int // counts this gateway's changes, to detect records that went stale while being read
+	changes int // number of catalogue updates by this gateway; used to detect records that went stale while being read
 	known   map[string]knownBucket
 
 	// editing serializes this gateway's edits of the catalogue. All records are in one object, so concurrent edits
@@ -62,7 +62,8 @@ func (c *catalogue) get(name string) (*Bucket, int) {
 	return nil, c.changes
 }
 
-// keep caches a bucket, unless the catalogue has changed since the bucket was read.
+// keep caches a bucket, unless the catalogue has changed since the bucket was read. changes is the change count that
+// get returned before the read.
 func (c *catalogue) keep(b *Bucket, changes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,8 +161,8 @@ func (s *Store) Bucket(ctx context.Context, name string) (*Bucket, error) {
 	return &mine, nil
 }
 
-// edit updates a bucket's record atomically. f receives nil if there is no record, returns nil to remove it, and may be
-// called several times.
+// edit updates a bucket's record atomically. f receives the current record, or nil if there is none, and returns the
+// new record, or nil to remove it. f may be called several times.
 func (s *Store) edit(ctx context.Context, name string, f func(*record) (*record, error)) error {
 	defer s.catalogue.forget(name)
 	s.catalogue.editing.Lock()
@@ -299,7 +300,8 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 func (b *space) seal(ctx context.Context) (removal string, err error) {
 	for {
 		err := b.empty(ctx)
-		if err != nil && !errors.Is(err, index.ErrRemoved) { // ErrRemoved: an earlier removal was interrupted
+		// ErrRemoved means that an earlier, interrupted removal has already removed the index, so continue.
+		if err != nil && !errors.Is(err, index.ErrRemoved) {
 			return "", err
 		}
 		// confirm marks the bucket as being removed. It fails if the bucket is already gone and a new one has taken its
@@ -338,7 +340,7 @@ func (b *space) empty(ctx context.Context) error {
 // errSame aborts an edit that would be a no-op.
 var errSame = errors.New("the bucket has this state")
 
-// setState sets the state of a bucket's record.
+// setState sets the State field of the bucket's catalogue record.
 func (b *space) setState(ctx context.Context, state string) error {
 	err := b.store.edit(ctx, b.Name, func(old *record) (*record, error) {
 		switch {

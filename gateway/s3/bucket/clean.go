@@ -20,15 +20,16 @@ type garbage struct {
 	Data   string    `json:"data"`
 	Listed bool      `json:"listed,omitempty"` // Data is a part list, and the parts' data is removed too
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
-	Needed string    `json:"needed,omitempty"` // if Upload is set: name of the part list whose parts must be kept
+	Needed string    `json:"needed,omitempty"` // for an upload, the name of the part list whose parts must be kept
 	After  time.Time `json:"after"`
-	Run    string    `json:"run"` // ID of the gateway incarnation (run) responsible for the removal, unless it dies
+	// ID of the gateway incarnation (run) that is responsible for the removal; another gateway takes over if it dies
+	Run string `json:"run"`
 }
 
 // cleaner removes garbage, including data left behind by gateway incarnations (runs) that have died.
 type cleaner struct {
 	store *Store
-	wake  chan struct{} // signaled when due changes
+	wake  chan struct{} // signaled when the due map changes
 
 	mu    sync.Mutex
 	due   map[string]time.Time // the time at which each bucket's next garbage becomes removable

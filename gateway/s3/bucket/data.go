@@ -58,7 +58,7 @@ type data struct {
 	md5  string
 }
 
-// storeData writes a body to a new Zeph object. attrs are xattrs to set in addition to the key.
+// storeData writes a body to a new Zeph object. The object's xattrs are the S3 key plus any given in attrs.
 func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs map[string][]byte) (data, error) {
 	in := &bodyReader{r: body, sum: md5.New()}
 	in.peek()
@@ -78,7 +78,8 @@ func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs
 		d.name = name
 		if _, err := b.pool.Put(ctx, d.name, in, client.PutOptions{Xattrs: all}); err != nil {
 			in.stop()
-			// the Put may still take effect after dropData, so request a later sweep
+			// The outcome of the Put is unknown, so it may still take effect after dropData has run. Request a later
+			// sweep to catch that case.
 			if errors.Is(err, client.ErrUnknown) {
 				b.store.run.leave()
 			}
@@ -115,7 +116,7 @@ type bodyReader struct {
 	size    int64
 	err     error
 	first   [1]byte
-	peeked  bool // first holds a byte that was read from r but not yet returned
+	peeked  bool // true if the field first holds a byte that was read from r but not yet returned
 }
 
 // peek reads the first byte, to find out whether the body is empty.
@@ -127,8 +128,8 @@ func (b *bodyReader) peek() {
 	}
 }
 
-// stop waits for a Read in progress and rejects further reads. A canceled Put may return while its last Read is still
-// running, but the HTTP server reuses the body as soon as the handler returns.
+// stop waits for any Read in progress and rejects further reads. This is needed because a canceled Put may return while
+// its last Read is still running, and the HTTP server reuses the body as soon as the handler returns.
 func (b *bodyReader) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

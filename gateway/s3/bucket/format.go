@@ -32,8 +32,8 @@ func readFormat(ctx context.Context, pool client.Pool) (string, error) {
 	return string(has), err
 }
 
-// checkFormat returns an error if a newer release has stored the buckets in another format. In a new pool it sets the
-// format.
+// checkFormat returns an error if the pool's format is from a newer release. If the pool is new, checkFormat records
+// the current format in it.
 func checkFormat(ctx context.Context, pool client.Pool) error {
 	if has, err := readFormat(ctx, pool); has != "" || err != nil {
 		return err

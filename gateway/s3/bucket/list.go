@@ -40,9 +40,9 @@ type pager struct {
 	used int // number of objects, uploads and common prefixes in the page
 }
 
-// add accounts for the next listing entry. item reports whether the caller should append the entry to the page, and
-// full reports whether the page is full. If the key falls under a common prefix, add appends that prefix itself and
-// advances the scans past it.
+// add accounts for the next listing entry. The result item reports whether the caller should append the entry to the
+// page, and full reports whether the page is full. If the key falls under a common prefix, add appends that prefix to
+// the page instead and advances the scans past it.
 func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	common := p.opt.commonPrefix(key)
 	if n := len(p.page.Prefixes); common != "" && n > 0 && p.page.Prefixes[n-1] == common {
@@ -154,7 +154,8 @@ func (b *space) placeOf(ctx context.Context, key, version string) (string, error
 	return now.Null, nil
 }
 
-// byKey merges two scans in key order. For the same key, rows of the first scan come first.
+// byKey merges two scans in key order. If both have entries for the same key, the entries of the first scan are yielded
+// first.
 func byKey(one, two iter.Seq2[index.Row, error]) iter.Seq2[index.Row, error] {
 	return func(yield func(index.Row, error) bool) {
 		nextA, stopA := iter.Pull2(one)

@@ -18,7 +18,8 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	if err == nil {
 		err = checkKey(o.Key)
 	}
-	if err == nil && c != (Conditions{}) { // check the preconditions early, to avoid reading a large body in vain
+	// Check the preconditions early, to avoid reading a large body only to reject it.
+	if err == nil && c != (Conditions{}) {
 		err = b.checkNow(ctx, o.Key, c)
 	}
 	if err != nil {

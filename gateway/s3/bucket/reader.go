@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/client"
 )
 
-// A reader prefetches chunks, so that cluster reads overlap with sending data to the client. Every reader is always
-// allowed to request its first chunk. Further chunks count against a shared limit, because thousands of readers would
-// otherwise exhaust memory.
+// A reader prefetches chunks, so that cluster reads overlap with sending data to the client. Every reader may always
+// have one chunk in flight. Further chunks count against a shared limit, because thousands of readers would otherwise
+// exhaust memory.
 const (
 	chunkSize    = client.PieceSize
 	chunksAhead  = 3  // per reader, in addition to the chunk being received
@@ -28,7 +28,7 @@ type extent struct {
 // reader reads extents sequentially. It is not safe for concurrent use.
 type reader struct {
 	ctx     context.Context
-	end     func() // cancels reads in flight and lets the cleaner remove the data again
+	end     func() // cancels reads in flight and unpins the data, so that the cleaner may remove it
 	b       *space
 	key     string
 	extents []extent // not yet requested
@@ -89,7 +89,7 @@ func (r *reader) request() {
 			}
 		}
 		e := &r.extents[0]
-		// stay within one of the chunks in which the cluster stores a large object
+		// Do not let a read cross a boundary between the chunks into which the cluster splits a large object.
 		n := min(e.length, chunkSize-e.offset%chunkSize)
 		c.data = buffers.Get(int(n))
 		name, offset := e.name, uint64(e.offset)

@@ -33,7 +33,8 @@ type run struct {
 	pool  client.Pool // the default namespace
 	times times
 	names atomic.Uint64 // number of data object names generated so far
-	left  atomic.Bool   // this run may have left unreferenced data older than unnamedFor
+	// set if this run may have left behind unreferenced data that is older than the unnamedFor window
+	left atomic.Bool
 
 	mu      sync.Mutex
 	id      string
@@ -57,11 +58,12 @@ type touched struct {
 // runRow is a run's entry in runsObject.
 type runRow struct {
 	Begun time.Time `json:"begun"`
-	Last  time.Time `json:"last"`           // time of the last heartbeat
-	Left  bool      `json:"left,omitempty"` // the run may have left unreferenced data older than unnamedFor
-	// the gateway has exited, and the garbage that it left is recorded in the bucket indexes
+	Last  time.Time `json:"last"` // time of the last heartbeat
+	// set if the run may have left behind unreferenced data that is older than the unnamedFor window
+	Left bool `json:"left,omitempty"`
+	// Ended is set if the gateway has exited and any garbage that it left is recorded in the bucket indexes.
 	Ended bool `json:"ended,omitempty"`
-	// another gateway has declared this run dead and is removing its unreferenced data
+	// Dead is set if another gateway has declared this run dead and is removing its unreferenced data.
 	Dead bool `json:"dead,omitempty"`
 
 	Decrypts bool `json:"decrypts,omitempty"` // the gateway can decrypt secret keys; false in release 0.2
@@ -143,8 +145,8 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 		if next == nil {
 			return errRefused
 		}
-		// The entry was read after the object's version, so if the version still matches, the entry has not changed
-		// either.
+		// The object's version was read before the entry, so if the version still matches, the entry has not changed
+		// since it was read.
 		_, err = pool.Apply(ctx, runsObject, new(client.Write).IsVersion(now.Version).SetOmap(rowRun+id, next.encode()))
 		if errors.Is(err, client.ErrUnknown) || !errors.Is(err, client.ErrMismatch) {
 			return err
@@ -152,9 +154,10 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether the named data object was written by this run and no other gateway can have declared the run
-// dead and removed the data. It measures the time since the last heartbeat on both the monotonic and the wall clock,
-// because the monotonic clock may stop during suspend and the wall clock may be stepped.
+// owns reports whether the named data object was written by this run and is certain to still exist, because the last
+// heartbeat is too recent for another gateway to have declared the run dead. It measures the time since that heartbeat
+// on both the monotonic and the wall clock, because the monotonic clock may stop during suspend and the wall clock may
+// be stepped.
 func (r *run) owns(data string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -185,8 +188,9 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 	return id, nil
 }
 
-// end unregisters the run from runsObject, but keeps the entries that another gateway needs to clean up after it: all
-// entries if the run may have left unreferenced data, and otherwise the entries for buckets that still have garbage.
+// end unregisters the run from runsObject, but keeps the entries that another gateway needs in order to clean up after
+// it. If the run may have left unreferenced data, all entries are kept; otherwise only the entries for buckets that
+// still have garbage are.
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
@@ -214,7 +218,8 @@ func forgetRun(ctx context.Context, pool client.Pool, id string, keep map[string
 		}
 	}
 	if len(keep) == 0 {
-		rows = append(rows, rowRun+id) // removed last, so that another run resumes an interrupted cleanup
+		// remove the run's own entry last, so that another run can resume an interrupted cleanup
+		rows = append(rows, rowRun+id)
 	}
 	for some := range slices.Chunk(rows, rowsAtOnce) {
 		if err := pool.RemoveOmap(ctx, runsObject, some...); err != nil {

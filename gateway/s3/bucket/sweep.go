@@ -91,9 +91,9 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 	return forgetRun(ctx, s.cfg.Pool, id, nil)
 }
 
-// unnamedFor is how long before a dead run's last heartbeat its unreferenced data can have been written, so a sweep can
-// skip older objects. The limit does not apply if the run has recorded that it left older data (runRow.Left). The value
-// must exceed both the duration of any index request and any clock skew.
+// unnamedFor bounds the age of a dead run's unreferenced data: such data was written at most this long before the run's
+// last heartbeat, so a sweep can skip older objects. The bound does not apply if the run has recorded that it left
+// older data (runRow.Left). The value must exceed both the duration of any index request and any clock skew.
 const unnamedFor = time.Hour
 
 // findData finds a dead run's unreferenced data and marks it as garbage.

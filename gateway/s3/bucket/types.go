@@ -36,7 +36,7 @@ const (
 // Bucket is a bucket and its settings.
 type Bucket struct {
 	Name       string    `json:"name"`
-	Owner      string    `json:"owner"` // the access key that created it
+	Owner      string    `json:"owner"` // the account that created the bucket
 	Created    time.Time `json:"created"`
 	Versioning string    `json:"versioning,omitempty"` // "", Enabled or Suspended
 	Shards     int       `json:"shards"`
@@ -47,7 +47,7 @@ type Bucket struct {
 // Object is the metadata of one object version.
 type Object struct {
 	Key string `json:"-"`
-	// empty for the null version, which is stored while versioning is off
+	// Version is the version ID. It is empty for the null version, which is the one stored while versioning is off.
 	Version  string            `json:"version,omitempty"`
 	Latest   bool              `json:"-"`                // whether this is the current version
 	Marker   bool              `json:"marker,omitempty"` // whether this is a delete marker
@@ -97,7 +97,7 @@ type ListOptions struct {
 	Prefix    string
 	Delimiter string
 	After     string // list only keys and common prefixes that sort after this value
-	AfterID   string // if set, resume within the key After, following this version or upload ID
+	AfterID   string // if set, resume among the entries for the key in After, following this version or upload ID
 	Limit     int
 }
 

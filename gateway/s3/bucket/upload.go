@@ -149,7 +149,7 @@ func (b *space) addPart(ctx context.Context, u *Upload, p *Part) error {
 	return err
 }
 
-// partsAfter returns up to limit of an upload's parts, starting after the given part number. If a part was uploaded
+// partsAfter returns at most limit parts of an upload, starting after the given part number. If a part was uploaded
 // several times, only the newest copy is returned.
 func (b *space) partsAfter(ctx context.Context, u *Upload, after, limit int) ([]Part, error) {
 	var parts []Part
@@ -181,7 +181,7 @@ func (b *space) partsAfter(ctx context.Context, u *Upload, after, limit int) ([]
 	return parts, nil
 }
 
-// Parts returns up to limit parts of an upload that follow the given part number.
+// Parts returns at most limit parts of an upload, starting after the given part number.
 func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit int) ([]Part, error) {
 	b, err := s.space(ctx, bucket)
 	if err != nil {
@@ -208,7 +208,7 @@ func (s *Store) Complete(ctx context.Context, bucket, key, id string, parts []Pa
 		if e == nil && now.Upload == id {
 			return now, nil
 		}
-		// Head failed, so it is unknown whether the upload was already completed
+		// If Head failed, it is unknown whether the upload was already completed, so return Head's error.
 		if e != nil && !errors.Is(e, ErrNoKey) && checkKey(key) == nil {
 			return Object{}, e
 		}
@@ -281,8 +281,8 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 	return o, nil
 }
 
-// choose returns the stored parts that match those named in a completion request. Both lists are sorted by part number.
-// All parts but the last must be at least the minimum size.
+// choose returns the stored parts that match the parts named in a completion request. Both lists must be sorted by part
+// number. Every part except the last must be at least size bytes long.
 func choose(named, stored []Part, size int64) ([]Part, error) {
 	if len(named) == 0 {
 		return nil, fmt.Errorf("%w: the request names no parts", ErrPart)

@@ -19,9 +19,10 @@ type versions struct {
 	b       *space
 	rows    *index.Rows
 	key     string
-	current *current  // nil if the key has no versions at all
-	due     time.Time // when the first data discarded by this change can be removed; zero if there is none
-	now     []garbage // discarded data that is removed immediately
+	current *current // nil if the key has no versions at all
+	// earliest time at which data discarded by this update can be removed; zero if nothing was discarded
+	due time.Time
+	now []garbage // discarded data that is removed immediately
 }
 
 // current is the index entry for the current version of a key.
@@ -96,7 +97,7 @@ func (v *versions) object() *Object {
 	return &v.current.Object
 }
 
-// set stores value as JSON in the key's index entry with the given kind and sub.
+// set stores value as JSON in the key's index entry that is identified by kind and sub (the entry's subkey).
 func (v *versions) set(kind byte, sub string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
@@ -137,14 +138,15 @@ func (v *versions) confirm(ctx context.Context, data string) error {
 	return fmt.Errorf("the gateway did not run for a while, and another one has removed the data of this request: repeat it")
 }
 
-// add makes o the current version. In a versioned bucket, the previous one becomes noncurrent. Otherwise o replaces the
-// null version. add sets o's version and modification time.
+// add makes o the current version and sets its version ID and modification time. In a versioned bucket, the previous
+// current version becomes noncurrent. Otherwise o replaces the null version.
 func (v *versions) add(o *Object) error {
 	versioning := v.b.Versioning
 	o.Key, o.Latest, o.Version, o.Modified = v.key, true, "", time.Now().UTC()
 	null := ""
 	if c := v.current; c != nil {
-		// versions sort by time, so stay after one written by a gateway with a faster clock
+		// Versions sort by modification time, so make the new version later than the current one, even if that was
+		// written by a gateway whose clock is ahead.
 		if !o.Modified.After(c.Modified) {
 			o.Modified = c.Modified.Add(1)
 		}
@@ -229,7 +231,7 @@ func (c *current) placeOf(version string) string {
 	case version == "", version == c.Version, version == nullVersion && c.Version == "":
 		return ""
 	case version == nullVersion && c.Null == "", !validID(version):
-		return nullVersion // a position that matches no version
+		return nullVersion // the version does not exist, so return a position that matches no entry
 	case version == nullVersion:
 		return c.Null
 	}

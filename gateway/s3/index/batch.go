@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// The batch limits keep requests within the OSDs' limits of 1024 steps and 16 MiB per request or reply.
+// These batch limits keep each request and reply within what the OSDs accept: 1024 steps and 16 MiB.
 const (
 	maxBatch      = 500     // maximum number of changes
 	maxBatchRows  = 900     // maximum number of rows written
@@ -27,14 +27,14 @@ type batch struct {
 	changes []*change
 	rest    []*change // changes that did not fit
 
-	version client.Version        // the shard version at which read, mark and writers were fetched; zero if unknown
+	version client.Version        // shard version at which the next three fields were fetched; zero if unknown
 	read    map[string]client.Row // maps an omap key to the first row after it; Key is empty if there is none
 	mark    string                // the shard's removal marker (see attrMark); empty if no removal is in progress
 	writers map[string][]byte     // shard attributes that record each Index's last write
 
 	many   bool                         // the shard is at its row limit and has rejected a write
 	full   bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
-	unread map[string]bool              // omap keys whose following row still has to be read
+	unread map[string]bool              // omap keys for which the next row must still be fetched into the read map
 	writes map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
 	rows   int                          // number of rows in writes
 	bytes  int                          // total size of the rows in writes
@@ -53,7 +53,7 @@ func (b *batch) run(ctx context.Context) error {
 			return err
 		}
 		b.version = client.Version{}
-		if conflicts > 2 { // heavy contention from other gateways
+		if conflicts > 2 { // back off with jitter, because contention from other gateways is heavy
 			time.Sleep(rand.N(time.Millisecond << min(conflicts, 6)))
 		}
 	}
@@ -97,7 +97,9 @@ func (b *batch) call(c *change) bool {
 	size := 0
 	for k, v := range r.mine {
 		if v != nil && b.full {
-			c.err = client.ErrFull // the batch would block waiting for space, which would delay its removals
+			// Fail this change now. Otherwise the whole batch would block waiting for space, delaying the removals in
+			// it.
+			c.err = client.ErrFull
 			return true
 		}
 		size += len(k) + len(v)
@@ -162,7 +164,7 @@ func (b *batch) setAttrs(attrs map[string][]byte) {
 
 // An Index records the time and sequence number of its last write in an xattr of the shard, so that it can tell whether
 // a write that got no reply was applied. Once a shard has maxWriters such xattrs from other writers, each write removes
-// the oldest.
+// the oldest of them.
 const (
 	attrWriter = "s3.writer."
 	maxWriters = 16

@@ -34,8 +34,9 @@ type change struct {
 	mu   sync.Mutex
 	left bool // the caller has given up, so f must not be called again
 
-	err  error // the result of the last call to f
-	open bool  // err is provisional: f asked for an unread row, or saw another change's uncommitted write
+	err error // the result of the last call to f
+	// err is provisional, because f requested a row that is not yet fetched or saw another change's uncommitted write
+	open bool
 }
 
 // Change updates the rows of a key atomically. It calls f with the current rows, possibly several times, because other
@@ -110,7 +111,7 @@ func (s *shard) run() {
 		s.waiting = slices.Delete(s.waiting, 0, n)
 		s.mu.Unlock()
 
-		err := b.run(context.Background()) // each cluster request has its own timeout
+		err := b.run(context.Background()) // no deadline is needed, because each cluster request has its own timeout
 		if len(b.rest) > 0 {
 			s.mu.Lock()
 			s.waiting = slices.Concat(b.rest, s.waiting)

@@ -12,8 +12,8 @@
 // # Removal
 //
 // An index may be removed only if it is empty, but other gateways can add rows at any time, and no request can update
-// two shards atomically. Removal therefore marks every shard first and then commits with a write to shard 0. A change
-// that finds the mark of an uncommitted removal takes priority and cancels the removal.
+// two shards atomically. Removal therefore marks every shard first and then commits with a write to shard 0. If a
+// change finds the mark of an uncommitted removal, the change wins and the removal is canceled.
 //
 // # Files
 //

@@ -60,7 +60,7 @@ func shardOf(key string, shards int) int {
 	return int(h.Sum64() % uint64(shards))
 }
 
-// from returns the omap key after which a scan from this position starts reading. The result is never the key of an
+// from converts the position to an omap key; a scan reads the rows after that key. The result is never the key of an
 // actual row.
 func (p Position) from(kind byte) string {
 	k := string(rune(kind)) + possible(p.Key)

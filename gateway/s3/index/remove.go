@@ -11,7 +11,8 @@ import (
 )
 
 // attrMark is the xattr that marks a shard for removal. Its value is a random name that identifies the removal. In
-// shard 0 the name is prefixed with the removal's state, begun or decided; switching to decided commits the removal.
+// shard 0 the name is prefixed with the removal's state, "begun" or "decided"; switching to "decided" commits the
+// removal.
 const (
 	attrMark = "s3.removal"
 	begun    = "begun "
@@ -45,12 +46,13 @@ func (s *shard) stateIfEmpty(ctx context.Context, kinds []byte) (*client.State, 
 	return now, nil
 }
 
-// Seal commits to removing the index, unless it has rows of the given kinds. Later changes fail with ErrRemoved, but
-// the remaining rows can still be read. It returns the name of the removal, or "" if there is no index.
+// Seal commits to removing the index, unless the index has rows of the kinds listed in unless. Later changes fail with
+// ErrRemoved, but the remaining rows can still be read. Seal returns a name that identifies this removal, or "" if the
+// index does not exist.
 //
 // Another gateway may concurrently remove the index and create a new one with the same name, so Seal marks the index
-// first and then calls confirm. An error from confirm means that Seal has marked the new index by mistake, so it does
-// not remove that index.
+// first and then calls confirm to verify that it marked the intended one. If confirm returns an error, Seal has marked
+// the new index by mistake and does not commit the removal.
 func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) (name string, err error) {
 	first := x.shards[0]
 	for {
@@ -130,11 +132,11 @@ func (s *shard) callOff(ctx context.Context, mark string) error {
 		w := new(client.Write).IsXattr(attrMark, []byte(begun+mark)).RemoveXattr(attrMark)
 		_, err = s.x.pool.Apply(ctx, first.name, w)
 		if isConflict(err) {
-			return s.callOff(ctx, mark) // committed or canceled in the meantime
+			return s.callOff(ctx, mark) // the removal was committed or canceled in the meantime, so check again
 		}
 		return err
 	}
-	return nil // already canceled
+	return nil // the removal has already been canceled
 }
 
 // Remove deletes the shards that are marked with name, the removal name that Seal returned. It never deletes an index
@@ -146,11 +148,11 @@ func (x *Index) Remove(ctx context.Context, name string) error {
 	remove := func(s *shard, mark string) error {
 		_, err := x.pool.Apply(ctx, s.name, new(client.Write).IsXattr(attrMark, []byte(mark)).Remove())
 		if isConflict(err) {
-			return nil // another gateway has removed it
+			return nil // another gateway has already removed the shard
 		}
 		return err
 	}
-	// Remove shard 0 last, because the other shards depend on its mark.
+	// Remove shard 0 last, because its mark is the only record that the removal has committed.
 	if err := each(x.shards[1:], func(s *shard) error { return remove(s, name) }); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ type Rows struct {
 	earlier  map[string][]byte
 	mine     map[string][]byte // like earlier, but for the entries written by this change
 	unread   bool              // the change requested a row that has not been read yet
-	borrowed bool              // the change requested a row that an earlier change writes
+	borrowed bool              // the change requested a row that an earlier change in the batch has written
 }
 
 // Get returns a row's value, or nil if the row does not exist.

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// Position is a place between the rows of a kind. The zero Position is before all rows.
+// Position is a point between two rows of the same kind, from which a scan can start. The zero Position is before all
+// rows.
 type Position struct {
 	Key, Sub string // after this row
 	PastKey  bool   // after all rows of the key
@@ -29,7 +30,7 @@ type Scan struct {
 	ctx    context.Context
 	kind   byte
 	prefix string // omap key prefix, which starts with the kind
-	from   string // the rows after this key are still to be returned
+	from   string // omap key of the current position; rows after it have not been returned yet
 	skips  int    // number of SkipTo calls so far
 	parts  []*part
 }

@@ -98,8 +98,8 @@ func (s *Server) Environ() []string {
 	}
 }
 
-// User creates a cluster entity, such as client.app, and returns an access key for it. osd gives the entity's OSD caps,
-// such as "allow rw pool=s3 namespace=photos" for the bucket photos.
+// User creates a cluster entity, such as client.app, and returns an access key for it. The osd argument holds the
+// entity's OSD caps, such as "allow rw pool=s3 namespace=photos" for the bucket photos.
 func (s *Server) User(entity, osd string) api.Credentials {
 	s.t.Helper()
 	s.Cluster.Command(nil, "auth get-or-create", client.Args{"name": entity, "key": auth.NewKey().Text(), "mon": "allow r", "osd": osd})

@@ -186,8 +186,8 @@ func (r *Recording) Leave(dir string, n int, draw *rand.Rand) (mark uint64, err 
 	return mark, nil
 }
 
-// unfinished returns the event that completes the commit started by event i, if the commit is still in progress after
-// the first n events.
+// unfinished returns the event that will complete the commit started by event i. It returns nil unless that commit is
+// still in progress after the first n events.
 func (r *Recording) unfinished(name string, i, n int) *event {
 	for at := i; at < len(r.events); at++ {
 		if e := &r.events[at]; e.kind == committed && e.name == name {
@@ -220,7 +220,7 @@ func (f *file) writePart(w event, draw *rand.Rand) {
 	if draw == nil {
 		return
 	}
-	share := draw.IntN(5) // 0: nothing is written; 4: everything
+	share := draw.IntN(5) // fraction of the sectors to write, in quarters: 0 means none and 4 means all
 	for at := 0; at < len(w.data); at += sector {
 		if draw.IntN(4) < share {
 			f.write(w.off+int64(at), w.data[at:min(at+sector, len(w.data))])

@@ -26,8 +26,9 @@ var ofMinIO = map[string][]string{
 	"listen":      {"MINIO_ADDRESS"},
 }
 
-// useEnvironment makes a command read unset flags from the environment: --access-key from ZEPH_S3_ACCESS_KEY or MinIO's
-// equivalent, for example. If a variable with the suffix _FILE is set, the value is read from that file.
+// useEnvironment makes a command take the values of unset flags from the environment. For example, --access-key comes
+// from ZEPH_S3_ACCESS_KEY or MinIO's equivalent. If the same variable with the suffix _FILE is set, the value is read
+// from the file that it names.
 func useEnvironment(cmd *cobra.Command) {
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		var errs []error

@@ -73,7 +73,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return c.loaded, nil
 }
 
-// read reads the two PEM files.
+// read loads the certificate and its private key from their PEM files.
 func (c *certificate) read() (tls.Certificate, error) {
 	var texts [2][]byte
 	for i, path := range []string{c.cert, c.key} {

@@ -151,7 +151,8 @@ func (s *settings) checkNames() error {
 // within a process's shutdown grace period.
 const endTimeout = 2 * time.Second
 
-// closeStore stops the store's background work. If the cluster does not respond, that work is left to other servers.
+// closeStore stops the store's background work. If the cluster does not respond, other gateways take over the
+// unfinished work.
 func closeStore(store *bucket.Store, log *slog.Logger) {
 	ended := make(chan error, 1)
 	go func() { ended <- store.Close() }()
