@@ -24,8 +24,8 @@ type Report struct {
 // the pages, and reads the rest only if it finds an inconsistency in those. After such a partial check, the caller must
 // use Paths to validate each leaf before modifying it.
 //
-// Repair also makes the newest commit durable, because after a failed sync, or if a process exited before syncing, the
-// page cache may hold a meta page that is not on disk.
+// Repair also makes the newest commit durable, because the page cache may hold a meta page that is not on disk. That
+// happens after a failed sync, or if a process exited before syncing.
 func Repair(name string, whole bool, rows Rows) (r Report, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {

@@ -1,9 +1,9 @@
 package boltmeta
 
-// repairBit repairs a node that is invalid because of one flipped bit, in the node itself or in its parent. More than
-// one candidate bit may make the node valid, for example different bits of a key, so repairBit flips the bit in t.data
-// that leaves the fewest invalid key-value pairs. It returns false if neither a single bit nor repairKey makes the node
-// valid.
+// repairBit repairs a node that is invalid because of one flipped bit, in the node itself or in its parent. Several
+// different flips may make the node valid, for example of different bits in a key. repairBit picks the flip that leaves
+// the fewest invalid key-value pairs, and applies it to t.data. It returns false if neither a single flip nor repairKey
+// makes the node valid.
 func (t *tree) repairBit(p position, above *parent) bool {
 	best, least := -1, 0
 	try := func(id uint64, check func() (bad int, ok bool)) {
@@ -77,7 +77,7 @@ func (t *tree) repairKey(p position, above *parent) bool {
 }
 
 // isRight reports whether the node at p is valid, and whether both the node and its parent are consistent with all
-// their children. bad is the number of invalid rows.
+// their children. bad is the number of invalid key-value pairs, as counted by badRows.
 func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 	n, err := t.check(p)
 	if err != nil || !t.agrees(n, p) || above != nil && !t.agrees(above.node, above.position) {
@@ -86,7 +86,7 @@ func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 	return t.badRows(n, p), true
 }
 
-// flip inverts a bit of data.
+// flip inverts one bit in t.data.
 func (t *tree) flip(bit int) { t.data[bit/8] ^= 1 << (bit % 8) }
 
 // checkedParts returns the parts of a node that tree.check reads: the node's first page, and any keys on overflow

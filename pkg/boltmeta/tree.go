@@ -8,16 +8,16 @@ import (
 	"sort"
 )
 
-// Rows reports whether a key-value pair (row) is intact, meaning that its key and value are consistent with each other.
-// get looks up the value of another pair, and returns nil if there is none. Repair calls a Rows function only for pairs
-// near the corruption.
+// Rows is a callback that reports whether a key-value pair (row) is intact, meaning that its key and value are
+// consistent with each other. It can call get to look up the value of another pair; get returns nil if that pair does
+// not exist. Repair invokes the callback only for pairs near the corruption.
 type Rows func(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool
 
 // tree is the B+tree of nodes in a bbolt file.
 type tree struct {
 	data  []byte // private copy of the file's content; changes do not reach the file
 	size  int    // page size in bytes
-	pages uint64 // number of pages in the last commit
+	pages uint64 // number of pages in the file as of the last commit
 	root  uint64 // page id of the root node
 	rows  Rows
 
@@ -25,7 +25,7 @@ type tree struct {
 	flipped []int    // positions of the repaired bits in data, as 8 × offset + bit
 }
 
-// position holds the constraints that a node's ancestors place on it.
+// position identifies a node and holds the constraints that its ancestors place on its keys.
 type position struct {
 	id     uint64
 	bucket []byte // name of the bucket that contains the node; nil in the top-level tree of buckets
@@ -36,7 +36,7 @@ type position struct {
 func (t *tree) isUsed(id uint64) bool { return t.used[id/64]>>(id%64)&1 == 1 }
 func (t *tree) use(id uint64)         { t.used[id/64] |= 1 << (id % 64) }
 
-// node reads the node that starts at a page.
+// node reads the node that starts at the page with the given id.
 func (t *tree) node(id uint64) (node, error) {
 	if id < 2 || id >= t.pages {
 		return node{}, fmt.Errorf("the file has %d pages", t.pages)
@@ -179,7 +179,7 @@ func (t *tree) walk(p position, above *parent) error {
 	return nil
 }
 
-// parent is a node's parent and the index of the element that points to the node.
+// parent holds a node's parent, and the index of the parent's element that points to the node.
 type parent struct {
 	position position
 	node     node

@@ -35,8 +35,8 @@ func Get(n int) []byte {
 	return newMemory(n)
 }
 
-// Put releases a buffer that Get returned. b must start where that buffer does, but may be shorter or longer, within
-// its capacity. Put ignores buffers that are small or not page-aligned.
+// Put releases a buffer that Get returned. b may have been resliced to any length within its capacity, but must start
+// at the same address as the original buffer. Put ignores buffers that are small or not page-aligned.
 func Put(b []byte) {
 	if b = b[:cap(b)]; len(b) < Shortest || pageOffset(b) != 0 {
 		return
@@ -49,10 +49,10 @@ func Put(b []byte) {
 	shared.keep(b)
 }
 
-// pool holds buffers that have no owner.
+// pool holds released buffers until they are reused.
 type pool struct {
 	mu sync.Mutex
-	// the most recently released buffer is last, and is reused first because it may still be in the CPU caches
+	// Released buffers, oldest first. The newest is reused first, because it may still be in the CPU caches.
 	free [][]byte
 	size int // sum of the lengths in free, in bytes
 }

@@ -1,4 +1,5 @@
-// Package caps implements capabilities, which say what an entity may do on monitors and OSDs, using Ceph's grammar.
+// Package caps implements capabilities, which specify what an entity may do on monitors and OSDs. They are written in
+// Ceph's grammar:
 //
 //	caps  = grant {("," | ";") grant}
 //	grant = "allow" ("*" | PERMS | "command" WORD) {match} | ["allow"] "profile" WORD
@@ -82,7 +83,7 @@ func (c *Caps) IsAdmin() bool {
 	return false
 }
 
-// HasProfile reports whether the caps include a profile.
+// HasProfile reports whether the caps include the named profile.
 func (c *Caps) HasProfile(name string) bool {
 	for i := range c.grants {
 		if name != "" && c.grants[i].profile == name {
@@ -101,7 +102,7 @@ func (c *Caps) AllowsMon(p Perm) bool {
 	return sum&p == p
 }
 
-// AllowsCommand reports whether a grant permits a command by name.
+// AllowsCommand reports whether the caps contain an "allow command" grant for the named command.
 func (c *Caps) AllowsCommand(name string) bool {
 	for i := range c.grants {
 		if g := &c.grants[i]; g.command != "" && g.command == name {
@@ -146,8 +147,8 @@ func (c *Caps) AllowsPool(p Perm, pool string) bool {
 	return c.AllowsOSD(p, &Scope{Pool: pool, Namespaces: true, Everything: true})
 }
 
-// PrefersPool reports whether the caps grant some access specifically to pool that they do not also grant to the pool
-// named other.
+// PrefersPool reports whether the caps have a grant that names pool and permits something that no grant permits on the
+// pool named other.
 func (c *Caps) PrefersPool(pool, other string) bool {
 	return slices.ContainsFunc(c.grants, func(g grant) bool {
 		return g.pool != nil && *g.pool == pool && !slices.ContainsFunc(c.grants, func(h grant) bool {
@@ -157,7 +158,7 @@ func (c *Caps) PrefersPool(pool, other string) bool {
 	})
 }
 
-// WithPool returns a copy of the caps in which every grant for pool also applies to other.
+// WithPool returns a copy of the caps in which every grant for pool also applies to the pool named other.
 func (c *Caps) WithPool(pool, other string) *Caps {
 	all := slices.Clone(c.grants)
 	for _, g := range c.grants {
@@ -169,8 +170,8 @@ func (c *Caps) WithPool(pool, other string) *Caps {
 	return &Caps{all}
 }
 
-// includes reports whether a grant's restriction, such as its namespace, covers the restriction other. It does if it is
-// nil (unrestricted) or equal to other.
+// includes reports whether condition, a grant's restriction such as its namespace, permits everything that the
+// restriction other permits. That is the case if condition is nil (unrestricted) or equal to other.
 func includes(condition, other *string) bool {
 	return condition == nil || other != nil && *condition == *other
 }

@@ -52,7 +52,8 @@ func register(p Plan) (*registration, error) {
 		return nil, err
 	}
 	if _, err := Clean(context.Background()); err != nil {
-		p.Progress("clean up after an earlier run: %v", err) // not fatal: this run uses a separate cluster
+		// not fatal: leftovers do not affect this run, which has its own cluster
+		p.Progress("clean up after an earlier run: %v", err)
 	}
 	dir, err := registryDir()
 	if err != nil {
@@ -86,7 +87,7 @@ func (o *registration) close() {
 }
 
 // Clean tears down the clusters of runs whose process was killed, including daemons, packet filter rules and data. It
-// returns the directories of those runs, whose histories are kept.
+// keeps the recorded histories of those runs, and returns their directories.
 func Clean(ctx context.Context) ([]string, error) {
 	dir, err := registryDir()
 	if err != nil {
@@ -124,7 +125,7 @@ func cleanOne(ctx context.Context, path string) (string, error) {
 	}
 	target, folder, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
 	if _, err := os.Stat(folder); errors.Is(err, os.ErrNotExist) && target != "compose" {
-		return "", os.Remove(path) // the directory was removed, and the cluster with it
+		return "", os.Remove(path) // the run's directory, which contained the cluster, is already gone
 	}
 	t, err := targets.Open(target, targets.Options{Folder: folder, Progress: func(string, ...any) {}})
 	if err != nil {

@@ -49,11 +49,11 @@ var ErrClusterLeft = errors.New("part of the cluster could not be removed")
 // openTarget opens the target of a run. Tests replace it.
 var openTarget = targets.Open
 
-// extraTime is how much longer a run may take than the durations in its scenario add up to.
+// extraTime is how long a run may exceed the sum of the durations in its scenario.
 const extraTime = 5 * time.Minute
 
-// Run runs a scenario and checks the result. It always removes the cluster at the end; if this process is killed, Clean
-// does that instead.
+// Run runs a scenario and checks the result. It always removes the cluster at the end. If this process is killed first,
+// a later call to Clean removes the cluster.
 func Run(ctx context.Context, p Plan) (*Report, error) {
 	s, err := Parse(p.Name, p.Text)
 	if err != nil {
@@ -98,7 +98,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	err = errors.Join(err, r.closeFiles())
 	if failure := r.takeDown(); failure != nil {
-		entry.keep = true // so that zeph chaos clean can find this run
+		entry.keep = true // keep the registry entry, so that zeph chaos clean can find this run
 		p.Progress("%v; to remove it later: zeph chaos clean", failure)
 		if err != nil {
 			err = fmt.Errorf("%w, and %w", err, ErrClusterLeft)
@@ -203,7 +203,7 @@ func (r *run) execute(ctx context.Context) error {
 	if err != nil {
 		return r.asInterrupted(ctx, err)
 	}
-	if r.plan.Target != scenario.Lab { // lab processes share the host's network
+	if r.plan.Target != scenario.Lab { // on the lab target, daemons have no network namespaces for clients to share
 		r.facts.Beside = r.clients.ClientsBeside()
 	}
 	wg.Go(func() { r.watch.Run(watching) })
@@ -335,8 +335,8 @@ func (r *run) saveMap(ctx context.Context) error {
 // downTimeout bounds cluster teardown, whatever state the cluster is in.
 const downTimeout = time.Minute
 
-// EndTime is how long an interrupted run may take to stop. Any daemon action that is already in progress is completed
-// first.
+// EndTime is how long an interrupted run may take to stop. It allows for an action in progress, such as starting a
+// daemon, to complete before the cluster is torn down.
 const EndTime = downTimeout + targets.ReadyTimeout
 
 // takeDown saves the logs and removes the cluster, even if the run's context is done.

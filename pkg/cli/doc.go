@@ -15,7 +15,7 @@
 //	labcmd      lab, s3, chaos, learn, serve                             experiments with real processes
 //	cephcmd     ceph, rados                                              Ceph-compatible command lines
 //
-// They are built on these shared packages:
+// The command packages are built on these shared packages:
 //
 //	mapinput    loads maps from files or from the cluster
 //	app         one invocation: streams, global flags, the connection, --watch, the exit code

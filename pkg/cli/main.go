@@ -69,7 +69,7 @@ const (
 )
 
 // calledAs rewrites the arguments when zeph is invoked through a link with another name, so that "ceph osd tree"
-// becomes "zeph ceph osd tree". It also handles the link named s3, which the container image provides.
+// becomes "zeph ceph osd tree". The container image also provides a link named s3, which runs "zeph s3".
 func calledAs(program string, args []string) []string {
 	switch name := filepath.Base(program); name {
 	case "ceph", "rados":

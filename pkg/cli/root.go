@@ -20,8 +20,8 @@ import (
 	"zeph/pkg/cli/whatif"
 )
 
-// program is the command tree for one invocation. For a Ceph command line, the tree is executed a second time with the
-// translated arguments.
+// program is the command tree for one invocation of zeph. If the command line is in Ceph's syntax, the tree is executed
+// a second time, with the translated arguments.
 type program struct {
 	app   *app.App
 	help  helpWriter
@@ -42,7 +42,7 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
 	p.began, p.app.Output = false, render.FormatTable
 	root := p.Root(more...)
-	root.SetArgs(append([]string{}, args...)) // given nil, cobra would use os.Args
+	root.SetArgs(append([]string{}, args...)) // make the slice non-nil, or cobra would fall back to os.Args
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		err = p.help.err

@@ -79,7 +79,7 @@ type Row struct {
 	Value []byte
 }
 
-// Omap iterates in key order over the entries of an object's omap whose keys are greater than the argument after. It
+// Omap iterates in key order over the entries of an object's omap, starting with the first key greater than after. It
 // reads one page at a time, so entries that change during the iteration may or may not be included. It stops at the
 // first error.
 func (p Pool) Omap(ctx context.Context, name, after string) iter.Seq2[Row, error] {

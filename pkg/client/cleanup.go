@@ -41,8 +41,8 @@ func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.C
 	return context.WithTimeout(context.WithoutCancel(ctx), min(c.cfg.Timeout, 5*time.Second))
 }
 
-// removePieces removes the chunks of a manifest that is no longer in use. Chunks on an unresponsive OSD remain until
-// the next GC.
+// removePieces removes the chunks listed in a manifest that is no longer in use. Chunks on an unresponsive OSD remain
+// until the next GC.
 func (p Pool) removePieces(ctx context.Context, name string, m *manifest) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

@@ -75,7 +75,7 @@ type waiter struct {
 // waitingDelay is how long an operation must be blocked before OnWaiting is called.
 const waitingDelay = time.Second
 
-// connect connects to a cluster through any of the given monitors.
+// connect connects to a cluster through any of the monitors in seeds.
 func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client, error) {
 	if cfg.Name == "" {
 		cfg.Name = cmp.Or(cfg.Cluster.Keys.OnlyClient(), "admin")
@@ -142,7 +142,8 @@ func (c *Client) Close() error {
 	return c.err
 }
 
-// Cluster returns a cluster file with the current monitors, which may differ from the ones in the Config.
+// Cluster returns the cluster configuration with the current monitor addresses, which may differ from those in
+// Config.Cluster.
 func (c *Client) Cluster() *world.Cluster {
 	if now := c.mons.Load(); now != nil {
 		return now
@@ -247,8 +248,8 @@ func closedBy(d objecter.Done) (objecter.Done, error) {
 	return d, d.Err
 }
 
-// canceledError is the error of an operation that was canceled or timed out. It wraps both a context error and the
-// operation's outcome.
+// canceledError is the error of an operation that was canceled or timed out. It wraps both the context's error and the
+// error that describes the operation's outcome, such as ErrUnknown.
 type canceledError struct{ context, outcome error }
 
 func (s *canceledError) Error() string   { return s.outcome.Error() }

@@ -25,8 +25,8 @@ type Answer struct {
 	Epoch osdmap.Epoch // epoch of the osdmap that contains the change; 0 if the map did not change
 }
 
-// MonCommand sends the monitors a command, such as "osd out" with {"id": "3"}. A command that changes something is
-// executed at most once. If the outcome is unknown, the error wraps ErrUnknown.
+// MonCommand sends the monitors a command, such as "osd out" with {"id": "3"}. A mutating command is executed at most
+// once. If the outcome is unknown, the error wraps ErrUnknown.
 func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answer, error) {
 	return c.command(ctx, name, args, func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
 		return objecter.MonCommand{Token: tok, Name: name, Args: args, Timeout: timeout}
@@ -84,8 +84,8 @@ func named(command string, err error) error {
 	return fmt.Errorf("%s: %w", command, err)
 }
 
-// settings converts the arguments to their wire form. If part of the reply has been received, it adds the offset of the
-// next part. received is nil before the first part.
+// settings converts command arguments to their wire form. received is the part of a multi-part reply that has arrived
+// so far, or nil for the first request. If it is set, settings adds the offset of the next part.
 func settings(args Args, received *Answer) []wire.Setting {
 	var list []wire.Setting
 	for _, name := range sortedKeys(args) {

@@ -11,11 +11,12 @@ import (
 // content buffers the data of an unstriped Put. The payloads of the steps that follow the write, such as attribute
 // values, are appended to the same buffer, which avoids copying the data.
 type content struct {
-	bytes []byte // has spare capacity; see sumSpace
+	bytes []byte // the data, with spare capacity for those payloads; see sumSpace
 	inUse bool   // an unanswered request may still reference the buffer
 }
 
-// sumSpace is the spare capacity in a chunk's buffer, enough for its checksum and kind.
+// sumSpace is the spare capacity in a chunk's buffer, in bytes. It is enough for the values of the checksum and kind
+// attributes.
 const sumSpace = 64
 
 // readContent reads up to size+1 bytes from r. The extra byte reveals whether the input is larger than size.
@@ -41,8 +42,8 @@ func readContent(ctx context.Context, r io.Reader, size int) (*content, error) {
 	return &content{bytes: buf[:n]}, nil
 }
 
-// request builds a request that consists of the guard steps, a step that writes the content, and then the steps in
-// more.
+// request builds a request from three parts, in order: the precondition steps in guard, a step that writes the content,
+// and the steps in more.
 func (c *content) request(guard steps, more ...steps) steps {
 	r := all(more...)
 	if len(guard.bulk) > 0 || c.inUse || len(r.bulk) > cap(c.bytes)-len(c.bytes) {

@@ -20,7 +20,7 @@ import (
 // copy along with the error.
 //
 // An object that has grown through appends or partial writes is not striped. If such an object is at most 14 MiB, its
-// copy is also unstriped and therefore accepts appends and partial writes too.
+// copy is also unstriped, so the copy can still be appended to and partially overwritten.
 func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt PutOptions) (Info, error) {
 	var created Info
 	for r := (retries{c: p.c}); ; {
@@ -86,8 +86,8 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		opt.omap = &omapPage{rows: opt.omap.rows[:n], more: true}
 	}
 	putCtx := ctx
-	// Follow-up writes are needed, so wait for the put's reply even after cancellation, to be able to report an
-	// incomplete copy.
+	// If follow-up writes are needed, keep waiting for the put's reply after ctx is canceled. Otherwise Copy could not
+	// tell the caller that it left an incomplete copy behind.
 	if len(later) > 0 || opt.omap != nil && opt.omap.more {
 		var cancel context.CancelFunc
 		putCtx, cancel = withGrace(ctx)
@@ -113,7 +113,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 // cancelGrace is how long a write in flight may wait for its reply after the caller has canceled.
 const cancelGrace = 5 * time.Second
 
-// withGrace returns a context whose cancellation lags ctx's by cancelGrace.
+// withGrace returns a context that is canceled cancelGrace after ctx is.
 func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
 	graceful, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(cancelGrace, cancel) })

@@ -11,7 +11,7 @@ import (
 var errCorruptRecord = wire.Damaged.Errorf("its record is corrupt, and no replica can repair it")
 
 // readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt
-// beyond repair, it removes the object and returns removed as true. If the object was striped, GC collects its chunks
+// beyond repair, it removes the object and sets removed to true. If that object was striped, GC collects its chunks
 // later.
 func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, removed bool, err error) {
 	h, _, err = p.readHead(ctx, name)

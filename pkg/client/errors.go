@@ -18,8 +18,9 @@ import (
 //	fs.ErrPermission          the client has no valid key, or its caps do not allow the operation
 //	context.DeadlineExceeded  every error that wraps ErrTimeout
 var (
-	ErrUnknown  = objecter.ErrUnknown // the write may have been applied, or may still be applied later
-	ErrTimeout  = objecter.ErrTimeout // the call timed out; a write was not applied and never will be
+	ErrUnknown = objecter.ErrUnknown // the write may have been applied, or may still be applied later
+	// the call timed out; unless the error also wraps ErrUnknown, a write was not applied and never will be
+	ErrTimeout  = objecter.ErrTimeout
 	ErrNotFound = error(wire.NotFound)
 	ErrExists   = error(wire.Exists)
 	ErrMismatch = error(wire.Mismatch) // a condition on the object's version or an attribute was not met
@@ -37,7 +38,8 @@ var (
 	ErrName    = errors.New("name cannot be used")
 )
 
-// withDeadline makes a timeout match context.DeadlineExceeded, whether the context or Config.Timeout set the limit.
+// withDeadline makes a timeout error match context.DeadlineExceeded, regardless of whether the deadline came from the
+// context or from Config.Timeout.
 func withDeadline(err error) error {
 	if errors.Is(err, ErrTimeout) && !errors.Is(err, context.DeadlineExceeded) {
 		return &canceledError{context.DeadlineExceeded, err}

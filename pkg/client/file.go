@@ -16,8 +16,8 @@ import (
 //
 // The cluster does not keep old versions. If the object's data is changed or removed while the File is open, reads
 // return either data from the opened version or ErrChanged, never data from another version. Changes to attributes or
-// the omap do not invalidate a File, unless the object's data was last modified by a partial write such as Append,
-// which leaves no checksum to show that the data is unchanged.
+// the omap normally do not invalidate a File. The exception is an object whose data was last modified by a partial
+// write such as Append, because it has no checksum to show that the data is unchanged.
 type File struct {
 	p      Pool
 	name   string
@@ -37,8 +37,8 @@ type File struct {
 
 // Open opens an object for reading. ctx applies to all reads from the File, until it is closed.
 //
-// Data is read in blocks of 128 KiB. Sequential access, through either Read or ReadAt, starts a read-ahead that grows
-// to 8 MiB. A File caches up to 12 MiB.
+// Data is read in blocks of 128 KiB. Sequential access, through either Read or ReadAt, enables read-ahead, with a
+// window that grows to 8 MiB. A File caches up to 12 MiB.
 func (p Pool) Open(ctx context.Context, name string) (*File, error) {
 	f, err := p.open(ctx, name)
 	if err != nil {
@@ -198,9 +198,9 @@ func (f *File) fetch(off int64, n int) ([]byte, error) {
 // errStale is returned by reads from a File when the version that was opened no longer exists.
 var errStale = fmt.Errorf("%w: it was replaced or removed, so open it again", ErrChanged)
 
-// readUnchanged returns all data of a plain object whose version has changed since Open, provided that the data still
-// has the same checksum. A new version does not imply new data: setting an attribute changes the version too, as does a
-// large put adding its in-progress marker.
+// readUnchanged returns the entire data of an unstriped object whose version has changed since Open, provided that the
+// data still has the same checksum. A new version does not imply new data, because the version also changes when an
+// attribute is set or when a large put adds its in-progress marker.
 func (f *File) readUnchanged() ([]byte, error) {
 	h := f.h
 	if h.manifest != nil || h.sum == "" || h.size > f.p.c.maxAnswer() {

@@ -16,15 +16,16 @@ import (
 // fs.ReadFileFS and fs.ReadDirFS, and its regular files are of type *File. ctx applies to all of its operations.
 //
 // Slashes in object names separate directories, and a directory exists as long as it contains an object. Two kinds of
-// object are missing from directory listings:
+// objects are omitted from directory listings:
 //
 //   - An object whose name is not a valid path (see fs.ValidPath), such as "/a", "a/" or "a//b". Use Pool.Open for it.
 //   - An object below a name that is itself an object. If both "a" and "a/b" exist, then "a" is a file, and "a/b" can
 //     only be opened by its full path.
 //
-// Opening a file takes one request, but a pool has no directory index and is listed in hash order. Reading a directory
-// therefore lists the whole namespace, and fs.WalkDir does so once per directory. Opening a directory or a missing name
-// also lists the namespace, up to the first object below that name. To visit every object of a large pool, use List.
+// Opening a file takes one request. Reading a directory is much more expensive: a pool has no directory index and is
+// listed in hash order, so the whole namespace must be listed, and fs.WalkDir does that once per directory. Opening a
+// directory or a nonexistent name also lists the namespace, until it finds an object below that name. To visit every
+// object in a large pool, use List instead.
 func (p Pool) FS(ctx context.Context) fs.FS { return &poolFS{ctx, p} }
 
 // poolFS implements Pool.FS.
@@ -46,8 +47,8 @@ func isObjectPath(name string) bool {
 	return name != "." && fs.ValidPath(name) && checkName(name) == nil
 }
 
-// resolve determines whether name is a file or a directory. It first calls asFile, which accesses the object with that
-// name. If asFile returns ErrNotFound, resolve looks for an object below the name.
+// resolve determines whether name is a file or a directory. It first calls asFile, which tries to access the object
+// with that name. If asFile returns ErrNotFound, resolve treats name as a directory if any object exists under it.
 func (s *poolFS) resolve(name string, asFile func() error) (isDir bool, err error) {
 	if name == "." {
 		return true, nil

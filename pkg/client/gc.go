@@ -39,8 +39,8 @@ type pieceStats struct {
 }
 
 // GC removes the in-progress markers (notes) and chunks that interrupted puts have left behind, in all of the pool's
-// namespaces. It removes a put's note before its chunks, so a put that is in fact still running fails instead of
-// succeeding with chunks missing.
+// namespaces. It removes a put's note before its chunks, so that if the put is in fact still running, it fails rather
+// than committing an object with missing chunks.
 func (p Pool) GC(ctx context.Context, opt GCOptions) (GCResult, error) {
 	g := &sweep{p: p, opt: opt, gens: map[generation]*pieceStats{}, toRemove: map[generation]bool{}}
 	err := g.listPieces(ctx)
@@ -112,9 +112,10 @@ func (g *sweep) checkAll(ctx context.Context) error {
 	return nil
 }
 
-// check decides whether to keep a generation, the chunks written by one put. They are kept if the object's manifest
-// refers to them, or if the object still has the put's in-progress marker (note) and the put may still be running. For
-// a zero-length record, check likewise keeps or removes the notes of puts that have stored no chunks.
+// check decides whether to keep a generation, that is, the chunks written by one put. The chunks are kept if the
+// object's manifest refers to them, or if the object still has the put's in-progress marker (note) and the put may
+// still be running. If gen instead identifies a zero-length record, check looks at the notes of puts that have stored
+// no chunks, and removes those whose put is no longer running.
 func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error {
 	p := g.p
 	p.ns = gen.ns
@@ -167,8 +168,9 @@ func (g *sweep) markForRemoval(gen generation, f *pieceStats) {
 	g.result.Bytes += f.bytes
 }
 
-// noteOf returns a generation's note in an object's record, or nil if there is none. If gen identifies an empty record
-// instead of a put, noteOf returns any note whose put has stored no chunks.
+// noteOf returns the in-progress marker (note) of the put that wrote generation gen, or nil if the record h has no such
+// note. If gen identifies a zero-length record instead of a put, noteOf returns any note whose put has stored no
+// chunks.
 func (g *sweep) noteOf(h *head, gen generation) *wire.Pair {
 	for i := range h.notes {
 		of := strings.TrimPrefix(h.notes[i].Name, attrNote)

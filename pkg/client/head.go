@@ -22,8 +22,8 @@ const (
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
 	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
-	// Prefix of a put's in-progress marker (note). The generation completes the name, and the value is the put's start
-	// time.
+	// Name prefix of a put's in-progress marker (note). The full attribute name is this prefix followed by the put's
+	// generation, and the value is the put's start time.
 	attrNote = "zeph.put."
 )
 
@@ -99,8 +99,8 @@ func (h *head) attrMap() map[string][]byte {
 	return attrs
 }
 
-// readHead reads an object's record. The extra steps passed as more are sent in the same request, so all results come
-// from one version. The reply starts with the attribute list, followed by the results of the extra steps.
+// readHead reads an object's record. Any extra steps in more are sent in the same request, so all results come from the
+// same version of the object. The reply starts with the attribute list, followed by the results of the extra steps.
 func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, answer, error) {
 	reply, a, err := p.read(ctx, name, all(append([]steps{step(wire.StepListXattrs)}, more...)...))
 	if errors.Is(err, ErrNotFound) {

@@ -47,9 +47,9 @@ func neverBlocks(r io.Reader) bool {
 	return false
 }
 
-// fillBlocking is like fill, but only checks ctx between reads. It cannot use io.ReadFull, which returns
-// io.ErrUnexpectedEOF when the input simply ends before buf is full. That would be indistinguishable from r returning
-// the same error for truncated input, which must not be stored.
+// fillBlocking is like fill, but only checks ctx between reads. It cannot use io.ReadFull, which reports a normal short
+// input as io.ErrUnexpectedEOF. A reader may return that same error when its input is truncated, and the two cases must
+// be told apart, because truncated input must not be stored.
 func fillBlocking(ctx context.Context, r io.Reader, buf []byte) (n int, err error) {
 	for n < len(buf) && err == nil {
 		if ctx.Err() != nil {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// findAuth returns the keys that the client authenticates with. If there are none, the client connects unauthenticated,
-// and the result named missing lists the paths that were searched.
+// findAuth returns the keys that the client authenticates with. If it finds none, the client connects unauthenticated,
+// and the missing result lists the paths that were searched.
 func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.NoKeyError, err error) {
 	if a := withClusterKey(keys); a != nil {
 		return a, nil, nil
@@ -50,7 +50,8 @@ func (e *keyError) Error() string { return fmt.Sprintf("%v (%v)", e.refusal, e.m
 
 func (e *keyError) Unwrap() []error { return []error{e.refusal, e.missing} }
 
-// explainRefusal adds the keyring paths that were searched to an authentication error, if the client found no key.
+// explainRefusal annotates an authentication error with the keyring paths that were searched, if the client found no
+// key.
 func (c *Client) explainRefusal(err error) error {
 	refused := (*wire.Error)(nil)
 	if c.noKey == nil || !errors.As(err, &refused) || !refused.Keys {

@@ -26,7 +26,7 @@ type ListOptions struct {
 }
 
 // List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
-// are created or removed during the listing may or may not be included. Every other object is returned exactly once.
+// are created or removed during the listing may or may not be included. All other objects are returned exactly once.
 //
 // For an object whose record is corrupt, List yields an Info with only the name, and an error that wraps ErrDamaged;
 // the caller may continue past it. Any other error comes with an empty Info and ends the listing.
@@ -35,8 +35,8 @@ type ListOptions struct {
 // therefore resume a listing at any later time by setting After to the last name it saw.
 //
 // An object that the OSD lists as empty may in fact be striped, or be a placeholder for a put in progress. List
-// therefore reads the attributes of each such object, several at a time. Because it reads no attributes for other
-// objects, Info.Sum is set only for striped and empty objects.
+// therefore reads the attributes of these objects, several at a time. It does not read the attributes of any other
+// object, so Info.Sum is set only for striped and empty objects.
 func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces, Omap: opt.OmapBytes}

@@ -60,7 +60,7 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}()
 
 	ask := &wire.TicketAsk{Token: l.Token, Begin: l.Token == ""}
-	// Poll interval, initially RFC 8628's default, because older monitors send the interval only when it changes.
+	// The poll interval starts at RFC 8628's default, because older monitors send an interval only when it changes.
 	every := wire.Millis(5000)
 	for {
 		w.Post(ticketRequest{ask, cmp.Or(cfg.Timeout, 30*time.Second)})

@@ -28,13 +28,14 @@ type OpenOptions struct {
 	Keyring string
 	KeyFile string // optional file with just the client's key; overrides the key in the keyring
 
-	// Config holds all other settings. Name may start with "client.". With Open, Cluster defaults to the contents of
-	// the cluster file, and Transport to ZeroMQ.
+	// Config holds all other settings. Its Name field may include the "client." prefix. Open defaults Config.Cluster to
+	// the contents of the cluster file, and Config.Transport to ZeroMQ.
 	Config
 }
 
-// Open connects to the same cluster as the command line: the one in $ZEPH_CLUSTER or ./zeph.yaml, or the running lab.
-// It also looks for its key in the same places. Pass functions to change the options:
+// Open connects to the same cluster that the zeph command would use: the one in $ZEPH_CLUSTER or ./zeph.yaml, or the
+// running lab. It also searches for the client's key in the same places as that command. Pass functions to change the
+// options:
 //
 //	c, err := client.Open(ctx, func(o *client.OpenOptions) { o.Name = "bob" })
 func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
@@ -142,7 +143,7 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 	return c, path, nil
 }
 
-// InstalledClusterFile is the cluster file of the daemons that systemd runs on this machine.
+// InstalledClusterFile is the path of the cluster file for a system-wide installation, whose daemons run under systemd.
 const InstalledClusterFile = "/etc/zeph/zeph.yaml"
 
 // SelectedClusterFile returns the path of the cluster file that the user has selected through $ZEPH_CLUSTER or

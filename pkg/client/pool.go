@@ -20,7 +20,8 @@ import (
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Version is the version of an object's last write. It only increases, even if the object is removed and recreated.
+// Version identifies the last write to an object. An object's version never decreases, even if the object is removed
+// and recreated.
 type Version = wire.PGVersion
 
 // Pool is a handle to a pool, or to one of its namespaces. It is small and can be copied.
@@ -155,7 +156,7 @@ func failed(results []wire.Result) int {
 	return -1
 }
 
-// steps is a list of request steps with their data.
+// steps is a list of the steps (sub-operations) in a request, together with their payload.
 type steps struct {
 	steps []wire.Step
 	bulk  []byte
@@ -189,7 +190,7 @@ func readRange(off, n uint64) steps {
 	return one(wire.Step{Op: wire.StepRead, Offset: off, Length: n}, nil)
 }
 
-// all concatenates steps, copying their data once.
+// all concatenates lists of steps, copying each payload only once.
 func all(list ...steps) steps {
 	n := 0
 	for _, one := range list {

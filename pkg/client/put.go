@@ -52,8 +52,8 @@ type Info struct {
 // has returned; close r to unblock it. A large Put that fails removes its chunks before it returns. If ctx's deadline
 // has passed, Put waits at most one second for that removal, which then continues in the background.
 //
-// OSDs of releases 0.1 and 0.2 do not return the modification time, so Put reads it in an extra request. If that fails,
-// or if the object has already changed again, Info.Modified comes from this machine's clock.
+// OSDs of releases 0.1 and 0.2 do not return the modification time, so Put reads it in an extra request. If that
+// request fails, or if the object has already changed again, Info.Modified comes from the client's clock.
 //
 // A large Put starts by adding an in-progress marker (a note) to the object, which changes the object's version. A
 // concurrent large Put with IfVersion may therefore fail with ErrMismatch.
@@ -78,7 +78,7 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 		info, err = p.putStriped(ctx, name, first.bytes, r, opt)
 	}
 	if err != nil {
-		// A custom cancellation cause does not necessarily match ctx.Err(), which callers test for.
+		// Wrap a custom cancellation cause so that the error also matches ctx.Err(), which is what callers test for.
 		if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
 			err = &canceledError{ctx.Err(), err}
 		}
@@ -140,7 +140,7 @@ func (o *PutOptions) attrs() steps {
 	return all(list...)
 }
 
-// checkConditions returns an error if an object does not meet the conditions.
+// checkConditions returns an error if the object with record h does not meet the put's preconditions.
 func (o *PutOptions) checkConditions(h *head) error {
 	switch {
 	case o.IfAbsent && h.exists():
@@ -162,7 +162,7 @@ func (o *PutOptions) guard(h *head, r *retries) steps {
 	return h.sameLayout(r)
 }
 
-// reportProgress calls Progress.
+// reportProgress calls the Progress callback, if it is set.
 func (o *PutOptions) reportProgress(n int) {
 	if o.Progress != nil {
 		o.Progress(n)
@@ -172,8 +172,8 @@ func (o *PutOptions) reportProgress(n int) {
 // sumOf returns the checksum of data in hexadecimal.
 func sumOf(data []byte) string { return fmt.Sprintf("%016x", xxhash.Sum64(data)) }
 
-// blindBytes is the largest object size that Put sends without reading the record first. Skipping the read saves a
-// round trip, but the data has to be resent if the OSD rejects the write.
+// blindBytes is the size in bytes up to which Put writes an object without first reading its record. Skipping the read
+// saves a round trip, but the data has to be resent if the OSD rejects the write.
 const blindBytes = 64 << 10
 
 // putPlain stores an unstriped object. For a small object it optimistically skips reading the record: it first tries to

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// IsFull reports whether writes that need space are currently blocked, because the cluster is full or the pool has
+// IsFull reports whether writes that consume space are currently blocked, because the cluster is full or the pool has
 // reached its quota. Removals are never blocked.
 func (p Pool) IsFull() bool {
 	m := p.c.now.Load()

@@ -27,8 +27,8 @@ func QuoteName(name string) string {
 		case r == '\'':
 			b.WriteString(`\'`)
 		case r == '\\', unprintable(r), r == utf8.RuneError && width == 1:
-			// A backslash becomes \134, not \\, because inside double quotes a shell would turn \\ into a single
-			// backslash.
+			// Escape a backslash in octal, as \134. The usual \\ would not survive being pasted inside double quotes,
+			// where a shell turns it into a single backslash.
 			for _, c := range []byte(name[i : i+width]) {
 				fmt.Fprintf(&b, `\%03o`, c)
 			}

@@ -7,7 +7,7 @@ import (
 
 // Limits of a blockCache, in blocks.
 const (
-	maxAhead  = 64 // blocks that were read ahead and have not been used yet
+	maxAhead  = 64 // maximum number of blocks that have been read ahead but not yet used
 	maxBlocks = 96 // total number of blocks; exceeded only if more fetches than this are in flight
 )
 
@@ -25,7 +25,8 @@ type blockCache struct {
 // block is a range of an object that has been fetched or is being fetched.
 type block struct {
 	index int64
-	// length, in blocks, of the sequential read that ends at this block; 0 if the block has not been read yet
+	// Length, in blocks, of the sequential read that ends at this block. It is 0 if the caller has not read the block
+	// yet.
 	run    int
 	loaded bool // the fetch has succeeded
 
@@ -51,7 +52,7 @@ func (c *blockCache) from(off int64) ([]byte, error) {
 	return b.data[off%c.blockSize:], nil
 }
 
-// use returns block i. It starts fetching the block if necessary, and reads ahead when the block is first used.
+// use returns block i, and starts fetching it if it is not cached. The first use of a block also triggers read-ahead.
 func (c *blockCache) use(i int64) *block {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Remove removes an object along with its attributes and omap. In a pool of size 1, where no replica can repair a
-// corrupt record, Remove also works on such an object.
+// Remove removes an object along with its attributes and omap. In a pool of size 1, it can also remove an object whose
+// record is corrupt, since there is no other replica to repair the record from.
 func (p Pool) Remove(ctx context.Context, name string) error {
 	for r := (retries{c: p.c}); ; {
 		h, removed, err := p.readHeadToReplace(ctx, name)

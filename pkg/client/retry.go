@@ -65,8 +65,8 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 // minTries is the minimum number of attempts that a call makes before giving up, even if its retry time has run out.
 const minTries = 20
 
-// canCountXattrs reports whether conditions may use the "count xattrs" step. OSDs of older releases reject that step,
-// so it is only tried after a conflict.
+// canCountXattrs reports whether preconditions may use the "count xattrs" step. OSDs of older releases reject that
+// step, so the client uses it only when retrying after a conflict.
 func (r *retries) canCountXattrs() bool { return r.conflicts > 0 && !r.noCountXattrs }
 
 // isConflict reports whether a write was rejected because the object was not in the expected state.
@@ -93,9 +93,9 @@ func (h *head) sameLayout(r *retries) steps {
 }
 
 // overtaken reports whether another large put has committed a new manifest since the object was last read. If so, this
-// put can succeed without writing: it is linearized just before the other put, which then overwrote its data. This
-// saves many concurrent puts from having to commit one after another. The shortcut does not apply to puts with
-// conditions, attributes or an omap, because their order matters.
+// put can succeed without writing anything: it is linearized immediately before the other put, as if that put had
+// overwritten it. Without this shortcut, many concurrent puts would have to commit one after another. It does not apply
+// to puts with conditions, attributes or an omap, because their order matters.
 func (o *PutOptions) overtaken(before, now *head) bool {
 	switch {
 	case o.isConditional(), len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// probeDelay is how long a client tries the monitors by name before it checks whether another monitor has taken over
-// one of their addresses.
+// probeDelay is how long a client tries to reach the known monitors under their known names, before it checks whether a
+// monitor with a different name has taken over one of their addresses.
 const probeDelay = time.Second
 
 // renamed is the error that cancels a connection attempt when a different monitor is found at a known monitor's
@@ -46,8 +46,8 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	return c, err
 }
 
-// probe checks which monitor is listening at m's address, and calls found if it is not one of the seeds. The client
-// needs that monitor's name, because a monitor rejects sessions addressed to any other name.
+// probe checks which monitor is listening at m's address, and calls found if that monitor is not among the known ones
+// in seeds. The client has to learn the monitor's name, because a monitor rejects sessions addressed to any other name.
 func probe(ctx context.Context, cfg Config, m world.ClusterMon, seeds []world.ClusterMon, found func(error)) {
 	select {
 	case <-ctx.Done():

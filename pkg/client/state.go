@@ -13,16 +13,16 @@ type State struct {
 	Omap   []OmapPage // one page per requested range
 }
 
-// OmapRange selects the omap entries that follow a key, in key order.
+// OmapRange selects the omap entries whose keys are greater than After, in key order.
 type OmapRange struct {
 	After string
-	Limit int // maximum number of entries; if 0, as many as fit
+	Limit int // maximum number of entries; 0 means as many as fit in a page
 }
 
 // OmapPage holds omap entries in key order.
 type OmapPage struct {
 	Rows []Row
-	More bool // more entries follow, possibly because they did not all fit
+	More bool // more entries follow; the page may have ended at Limit or at its size limit
 }
 
 // State returns an object's attributes and ranges of its omap in a single request. A page holds at most 1000 entries,

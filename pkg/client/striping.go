@@ -29,8 +29,8 @@ type stripedPut struct {
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
 
 // putStriped stores an object in chunks. It adds an in-progress marker (a note) to the object's record and stores the
-// chunks. It then commits by writing the new manifest, unless GC has removed the note in the meantime. The argument
-// first holds the first chunk plus one more byte.
+// chunks. It then commits by writing the new manifest, unless GC has removed the note in the meantime. The caller has
+// already read the first chunk plus one more byte from r, and passes them in first.
 func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Reader, opt PutOptions) (Info, error) {
 	var gen [16]byte
 	rand.Read(gen[:])
@@ -76,7 +76,8 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 			return nil
 		}
 		if errors.Is(err, ErrUnknown) {
-			s.abandon(ctx) // the note may have been stored; it is harmless, but would remain until the next GC
+			// Remove the note in case it was stored. It is harmless, but would otherwise remain until the next GC.
+			s.abandon(ctx)
 			return asTimeout(fmt.Errorf("note of the put: %w", err))
 		}
 		if err := r.retry(ctx, err); err != nil {
@@ -157,9 +158,9 @@ func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, er
 	return d.Sends == 1, nil
 }
 
-// asTimeout converts ErrUnknown from a write made before the commit into ErrTimeout or context.Canceled. Those writes
-// store the in-progress marker and the chunks, which are invisible to readers until the manifest is committed, so the
-// Put as a whole is known to have had no effect.
+// asTimeout converts ErrUnknown into ErrTimeout or context.Canceled, for writes made before a put commits. Those writes
+// store only the in-progress marker and the chunks, which are invisible to readers until the manifest is committed. The
+// Put as a whole is therefore known to have had no effect.
 func asTimeout(err error) error {
 	switch {
 	case !errors.Is(err, ErrUnknown):
@@ -230,8 +231,8 @@ func (s *stripedPut) checkFinish(h *head) error {
 	return nil
 }
 
-// resolve determines whether the put committed when the request that writes the manifest got no reply. If it did not
-// commit, resolve removes the put's in-progress marker (note), so that the request fails if it reaches an OSD later.
+// resolve determines whether the put committed, after the request that writes the manifest got no reply. If the put did
+// not commit, resolve removes its in-progress marker (note), so that the delayed request cannot still commit it later.
 func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()

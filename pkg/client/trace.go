@@ -36,9 +36,9 @@ type Traced struct {
 	Pieces  uint64         // number of chunks in the object; 0 if it is unstriped or does not exist
 	Began   time.Time
 	Total   time.Duration // from the call to the reply
-	Took    time.Duration // from the last attempt to the reply
-	Sends   int           // more than 1 if an OSD rejected the request or did not reply
-	Primary *wire.Times   // the primary's timings; nil if its release does not measure them
+	Took    time.Duration // time from the call to the reply, including retries
+	Sends   int           // time from sending the last attempt to the reply
+	Primary *wire.Times   // number of attempts; more than 1 if an OSD rejected the request or did not reply
 }
 
 // Trace executes one operation and collects a latency breakdown from every OSD involved.
@@ -97,7 +97,7 @@ func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 		}
 		s = all(writeFull(make([]byte, opt.Size)), step(wire.StepRemove))
 		if opt.Size == 0 {
-			// writes no data, so it works even if the cluster is full
+			// This probe writes no data, so it works even if the cluster is full.
 			s = all(step(wire.StepCreate), step(wire.StepRemove))
 		}
 	}

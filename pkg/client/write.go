@@ -116,8 +116,8 @@ func checkAttr(name string) error {
 
 // Apply executes the steps of a Write on one object, in order and atomically.
 //
-// Most objects are plain, so Apply first sends the steps on the condition that the object is plain, and only reads the
-// object's record if that condition fails. It therefore usually takes one round trip.
+// Most objects are plain (unstriped), so Apply first sends the steps with a precondition that the object is plain, and
+// reads the object's record only if that precondition fails. Apply therefore usually takes one round trip.
 func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error) {
 	fail := func(err error) (Version, error) { return Version{}, p.wrap("write", name, err) }
 	if err := errors.Join(checkName(name), w.check()); err != nil {

@@ -3,8 +3,8 @@ package consensus
 import "zeph/pkg/core"
 
 // sharedBarrier batches all waiting requests into one Raft barrier (protocol 14.3). A request never joins a barrier
-// that is already in flight: that barrier may have committed already, and would then miss commands acknowledged between
-// its commit and the request's arrival.
+// that is already in flight. That barrier may have committed before the request arrived, in which case it would not
+// cover the commands acknowledged in between.
 type sharedBarrier struct {
 	waiting  []core.Token // requests for the next barrier
 	underWay bool

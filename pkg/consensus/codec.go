@@ -22,9 +22,9 @@ const (
 
 // Size limits on the fields of a request.
 const (
-	maxName    = 512      // bytes of an id or an address
-	maxEntries = 1024     // entries in an append request
-	maxConfig  = 64 << 10 // bytes in a configuration
+	maxName    = 512      // maximum length of an id or an address, in bytes
+	maxEntries = 1024     // maximum number of entries in an append request
+	maxConfig  = 64 << 10 // maximum size of an encoded Raft configuration, in bytes
 )
 
 var errMalformed = errors.New("malformed request")
@@ -277,9 +277,9 @@ func decodeConfiguration(b []byte) (c raft.Configuration, err error) {
 
 // answer holds the fields of every raft RPC response type, so that one struct can represent any response.
 type answer struct {
-	head      raft.RPCHeader // set by the transport, because raft omits it from some responses
+	head      raft.RPCHeader // Set by the transport, because the raft library omits it from some responses.
 	term      uint64
-	success   bool // for a vote request: the vote was granted
+	success   bool // in a response to a vote request, whether the vote was granted
 	last      uint64
 	noBackoff bool
 }

@@ -28,8 +28,8 @@ type Config struct {
 	Heartbeat time.Duration // a follower starts an election after this long without a leader; default 500ms
 	Election  time.Duration // election timeout; default 1s
 	Lease     time.Duration // a leader steps down after this long without replies from a majority; default 500ms
-	// A member stops communicating with its peers while a disk write has been blocked for longer than this; default
-	// 500ms.
+	// HangAfter is how long a disk write may block before the member stops communicating with its peers. The member
+	// resumes when the write completes. The default is 500ms.
 	HangAfter time.Duration
 	ExitAfter time.Duration // Run returns if a disk write takes longer than this; default 5s
 

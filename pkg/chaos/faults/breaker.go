@@ -24,7 +24,7 @@ type Config struct {
 	Seed     uint64
 	Target   targets.Target
 	Operator *client.Client     // client for admin commands
-	Clients  *workload.Workload // provides the run's clock
+	Clients  *workload.Workload // generates the client load, and provides the run's clock
 	Watch    Observer
 	Journal  *Journal
 }
@@ -46,7 +46,8 @@ type Breaker struct {
 	lost string // name of the OSD that LoseOSD killed permanently; empty if none
 }
 
-// cluster holds the state that steps and random faults share for observing and changing a run's cluster.
+// cluster holds the state that scenario steps and random faults share. They use it to observe and change the cluster
+// under test.
 type cluster struct {
 	scenario *scenario.Scenario
 	target   targets.Target
@@ -68,8 +69,8 @@ func New(c Config) *Breaker {
 }
 
 // Strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
-// steps have been executed. Faults still in progress at that point continue until the caller calls stop, which stops
-// their goroutines but does not undo the faults.
+// steps have been executed. Faults still in progress at that point continue until the caller calls the returned stop
+// function, which stops their goroutines but does not undo the faults.
 func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}
@@ -85,7 +86,8 @@ func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	}
 }
 
-// UndoAll undoes all faults and commands, and restarts clients that were killed. Failures are recorded in the journal.
+// UndoAll undoes all faults, reverts the changes made by admin commands, and restarts clients that were killed.
+// Failures are recorded in the journal.
 func (b *Breaker) UndoAll(ctx context.Context) {
 	b.journal.logMark(record.Mark{Text: "undo all faults", Ended: true})
 	if err := b.injector.undoAll(ctx); err != nil {
@@ -105,7 +107,8 @@ func (b *Breaker) UndoAll(ctx context.Context) {
 // OSDs are up except the one that LoseOSD killed, if any.
 func (b *Breaker) IsHealthy(s *record.Sample) bool { return b.isHealthy(s, b.lost) }
 
-// isHealthy is like IsHealthy. If lost is not empty, that OSD must be down.
+// isHealthy implements Breaker.IsHealthy. lost names an OSD that is expected to be down, or is empty if all OSDs must
+// be up.
 func (c *cluster) isHealthy(s *record.Sample, lost string) bool {
 	return s.IsClean() && s.AllResized() && len(s.PGs) == len(c.watch.PGs()) && s.Leader != "" &&
 		len(s.Up) == len(c.injector.otherDaemons(lost, "osd."))

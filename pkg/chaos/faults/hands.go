@@ -36,11 +36,12 @@ func NewHands(l *lab.Lab) *Hands {
 // The step verbs that Hands supports: operatorVerbs work on any cluster, and faultVerbs need a lab.
 var operatorVerbs, faultVerbs = verbsByHand()
 
-// labVerbs lists additional verbs that Hands supports only on a lab, although some of them are operator commands.
+// labVerbs lists the verbs that Hands supports in addition to those marked ByHand in scenario.Verbs. They require a
+// lab, even the ones that are plain operator commands.
 var labVerbs = []string{"add", "balancer", "create", "drain", "pool", "rot", "weight"}
 
-// verbsByHand returns the verbs available interactively, split into the commands that work on any cluster and the
-// verbs that need a lab.
+// verbsByHand returns the step verbs that can be used interactively, in two lists: operator commands, which work on any
+// cluster, and verbs that require a lab.
 func verbsByHand() (commands, others []string) {
 	for i := range scenario.Verbs {
 		switch v := &scenario.Verbs[i]; {

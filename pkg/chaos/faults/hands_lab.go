@@ -68,7 +68,7 @@ func (h *Hands) growable(ctx context.Context, c *client.Client) (preview.Cluster
 	return now, err
 }
 
-// locate returns a host's CRUSH location. A new host goes into the rack with the fewest hosts.
+// locate returns a host's CRUSH location. A host that does not exist yet is assigned to the rack with the fewest hosts.
 func locate(m *osdmap.Map, host string) string {
 	all := preview.Locations(m.Crush())
 	if at, ok := all[host]; ok {
@@ -108,9 +108,8 @@ func (h *Hands) addOSDs(ctx context.Context, step *scenario.Step, c *client.Clie
 // rotNamespace is the namespace of the objects that Hands.rot creates and corrupts.
 const rotNamespace = "bit-rot"
 
-// rot corrupts one block on an OSD's disk to simulate bit rot. It writes a new object and corrupts that, because the
-// object's unique random content can be located on the disk while the OSD is running, and because no user data is put
-// at risk.
+// rot corrupts one block on an OSD's disk to simulate bit rot. It writes a new object for this purpose, so that no user
+// data is put at risk, and so that the block can be located by its unique random content while the OSD is running.
 func (h *Hands) rot(ctx context.Context, c *client.Client, osd string) error {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil {

@@ -23,8 +23,8 @@ type injector struct {
 
 	mu     sync.Mutex
 	active map[string][]record.Mark // faults that have been injected and not yet undone, keyed by daemon name
-	// excluded is a reference count per daemon. Random faults skip a daemon whose count is nonzero. The count is raised
-	// by exclude, and while one of the daemon's faults is being undone.
+	// Random faults skip a daemon while its reference count in excluded is nonzero. Each call to exclude holds a
+	// reference, and so does each undo in progress on the daemon.
 	excluded map[string]int
 }
 
@@ -111,8 +111,8 @@ func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 // caller holds mu.
 func (in *injector) isUntouched(name string) bool { return len(in.active[name])+in.excluded[name] == 0 }
 
-// exclude keeps other random faults away from a daemon until the returned function is called. A random fault needs this
-// if it consists of several injections with pauses between them.
+// exclude prevents other random faults from picking a daemon until the returned function is called. A random fault
+// needs this if it consists of several injections with pauses between them.
 func (in *injector) exclude(name string) (include func()) {
 	add := func(n int) {
 		in.mu.Lock()
@@ -166,7 +166,7 @@ func (in *injector) undoAll(ctx context.Context) error {
 const maxBroken = 2
 
 // pickHealthy returns up to n running, fault-free daemons, preferring those in wanted. It picks OSDs if osds is set.
-// Otherwise it picks monitors, always leaving a healthy majority.
+// Otherwise it picks monitors, but never so many that faults on them would break the quorum.
 func (in *injector) pickHealthy(r *rand.Rand, n int, osds bool, wanted ...string) []string {
 	daemons, err := in.target.Daemons(context.Background())
 	if err != nil {
@@ -218,7 +218,8 @@ func (in *injector) daemonNames() []string {
 	return names
 }
 
-// otherDaemons returns all daemons other than name whose names have the given prefix, such as "mon.".
+// otherDaemons returns the names of all daemons that start with the prefix begin, such as "mon.", excluding the named
+// daemon.
 func (in *injector) otherDaemons(name, begin string) []string {
 	return slices.DeleteFunc(in.daemonNames(), func(other string) bool { return other == name || !strings.HasPrefix(other, begin) })
 }

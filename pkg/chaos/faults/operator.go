@@ -40,7 +40,7 @@ func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.L
 	}
 	undo := func(ctx context.Context) error { return o.send(ctx, back...) }
 	switch s.Do {
-	case "in": // nothing to restore: a run ends with OSDs marked in
+	case "in": // nothing to restore, because all OSDs should be marked in at the end of a run anyway
 	case "balancer":
 		o.restoreOnce("balancer", func(ctx context.Context) error { return o.command(ctx, "balancer off", nil) })
 	default:
@@ -82,8 +82,8 @@ func (o *operator) removePool(ctx context.Context, name string) error {
 	return o.command(ctx, "pool rm", client.Args{"name": name, "name2": name, "yes": "true"})
 }
 
-// purgeTimeout limits how long purging may take: the monitors must first notice that the OSD is down and that no PG
-// needs it.
+// purgeTimeout limits how long purging an OSD may take. The monitors reject the purge until they have noticed that the
+// OSD is down and that no PG needs it.
 const purgeTimeout = 15 * time.Second
 
 // purge removes an OSD from the cluster. The OSD's process must have exited, and its data must have moved to other
@@ -104,8 +104,8 @@ func (o *operator) purge(ctx context.Context, name string) error {
 // idempotent.
 func (o *operator) restoreLater(undo undoFunc) { o.restoreOnce("", undo) }
 
-// restoreOnce is like restoreLater, but keeps only the first call with a given key, because only the first undo knows
-// the setting's original value.
+// restoreOnce is like restoreLater, but ignores undo if a function is already registered under key, because only the
+// first one restores the setting's original value.
 func (o *operator) restoreOnce(key string, undo undoFunc) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

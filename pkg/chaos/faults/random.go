@@ -25,16 +25,17 @@ type striker struct {
 	crowding   sync.Mutex // held while strikeLoad runs extra clients
 }
 
-// strike is a random fault. Its start time and its random seed are generated before the run starts, so that they depend
-// only on the run's seed. Which daemons it hits also depends on which are healthy when it starts.
+// strike is one scheduled occurrence of a random fault. Its start time and its random seed are generated before the run
+// starts, so that they depend only on the run's seed. Its choice of daemons, however, also depends on which daemons are
+// healthy when it starts.
 type strike struct {
 	kind string
 	at   time.Duration
 	rand *rand.Rand
 }
 
-// randomKinds has an entry for each of scenario.Kinds that works on real processes. An entry gives the fault's action
-// and the verb that the target and the machine must support.
+// randomKinds has an entry for each fault kind in scenario.Kinds that works on real processes. do injects the fault,
+// and needs is the fault verb that the target and the machine must support for it.
 var randomKinds = map[string]struct {
 	needs string
 	do    func(*striker, context.Context, *rand.Rand)
@@ -171,7 +172,7 @@ func (st *striker) strikeDouble(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// strikeBetween injects a fault between two OSDs.
+// strikeBetween injects a network fault on the link between two randomly chosen OSDs.
 func (st *striker) strikeBetween(ctx context.Context, r *rand.Rand, f targets.Fault, low, high int) {
 	names := st.injector.pickHealthy(r, 2, true)
 	if len(names) == 2 {

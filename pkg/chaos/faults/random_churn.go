@@ -15,7 +15,8 @@ import (
 )
 
 // strikeChurn moves two to six OSDs to other hosts, or changes their CRUSH weights, in quick succession, so that data
-// is remapped again while it is still being copied. One time in three, it adds an OSD and then removes it instead.
+// is remapped again while it is still being copied. With a probability of one in three, it instead adds an OSD and then
+// removes it.
 func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 	if r.IntN(3) == 0 && st.target.Can("leave") == nil {
 		st.strikeJoinAndLeave(ctx, r)
@@ -31,7 +32,7 @@ func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 		st.operator.restoreOnce("crush "+name, st.crushRestorer(id))
 		st.journal.Log("%s %s %s", command, name, args["weight"]+args["location"])
 		if err := st.operator.command(ctx, command, args); err != nil && ctx.Err() == nil {
-			st.journal.Log("%v", err) // for example, there is no leader
+			st.journal.Log("%v", err) // only log it: the command may fail because the monitors have no leader
 		}
 		if lab.Sleep(ctx, randomDuration(r, 100, 400)) != nil {
 			return

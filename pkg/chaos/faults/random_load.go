@@ -14,8 +14,8 @@ import (
 // crowdFactor is the number of extra clients that strikeLoad adds per workload client.
 const crowdFactor = 10
 
-// The objects that the extra clients use: one shared by all of them, and several large ones. Operations on these
-// objects are not recorded in the history.
+// The extra clients that strikeLoad adds use one hot object, which they all share, and several large objects.
+// Operations on these objects are not recorded in the history.
 const (
 	hotObject   = "crowd.hot"
 	hugeObjects = 4

@@ -52,8 +52,8 @@ func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// strikePool changes a pool's size, min_size, lease duration or CRUSH rule under load. It never sets the size below the
-// scenario's min_size.
+// strikePool changes a pool's size, min_size, lease duration or CRUSH rule while clients are using the pool. It never
+// sets the size below the scenario's min_size.
 func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
 	pools := st.scenario.AllPools()
 	p := pools[r.IntN(len(pools))]
@@ -112,7 +112,7 @@ func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	if err == nil {
 		second, err = st.createPool(ctx, watch.IgnoredPool)
 	}
-	if err != nil { // another fault may have left the monitors without a leader, or taken OSDs down
+	if err != nil { // not a failure: another fault may have broken the monitor quorum or taken OSDs down
 		st.journal.Log("%v", err)
 		return
 	}
@@ -173,9 +173,9 @@ func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// isNeeded reports whether some PG has a replica on the OSD and would still map to it while it is down. That requires
-// the OSD to be marked in and to be among the PG's first min_size members, so that it remains a member even if the
-// pool's size changes.
+// isNeeded reports whether some PG has a replica on the OSD and would still map to the OSD while it is down. The OSD
+// must therefore be marked in. It must also be among the first min_size OSDs of the PG's acting set, so that reducing
+// the pool's size cannot drop it from the set.
 func (st *striker) isNeeded(name string) bool {
 	m := st.watch.NewestMap()
 	if m == nil || !st.isIn(name) {
@@ -183,7 +183,8 @@ func (st *striker) isNeeded(name string) bool {
 	}
 	return slices.ContainsFunc(st.watch.PGs(), func(pg osdmap.PGID) bool {
 		at := slices.IndexFunc(targets.Acting(m, pg), func(id osdmap.OSDID) bool { return id.String() == name })
-		pools := st.scenario.AllPools() // pools created by steps have higher ids than these, and no client uses them
+		// Only the initial pools count. Pools created by steps have higher ids, and no client uses them.
+		pools := st.scenario.AllPools()
 		return at >= 0 && int(pg.Pool) <= len(pools) && at < pools[pg.Pool-1].MinSize
 	})
 }
@@ -201,7 +202,8 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 		return
 	}
 	defer st.replacing.Unlock()
-	for pool := range m.Pools() { // a step may have changed min_size
+	// check the current map rather than the scenario, because a step may have changed min_size
+	for pool := range m.Pools() {
 		if pool.MinSize < 2 {
 			return
 		}
@@ -215,7 +217,8 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	st.journal.Log("replace the disk of %s", names[0])
 	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: names[0]}})
 	id := client.Args{"id": names[0][len("osd."):], "yes": "true"}
-	for st.operator.command(ctx, "osd lost", id) != nil { // rejected until the map says that the OSD is down
+	// Retry, because the monitors reject the command until the OSD is marked down.
+	for st.operator.command(ctx, "osd lost", id) != nil {
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
 			return // the cleanup at the end of the run restarts the OSD with its old disk
 		}

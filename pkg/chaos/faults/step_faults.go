@@ -33,7 +33,8 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 		}
 		all = append(all, f)
 	}
-	// inject the clients' faults into the daemon on the other side, with the direction reversed
+	// Faults can be injected only into daemons. If the step selects the clients, inject the equivalent fault into each
+	// daemon on the other side of the partition, with the direction reversed.
 	if s.Selectors().Has(scenario.Clients) {
 		way := map[string]string{"in": "out", "out": "in"}[s.Way]
 		for _, name := range sortedSet(l.OtherSide(s, nil)) {
@@ -46,8 +47,8 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 	return all, nil
 }
 
-// otherSide returns the names on the other side of a daemon's partition, which may include lab.Clients. A nil result
-// means all daemons and clients.
+// otherSide returns the names of the peers that a step partitions the named daemon from, which may include lab.Clients.
+// A nil result means all daemons and clients.
 func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
 	clients := s.From.Has(scenario.Clients)
 	if clients && s.IsFromOthers() {

@@ -19,7 +19,7 @@ type stepper struct {
 	*cluster
 	rand *rand.Rand // used only by the takeSteps goroutine
 
-	// undo functions for the network faults that steps injected, keyed by the result of sideOf
+	// Functions that undo the network faults injected by steps, keyed by the partitioned side (see sideOf).
 	partitions map[string][]undoFunc
 }
 

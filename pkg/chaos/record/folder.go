@@ -17,13 +17,14 @@ import (
 const (
 	ScenarioFile = "scenario.yaml"
 	HistoryFile  = "history.jsonl" // one Op per line, in order of completion
-	FaultsFile   = "faults.jsonl"  // one Mark per line: each fault before it is injected, each undo, and messages
-	SamplesFile  = "samples.jsonl" // one Sample per line: the cluster's state, whenever it changed
-	ReportFile   = "report.json"
-	TextFile     = "report.txt"
-	PictureFile  = "history.html" // an HTML page; Verify does not create it
-	MapFile      = "map.json"
-	LogsFolder   = "logs"
+	// One Mark per line. A Mark is written before each fault is injected, for each undo, and for each log message.
+	FaultsFile  = "faults.jsonl"
+	SamplesFile = "samples.jsonl" // one Sample per line: the cluster's state, whenever it changed
+	ReportFile  = "report.json"
+	TextFile    = "report.txt"
+	PictureFile = "history.html" // HTML visualization of the history; Verify does not create it
+	MapFile     = "map.json"
+	LogsFolder  = "logs"
 )
 
 // Read reads a run's directory.

@@ -25,7 +25,7 @@ func CreateLines(path string) (*Lines, error) {
 	return &Lines{file: f}, err
 }
 
-// Write appends a line. Errors are deferred until Close.
+// Write appends value as one line of JSON. Any error is saved and returned by Close.
 func (l *Lines) Write(value any) {
 	text, err := json.Marshal(value)
 	l.mu.Lock()

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Op is a client's operation, a line of history.jsonl.
+// Op is one client operation. It is stored as a line of history.jsonl.
 type Op struct {
 	Client   string `json:"client"`
 	Object   string `json:"object"`
@@ -26,8 +26,8 @@ type Op struct {
 	End time.Duration `json:"end_ns"`
 }
 
-// IsAnswered reports whether the client got a definite result, such as "there is no such object". A rejection or a
-// timeout does not count.
+// IsAnswered reports whether the client got a definite result, even a negative one such as "no such object". It returns
+// false if the operation was rejected or timed out.
 func (o *Op) IsAnswered() bool { return o.Outcome != "unknown" && o.Outcome != Unchanged }
 
 // Unchanged is the outcome of an Op that failed and changed nothing. Such an Op is left out of the history that is

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Attached is a Target for an already running lab. It supports only fault injection, because the Up and Add methods
-// need a scenario and it has none.
+// Attached is a Target for a lab that is already running. It supports only fault injection, because the Up and Add
+// methods need a scenario, which an attached lab does not have.
 type Attached struct{ *labTarget }
 
 // Attach returns a Target for an already running lab.
@@ -46,7 +46,7 @@ func (t Attached) Heal(ctx context.Context) error {
 	return err
 }
 
-// HealSide removes the partitions that have exactly the given daemons on one side; see lab.Partitions.
+// HealSide removes every partition in which one side consists of exactly the given daemons; see lab.Partitions.
 func (t Attached) HealSide(ctx context.Context, daemons []string) error {
 	l, err := t.open()
 	if err != nil {

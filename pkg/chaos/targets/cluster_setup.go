@@ -24,8 +24,7 @@ func settingsOf(s *scenario.Scenario) [][3]string {
 		{"osd", "osd_heartbeat_grace", scenario.Millis(s.Grace)},
 		{"mon", "mon_osd_down_out_interval", scenario.Millis(s.DownOut)},
 		{"mon", "mon_min_osdmap_epochs", fmt.Sprint(s.MinMaps)},
-		// Higher than the default, because the run ends by scrubbing all PGs, at which point no clients are competing
-		// for the disks.
+		// Raise the limit to speed up the final scrub of all PGs. No clients compete for the disks at that point.
 		{"osd", "osd_max_scrubs", "4"},
 	}
 	for _, set := range s.GrowthSettings() {

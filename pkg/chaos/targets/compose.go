@@ -293,8 +293,8 @@ func (t *composeTarget) startContainers(ctx context.Context, s *scenario.Scenari
 	}
 }
 
-// awaitUp waits until the given number of OSDs are up. A pool cannot be created earlier, because CRUSH could not place
-// its PGs.
+// awaitUp waits until the given number of OSDs are up. Pools cannot be created until then, because CRUSH would be
+// unable to place their PGs.
 func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 	for {
 		s, err := Query[status.Status](ctx, c, "status", nil)
@@ -373,8 +373,8 @@ func (t *composeTarget) readFile(name string, value any) error {
 	return json.Unmarshal(text, value)
 }
 
-// location returns the CRUSH location of an OSD on a host. If host is empty it returns "", which makes the OSD's
-// container a separate CRUSH host.
+// location returns the CRUSH location of an OSD on the given host. If host is empty, it returns "", in which case the
+// OSD's container becomes a CRUSH host of its own.
 func (c *composeState) location(host string) string {
 	if host == "" {
 		return ""
@@ -430,10 +430,10 @@ func (t *composeTarget) Down(ctx context.Context) error {
 	return errors.Join(err, t.removeNetworks(ctx, of))
 }
 
-// removeNetworks removes the networks with the given label, once their containers are gone. When many containers were
-// removed at once, Docker 20.10 sometimes still counts endpoints in an empty network, and keeps it until the engine
-// restarts (github.com/moby/moby/issues/42119). The cluster itself is gone by then, so removeNetworks only prints a
-// progress message and returns no error.
+// removeNetworks removes the networks with the given label, once their containers are gone. After many containers are
+// removed together, Docker 20.10 sometimes keeps stale endpoints in an empty network, which then cannot be removed
+// until the engine restarts (github.com/moby/moby/issues/42119). The cluster itself is gone by then, so in that case
+// removeNetworks only prints a progress message and returns no error.
 func (t *composeTarget) removeNetworks(ctx context.Context, label string) error {
 	ids, err := t.docker(ctx, "network", "ls", "-q", "--filter", label)
 	for _, id := range strings.Fields(string(ids)) {

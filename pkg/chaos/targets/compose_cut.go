@@ -10,10 +10,10 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Packets between containers on the same network pass through a bridge on the host, and through the DOCKER-USER chain
-// of the host's packet filter. The container engine leaves that chain alone. A container has an address in each of its
-// networks, and may get a new one when it restarts, so the rules are regenerated after a restart. A client that runs in
-// a daemon's namespace shares that daemon's addresses.
+// Partitions are implemented as rules in the DOCKER-USER chain of the host's packet filter, which the container engine
+// never modifies. Packets between containers on the same network traverse that chain as they cross a bridge on the
+// host. A container has an address in each of its networks, and may get a new one when it restarts, so the rules are
+// regenerated after a restart. A client that runs in a daemon's network namespace shares that daemon's addresses.
 
 // checkBridgeFilter returns an error if bridged packets bypass the packet filter.
 func checkBridgeFilter() error {

@@ -152,7 +152,7 @@ func (t *composeTarget) command(ctx context.Context, program string, args ...str
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("%s %s: %w: %s", program, strings.Join(args, " "), err, lastLines(diag.String()))
 	}
-	if args[0] == "logs" { // the daemon logs to stderr
+	if args[0] == "logs" { // include stderr, which is where the daemons write their logs
 		out.Write(diag.Bytes())
 	}
 	return out.Bytes(), nil

@@ -72,8 +72,8 @@ func (f *composeFile) add(name string, like, changed service, env map[string]any
 	f.Services[name], f.Volumes[name] = s, nil
 }
 
-// addExtra adds a service for one OSD whose id is assigned by the monitors. If place is empty, the OSD gets its own
-// host.
+// addExtra adds a service for one OSD whose id is assigned by the monitors. place is the OSD's CRUSH location; if it is
+// empty, the OSD gets a CRUSH host of its own.
 func (f *composeFile) addExtra(name, place string) {
 	env := map[string]any{}
 	if place != "" {

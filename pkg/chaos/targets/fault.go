@@ -29,7 +29,8 @@ type Fault struct {
 	// for "choke", the total bandwidth of the throttled links in bytes per second
 	Rate int              `json:"rate,omitempty"`
 	To   scenario.Percent `json:"to,omitempty"` // for "fill", the target disk utilization
-	// Power makes a kill simulate a power loss, so connections hang instead of being refused.
+	// Power makes a "kill" fault simulate a power loss, so that connections to the daemon hang instead of being
+	// refused.
 	Power bool `json:"power,omitempty"`
 	// Text depends on the verb: a string that identifies the block to corrupt (rot), the PG state in which to crash
 	// (point), or the name of the port (block).
@@ -77,7 +78,7 @@ var ErrCannot = errors.New("this target does not support that")
 // unsupported lists the verbs of faults that a kind of target cannot inject on any machine.
 var unsupported = map[string][]string{
 	scenario.Netns: {"repeat"},
-	// These faults work only on processes that this binary starts itself.
+	// These faults require the daemon to be a process that this binary started, so they do not work on containers.
 	scenario.Compose: {"block", "choke", "eio", "leave", "point", "repeat", "replace", "shrink", "twin", "wall"},
 }
 

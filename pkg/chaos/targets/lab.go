@@ -143,8 +143,8 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 	return fmt.Errorf("%v: %w", f, ErrCannot)
 }
 
-// repeatsPerMillion is how many messages per million are sent twice. It is low because each duplicate causes its
-// session to be closed.
+// repeatsPerMillion is how many messages per million a "repeat" fault sends twice. The rate is low because each
+// duplicate causes its session to be closed.
 const repeatsPerMillion = 3000
 
 // closeRepeater closes the proxy that repeats a daemon's messages, if there is one.
@@ -156,8 +156,9 @@ func (t *labTarget) closeRepeater(name string) error {
 	return r.(*lab.Repeater).Close()
 }
 
-// crashAt restarts an OSD so that it crashes when one of its PGs enters the state that the fault names. If no PG does
-// so within a second, crashAt kills the OSD. The returned Notice reports which of the two happened.
+// crashAt restarts an OSD with a failpoint that crashes it when one of its PGs enters the state named by the fault. If
+// no PG enters that state within a second, crashAt kills the OSD. The returned Notice reports whether the OSD crashed
+// or was killed.
 func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 	err := l.SetEnv(ctx, f.Daemon, "ZEPH_FAIL="+f.Text)
 	for end := time.Now().Add(time.Second); time.Now().Before(end); {

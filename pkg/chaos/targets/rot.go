@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// flipBits flips one bit in every occurrence of text in the databases under folder. As with real bit rot, the OSD sees
-// no I/O error. Most occurrences are in pages that the database no longer uses.
+// flipBits flips one bit in every occurrence of text in the database files under folder. As with real bit rot, the OSD
+// sees no I/O error. Most occurrences are stale copies, in pages that the database no longer uses.
 func flipBits(folder, text string) error {
 	if text == "" {
 		return errors.New("rot: this OSD has no object to corrupt")
@@ -55,7 +55,7 @@ func flipBitsInFile(path, text string) (places int, err error) {
 	}
 }
 
-// FlipBit flips one bit in the data block of an OSD's store that has the given content.
+// FlipBit finds the data block with the given content in an OSD's store, and flips one bit in it.
 func (t Attached) FlipBit(osd string, content []byte) error {
 	f, err := os.OpenFile(filepath.Join(t.dir(), osd, "block"), os.O_RDWR, 0)
 	if err != nil {

@@ -21,8 +21,9 @@ import (
 // A target is tied to a directory, where it stores what it needs to find its processes again. After a crash, another
 // process can open a target for the same directory and undo everything.
 //
-// Calls may run in parallel, except for Do and Undo on the same daemon. Undo of a kill waits until the daemon is ready.
-// An OSD cannot become ready before the monitors do, so a waiting Undo must not block the start of other daemons.
+// Methods may be called concurrently, except for Do and Undo on the same daemon. Undoing a kill waits until the
+// restarted daemon is ready. While it waits, it must not block other daemons from starting, because an OSD cannot
+// become ready until the monitors are.
 type Target interface {
 	// Can returns nil if this machine supports a verb, and otherwise the reason, such as missing root privileges or a
 	// missing strace. It is not called for verbs that this kind of target never supports, according to
@@ -114,7 +115,7 @@ const (
 
 // ClientOptions configures a client created by Target.Connect.
 type ClientOptions struct {
-	Name string // such as w0
+	Name string // the client's name, such as w0
 	// Beside names a daemon whose network namespace the client shares, so that partitioning the daemon also partitions
 	// the client. Targets without network namespaces ignore it.
 	Beside string

@@ -61,8 +61,8 @@ func (v *Verdict) measureFaults(r *run) {
 		if i+1 < len(strikes) {
 			next = strikes[i+1].start
 		}
-		// effectEnd is the latest time at which the fault is known to have had an effect. Delays in operations that
-		// start later are not attributed to the fault.
+		// effectEnd is the latest time at which the fault is known to have had an effect. If an operation starts after
+		// effectEnd, its delay is not attributed to the fault.
 		effectEnd := s.start + waitThreshold
 		held := 0
 		for _, op := range ops {
@@ -82,8 +82,8 @@ func (v *Verdict) measureFaults(r *run) {
 	}
 }
 
-// connectedOps filters out operations whose client shared a network with a daemon that was partitioned during the
-// operation.
+// connectedOps returns the run's operations, except those whose client shared a network namespace with a daemon that
+// was partitioned during the operation.
 func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 	var all []*record.Op
 	for i := range r.Ops {
@@ -176,7 +176,7 @@ type faultGroup struct {
 // groupWindow is the maximum time between faults in the same group.
 const groupWindow = 50 * time.Millisecond
 
-// faultGroups returns the faults of a run, grouped.
+// faultGroups returns the faults of a run, grouping those that have the same verb and started at the same time.
 func (r *run) faultGroups() []faultGroup {
 	var all []faultGroup
 	rest := r.Facts.Undone // start of the final undo, which undoes all faults that are still active
@@ -282,7 +282,8 @@ func (r *run) healTime(s faultGroup) Wait {
 	return never
 }
 
-// blameTime is how long after a fault has been undone it still counts as the cause of an OSD being marked down.
+// blameTime is the grace period after a fault is undone. An OSD that is marked down within this period is still
+// attributed to the fault.
 const blameTime = 5 * time.Second
 
 // findFalseDowns finds OSDs that were marked down although no fault explains it.
@@ -320,8 +321,8 @@ func (v *Verdict) findFalseDowns(r *run) {
 	}
 }
 
-// isPeer reports whether a daemon is on the other side of one of the group's partitions, in which case the monitors may
-// mark either side down.
+// isPeer reports whether the named daemon is on the other side of one of the group's partitions. Marking such a daemon
+// down is legitimate, because the monitors may pick either side of a partition.
 func (s *faultGroup) isPeer(r *run, name string) bool {
 	for _, m := range r.Marks {
 		if m.What == "do" && m.Fault != nil && m.At >= s.start && m.At < s.start+groupWindow && slices.Contains(s.daemons, m.Fault.Daemon) {
@@ -333,7 +334,7 @@ func (s *faultGroup) isPeer(r *run, name string) bool {
 	return false
 }
 
-// checkClaims checks the scenario's expectations. Availability is judged by PG states, as in a simulation. Client
+// checkClaims checks the scenario's expectations. Availability is measured by PG states, as in the simulator. Client
 // latencies are reported but not checked, because a client may have to wait for a lease even while all PGs are active.
 func (v *Verdict) checkClaims(r *run) {
 	for i := range r.Scenario.Expect {
@@ -361,8 +362,8 @@ func (v *Verdict) checkClaims(r *run) {
 	}
 }
 
-// hadWarning reports whether any sample shows the health warning that claim c expects while the claim's condition
-// holds.
+// hadWarning reports whether any sample both shows the health warning that the expectation c names and satisfies c's
+// condition.
 func (r *run) hadWarning(c *scenario.Claim) bool {
 	return slices.ContainsFunc(r.Samples, func(s record.Sample) bool { return slices.Contains(s.Health, c.Code) && c.While.Holds(&s) })
 }

@@ -69,8 +69,8 @@ type Problem struct {
 	Text  string `json:"text"`
 }
 
-// FaultEffect shows how long a fault affected the cluster and its clients. A duration is `never` if the event did not
-// happen within the period attributed to the fault.
+// FaultEffect records how long a fault affected the cluster and its clients. Each Wait field is the time until an
+// event, or `never` if that event did not happen within the period attributed to the fault.
 type FaultEffect struct {
 	What string        `json:"what"`
 	At   time.Duration `json:"at_ns"`
@@ -80,7 +80,7 @@ type FaultEffect struct {
 	// Serve is the time from the fault until the last operation that it delayed got a reply. It is 0 if no operation
 	// was delayed, and `never` if all delayed operations timed out.
 	Serve Wait `json:"serve_ns"`
-	Heal  Wait `json:"heal_ns"` // from the undo until every PG is active+clean
+	Heal  Wait `json:"heal_ns"` // time from undoing the fault until every PG is active+clean
 }
 
 // FalseDown is an OSD that was marked down although no fault had been injected into it.

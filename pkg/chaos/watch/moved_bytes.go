@@ -21,7 +21,7 @@ import (
 type movedBytes struct {
 	copied uint64
 	pgs    map[string]*pgCopies
-	// when each OSD went down, taken from the osdmap, which shows it sooner than PG states do
+	// When each OSD went down. The time is taken from the osdmap, which reflects a failure sooner than PG states do.
 	downSince map[osdmap.OSDID]time.Duration
 	upSince   map[osdmap.OSDID]time.Duration // when each OSD came back up and resumed receiving writes
 	absences  []absence
@@ -37,8 +37,8 @@ type pgCopies struct {
 	awaySince map[osdmap.OSDID]time.Duration
 }
 
-// absence is a period in which an OSD missed the writes to a PG. For an OSD that had no replica, the period starts
-// before the first write.
+// absence is a period in which an OSD missed the writes to a PG. An OSD that had no replica missed every write, so its
+// absence starts before the first one.
 type absence struct {
 	pg       string
 	from, to time.Duration

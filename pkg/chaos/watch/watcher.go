@@ -37,8 +37,8 @@ type Watcher struct {
 // may create and remove it.
 const IgnoredPool = "short-lived"
 
-// Polling intervals. Maps are read from the watcher's own client, whereas the status requires a request to the
-// monitors.
+// Polling intervals. The osdmap can be polled more often, because it is read from the watcher's own client, whereas
+// each status poll is a request to the monitors.
 const (
 	MapInterval    = 10 * time.Millisecond
 	statusInterval = 200 * time.Millisecond
@@ -166,7 +166,7 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 		return
 	}
 	s := w.last
-	// a new leader has no PG reports yet, so keep the previous state where it says "unknown"
+	// A newly elected leader has no PG reports yet and lists PGs as "unknown", so keep their previous states.
 	for id, state := range pgs {
 		if state == "unknown" && leader != "" && s.PGs[id] != "" {
 			pgs[id] = s.PGs[id]

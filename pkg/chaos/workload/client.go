@@ -23,7 +23,7 @@ type Client struct {
 	onlyReads   []string // if set, the client does nothing but read these objects
 	incarnation int      // number of times the client has been started
 
-	restarting sync.Mutex // serializes restarts, since a random fault and the final undo may race
+	restarting sync.Mutex // serializes restarts, since a random fault may race with the end-of-run cleanup
 
 	mu     sync.Mutex
 	conn   *client.Client
@@ -66,8 +66,8 @@ func (u *Client) startLanes(ctx context.Context) {
 	}
 }
 
-// runLane executes operations one at a time, pausing between them. It shortens the pauses while so few operations have
-// completed that the run would be inconclusive.
+// runLane executes operations one at a time, pausing between them. It shortens the pauses whenever the operation rate
+// is so low that the run risks being inconclusive.
 func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name string, ended chan struct{}) {
 	think := u.w.scenario.Workload.Think
 	for n := 1; ctx.Err() == nil && !u.w.stopping.Load(); n++ {

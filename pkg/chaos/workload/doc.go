@@ -1,4 +1,5 @@
-// Package workload runs the clients of a chaos run, and records each operation with its outcome. It checks nothing.
+// Package workload runs the clients of a chaos run, and records each operation with its outcome. Checking the results
+// is left to package verdict.
 //
 // Clients use three kinds of objects: registers (reg.N) are replaced as a whole, logs (log.N) are appended to, and
 // static objects (still.N) are written once, before any fault. No value is written twice, so each read shows which

@@ -52,7 +52,7 @@ func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	for _, object := range ObjectNames(w.scenario) {
 		pool, ok := m.PoolNamed(w.PoolOf(object))
 		if !ok || strings.HasPrefix(object, "still.") {
-			continue // static objects never change
+			continue // skip static objects, which never change and so cannot reveal a stale read
 		}
 		if acting := targets.Acting(m, placement.Object{Name: object}.PG(&pool)); len(acting) > 0 && acting[0].String() == osd {
 			all = append(all, object)

@@ -26,8 +26,9 @@ func BodySize(value string) int { return len(value) + recordCount(value)*len(val
 // largePrefix marks a value that is padded with records to 1 MiB.
 const largePrefix = "large."
 
-// recordCount returns how many records follow a value. Most values have none, since small objects are the common case.
-// The rest have up to about 100 KiB of records, except for values that start with largePrefix.
+// recordCount returns how many padding records follow a value. Most values have none, since small objects are the
+// common case. Values that start with largePrefix are padded to 1 MiB, and the rest have up to about 100 KiB of
+// padding.
 func recordCount(value string) int {
 	if strings.HasPrefix(value, largePrefix) {
 		return 1<<20/len(valueRecord(value, 0)) + 1
@@ -41,7 +42,7 @@ func recordCount(value string) int {
 	return 0
 }
 
-// valueRecord returns record i of a value. The record's text is unique on disk.
+// valueRecord returns the i'th padding record of a value. Each record's text is unique, so it can be located on disk.
 func valueRecord(value string, i int) string { return fmt.Sprintf("%s%05d;", value, i) }
 
 // ReadValue returns the value that an object's contents encode. If the contents match no value, it returns a

@@ -24,7 +24,7 @@ const MinRate = 50
 // Workload runs the clients of a run. Each client has a few goroutines, called lanes, and each lane executes one
 // operation at a time. All operations and their outcomes are recorded.
 type Workload struct {
-	LargeValues bool // one in eight register values is 1 MiB; set it before Start
+	LargeValues bool // makes one in eight register values 1 MiB long; must be set before Start
 
 	target   targets.Target
 	scenario *scenario.Scenario
@@ -39,7 +39,7 @@ type Workload struct {
 
 	mu  sync.Mutex
 	ops []record.Op
-	// last value written to or read from each object; the expected value for compare-and-swap
+	// The last value written to or read from each object. Compare-and-swap operations use it as the expected value.
 	newestValue map[string]string
 	clients     []*Client
 }
@@ -101,9 +101,10 @@ func (w *Workload) Ops() []record.Op {
 	return slices.Clone(w.ops)
 }
 
-// readerDaemons returns the daemons whose network namespaces the readers are assigned to, round-robin: the OSDs that
-// the scenario will partition, followed by "", which stands for no daemon's namespace. A reader in a partitioned OSD's
-// namespace can reach only that OSD, whereas a reader outside it can reach both the old primary and the new one.
+// readerDaemons returns the daemons whose network namespaces the readers run in; readers are assigned to them
+// round-robin. The list holds the OSDs that the scenario will partition, followed by "", which means outside any
+// daemon's namespace. A reader in a partitioned OSD's namespace can reach only that OSD, whereas a reader outside it
+// can reach both the old primary and the new one.
 func (w *Workload) readerDaemons(m *osdmap.Map) []string {
 	var all []string
 	for i := range w.scenario.Steps {
@@ -140,7 +141,7 @@ func (w *Workload) ClientsBeside() map[string]string {
 	return all
 }
 
-// isSlow reports whether so few operations have completed that pausing could make the run inconclusive.
+// isSlow reports whether the operation rate is so low that pausing between operations could make the run inconclusive.
 func (w *Workload) isSlow() bool {
 	return float64(w.answered.Load()) < 2*MinRate*w.Now().Seconds()
 }

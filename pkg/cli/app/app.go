@@ -29,8 +29,8 @@ type App struct {
 	Connect func(context.Context, *App) (Commander, error)      // connects for administrative commands
 	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
 
-	CleansUp      atomic.Bool // the command cleans up after an interrupt, so the process must wait for it
-	BreaksCluster atomic.Bool // the command injects faults and undoes them after an interrupt
+	CleansUp      atomic.Bool // set if the command cleans up after an interrupt, so the process must not exit early
+	BreaksCluster atomic.Bool // set if the command injects faults, which it undoes after an interrupt
 }
 
 // AddFlags adds the global flags to the root command and resets them to their defaults.

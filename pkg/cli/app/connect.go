@@ -33,8 +33,8 @@ func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
 	return c, splitAdvice(err)
 }
 
-// splitAdvice separates the suggested next step from the text of a client.OpenError, so that the suggestion is printed
-// on its own line.
+// splitAdvice separates the advice in a client.OpenError (what the user should try next) from the error text, so that
+// the advice is printed on its own line.
 func splitAdvice(err error) error {
 	if advised := (*client.OpenError)(nil); errors.As(err, &advised) {
 		return cmdline.WithAdvice(advised.Err, "%s", advised.Next)

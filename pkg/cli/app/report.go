@@ -23,7 +23,7 @@ func (a *App) Report(err error) int {
 		errors.As(err, &code)
 		return int(code)
 	case errors.Is(err, syscall.EPIPE), errors.Is(err, io.ErrClosedPipe):
-		return cmdline.ExitFailed // the reader of our output has exited, so stay quiet
+		return cmdline.ExitFailed // the process reading our output has exited, so print no error
 	case errors.Is(err, context.Canceled):
 		err = errors.New("interrupted")
 	}

@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	// filingDelay is how long a monitor collects records before it appends them to its file.
+	// filingDelay is how long a monitor buffers audit records before appending them to its audit file.
 	filingDelay = time.Second
 	// maxBehind is how many of the newest records may be absent from a copy of an audit file, on the assumption that
 	// they were logged after the copy was made. Such a gap causes only a warning.
 	maxBehind = 20
 )
 
-// compareWithCluster checks the start and the end of the audit trail against the records still in the cluster log. It
-// returns the trail to verify, which may differ from t, because the files are reread if a monitor may still be writing
-// to them.
+// compareWithCluster checks the start and the end of the audit trail against the records still in the cluster log. If a
+// monitor may still be writing to the audit files, it rereads them, so the caller must verify the returned trail
+// instead of t.
 func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *trail) (*trail, error) {
 	oldest, newest := t.ends()
 	ask := func() ([]status.LogLine, error) {
@@ -83,7 +83,8 @@ func (t *trail) checkEnd(a *app.App, next *status.LogLine, due uint64) {
 	_, last := t.ends()
 	missing := fmt.Sprintf("records %d to %d are missing", last.Seq+1, due)
 	if month := monthOf(next.TimeMS); month != monthOf(last.Time) {
-		// If the file for the missing records' month exists, the user has chosen to verify only earlier months.
+		// Report a problem only if the file for the missing records' month does not exist. If it does exist, the user
+		// left it out on purpose, to verify only earlier months.
 		if _, err := os.Stat(filepath.Join(filepath.Dir(last.file), month+".jsonl")); err != nil {
 			t.problem("%s: there is no file %s.jsonl; %s", missing, month, advice)
 		}

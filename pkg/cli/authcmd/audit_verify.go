@@ -51,7 +51,7 @@ func (r *filedRecord) previous() (hash string, at osdmap.UnixMilli) {
 // monthOf returns the base name of the monthly file that covers t.
 func monthOf(t osdmap.UnixMilli) string { return time.UnixMilli(int64(t)).UTC().Format("2006-01") }
 
-// notedHead is the expected hash of a record.
+// notedHead is a hash from outside the audit files that the record with sequence number seq must match.
 type notedHead struct {
 	seq  uint64
 	hash string // in hexadecimal
@@ -65,7 +65,7 @@ type trailVerdict struct {
 	First    uint64   `json:"first,omitempty"` // number of the oldest record
 	Last     uint64   `json:"last,omitempty"`  // number of the newest record
 	Head     string   `json:"head,omitempty"`  // hash of the newest record
-	Compared int      `json:"compared"`        // number of records compared with an external hash
+	Compared int      `json:"compared"`        // number of records checked against a hash from outside the audit files
 	Problems []string `json:"problems"`
 
 	// Unverified is the sequence number of the oldest record if its content cannot be verified, and 0 otherwise.
@@ -178,8 +178,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		head, _ = hex.DecodeString(hash) // a malformed hash simply fails to match
 		return head, true
 	}
-	// Only release 0.2 writes records without the previous record's hash. If the next record does have that field, it
-	// may have been stripped from this record to hide tampering.
+	// Only release 0.2 writes records without the previous record's hash. So if the next record has that field and this
+	// one does not, someone may have stripped it from this record to hide tampering.
 	next := t.records[v.First+1]
 	if len(next) > 0 {
 		hash, _ = next[0].previous()

@@ -119,7 +119,7 @@ func authCapsCommand(a *app.App) *cobra.Command {
 		if len(asked) == 1 {
 			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", args[0])
 		}
-		// validate the caps here, because older monitors store any caps that parse
+		// Validate the caps on the client, because older monitors accept any caps that are syntactically valid.
 		for _, service := range []caps.Service{caps.Mon, caps.OSD} {
 			if text, ok := asked[string(service)]; ok {
 				if asked[string(service)], err = mon.UsableCaps(service, text); err != nil {
@@ -243,7 +243,8 @@ func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments
 	return asked, nil
 }
 
-// warnOfDeadCaps warns about stored caps that permit nothing, which older monitors accept.
+// warnOfDeadCaps warns if an entity's stored caps can never permit anything. Such caps can exist because older monitors
+// accept them.
 func warnOfDeadCaps(a *app.App, e *status.AuthEntity) {
 	for _, service := range []caps.Service{caps.Mon, caps.OSD} {
 		stored := e.Caps[string(service)]

@@ -28,8 +28,8 @@ func saveKeyring(a *app.App, path string, e *auth.Entry) error {
 	return nil
 }
 
-// replacedContent returns the content that writing to path would replace. That is nothing for a new file, a pipe or an
-// open file descriptor such as /dev/stdout.
+// replacedContent returns the existing content that a write to path would overwrite. It returns nil for a new file, a
+// pipe or an open file descriptor such as /dev/stdout.
 func replacedContent(path string) ([]byte, error) {
 	at, info, open, err := localfile.FollowLinks(path)
 	if err != nil || open || info == nil || !info.Mode().IsRegular() {

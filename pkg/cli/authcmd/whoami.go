@@ -19,7 +19,7 @@ func whoamiCommand(a *app.App) *cobra.Command {
 	return cmdline.Verb("whoami", "Show this client's identity, authentication method and caps", cmdline.ExactArgs(), app.RunQuery(a, "auth whoami", nil, showIdentity))
 }
 
-// proofText describes the values of status.Identity.Proof, the authentication method.
+// proofText maps each authentication method (a value of status.Identity.Proof) to a human-readable description.
 var proofText = map[string]string{
 	"key":         "its key",
 	"login":       "a login",

@@ -26,9 +26,9 @@ import (
 
 // cephAnswer specifies how a command produces Ceph-compatible output. At most one field is set.
 type cephAnswer struct {
-	// reply is a command prefix from cephreply.Commands, followed by its arguments. An argument written as name=VALUE
-	// takes the value of the command line's argument VALUE. One written as name=a|b takes whichever of the words a and
-	// b appears on the command line.
+	// reply is a command prefix from cephreply.Commands, followed by argument templates. In the template name=VALUE,
+	// the placeholder VALUE is replaced by the command-line argument of that name. In name=a|b, the value is a or b,
+	// whichever word appears on the command line.
 	reply string
 	// convert turns the zeph command's JSON output into Ceph's JSON format. Text output is left in Zeph's format.
 	convert func(output []byte, given arguments) (any, error)
@@ -71,8 +71,8 @@ func (a *cephAnswer) request(given arguments) (prefix string, args cephreply.Arg
 	return prefix, args
 }
 
-// replaces reports whether this answer produces the output itself for the given format, so that the zeph command is not
-// run. An empty format means text.
+// replaces reports whether the cephAnswer produces the output for the given format on its own, in which case the zeph
+// command is not run. An empty format means text.
 func (a *cephAnswer) replaces(format string) bool {
 	if a == nil {
 		return false
@@ -183,7 +183,7 @@ func (tr *translator) redirected(w io.Writer, run func() error) error {
 	return run()
 }
 
-// converted returns an answer that parses the zeph command's JSON output as a T.
+// converted returns a cephAnswer that parses the zeph command's JSON output as a T and passes it to convert.
 func converted[T any](convert func(*T, arguments) any) *cephAnswer {
 	return &cephAnswer{convert: func(output []byte, given arguments) (any, error) {
 		value := new(T)
@@ -228,8 +228,8 @@ func (tr *translator) exitAsCeph(err error, rados bool) error {
 	return cmdline.ExitError(cephreply.Errno(err))
 }
 
-// forgive downgrades an error to a warning if it only says that the change has already been made, and the command is
-// idempotent in Ceph.
+// forgive downgrades an error to a warning if the error only means that the change has already been made and the
+// command is idempotent in Ceph.
 func (tr *translator) forgive(c *cephCommand, err error) error {
 	if done := cephIdempotent[c.ceph]; done != nil && errors.Is(err, done) {
 		tr.app.Warn("%v; nothing was changed", err)

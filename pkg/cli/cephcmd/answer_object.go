@@ -52,7 +52,7 @@ func reading(read func(context.Context, *objectRead) error) *cephAnswer {
 	}}
 }
 
-// line prints a name or key. On a terminal, control characters are escaped.
+// line prints an object name or key on its own line. On a terminal, control characters are escaped.
 func (r *objectRead) line(text string) {
 	if render.IsTerminal(r.a.Stdout) {
 		text = render.Plain(text)

@@ -2,8 +2,8 @@
 //
 //	words ──▶ cephLine ──▶ table entry ──▶ translation ──▶ Program.Execute
 //
-// The translator runs each line as the equivalent zeph command, which it reaches only through the Program interface.
-// When invoked as ceph or rados, output and exit codes are Ceph's; package cephreply builds most of that output.
+// The translator runs each command line as the equivalent zeph command, through the Program interface. When the binary
+// is invoked as ceph or rados, its output and exit codes match Ceph's; package cephreply builds most of that output.
 // docs/use/coming-from-ceph.md lists the translations, and ../testdata/ceph/cases.txt compares them with Ceph.
 //
 //	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself rejected

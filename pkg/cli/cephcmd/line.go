@@ -75,8 +75,8 @@ func parseCeph(args []string, rados bool) (*cephLine, error) {
 	return l, nil
 }
 
-// inherit applies Ceph's environment variables, unless the line overrides them. Flags in CEPH_ARGS take precedence over
-// the other variables.
+// inherit applies Ceph's environment variables, unless the command line overrides them. Flags in CEPH_ARGS take
+// precedence over the other variables.
 func (l *cephLine) inherit(getenv func(string) string, rados bool) error {
 	env, err := parseCeph(strings.Fields(getenv("CEPH_ARGS")), rados)
 	if err != nil {
@@ -115,7 +115,8 @@ func isAbsentDefault(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// cluster returns the cluster file that the line selects, or "". In Ceph, --cluster is a name, and -c overrides it.
+// cluster returns the cluster file that the command line selects, or "" if it selects none. As in Ceph, -c takes
+// precedence over --cluster, which Ceph treats as a cluster name.
 func (l *cephLine) cluster() string {
 	for _, name := range []string{"CONF", "CLUSTER"} {
 		if value := strings.Join(l.given[name], ""); value != "" && value != "ceph" { // Ceph's default cluster name

@@ -5,9 +5,9 @@ import "zeph/pkg/wire"
 // cephCommand pairs a Ceph command line with its Zeph equivalent.
 //
 // In the ceph pattern, a|b are alternatives, [x] is optional, x... may repeat, and uppercase words are arguments. In
-// the zeph template, those words are replaced by their values. A missing argument is omitted together with the flag
-// before it, unless it has a default, as in SIZE=4M. Flags are not part of the pattern: cephFlags lists them by the
-// argument that they set.
+// the zeph template, each uppercase word is replaced by that argument's value. A missing argument is omitted together
+// with the flag before it, unless it has a default, as in SIZE=4M. Flags do not appear in the ceph pattern; cephFlags
+// maps each argument to the flags that set it.
 type cephCommand struct {
 	ceph   string
 	zeph   string      // empty if no zeph command is run and answer produces all output
@@ -15,7 +15,7 @@ type cephCommand struct {
 	not    string      // why Zeph has no such command, and what to do instead
 }
 
-// Two arguments that every command line has, whatever its pattern.
+// Pseudo-arguments that are defined for every command line, regardless of the pattern that it matches.
 const (
 	asTyped  = "WORDS"    // all words as typed; used as the zeph template when the command is the same in Zeph
 	literals = "LITERALS" // the words that matched the lowercase parts of the pattern
@@ -94,7 +94,8 @@ var cephCommands = []cephCommand{
 	{"osd rm|remove OSD...", "", nil, "a single command removes an OSD from all maps: zeph osd purge OSD --yes"},
 	{"osd ok-to-stop WHO...", asTyped, reply("osd ok-to-stop ids=WHO"), ""},
 	{"osd safe-to-destroy WHO...", asTyped, reply("osd safe-to-destroy ids=WHO"), ""},
-	{"osd destroy WHO", "osd replace WHO", unformatted, ""}, // as in Ceph, the replicas need not have been rebuilt
+	// As in Ceph, destroying an OSD does not require its replicas to have been rebuilt elsewhere first.
+	{"osd destroy WHO", "osd replace WHO", unformatted, ""},
 	{"osd out|in|down|purge OSD", asTyped, unformatted, ""}, // see cephIdempotent
 	{"osd out|in|down|destroy|purge|lost|reweight|primary-affinity|scrub|deep-scrub|repair TEXT...", asTyped, unformatted, ""},
 	{"osd map POOL OBJECT [NAMESPACE]", "pg map POOL/OBJECT --namespace NAMESPACE", reply("osd map pool=POOL object=OBJECT nspace=NAMESPACE"), ""},
@@ -305,8 +306,8 @@ var radosCommands = []cephCommand{
 	{"load-gen [TEXT...]", "", nil, "to put load on a pool: zeph bench mixed POOL"},
 }
 
-// cephHarm lists the ceph commands that require --yes-i-really-mean-it, as they do in Ceph, with the reason. Their Zeph
-// equivalents need no confirmation.
+// cephHarm lists the ceph commands that require --yes-i-really-mean-it, as they do in Ceph, each with a description of
+// the risk. Their Zeph equivalents need no confirmation.
 var cephHarm = map[string]string{
 	"osd pool set POOL size 1": "each object would have only one copy and would be lost with its OSD",
 }

@@ -24,7 +24,7 @@ type translation struct {
 	out    string   // output file; empty for stdout
 
 	keyFile  string   // client key file, if any; zeph has no equivalent flag
-	dropped  []string // argument values that the zeph command cannot take; the cephAnswer applies them instead
+	dropped  []string // Argument values that the zeph command does not accept. The cephAnswer handles them instead.
 	warnings []string // warnings about flags that have no effect, and other differences from Ceph
 }
 
@@ -45,7 +45,8 @@ var cephRefused = map[string]string{
 	"USER":        "--setuser and --setgroup are not supported: run the command as that user",
 }
 
-// cephHints lists flags that only tune Ceph or its output, with a warning that says why they have no effect.
+// cephHints lists flags that only tune Ceph or its output, each with a warning that explains why the flag has no effect
+// in Zeph.
 var cephHints = map[string]string{
 	"BULK":      "--bulk has no effect: to add PGs later: zeph pool set POOL pg_num N",
 	"RUN":       "--run-name has no effect: each benchmark creates its own objects",
@@ -58,7 +59,8 @@ var cephHints = map[string]string{
 // may be nil.
 func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	switch name {
-	// ALWAYS and DEFAULT request the default behavior; commonFlags and translate handle the other flags in this case.
+	// ALWAYS and DEFAULT request the default behavior. The other flags listed here are handled by commonFlags and
+	// translate.
 	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT", "KEYFILE":
 		return true
 	case "ALL":
@@ -141,7 +143,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 			} else if name != "YES" {
 				return nil, refuse("unknown flag: --%s", flag)
 			}
-		// for an unknown command, skip this error, because zeph's unknown-command error is more helpful
+		// Reject the flag only if the command exists. Otherwise zeph's "unknown command" error is more helpful.
 		case c != nil || accepts(tr.zeph.Root(), words):
 			return nil, refuse("%s does not apply to this command", flagOf(name))
 		}
@@ -167,7 +169,7 @@ func flagOf(argument string) string {
 
 // dropped returns the argument values that are not passed on to the zeph command.
 func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
-	// for a command in cephDiffers, its warning already explains the difference
+	// Report no dropped values for a command in cephDiffers, because its warning already explains the difference.
 	if c == nil || c.zeph == asTyped || cephDiffers[c.ceph] != "" {
 		return nil
 	}

@@ -98,7 +98,7 @@ func cephHelp(table []cephCommand) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// nextWords returns the words that can follow args.
+// nextWords returns the words that can follow args in the table's commands.
 func nextWords(table []cephCommand, args []string) []string {
 	var words []string
 	for _, c := range table {
@@ -160,8 +160,8 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	return tr.forgive(c, tr.runTranslation(ctx, t, c.answer, given))
 }
 
-// misused returns an error if words that match no entry of a table start with a command that only the table has. Zeph
-// would call that command unknown, although the mistake is in its arguments.
+// misused returns an error for a command line that starts with a Ceph-only command but matches no table entry, which
+// means that its arguments are wrong. Without this check, zeph would misleadingly report an unknown command.
 func (tr *translator) misused(table []cephCommand, words []string) error {
 	_, rest, _ := tr.zeph.Root().Find(words)
 	known := len(words) - len(rest) // the number of words that name a zeph command
@@ -220,8 +220,8 @@ func (tr *translator) runTranslation(ctx context.Context, t *translation, answer
 	return nil
 }
 
-// Understand takes a command line that zeph rejected and retries it as a ceph or rados command. If it is neither,
-// Understand returns zeph's original error, which is passed in as refused.
+// Understand retries a command line that zeph rejected as a ceph or rados command. refused is zeph's original error,
+// which Understand returns if the line is not a ceph or rados command either.
 func (tr *translator) Understand(ctx context.Context, args []string, refused error) error {
 	l, err := parseCeph(args, false)
 	if err != nil || len(l.words) == 0 {
@@ -230,7 +230,8 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 	accepted := accepts(tr.zeph.Root(), args) // if true, zeph parsed the line and rejected only an argument's value
 	if cmd, _, err := tr.zeph.Root().Find(args); err == nil && l.odd != "" {
 		if name, _, _ := strings.Cut(strings.TrimPrefix(l.odd, "--"), "="); cmd.Flags().Lookup(name) != nil {
-			return refused // a zeph-only flag; do not mistake its value for an argument
+			// The flag exists only in zeph, so the Ceph parser could mistake its value for a positional argument.
+			return refused
 		}
 	}
 	tables := [][]cephCommand{cephCommands, radosCommands}

@@ -1,7 +1,8 @@
 // Package clustercmd implements the commands that inspect and administer a running cluster.
 //
-// Most of them send a single command to the monitors. A query (app.RunQuery) returns a value from package status, which
-// is passed through unchanged as JSON or formatted as text. A change that can move data goes through whatif.RunChange.
+// Most of the commands send a single request to the monitors. A query (app.RunQuery) returns a value from package
+// status, which is passed through unchanged as JSON or formatted as text. A change that can move data goes through
+// whatif.RunChange.
 //
 //	commands.go                               the list of commands
 //	status.go, health.go, df.go, versions.go  the cluster as a whole

@@ -62,7 +62,7 @@ func showFeatures(w *bufio.Writer, f *status.Features) {
 	w.WriteString("\n")
 	t = render.Columns("OLDER CLIENT<", "SOFTWARE<", "LAST SEEN<")
 	for _, c := range f.OldClients {
-		software, _, _ := strings.Cut(c.Software, ",") // the rest describes the machine
+		software, _, _ := strings.Cut(c.Software, ",") // drop the text after the comma, which describes the machine
 		t.Row(render.Plain(c.Name), render.Plain(cmp.Or(software, "-")), units.SecondsText(c.Seconds)+" ago")
 	}
 	t.Write(w)

@@ -73,7 +73,8 @@ func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
 	return healthCode(h.Status)
 }
 
-// healthCode returns a silent error that carries the exit code for --check.
+// healthCode returns an error that makes zeph exit, without a message, with the code that --check defines for the given
+// health status.
 func healthCode(health string) error {
 	switch health {
 	case status.OK:

@@ -28,7 +28,7 @@ func hostCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// maintenanceCommand returns the command that enters or exits maintenance.
+// maintenanceCommand returns the command that puts hosts into maintenance mode or takes them out of it.
 func maintenanceCommand(a *app.App, name, short, forced string, enter bool) *cobra.Command {
 	var force bool
 	cmd := cmdline.Verb(name+" HOST...", short, cmdline.AtLeastOneArg("HOST"), func(cmd *cobra.Command, hosts []string) error {
@@ -97,8 +97,8 @@ func checkHostsCanStop(ctx context.Context, cmd *cobra.Command, c app.Commander,
 	return cmdline.WithAdvice(fmt.Errorf("%s: %s", verbOf(cmd), why), "%s; to accept the outage, add --force", advice)
 }
 
-// checkHostsAreBack returns an error if any OSD on the hosts is down but still in, because that OSD would be marked out
-// as soon as maintenance ends.
+// checkHostsAreBack returns an error if any OSD on the hosts is down but still marked in, because that OSD would be
+// marked out as soon as maintenance ends.
 func checkHostsAreBack(ctx context.Context, cmd *cobra.Command, c app.Commander, hosts []string) error {
 	m, err := c.Map(ctx)
 	if err != nil {

@@ -63,8 +63,8 @@ func hostRemoveCommand(a *app.App) *cobra.Command {
 	return cmdline.AddYes(cmd, &yes)
 }
 
-// drain moves all data off a set of hosts. The only state that it keeps in the cluster is their CRUSH weights, so it
-// can be interrupted and run again.
+// drain moves all data off a set of hosts. The only state that it keeps in the cluster is the CRUSH weights of their
+// OSDs, so it can be interrupted and run again.
 type drain struct {
 	a     *app.App
 	cmd   *cobra.Command
@@ -85,7 +85,7 @@ func withDrain(a *app.App, cmd *cobra.Command, hosts []string, work func(context
 		d := &drain{a: a, cmd: cmd, c: c, hosts: hosts, m: m, osds: []osdmap.OSDID{}}
 		for _, host := range hosts {
 			if item, err := m.Crush().Select(host); err == nil && len(m.Crush().DevicesBelow(item)) == 0 {
-				continue // an interrupted removal leaves an empty bucket
+				continue // the host has no OSDs, which can happen if an earlier removal was interrupted
 			}
 			ids, err := app.SelectOSDs(cmd, m, []string{host})
 			if err != nil {
@@ -136,7 +136,8 @@ func (d *drain) dryRun(ctx context.Context) error {
 	return whatif.DryRun(ctx, d.a, d.c, "osd drain", idsArgument(d.osds), d.edit())
 }
 
-// weighted returns the OSDs of the hosts that still have a CRUSH weight, and the commands that restore those weights.
+// weighted returns those OSDs on the hosts whose CRUSH weight is not yet zero, and the commands that would restore
+// their current weights.
 func (d *drain) weighted() (ids []osdmap.OSDID, undo []string) {
 	for _, b := range d.m.Crush().Buckets {
 		for _, it := range b.Items {
@@ -171,7 +172,7 @@ func (d *drain) run(ctx context.Context) error {
 const (
 	drainPoll   = 500 * time.Millisecond
 	drainReport = 3 * time.Second // minimum time between progress lines
-	stopGrace   = 3 * time.Second // time for an OSD that has just been stopped to be marked down
+	stopGrace   = 3 * time.Second // how long to wait for a just-stopped OSD to be marked down
 )
 
 // wait reports progress until the OSDs are safe to destroy. It keeps waiting if the monitors lose quorum.
@@ -283,12 +284,14 @@ func (d *drain) remove(ctx context.Context) error {
 		}
 	}
 	if len(d.osds) > 0 {
-		if err := d.wait(ctx); err != nil { // for OSDs that are down, the monitors also require all PGs to be clean
+		// Wait again, because now that the OSDs are down, the monitors also require all PGs to be clean.
+		if err := d.wait(ctx); err != nil {
 			return err
 		}
 		args := idsArgument(d.osds).With("yes", "true")
 		_, _, err := d.a.Change(ctx, d.c, "osd retire", args)
-		// older monitors support only "osd purge", which does not stop the OSDs' stores from rejoining
+		// Fall back to "osd purge" for older monitors. Unlike "osd retire", it does not prevent the OSDs from rejoining
+		// the cluster with their old stores.
 		if isUnknownCommand(err) {
 			_, _, err = d.a.Change(ctx, d.c, "osd purge", args)
 		}

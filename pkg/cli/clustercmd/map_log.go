@@ -41,13 +41,14 @@ type mapLog struct {
 type mapEpoch struct {
 	Epoch  osdmap.Epoch     `json:"epoch"`
 	TimeMS osdmap.UnixMilli `json:"time_ms"`
-	// clients and daemons that caused this epoch's changes, according to the cluster log
+	// The clients and daemons that caused this epoch's changes, according to the cluster log.
 	Who     []string            `json:"who"`
 	Log     []string            `json:"log"`     // lines of the cluster log
 	Changes []osdmap.Difference `json:"changes"` // relative to the previous epoch
 }
 
-// readMapLog computes what the most recent epochs changed. The cluster log tells who made each change and why.
+// readMapLog computes what changed in each of the most recent osdmap epochs. It uses the cluster log to find out who
+// made each change and why.
 func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render.Result, error) {
 	newest, err := c.Map(ctx)
 	if err != nil {

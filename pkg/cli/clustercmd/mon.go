@@ -95,7 +95,7 @@ func heardText(m *status.Mon) string {
 	return units.SecondsText(m.Seconds) + " ago"
 }
 
-// showMonFile prints a cluster file, as in zeph mon file > zeph.yaml.
+// showMonFile prints the monitor list in the format of a cluster file, for use as in "zeph mon file > zeph.yaml".
 func showMonFile(w *bufio.Writer, l *status.MonList) {
 	fmt.Fprintf(w, "%s %d.\nfsid: %s\nmons:\n", monFileHeader, l.Version, render.Plain(l.FSID))
 	for _, m := range l.Mons {

@@ -135,9 +135,9 @@ const monFileHeader = "# Monitors of monmap version"
 // strandCheckTimeout limits the wait for the list of monitors, which is only needed for a warning.
 const strandCheckTimeout = 5 * time.Second
 
-// warnOfStranding warns if the monitor being removed is the last remaining monitor listed in a cluster file, because
-// clients using that file could no longer connect. It checks the current file and also the outdated files that this
-// user has used before, because other hosts probably have copies of them.
+// warnOfStranding warns if removing the named monitor would leave a cluster file with no valid monitors, because
+// clients using that file could no longer connect. It checks the current cluster file, and also outdated ones that this
+// user has used before, because other hosts probably still have copies of them.
 func warnOfStranding(ctx context.Context, a *app.App, name string) {
 	file, _, err := a.ReadCluster()
 	if err != nil {

@@ -52,7 +52,7 @@ type osdConfig struct {
 	Started  []osd.ShownSetting `json:"started"`
 }
 
-// osdSetting is a setting that the monitors can change.
+// osdSetting is an OSD setting that can be configured through the monitors.
 type osdSetting struct {
 	osd.ShownSetting
 	SetFor   string `json:"set_for"`  // scope of the monitors' value: default, global, osd or osd.3
@@ -90,7 +90,7 @@ func (c *osdConfig) WriteText(w *bufio.Writer) {
 	for _, s := range c.Settings {
 		value, other := s.Value, ""
 		if s.Same {
-			value = s.Monitors // show it the way the user wrote it
+			value = s.Monitors // show the value as the user wrote it, such as 64M instead of 67108864
 		} else {
 			other = cmp.Or(s.Monitors, "-")
 		}

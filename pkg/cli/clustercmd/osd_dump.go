@@ -51,7 +51,7 @@ With --format ceph, the output matches "ceph osd dump -f json", for scripts writ
 	return cmd
 }
 
-// cephDump prints the map of an epoch in Ceph's JSON.
+// cephDump prints the osdmap of the given epoch in Ceph's JSON format.
 func cephDump(a *app.App, cmd *cobra.Command, epoch osdmap.Epoch) error {
 	if a.Output == render.FormatTable {
 		a.Output = render.FormatJSON // Ceph's format exists only as JSON

@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// osdQueryCommand returns a command that queries an OSD directly, or each OSD in a bucket.
+// osdQueryCommand returns a command that queries an OSD directly. Given a CRUSH bucket, the command queries each OSD in
+// the bucket.
 func osdQueryCommand(a *app.App, name, short string, query func(context.Context, app.Commander, osdmap.OSDID) (render.Result, error)) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD", short, cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {

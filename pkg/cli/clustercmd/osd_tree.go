@@ -79,7 +79,7 @@ func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []st
 			return nil, err
 		}
 	}
-	nodes, _ := subtree(t, bucket) // the bucket has been filtered out if none of its OSDs matches the states
+	nodes, _ := subtree(t, bucket) // ignore ok: the filter removes the bucket if none of its OSDs matches the states
 	t.Nodes, t.Stray = append([]status.TreeNode{}, nodes...), t.Stray[:0]
 	for i := len(t.Nodes) - 1; i >= 0; i-- {
 		t.Nodes[i].Depth -= t.Nodes[0].Depth

@@ -35,7 +35,7 @@ func pgCommand(a *app.App) *cobra.Command {
 
 const inactiveStates = "peer,activating,down,incomplete,unknown"
 
-// pgStateGroups holds Ceph's names for groups of states.
+// pgStateGroups maps Ceph's names for groups of PG states, such as "inactive", to the states in each group.
 var pgStateGroups = map[string]string{
 	"inactive": inactiveStates,
 	"unclean":  inactiveStates + ",undersized,degraded,remapped,recover,backfill",
@@ -107,8 +107,8 @@ func pgMapCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// primaryCommand returns a command that is sent to a PG's primary. A nil show means that the command is a change, not a
-// query.
+// primaryCommand returns a command that is sent to a PG's primary. show formats the reply to a query; it is nil for a
+// mutating command.
 func primaryCommand(a *app.App, name, short string, show func([]byte) (render.Result, error)) *cobra.Command {
 	return cmdline.Verb(name+" PG", short, cmdline.ExactArgs("PG"), func(cmd *cobra.Command, args []string) error {
 		return runPGCommand(a, cmd, "pg "+name, args[0], nil, show)
@@ -120,8 +120,8 @@ func parseAnswer[T any](show func(*bufio.Writer, *T)) func([]byte) (render.Resul
 	return func(raw []byte) (render.Result, error) { return app.NewAnswer(raw, show, new(T)) }
 }
 
-// runPGCommand sends a command to a PG's primary and prints the reply with show. A nil show means that the command is a
-// change, not a query.
+// runPGCommand sends a command to a PG's primary. For a query, it prints the reply with show. For a mutating command,
+// show is nil.
 func runPGCommand(a *app.App, cmd *cobra.Command, name, pg string, args app.Arguments, show func([]byte) (render.Result, error)) error {
 	id, err := osdmap.ParsePGID(pg)
 	if err != nil {

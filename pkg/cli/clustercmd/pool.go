@@ -81,7 +81,7 @@ func poolSetCommand(a *app.App) *cobra.Command {
 			e.Staged = slices.Contains([]string{"pg_num", "pgp_num", "pg_autoscale_mode"}, args[1])
 			set := app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}
 			err := whatif.RunChange(a, cmd, "pool set", set, e)
-			// the error that monitors of releases 0.1 and 0.2 return
+			// Monitors of releases 0.1 and 0.2 cannot split PGs, and return this error.
 			if err != nil && strings.Contains(err.Error(), "cannot be split yet") {
 				return oldLeaderError(a, cmd)
 			}

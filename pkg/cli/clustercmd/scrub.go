@@ -20,8 +20,8 @@ import (
 // pgSelector returns the PGs that one argument of a scrub command names.
 type pgSelector func(ctx context.Context, cmd *cobra.Command, c app.Commander, name string) ([]status.PG, error)
 
-// withScrubs adds the subcommands scrub, deep-scrub and repair to group. The parameter `which` is help text that
-// describes the PGs that they select.
+// withScrubs adds the subcommands scrub, deep-scrub and repair to group. The `which` parameter is the phrase that their
+// help text uses for the selected PGs.
 func withScrubs(a *app.App, group *cobra.Command, arg, which string, selectPGs pgSelector) *cobra.Command {
 	for _, verb := range []string{"scrub", "deep-scrub", "repair"} {
 		short := strings.ToUpper(verb[:1]) + verb[1:] + " " + which
@@ -84,7 +84,7 @@ func pgsOfPrimary(ctx context.Context, cmd *cobra.Command, c app.Commander, name
 // scrubRetry is how often a request is repeated while a PG is busy with an earlier scrub.
 const scrubRetry = 200 * time.Millisecond
 
-// requestScrubs asks the primary of each PG to scrub it, and reports the PGs that did not accept.
+// requestScrubs asks the primary of each PG to scrub it, and reports the PGs for which the request failed.
 func requestScrubs(ctx context.Context, a *app.App, c app.Commander, verb string, pgs []status.PG) error {
 	requested, skipped := []string{}, map[string]string{}
 	deadline := time.Now().Add(a.Timeout)

@@ -31,7 +31,7 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 	verdict := view.Judge(s)
 	showVerdict(w, verdict)
 	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
-	if s.Auth != "" { // release 0.1 monitors do not report it
+	if s.Auth != "" { // monitors of release 0.1 do not report the authentication mode
 		fmt.Fprintf(w, "   auth %s", render.Plain(s.Auth))
 	}
 	w.WriteString("\n")
@@ -146,8 +146,8 @@ func monsText(m *status.Mons) string {
 	return text
 }
 
-// osdsCount summarizes the OSD counts and the state of down OSDs. The reason why down OSDs are not being marked out is
-// given only once, and is omitted if said, the text printed so far, already contains it.
+// osdsCount summarizes the OSD counts and the state of down OSDs. If down OSDs are not being marked out, it gives the
+// reason once. It omits the reason if it already appears in said, the text printed so far.
 func osdsCount(o *status.OSDCounts, said string) string {
 	text := fmt.Sprintf("%d up, %d in", o.Up, o.In)
 	if o.Total != o.Up {

@@ -128,13 +128,13 @@ type tap struct {
 	isOSD   bool
 	osd     osdmap.OSDID
 	pg      osdmap.PGID // from --pg or --object; zero matches any
-	// arguments of the poll request: the filters, and the sequence number of the next message to fetch
+	// Arguments for the next poll request: the filters, and the sequence number of the first message to fetch.
 	asked client.Args
 
 	inBucket bool // whether the user tapped a CRUSH bucket, in which case each message is labeled with its OSD
 }
 
-// perOSD expands a tap on a CRUSH bucket into one tap for each OSD in that bucket that is up.
+// perOSD expands a tap on a CRUSH bucket into one tap per OSD in the bucket, skipping OSDs that are down.
 func (t *tap) perOSD(cmd *cobra.Command) ([]*tap, error) {
 	m, err := t.cluster.Map(cmd.Context(), client.MapOptions{})
 	if err != nil {

@@ -48,7 +48,7 @@ func ArgRange(n int, names ...string) cobra.PositionalArgs {
 	}
 }
 
-// Optional returns an optional argument, or "" if it is absent.
+// Optional returns args[i], or "" if that optional argument was not given.
 func Optional(args []string, i int) string {
 	if i < len(args) {
 		return args[i]

@@ -19,7 +19,8 @@ func Group(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// AsGroup makes a command reject anything but its subcommands. Otherwise cobra would print its help and report success.
+// AsGroup makes a command reject any argument that is not one of its subcommands. By default, cobra would print the
+// command's help and report success.
 func AsGroup(cmd *cobra.Command) {
 	cmd.Args = RefuseUnknownVerb
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -22,7 +22,8 @@ func (d decimal) Set(text string) error {
 	return d.Value.Set(text)
 }
 
-// ReadDecimals makes all integer flags of a command and its subcommands decimal.
+// ReadDecimals makes all integer flags of a command and its subcommands parse values with leading zeros as decimal
+// rather than octal.
 func ReadDecimals(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		switch t := f.Value.Type(); {
@@ -31,7 +32,8 @@ func ReadDecimals(cmd *cobra.Command) {
 		case t == "duration":
 			f.Value = units.DurationFlag{Flag: f.Value}
 			if f.DefValue == "0s" {
-				f.DefValue = "0" // pflag does not recognize the wrapped type's zero value and would print it
+				// otherwise pflag would not recognize the default as zero, and would show it in the help
+				f.DefValue = "0"
 			}
 		}
 	})

@@ -37,8 +37,9 @@ func EffectOf(cmd *cobra.Command) Effect {
 	return Changes
 }
 
-// NearestVerb returns the subcommand that the user probably meant by word, or "". It suggests a mutating command only
-// if no read-only one is similar and the word does not look like a query. It never suggests a destructive command.
+// NearestVerb returns the subcommand that the user probably meant by word, or "" if there is none. It suggests a
+// mutating command only if no read-only command is similar and word does not look like a query. It never suggests a
+// destructive command.
 func NearestVerb(cmd *cobra.Command, word string) string {
 	var queries, changes []string
 	for _, sub := range cmd.Commands() {
@@ -53,7 +54,7 @@ func NearestVerb(cmd *cobra.Command, word string) string {
 	return cmp.Or(Nearest(word, queries), Nearest(word, changes))
 }
 
-// queryWords lists words that name queries in Zeph, Ceph and other tools.
+// queryWords lists words that commonly name read-only commands in Zeph, Ceph and other tools.
 var queryWords = strings.Fields("cat check count describe df diff display du dump exists find get has help history info inspect is " +
 	"list log ls map metadata ok perf print ps query read report safe search see show stat state stats status test top tree " +
 	"usage verify version view watch what where which who why")

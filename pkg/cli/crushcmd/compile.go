@@ -39,8 +39,8 @@ Anything that the text format cannot express produces a warning; JSON and binary
 	return cmd
 }
 
-// convertCommand returns either the compile or the decompile command. The two differ only in form, the default value of
-// --to.
+// convertCommand returns either the compile or the decompile command. The two differ only in the default output format
+// (--to), which the form parameter specifies.
 func convertCommand(a *app.App, form string) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{

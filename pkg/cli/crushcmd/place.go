@@ -86,8 +86,8 @@ func placePGs(ctx context.Context, a *app.App, m *osdmap.Map, pools []osdmap.Poo
 	return a.Print(pgMappings(rows))
 }
 
-// pgMapping is the mapping of one PG. As in Ceph's output, -1 stands for a missing primary, and 2147483647 for an empty
-// slot.
+// pgMapping is the mapping of one PG to OSDs. As in Ceph's output, -1 stands for a missing primary, and 2147483647 for
+// an empty slot.
 type pgMapping struct {
 	PG     string         `json:"pg"`
 	Raw    osdsAndPrimary `json:"raw"`

@@ -62,7 +62,7 @@ func readNewCrush(a *app.App, path string) (*newCrush, error) {
 	if err != nil {
 		return nil, mapinput.AdviseIfMixedUp(src, mapinput.OSDMapKeys, mapinput.CrushKeys, "this looks like an osdmap; to get the CRUSH map: zeph crush dump --to text", err)
 	}
-	// the per-device-class shadow trees may be stale if the file was edited
+	// Rebuild the per-device-class shadow trees, which may be stale if the file was edited.
 	n := &newCrush{path: path, m: m.RebuildShadows()}
 	n.base, n.epoch = parseOrigin(src)
 	if n.encoded, err = n.m.MarshalBinary(); err != nil {

@@ -103,7 +103,7 @@ func (t *tree) roots(shadows bool) []crush.ItemID {
 	return roots
 }
 
-// addSubtree adds an item and its descendants. at is the item's position in its parent.
+// addSubtree adds an item and its descendants to the tree. The parameter at is the item's index in its parent bucket.
 func (t *tree) addSubtree(id crush.ItemID, parent *crush.Bucket, at, depth int, share float64) error {
 	if len(t.Nodes) == maxTreeNodes {
 		return fmt.Errorf("the tree has more than %d items: some belong to many buckets", maxTreeNodes)
@@ -153,8 +153,8 @@ func (t *tree) node(id crush.ItemID) treeNode {
 	return n
 }
 
-// setWeights returns an item's weight in each weight set. A set may have a different weight for each replica position,
-// in which case the first is used.
+// setWeights returns an item's weight in each weight set. If a set has a separate weight for each replica position, the
+// weight for the first position is used.
 func (t *tree) setWeights(bucket crush.ItemID, at int) []setWeight {
 	var all []setWeight
 	for _, set := range t.m.ChooseArgs {

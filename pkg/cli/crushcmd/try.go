@@ -66,7 +66,8 @@ mappings depends only on its reweight; for shares by CRUSH weight, use "zeph cru
 	cmd.MarkFlagsMutuallyExclusive("num-rep", "min-rep")
 	cmd.MarkFlagsMutuallyExclusive("x", "min-x")
 	cmd.MarkFlagsMutuallyExclusive("x", "max-x")
-	for _, ends := range []string{"rule", "rep"} { // crushtool ignores a min flag without its max, and vice versa
+	// Require each min flag together with its max flag, because crushtool ignores either one on its own.
+	for _, ends := range []string{"rule", "rep"} {
 		cmd.MarkFlagsRequiredTogether("min-"+ends, "max-"+ends)
 	}
 	return cmd
@@ -205,10 +206,10 @@ type deviceWeight struct {
 	weight crush.Weight
 }
 
-// deviceWeights parses the values of --weight. Given crushtool's syntax, "--weight 3 0.5", pflag takes only the device
-// (3) as the flag's value and leaves the weight (0.5) as a positional argument. The command has no other positional
-// arguments, so devices that have no weight are paired with these arguments in order. The form "--weight 3=0.5" gives
-// the device and the weight in one value.
+// deviceWeights parses the values of --weight. The form "--weight 3=0.5" gives the device and its weight in one value.
+// In crushtool's form, "--weight 3 0.5", pflag takes only the device (3) as the flag's value and leaves the weight
+// (0.5) as a positional argument. The command has no other positional arguments, so each device that still needs a
+// weight takes the next one from args.
 func deviceWeights(values, args []string) ([]deviceWeight, error) {
 	var all []deviceWeight
 	for _, value := range values {
@@ -226,7 +227,7 @@ func deviceWeights(values, args []string) ([]deviceWeight, error) {
 		if err == nil && id > crush.MaxDeviceID || errors.Is(err, strconv.ErrRange) {
 			return nil, fmt.Errorf("--weight %s %s: the OSD must be 0 to %d", device, weight, crush.MaxDeviceID)
 		}
-		w, err := strconv.ParseFloat(weight, 32) // crushtool uses a float32, too
+		w, err := strconv.ParseFloat(weight, 32) // parse as float32 to match crushtool's rounding
 		if err != nil || !(w >= 0 && w <= 1) {
 			return nil, fmt.Errorf("--weight %s %s: the weight must be 0 (out) to 1 (in)", device, weight)
 		}

@@ -181,10 +181,10 @@ func (p *tryPlan) totalWeight() int64 {
 	return sum
 }
 
-// mostItems returns crushtool's estimate of the maximum number of items that a rule can select. Each bucket type that
-// the rule chooses imposes a limit: the smaller of the count that the step requests and the number of buckets of that
-// type, including shadow buckets. The estimate is the lowest of these limits. If two steps choose the same type, that
-// type's buckets are counted twice and the later step's count is used. The number of devices imposes no limit.
+// mostItems returns crushtool's estimate of the maximum number of items that a rule can select. For each bucket type
+// that the rule chooses, it takes the smaller of the step's requested count and the number of buckets of that type,
+// including shadow buckets. The estimate is the minimum over all types. If two steps choose the same type, that type's
+// buckets are counted twice and the later step's count is used. The number of devices does not limit the estimate.
 func mostItems(m *crush.Map, rule *crush.Rule) int {
 	most := max(bucketSlots(m), m.MaxDevices())
 	asked := make(map[crush.TypeID]int)

@@ -220,7 +220,7 @@ type runnable struct {
 type runnableOne struct {
 	Name  string `json:"name"`
 	About string `json:"about"`
-	// steps that the target does not support; if there are any, it rejects the scenario
+	// Steps that the target does not support. If there are any, the scenario cannot run on the target.
 	Lacks   []string `json:"lacks,omitempty"`
 	Without []string `json:"without,omitempty"` // random faults that the target skips
 }
@@ -263,7 +263,7 @@ func chaosTableCommand(a *app.App) *cobra.Command {
 			case none && named:
 				a.Warn("%s: the run has no verdict and counts as failed", folder)
 				reports = append(reports, chaos.MissingReport(folder))
-			case none: // the run may still be in progress
+			case none: // no report yet, but the run may still be in progress
 				a.Warn("%s: skipped: no finished run", folder)
 			case err != nil:
 				return err

@@ -106,8 +106,8 @@ func (f *labFlags) labOfClusterFile() (*lab.Lab, error) {
 	return nil, cmdline.WithAdvice(fmt.Errorf("--cluster %s: not the cluster file of a lab: %w", file, err), "list the daemons of the running lab: zeph lab ls")
 }
 
-// dirToStart returns the directory of the lab to start. It comes from --dir, from --cluster, or from $ZEPH_CLUSTER if
-// that directory holds a lab or is empty, and defaults to lab.DefaultDir.
+// dirToStart returns the directory of the lab to start. In order, it tries --dir, the directory of the --cluster file,
+// the directory of $ZEPH_CLUSTER (only if it holds a lab or is empty), and lab.DefaultDir.
 func (f *labFlags) dirToStart() (string, error) {
 	if f.dir != "" {
 		return f.dir, nil
@@ -143,8 +143,8 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 			if !opts.Foreground {
 				return errors.Join(err, printAddresses(a, opts.Dir))
 			}
-			// Only warn in foreground mode, because a restarted container reruns its original command line and must
-			// still start.
+			// In foreground mode, warn instead of failing, because a restarted container reruns its original command
+			// line and must still start.
 			a.Warn("%v", err)
 		}
 		if err := checkPageFlags(cmd, opts.PageAt, noPage); err != nil {

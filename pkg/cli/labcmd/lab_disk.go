@@ -81,7 +81,8 @@ func replaceDisks(cmd *cobra.Command, a *app.App, l *lab.Lab, names []string, fo
 	return err
 }
 
-// awaitDown waits until the map shows OSDs as down, which takes a moment if they did not shut down gracefully.
+// awaitDown waits until the osdmap shows the named OSDs as down, which takes a moment if they did not shut down
+// gracefully.
 func awaitDown(cmd *cobra.Command, a *app.App, names []string) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		for {

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// visitFlagsOfNewLab calls visit for each flag of "zeph lab up" that applies only when a lab is created. visit also
-// receives the flag and its value as one line, in the format that flagsOfNewLab returns.
+// visitFlagsOfNewLab calls visit for each flag of "zeph lab up" that applies only when a lab is created. The line
+// argument holds the flag's name and value, in the format that flagsOfNewLab returns.
 func visitFlagsOfNewLab(cmd *cobra.Command, visit func(f *pflag.Flag, line string)) {
 	always := []string{"help", flagNoPage, flagPageListen, flagS3, flagS3Listen, flagForeground, flagRemove}
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {

@@ -16,10 +16,10 @@ import (
 	"zeph/pkg/lab"
 )
 
-// daemonNames converts an argument of a lab command to the names of the daemons that it stands for.
+// daemonNames resolves an argument of a lab command to the names of the daemons that it selects.
 type daemonNames func(cmd *cobra.Command, l *lab.Lab, word string) ([]string, error)
 
-// selectDaemons returns the names of the daemons that the arguments stand for, each once.
+// selectDaemons returns the names of the daemons that the arguments select, without duplicates.
 func selectDaemons(cmd *cobra.Command, l *lab.Lab, namesOf daemonNames, words []string) ([]string, error) {
 	var all []string
 	for _, word := range words {
@@ -47,7 +47,8 @@ func (f *labFlags) osdNames(cmd *cobra.Command, l *lab.Lab, word string) ([]stri
 		}
 	}
 	if len(wanted) == 0 {
-		return all, err // The command applies to none of the OSDs. Return them all so that it can report why.
+		// The command applies to none of the OSDs. Return them all, so that the command fails with an explanation.
+		return all, err
 	}
 	return wanted, nil
 }

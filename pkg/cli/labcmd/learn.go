@@ -70,7 +70,7 @@ func learnStartCommand(a *app.App) *cobra.Command {
 	}
 }
 
-// startLab writes an exercise's files without overwriting any.
+// startLab writes the starter files of a course exercise to dir, without overwriting existing files.
 func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return localfile.Error(dir, localfile.Cause(err))
@@ -134,7 +134,8 @@ The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer 
 	return cmd
 }
 
-// checkAnswer grades an answer and prints the result. If the answer is a directory, it also saves the result there.
+// checkAnswer grades a student's answer to an exercise and prints the result. If the answer is a directory, it also
+// saves the result there.
 func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.Options) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400) // simulations have a small heap but produce a lot of garbage

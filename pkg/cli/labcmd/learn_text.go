@@ -20,7 +20,8 @@ type courseLine struct {
 	Path  string      `json:"folder,omitempty"` // location of the answer
 }
 
-// listLabs returns all labs, with the state of any answers under the current directory.
+// listLabs returns all course exercises (labs), with the state of any answers that the student has under the current
+// directory.
 func listLabs() (courseList, error) {
 	var list courseList
 	for _, l := range learn.Labs() {
@@ -51,11 +52,11 @@ func (l courseList) WriteText(w *bufio.Writer) {
 	}
 }
 
-// gradeResult is the outcome of grading an answer. Its JSON form is a list with one object for each claim that was
-// checked.
+// gradeResult is the outcome of grading a student's answer. Its JSON form is a list with one object for each
+// expectation (claim) that was checked.
 type gradeResult struct {
 	*learn.Grade
-	saved bool // whether the result and the run's narrative were saved in the answer's directory
+	saved bool // Whether the result and the account of the simulation run were saved in the answer's directory.
 }
 
 func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claims) }
@@ -82,7 +83,7 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 		if len(c.Seeds) > 0 && c.Runs > 1 {
 			fmt.Fprintf(w, "      It fails in %d of %d runs, for example with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
 		}
-		// Do not repeat the narrative of a run that was printed for an earlier claim.
+		// Skip the account of a simulation run if it has already been printed for an earlier expectation.
 		if len(c.Seeds) == 0 || c.Seeds[0] != told {
 			for _, m := range c.Story {
 				fmt.Fprintf(w, "      %6.2f s  %s\n", m.At().Seconds(), m.Text)

@@ -99,8 +99,8 @@ func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.A
 	return known, nil
 }
 
-// untilLabEnds returns a context that is canceled once this process no longer serves the web UI of the lab in dir,
-// which happens if another process removes or stops the lab but leaves this process running.
+// untilLabEnds returns a context that is canceled once this process is no longer the web UI server of the lab in dir.
+// That happens if another process removes or stops the lab but leaves this process running.
 func untilLabEnds(ctx context.Context, dir string) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {

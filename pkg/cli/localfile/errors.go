@@ -20,7 +20,8 @@ func Error(path string, err error) error {
 	return fmt.Errorf("%s: %w", DisplayName(path), err)
 }
 
-// DisplayName returns the name of a file for messages. An empty path stands for the cluster.
+// DisplayName returns the name to use for an input file in messages. An empty path means that the input came from the
+// cluster.
 func DisplayName(path string) string {
 	switch path {
 	case "-":

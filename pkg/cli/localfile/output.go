@@ -59,7 +59,7 @@ type Output struct {
 	*os.File
 	path  string      // the file that Finish replaces; empty if writing directly
 	old   fs.FileInfo // the file being replaced; nil if there is none
-	named bool        // whether Finish has renamed the file
+	named bool        // whether Finish has renamed the temporary file to path
 }
 
 // Create starts writing a file. It follows symbolic links, so that the target is replaced and the links remain.
@@ -98,7 +98,7 @@ func besideName(path string) string {
 // the destination.
 func (o *Output) Replaces() bool { return o.path != "" }
 
-// Finish closes the file, copies the old file's mode and owner, and replaces the old file.
+// Finish closes the temporary file, gives it the old file's mode and owner, and renames it over the old file.
 func (o *Output) Finish() error {
 	if !o.Replaces() {
 		return o.Close()

@@ -1,5 +1,6 @@
-// Package mapinput loads the maps that commands work on, from files if flags name any and otherwise from the cluster.
+// Package mapinput loads the osdmaps and CRUSH maps that commands work on. It reads them from files if the command's
+// flags name any, and otherwise fetches them from the cluster.
 //
-// A file may be in any format that Zeph or Ceph writes, and "-" means stdin, so the same command works on a running
-// cluster and on a dump of a Ceph cluster.
+// A map file may be in any format that Zeph or Ceph writes, so the same command works on a running cluster and on a
+// dump of a Ceph cluster. The file name "-" means stdin.
 package mapinput

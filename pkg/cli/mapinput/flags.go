@@ -76,7 +76,7 @@ func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
 // "ceph report" contains more than the maps, and stdin cannot be read twice.
 func (f *Flags) Source() []byte { return []byte(f.source) }
 
-// Assume applies --mark-up-in to a map.
+// Assume returns m with its OSDs marked up and in if --mark-up-in is set, and m unchanged otherwise.
 func (f *Flags) Assume(m *osdmap.Map) (*osdmap.Map, error) {
 	if !f.markUpIn {
 		return m, nil
@@ -123,8 +123,8 @@ func clusterMap(a *app.App, cmd *cobra.Command) (m *osdmap.Map, err error) {
 	return m, err
 }
 
-// WithMapSource connects to the cluster, calls work, and disconnects. If there is no cluster, the error points out that
-// maps can also come from files.
+// WithMapSource connects to the cluster, calls work, and disconnects. If there is no cluster, the returned error
+// advises the user that maps can also be read from files.
 func WithMapSource(a *app.App, cmd *cobra.Command, work func(context.Context, app.Commander) error) error {
 	err := a.WithCluster(cmd, work)
 	if errors.Is(err, running.ErrNone) {

@@ -24,7 +24,7 @@ type bench struct {
 	name  string // prefix of the objects' names
 	data  []byte
 
-	next          atomic.Int64 // index of the next object to create; all exist once it reaches count
+	next          atomic.Int64 // index of the next object to create; once it reaches count, writes overwrite objects
 	reads, writes stats.Histogram
 	total         *loadgen.Result
 }

@@ -53,8 +53,8 @@ finished copies are kept and unfinished ones are removed.`
 	return cmd
 }
 
-// withPools connects to the cluster and calls work with the source and destination pools. dest supplies the destination
-// namespace.
+// withPools connects to the cluster and calls work with the source and destination pools. The source namespace comes
+// from o, and the destination namespace from dest.
 func (o *objects) withPools(cmd *cobra.Command, dest *objects, from, to target, work func(ctx context.Context, src, dst client.Pool) error) error {
 	return withClient(o.a, cmd, func(ctx context.Context, c *client.Client) error {
 		src, err := o.pool(ctx, c, from.pool)
@@ -143,7 +143,7 @@ type copyResult struct {
 	Objects int    `json:"objects"` // number of objects copied
 	Bytes   uint64 `json:"bytes"`
 	Failed  int    `json:"failed"`
-	// the first maxFailures failures; all of them are printed to stderr
+	// The first maxFailures failures. Every failure is also printed to stderr, regardless of this limit.
 	Failures []copyFailure `json:"failures,omitempty"`
 	Complete bool          `json:"complete"` // whether every object was copied
 	Seconds  float64       `json:"seconds"`
@@ -174,7 +174,8 @@ func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from, to target, pa
 	})
 }
 
-// run copies objects as it lists them, so that memory use does not grow with their number.
+// run copies objects while the listing is still in progress, so that memory use does not grow with the number of
+// objects.
 func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	var listErr error
 	listed := 0
@@ -215,7 +216,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 func (t *treeCopy) copy(ctx context.Context, object client.Info) error {
 	info, err := t.copyListed(ctx, object)
 	if errors.Is(err, client.ErrNotFound) {
-		return nil // removed since it was listed
+		return nil // the source object was removed after it was listed
 	}
 	t.mu.Lock()
 	switch r := &t.result; {
@@ -242,8 +243,8 @@ func (t *treeCopy) copyListed(ctx context.Context, object client.Info) (_ client
 			return client.Info{}, err
 		}
 	}
-	// Check for a destination inside the source prefix, which could overwrite a source object: with the prefix a/,
-	// a/a/x would be copied to a/x.
+	// Reject a destination name that falls under the source prefix, because the copy could overwrite another source
+	// object. For example, when copying the prefix a/ to the root of the same pool, a/a/x would be copied to a/x.
 	if src == dst && strings.HasPrefix(toName, t.from.name) {
 		return client.Info{}, fmt.Errorf("copy %s: its copy %s would be among the objects that are being copied",
 			target{t.from.pool, object.Name}.shown(), client.QuoteName(toName))

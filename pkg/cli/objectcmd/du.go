@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// maxFolders limits du's memory use. Beyond this many directories, the deepest level is folded into its parents.
+// maxFolders limits du's memory use. If there are more directories than this, du drops the deepest level and counts its
+// objects only in the parent directories.
 const maxFolders = 100_000
 
 func duCommand(a *app.App) *cobra.Command {
@@ -122,7 +123,7 @@ func (f *folderUse) add(size uint64) {
 
 // folders counts objects per directory, down to a given depth.
 type folders struct {
-	base  int // length of the common prefix, which is not split into levels
+	base  int // length of the name prefix being counted; slashes within it do not start a level
 	depth int // number of directory levels to count
 	most  int // maximum number of directories
 	used  map[string]*folderUse

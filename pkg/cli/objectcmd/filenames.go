@@ -65,7 +65,7 @@ func fileFor(name, prefix string) (string, error) {
 		if after, ok := strings.CutPrefix(rel, "/"); ok {
 			rel = after
 		} else {
-			rel = path.Base(prefix) + rel // the prefix ends mid-name, like photos/ca for photos/cat.jpg
+			rel = path.Base(prefix) + rel // the prefix ends inside a path element, such as photos/ca for photos/cat.jpg
 		}
 	}
 	local := filepath.FromSlash(rel)

@@ -68,7 +68,8 @@ func (t *transfer) end(verb string, res *folderResult) error {
 
 // file pairs a local file with its object in a directory upload or download.
 type file struct {
-	path string // the source of an upload, or a download's destination relative to the directory
+	// Local path: the source file of an upload, or the destination of a download relative to the target directory.
+	path string
 	name string // name of the object
 	size int64
 }

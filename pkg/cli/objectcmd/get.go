@@ -111,12 +111,13 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		bar := startProgress(o.a, t.name, int64(info.Size))
 		defer bar.end()
 		if to == "-" {
-			o.a.CleansUp.Store(false) // nothing to clean up, and a write to stdout may block forever
+			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
+			o.a.CleansUp.Store(false)
 			_, err = p.GetTo(ctx, t.name, counted{o.a.Stdout, bar})
 			return err
 		}
 		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
-			o.a.CleansUp.Store(false) // opening a pipe may block forever
+			o.a.CleansUp.Store(false) // exit immediately on interrupt, because opening a pipe may block forever
 		}
 		if info, err = fetch(ctx, p, t.name, to, bar); err != nil {
 			return err

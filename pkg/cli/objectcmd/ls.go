@@ -106,15 +106,15 @@ func listPools(a *app.App, cmd *cobra.Command, long bool) error {
 type objectList struct {
 	Objects []objectInfo `json:"objects"`
 	Next    string       `json:"next,omitempty"`    // continuation token; empty at the end of the listing
-	Corrupt []string     `json:"corrupt,omitempty"` // objects omitted because their records are corrupt
+	Corrupt []string     `json:"corrupt,omitempty"` // objects omitted because their metadata is corrupt
 	long    bool
 }
 
-// isCorrupt reports whether a listing entry names an object whose record is corrupt. The listing continues after such
-// an entry.
+// isCorrupt reports whether a listing entry is an error about a single object whose metadata record is corrupt. The
+// listing continues after such an entry.
 func isCorrupt(info client.Info, err error) bool { return err != nil && info.Name != "" }
 
-// reportCorrupt names the objects that a listing had to leave out, and returns an error if there are any.
+// reportCorrupt prints the names of the corrupt objects that a listing omitted, and returns an error if there are any.
 func reportCorrupt(a *app.App, pool string, names []string) error {
 	if len(names) == 0 {
 		return nil

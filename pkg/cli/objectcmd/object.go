@@ -49,7 +49,7 @@ func statCommand(a *app.App) *cobra.Command {
 		})
 }
 
-// place fills in i with the object's PG and OSDs.
+// place looks up the named object's PG and OSDs, and stores them in i.
 func (o *objects) place(ctx context.Context, c *client.Client, p client.Pool, name string, i *objectInfo) error {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil {
@@ -193,7 +193,8 @@ func someOf(names []string, prefix string) string {
 	return strings.Join(some, ", ")
 }
 
-// maxAppend is the maximum size in bytes of the data that one command can append or set as a value.
+// maxAppend is the maximum number of bytes that one command can append to an object, or store as an xattr or omap
+// value.
 const maxAppend = 16 << 20
 
 func appendCommand(a *app.App) *cobra.Command {

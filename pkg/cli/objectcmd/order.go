@@ -17,8 +17,8 @@ import (
 )
 
 // hintAtOrder wraps a command whose arguments are POOL/NAME and FILE. If the command fails and the arguments appear to
-// be swapped, the error suggests the correct order. It never swaps them itself, because some pairs of arguments are
-// valid either way.
+// be swapped, the error suggests the correct order. The arguments are never swapped automatically, because some pairs
+// are valid in either order.
 func hintAtOrder(a *app.App, cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -33,8 +33,8 @@ func hintAtOrder(a *app.App, cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// looksSwapped reports whether err was probably caused by swapped arguments, that is, first names the local file and
-// second names the object.
+// looksSwapped reports whether err was probably caused by swapped arguments, meaning that the user gave the local file
+// as the first argument and the object as the second.
 func looksSwapped(cmd *cobra.Command, a *app.App, first, second string, err error) bool {
 	uploads, pool := cmd.Name() != "get", parseTarget(second).pool
 	switch {

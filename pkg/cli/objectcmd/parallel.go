@@ -20,7 +20,8 @@ import (
 // lets the command continue.
 type failures struct {
 	a *app.App
-	// total number of objects or files, or 0 if unknown; with exactly one, its error is returned instead of printed
+	// Total number of objects or files, or 0 if unknown. If there is only one, its error is returned instead of
+	// printed.
 	of  int
 	bar *progress // the progress bar on the terminal; may be nil
 
@@ -68,8 +69,8 @@ func (f *failures) add(err error) error {
 	return cmdline.WithAdvice(fmt.Errorf("the others were skipped: %w, %d times in a row", client.ErrTimeout, f.silent), "find out what is wrong: zeph status")
 }
 
-// end prints the advice and returns the command's error, which is only an exit code because the failures have already
-// been printed.
+// end prints the collected advice and returns the command's error. That error carries only an exit code, because the
+// individual failures have already been printed.
 func (f *failures) end() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -105,7 +106,7 @@ func forEachParallel[T any](ctx context.Context, parallel int, things []T, work 
 	return forAllParallel(ctx, parallel, slices.Values(things), work)
 }
 
-// forAllParallel is forEachParallel for a sequence, which it consumes only as fast as the work completes.
+// forAllParallel is like forEachParallel, but takes an iterator, which it consumes only as fast as the work completes.
 func forAllParallel[T any](ctx context.Context, parallel int, things iter.Seq[T], work func(context.Context, T) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -141,7 +141,7 @@ func printTransfer(a *app.App, t target, file string, info client.Info, bar *pro
 		what += " → " + file
 	}
 	text := fmt.Sprintf("%s  %s in %s, %s   version %v", render.OneLine(what), render.Size(info.Size), render.Took(took), render.Rate(info.Size, took), info.Version)
-	if info.Sum != "" { // only put stores a checksum
+	if info.Sum != "" { // there is a checksum only if the object was last written by put
 		text += "   xxh64 " + info.Sum
 	}
 	return a.PrintSummary(app.Summary{JSON: i, Line: text})

@@ -134,7 +134,8 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 		bar := startProgress(o.a, t.name, int64(n))
 		defer bar.end()
 		if to == "-" {
-			o.a.CleansUp.Store(false) // nothing to clean up, and a write to stdout may block forever
+			// exit immediately on interrupt: there is no temporary file, and stdout may block forever
+			o.a.CleansUp.Store(false)
 			return copyPart(ctx, p, info, counted{o.a.Stdout, bar}, from, n)
 		}
 		f, err := localfile.Create(to)

@@ -43,7 +43,7 @@ func (t target) named(cmd *cobra.Command) (target, error) {
 // the source's base name.
 func (t target) wantsName() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
 
-// namedAfter appends the base name of source to the target if wantsName is true.
+// namedAfter appends the base name of source to the target if the target is just a pool or ends in a slash.
 func (t target) namedAfter(source string) target {
 	if t.wantsName() {
 		t.name += path.Base(source)
@@ -88,8 +88,8 @@ func (o *objects) pool(ctx context.Context, c *client.Client, name string) (clie
 	return p.Namespace(client.UnquoteName(o.namespace))
 }
 
-// withClient connects to the cluster, calls work, and disconnects. --timeout applies to each operation, not to the
-// whole call of the work function.
+// withClient connects to the cluster, calls work, and disconnects. --timeout applies to each operation that work
+// performs, not to work as a whole.
 func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *client.Client) error) error {
 	c, err := a.Open(cmd.Context(), a)
 	if err != nil {

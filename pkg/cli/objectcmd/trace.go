@@ -91,7 +91,7 @@ func (r *traceResult) WriteText(w *bufio.Writer) {
 	}
 }
 
-// objectText describes what was traced.
+// objectText names the traced object. For a striped object, it also says which chunk or record was traced.
 func (r *traceResult) objectText() string {
 	name := client.QuoteName(r.Object)
 	switch {

@@ -64,7 +64,8 @@ func Columns(heads ...string) *Table {
 	return t
 }
 
-// Drop removes the column with the header head if all of its values equal cell, which saves space on a narrow terminal.
+// Drop removes the column titled head if every cell in it equals the given value. This saves space on a narrow
+// terminal.
 func (t *Table) Drop(head, cell string) {
 	i := slices.Index(t.heads, head)
 	if i < 0 || slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != cell }) {

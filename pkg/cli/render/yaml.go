@@ -22,9 +22,11 @@ func writeYAML(w *bufio.Writer, r Result) error {
 }
 
 type yamlWriter struct {
-	w       *bufio.Writer
-	dec     *json.Decoder
-	bullets int // number of list items that start on the next line; each replaces one indent level with a dash
+	w   *bufio.Writer
+	dec *json.Decoder
+	// Number of nested list items that begin on the next output line. Each one replaces a level of indentation with "-
+	// ".
+	bullets int
 }
 
 // value writes the next JSON value. lead is the prefix of its line: "key:", "-", or nothing.
@@ -54,7 +56,8 @@ func (y *yamlWriter) line(depth int, lead, value string) {
 	y.w.WriteString(indent + strings.Trim(lead+" "+value, " ") + "\n")
 }
 
-// inside writes the elements of a list or an object. open is the bracket that was just read.
+// inside writes the elements of a JSON array or object. open is the opening bracket or brace, which has already been
+// consumed.
 func (y *yamlWriter) inside(depth int, lead string, open json.Delim) error {
 	if !y.dec.More() {
 		_, err := y.dec.Token()

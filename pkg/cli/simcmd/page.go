@@ -24,8 +24,8 @@ func (p *simPage) recorder() func(*view.Frame) {
 	return func(f *view.Frame) { p.frames = append(p.frames, *f) }
 }
 
-// writeSimPage writes the web page for --page. The page starts with the first violation, if any, followed by the
-// scenario's notes on what to watch for.
+// writeSimPage writes the web page for --page. The page's introduction shows the first violation, if any, followed by
+// the scenario's notes on what to watch for.
 func writeSimPage(a *app.App, p *simPage, r *simResult, scenario string) error {
 	if p.file == "" {
 		return nil

@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// simPlan holds the flags that list a run's steps, faults and operations explicitly, as zeph sim shrink prints them.
+// simPlan holds the flags that specify a run's steps, faults and operations explicitly. "zeph sim shrink" prints these
+// flags to reproduce a minimized run.
 type simPlan struct {
 	luck    uint64
 	objects int

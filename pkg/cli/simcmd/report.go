@@ -98,7 +98,7 @@ func (r *simResult) failure(w *bufio.Writer) {
 	for _, line := range r.Last {
 		fmt.Fprintf(w, "  %s\n", line)
 	}
-	const most = 5 // violations printed per kind; the earliest are closest to the cause
+	const most = 5 // limit per kind of violation; the earliest ones are closest to the root cause
 	kinds := make(map[string]int)
 	for _, v := range r.Violations {
 		if kinds[v.What]++; kinds[v.What] <= most {

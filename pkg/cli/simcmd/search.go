@@ -76,8 +76,8 @@ func parseSeeds(s string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// simSearch runs every seed in [o.Seed, last]. If during is nonzero, no new runs are started once that much time has
-// elapsed. When interrupted, it reports the runs that have finished.
+// simSearch runs a simulation for every seed in [o.Seed, last]. The parameter during is a time limit after which no new
+// runs are started; 0 means no limit. When interrupted, simSearch reports the runs that have finished.
 func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last uint64, jobs int, during time.Duration) error {
 	out := searchResult{First: o.Seed, Last: last, Source: app.Source(), during: during, began: time.Now()}
 	begins := func(seed uint64) bool {
@@ -117,7 +117,8 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	if ctx.Err() == nil {
 		out.Last = out.First + uint64(out.Runs) - 1
 	}
-	if o.Scenario == nil { // Only searches without a scenario are expected to reach all rare states.
+	// A scenario restricts what can happen, so report unreached rare states only for searches without one.
+	if o.Scenario == nil {
 		out.Missed = sim.NotReached(out.reached)
 	}
 	slices.SortFunc(out.Bad, func(a, b badRun) int { return cmp.Compare(a.Seed, b.Seed) })
@@ -133,8 +134,9 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	return nil
 }
 
-// rerunWithStory replays a failing run to collect the full details. The same seed must always produce the same run, so
-// if the replay passes, it returns the original result with an added violation that reports the nondeterminism.
+// rerunWithStory replays a failing run to collect its full details. The same seed must always produce the same run, so
+// a replay that passes indicates nondeterminism. In that case, rerunWithStory returns the original result with an extra
+// violation that reports it.
 func rerunWithStory(o sim.Options, first simResult) simResult {
 	o.Quiet = false
 	r := simulate(o, nil)

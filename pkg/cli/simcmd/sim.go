@@ -18,8 +18,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// simFlags holds the flags that describe a simulation run. Parameters that are not set by a flag come from the scenario
-// or are derived from the seed.
+// simFlags holds the flags that describe a simulation run. Parameters that are not set by a flag come from the
+// scenario, or else are derived from the seed.
 type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int

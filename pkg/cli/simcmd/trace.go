@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// simTrace holds the flags that record a run's events, either all of them as JSON lines or a selection as a diagram.
+// simTrace holds the flags that record a run's events. They can write all events as JSON lines, or selected events as a
+// diagram.
 type simTrace struct {
 	file     string
 	detail   bool

@@ -36,7 +36,7 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 	return compareWithUse(ctx, c, m, edit, s)
 }
 
-// compareWithUse is like compare, but also takes the OSDs' recovery rate and utilization from the cluster.
+// compareWithUse is like compare, but also fetches the recovery rate and OSD utilization from the cluster.
 func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	r, err := compare(m, edit.withReview(), s)
 	if err != nil {
@@ -102,16 +102,16 @@ func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placem
 // recovery estimates how long a cluster needs to move data.
 type recovery struct {
 	ETASeconds int64 `json:"eta_seconds"` // time until all data has moved; -1 if unknown
-	// recovery rate measured by the monitors; 0 if there are too few samples
+	// Recovery rate in bytes per second, as measured by the monitors. It is 0 if there are too few samples.
 	Rate      uint64    `json:"recovery_bytes_per_second"`
 	Now       bool      `json:"recovery_now"` // whether Rate comes from a recovery in progress
-	LeftBytes uint64    `json:"left_bytes"`   // backlog that must be moved first
+	LeftBytes uint64    `json:"left_bytes"`   // bytes that recovery must move before this change's data
 	HeldBy    []string  `json:"held_by"`      // cluster flags that block the movement
 	TooFull   []fullOSD `json:"too_full"`     // OSDs without enough space for the data they would get
 }
 
-// newRecovery asks the cluster for its recovery rate and estimates the time needed to move an additional amount of
-// data.
+// newRecovery asks the cluster for its recovery rate and estimates the time needed to move the given number of bytes on
+// top of the existing backlog.
 func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint64) (*recovery, error) {
 	st, err := app.Ask[status.Status](ctx, c, "status", nil)
 	if err != nil {

@@ -74,7 +74,8 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 		if !edit.Still {
 			unknown = Preview(ctx, a, c, edit)
 		}
-		raw, text, err := a.Change(cmd.Context(), c, name, args) // the preview used up part of the first timeout
+		// Pass cmd.Context() rather than ctx, because the preview has used up part of ctx's timeout.
+		raw, text, err := a.Change(cmd.Context(), c, name, args)
 		if err != nil {
 			return err
 		}

@@ -106,8 +106,8 @@ func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	}, nil
 }
 
-// newlyUnreached returns the OSDs that no rule can choose after a plan is applied, excluding those that were already
-// unreachable. They usually indicate a mistake in the plan.
+// newlyUnreached returns the OSDs that some CRUSH rule could choose in the map before, but that no rule can choose in
+// the map after. Such OSDs usually indicate a mistake in the plan.
 func newlyUnreached(before, after *osdmap.Map) []osdmap.OSDID {
 	old := placement.Unreached(before)
 	return slices.DeleteFunc(placement.Unreached(after), func(id osdmap.OSDID) bool { return slices.Contains(old, id) })
@@ -118,8 +118,9 @@ type result struct {
 	Plan       string       `json:"plan"`
 	BytesKnown bool         `json:"bytes_known"`
 
-	BytesUnknown []string       `json:"bytes_unknown,omitempty"` // pools of unknown size, which count as empty
-	Unreached    []osdmap.OSDID `json:"unreached,omitempty"`     // OSDs marked in that no rule can choose
+	BytesUnknown []string `json:"bytes_unknown,omitempty"` // pools of unknown size, which count as empty
+	// OSDs that are marked in but unreachable by any CRUSH rule
+	Unreached []osdmap.OSDID `json:"unreached,omitempty"`
 
 	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported PG sizes yet
 
@@ -213,7 +214,8 @@ func (r *result) flows(w *bufio.Writer) {
 	}
 }
 
-// endText formats the source or destination of a flow. A dash means no OSD, because the replica is created or removed.
+// endText formats the source or destination OSD of a data flow. It returns a dash if there is no such OSD, which
+// happens when a replica is created or removed rather than moved.
 func endText(id osdmap.OSDID) string {
 	if id == osdmap.NoOSD {
 		return "–"
