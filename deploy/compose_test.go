@@ -1,5 +1,5 @@
-// Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the top directory, and stack.yml
-// for a Swarm. One test starts the whole composed cluster.
+// Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the repository root, and
+// stack.yml for Docker Swarm. One test starts the whole cluster with Docker Compose.
 package deploy
 
 import (
@@ -25,9 +25,9 @@ import (
 
 const root = ".."
 
-// TestCompose runs docker-compose.yml as on a new machine. The cluster becomes healthy, accepts OSDs that request an id
-// from the monitors, and keeps its data when all containers are replaced. The tests of pkg/chaos check container
-// faults.
+// TestCompose brings up docker-compose.yml from scratch. The cluster must become healthy, accept OSDs that request an
+// id from the monitors, and keep its data when all containers are replaced. Container faults are covered by the tests
+// in pkg/chaos.
 func TestCompose(t *testing.T) {
 	testenv.Long(t, "starts containers")
 	needsDocker(t)
@@ -257,7 +257,7 @@ func (p *project) down(args ...string) {
 	}
 }
 
-// zeph runs the command line in the client's container.
+// zeph runs the zeph CLI in the client container.
 func (p *project) zeph(in []byte, args ...string) []byte {
 	p.t.Helper()
 	return p.run(in, "docker-compose", append([]string{"exec", "-T", "client", "zeph"}, args...)...)
@@ -286,7 +286,7 @@ func (p *project) healthy(osds int) {
 	})
 }
 
-// until polls the status of the cluster until it meets a condition.
+// until polls the cluster's status until the given condition holds.
 func (p *project) until(what string, is func(clusterStatus) bool) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Minute)

@@ -41,7 +41,7 @@ type options struct {
 	level  slog.Level
 	memory int64
 	strict bool                            // require all daemons and clients to authenticate
-	fast   bool                            // skip checks that only serve to find bugs; see world.Config.Poison
+	fast   bool                            // skip debug-only checks; see world.Config.Poison
 	watch  func(s store.Store) store.Store // if set, wraps each OSD's store
 }
 
@@ -173,8 +173,8 @@ func (c *Cluster) names(k wire.Kind) []string {
 	return names
 }
 
-// WaitHealthy waits until the cluster reports HEALTH_OK, and all running OSDs are up. If the cluster has only one OSD,
-// its pools are allowed to have no redundancy.
+// WaitHealthy waits until the cluster reports HEALTH_OK and all running OSDs are up. If the cluster has only one OSD,
+// the warning that pools have no redundancy is ignored.
 func (c *Cluster) WaitHealthy() {
 	c.t.Helper()
 	one := len(c.names(wire.OSD)) == 1
@@ -238,7 +238,7 @@ func (c *Cluster) Stop(name string) {
 	c.check(d.err)
 }
 
-// Restart starts a daemon that was killed or stopped, with its old data.
+// Restart starts a daemon that was killed or stopped, keeping its existing data.
 func (c *Cluster) Restart(name string) {
 	c.t.Helper()
 	c.check(c.daemon(name).start())

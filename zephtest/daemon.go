@@ -32,7 +32,7 @@ type daemon struct {
 	world  *world.World // nil while the daemon is not running
 	cancel context.CancelFunc
 	ended  chan struct{} // closed when the current incarnation has exited
-	err    error         // result of the last incarnation
+	err    error         // error with which the last incarnation exited, if any
 }
 
 func (d *daemon) start() error {
@@ -74,7 +74,7 @@ func (d *daemon) stop() {
 
 func closeNothing() error { return nil }
 
-// planMon returns a name, a store and addresses for a new monitor.
+// planMon allocates a name, a store id and addresses for a new monitor, without starting it.
 func (c *Cluster) planMon() world.ClusterMon {
 	name := string(rune('a' + c.planned))
 	c.planned++

@@ -1,5 +1,5 @@
-// Package zephtest runs a whole Zeph cluster inside a Go test. The monitors and OSDs are the real ones. They run in the
-// test's process, with connections and stores in memory.
+// Package zephtest runs a whole Zeph cluster inside a Go test. The monitors and OSDs run the production code, inside
+// the test's process, with in-memory connections and stores.
 //
 //	func TestMine(t *testing.T) {
 //		c := zephtest.Start(t, 1, 3)
@@ -11,7 +11,7 @@
 // Start returns once the cluster is healthy. The cluster and all its goroutines stop when the test ends. A daemon that
 // exits on its own fails the test. The output of a failing test includes the daemons' logs.
 //
-// The methods fail the test on error, so call them only from the test's own goroutine.
+// The Cluster methods fail the test on error, so call them only from the test's own goroutine.
 //
 // # Files
 //

@@ -55,7 +55,7 @@ func (c *Cluster) enroll(id osdmap.OSDID) {
 // untilTold is a daemon's initial policy: every peer must authenticate until the daemon receives the cluster's policy.
 var untilTold = core.Demand{Mons: true, OSDs: true, Clients: true}
 
-// monAuth returns the keys of a monitor, for its core and for its world.
+// monAuth returns a monitor's keys, in the forms needed by its state machine (core) and its runtime (world).
 func (k *keys) monAuth() (*mon.Auth, *world.Auth) {
 	public := k.signer.Public()
 	return &mon.Auth{Cluster: public.String(), ID: public.ID(), Sign: k.signer.Sign, Derive: k.signer.Derive, First: k.first},

@@ -43,7 +43,7 @@ func newNetwork() *network {
 	}
 }
 
-// set applies a fault to several directions; None clears their faults.
+// set applies fault f to each of the given directions. If f is None, it clears their faults.
 func (n *network) set(f Fault, ways ...way) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -87,7 +87,7 @@ func (p *port) Listen(endpoint string, pattern messenger.Pattern) (messenger.Lis
 	return l, err
 }
 
-// Dial connects to an endpoint unless either direction has a fault. It blocks during a Silence.
+// Dial connects to an endpoint unless either direction has a fault. It blocks while a Silence fault is active.
 func (p *port) Dial(ctx context.Context, endpoint string, pattern messenger.Pattern) (messenger.Conn, error) {
 	p.mu.Lock()
 	to := p.owners[endpoint]
@@ -178,8 +178,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// Cut partitions the named daemon from the daemons in others by injecting the fault f in both directions. If others is
-// empty, it partitions the daemon from all other daemons. Clients can still reach the daemon.
+// Cut partitions the named daemon from the daemons listed in "others" by injecting fault f in both directions. If that
+// list is empty, it partitions the daemon from all other daemons. Clients can still reach the daemon.
 func (c *Cluster) Cut(f Fault, name string, others ...string) {
 	c.t.Helper()
 	c.daemon(name)
@@ -197,8 +197,8 @@ func (c *Cluster) Cut(f Fault, name string, others ...string) {
 	c.network.set(f, ways...)
 }
 
-// CutOneWay injects a one-way partition: a Silence from one daemon to another, but not in the other direction. It takes
-// no Fault, because a Refusal always affects both directions.
+// CutOneWay injects a one-way partition, which blocks traffic from one daemon to another but not in the reverse
+// direction. It always uses Silence, because a Refusal would affect both directions.
 func (c *Cluster) CutOneWay(from, to string) {
 	c.t.Helper()
 	c.daemon(from)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Each variant can be measured. The figures do not matter here.
+// Every benchmark variant runs successfully. The measured values are not checked.
 func TestVariants(t *testing.T) {
 	for _, v := range variants {
 		t.Run(v.name, func(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// These tests check that the Zeph-only measurements return plausible figures.
+// The tests in this file check that the benchmarks that measure only Zeph return plausible results.
 
 func TestInproc(t *testing.T) {
 	o := options{rounds: 1, warmUp: time.Millisecond, measured: 20 * time.Millisecond}

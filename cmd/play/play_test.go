@@ -19,8 +19,8 @@ import (
 // maxSize is the limit for the compressed size of what a browser has to download, in bytes.
 const maxSize = 4 << 20
 
-// TestWasm compares the simulator as WebAssembly with the native one: the same clicks must give the same results, and
-// so the same trace.
+// TestWasm checks that the WebAssembly and native builds of the simulator produce the same results, and therefore the
+// same trace, for the same sequence of user actions.
 func TestWasm(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "node", "nodejs")

@@ -49,8 +49,8 @@ func TestAdvise(t *testing.T) {
 	}
 }
 
-// Following the advice to raise pg_num gives three quarters of the pool's data a new placement seed. Half of that
-// data's replicas then move to the other OSD on their host, so 3/8 of the data moves.
+// Following the advice to raise pg_num gives three quarters of the pool's data a new placement seed. Each host has two
+// OSDs, so half of the affected replicas move to their host's other OSD. In total, 3/8 of the data moves.
 func TestCostOfAdvice(t *testing.T) {
 	t.Parallel()
 	in := evenly(small.hosts, poolSpec{"hosts", 3, 32, 47 * gib}, poolSpec{"hosts", 3, 32, 3 * gib})

@@ -27,7 +27,7 @@ var (
 	report  = flag.String("report", "", "add the cluster in this output of \"ceph report\" to the comparison")
 )
 
-// cephTools runs Ceph's programs in a directory of their own.
+// cephTools runs Ceph's command-line tools in a dedicated directory.
 type cephTools struct {
 	t   *testing.T
 	dir string
@@ -92,8 +92,9 @@ func (c *cephTools) checkUp(want Input) {
 	}
 }
 
-// TestOSDMapToolKeepsPlans runs osdmaptool on the maps that result from applying plans. It must map every PG as
-// predicted. Its upmap cleanup, which Ceph's monitors run in every epoch, must not touch an upmap that a plan has set.
+// TestOSDMapToolKeepsPlans runs osdmaptool on the maps that result from applying plans. osdmaptool must map every PG as
+// the plan predicts, and its upmap cleanup, which Ceph's monitors run in every epoch, must not change any upmap that a
+// plan has set.
 func TestOSDMapToolKeepsPlans(t *testing.T) {
 	t.Parallel()
 	c := newCephTools(t)
@@ -135,7 +136,8 @@ func TestOSDMapToolDropsWhatPlansAvoid(t *testing.T) {
 	}
 }
 
-// startMonitor starts a monitor whose first osdmap is the file "osdmap". Its OSDs are up, although none is running.
+// startMonitor starts a Ceph monitor whose initial osdmap is the file "osdmap". The map marks the OSDs up, although
+// none is running.
 func (c *cephTools) startMonitor() {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	addr := fmt.Sprintf("[v2:%v]", l.Addr())
@@ -230,8 +232,8 @@ func TestCephMonitorAcceptsPlans(t *testing.T) {
 	c.execute(held, Optimize(held, opt))
 }
 
-// TestCompareWithOSDMapTool prints the comparison table for the manual: the fullest OSD, and the share of all bytes
-// that moves.
+// TestCompareWithOSDMapTool prints the manual's table that compares Zeph's balancer with osdmaptool, by the utilization
+// of the fullest OSD and the fraction of all bytes moved.
 func TestCompareWithOSDMapTool(t *testing.T) {
 	if !*compare {
 		t.Skip("needs -compare")

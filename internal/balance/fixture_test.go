@@ -218,8 +218,8 @@ func fullest(r *Report) Deviation {
 	return most
 }
 
-// verify uses the mapper to check the guarantees of a complete plan from Optimize. It returns the cluster after the
-// plan is applied.
+// verify recomputes the PG mappings to check that a complete plan from Optimize keeps its guarantees. It returns the
+// cluster after the plan is applied.
 func verify(t *testing.T, in Input, opt Options, plan *Plan) Input {
 	t.Helper()
 	after := in.apply(plan.Moves)

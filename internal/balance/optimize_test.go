@@ -53,8 +53,9 @@ func TestOptimizeReachesTargets(t *testing.T) {
 	}
 }
 
-// Optimize must succeed on some clusters where a single search falls short. To get different mappings for the same
-// cluster, the test first adds empty pools, which shifts the pool ids that are part of CRUSH's input.
+// Optimize repeats its search, which must let it succeed on some clusters where a single search falls short. To get
+// different mappings for the same cluster, the test first adds empty pools, which shifts the pool ids that are part of
+// CRUSH's input.
 func TestRepeatedSearchRescuesNearMisses(t *testing.T) {
 	t.Parallel()
 	rescued := 0
@@ -98,8 +99,8 @@ func TestEveryRule(t *testing.T) {
 		if plan.Stop != Done {
 			t.Errorf("%+v: obstacles: %v", opt, plan.Obstacles)
 		}
-		// Pool 6 uses the rule rack-each, which has two take steps. Ceph would drop its upmaps, because Ceph checks the
-		// racks chosen by both steps together against the limit of each single step.
+		// Pool 6 uses the rule rack-each, which has two take steps. Ceph would drop this pool's upmaps, because it
+		// counts the racks chosen by both steps together and compares that total with the limit of a single step.
 		if moved := slices.ContainsFunc(plan.Moves, func(m Move) bool { return m.PG.Pool == 6 }); moved && opt.ForCeph {
 			t.Error("the plan for Ceph has a move that Ceph would drop")
 		}

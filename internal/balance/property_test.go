@@ -19,8 +19,8 @@ const firstSeed = 100
 
 var seeds = flag.Uint64("seeds", 30, "number of random clusters")
 
-// randomCluster returns a cluster in a poor state: OSDs that are down, out, reweighted or drained, a weight set,
-// arbitrary upmaps, and data that has not arrived yet.
+// randomCluster returns a deliberately messy cluster, with OSDs that are down, out, reweighted or drained, a weight
+// set, arbitrary upmaps, and unfinished backfills.
 func randomCluster(seed uint64) Input {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	l := layout{hosts: []host{{1, -1}}}

@@ -11,8 +11,8 @@ import (
 )
 
 // onePG returns a cluster with a single PG and five hosts of two OSDs each. It also returns the OSDs that CRUSH chooses
-// for the PG (raw), and one OSD from each of the two unused hosts (free). The other OSD on the same host as OSD id is
-// id^1.
+// for the PG (raw), and one OSD from each of the two unused hosts (free). The ids of the two OSDs on a host differ only
+// in the lowest bit, so id^1 is the neighbor of id.
 func onePG(rule string) (in Input, pg osdmap.PGID, raw, free []osdmap.OSDID) {
 	in, pg = layout{repeat(5, host{1, 1}), []poolSpec{{rule, 3, 1, gib}}}.build(1), osdmap.PGID{Pool: 1}
 	raw = in.Table.Pool(1)[0].Raw

@@ -16,7 +16,7 @@ import (
 // module is the prefix of the import paths of our own packages.
 const module = "zeph/"
 
-// row is a package's row in the table, which says what it may import.
+// row is a package's row in the import table, which specifies what the package may import.
 type row struct {
 	kind string
 	// Zeph packages that this package may import: those named in its row and, transitively, what they may import.
@@ -87,7 +87,7 @@ func (rs rows) of(name string) (row, bool) {
 	return r, ok
 }
 
-// check returns everything in a package that the table does not allow.
+// check returns the package's violations of the import table.
 func (rs rows) check(name string, files parsed) []string {
 	r, ok := rs.of(name)
 	if !ok {
@@ -142,7 +142,8 @@ func (r row) refuses(imported string) string {
 // within reports whether pkg equals top or is one of its subpackages.
 func within(pkg, top string) bool { return pkg == top || strings.HasPrefix(pkg, top+"/") }
 
-// durations are the names in package time that deal only with durations. All other names need a clock or a calendar.
+// durations lists the identifiers in package time that deal only with durations. All its other identifiers depend on a
+// clock or a calendar.
 var durations = []string{"Duration", "Nanosecond", "Microsecond", "Millisecond", "Second", "Minute", "Hour"}
 
 func usesClock(file *ast.File) bool {
@@ -163,8 +164,8 @@ func startsGoroutines(file *ast.File) bool {
 	})
 }
 
-// hasFloats reports whether a file uses floating point. It looks for types and constants, since code cannot use
-// floating point without one or the other.
+// hasFloats reports whether a file uses floating point. It looks for floating-point types and constants, since any such
+// code needs one or the other.
 func hasFloats(file *ast.File) bool {
 	return has(file, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -186,7 +187,8 @@ func has(file *ast.File, wanted func(ast.Node) bool) bool {
 	return found
 }
 
-// TestCheck checks files that the table allows, and files with one import or statement that it does not allow.
+// TestCheck verifies that the check method accepts conforming files, and rejects files with one forbidden import or
+// statement.
 func TestCheck(t *testing.T) {
 	tests := []struct {
 		file, source string

@@ -68,7 +68,7 @@ func isModule(tree fs.FS, dir string) bool {
 	return err == nil
 }
 
-// TestTree checks all packages against the table.
+// TestTree checks every package against the import table in table_test.go.
 func TestTree(t *testing.T) {
 	rows := readTable(t)
 	packages := ourPackages(t)
@@ -86,8 +86,7 @@ func TestTree(t *testing.T) {
 	}
 }
 
-// dependencies returns everything that each package and each test binary (named like zeph/pkg/osd.test) imports,
-// directly or not.
+// dependencies returns the transitive imports of each package and each test binary (named like zeph/pkg/osd.test).
 var dependencies = sync.OnceValues(func() (map[string][]string, error) {
 	const format = `{{.ImportPath}}:{{join .Deps " "}}`
 	all := make(map[string][]string)
@@ -140,8 +139,8 @@ func TestTestsAreIsolated(t *testing.T) {
 	}
 }
 
-// TestMakefileListsPurePackages checks that PURE in the Makefile has all pure packages. The Makefile compiles these for
-// the browser.
+// TestMakefileListsPurePackages checks that the Makefile's PURE variable lists all pure packages. The Makefile compiles
+// these packages for the browser.
 func TestMakefileListsPurePackages(t *testing.T) {
 	makefile, err := os.ReadFile(root + "/Makefile")
 	if err != nil {
@@ -194,7 +193,7 @@ func TestReadmesListEverything(t *testing.T) {
 	lists("scripts/README.md", scripts)
 }
 
-// purePackages returns the pure packages that exist.
+// purePackages returns the packages that the import table marks as pure and that exist in the source tree.
 func purePackages(t *testing.T, rows rows) map[string]bool {
 	t.Helper()
 	found := make(map[string]bool)

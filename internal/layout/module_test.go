@@ -14,7 +14,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// moduleFile is a file of the tree, by its path from the root. It implements zip.File.
+// moduleFile is a source file, identified by its path relative to the repository root. It implements zip.File.
 type moduleFile string
 
 func (f moduleFile) Path() string                 { return string(f) }
@@ -53,8 +53,8 @@ func TestGoAcceptsModule(t *testing.T) {
 	}
 }
 
-// TestOtherModule checks that another module can use this one as docs/use/go.md describes, from a directory and from a
-// repository.
+// TestOtherModule checks that another module can depend on this one as docs/use/go.md describes, both from a local
+// directory and from a repository.
 func TestOtherModule(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "compiles Zeph as a dependency")

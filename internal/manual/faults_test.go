@@ -15,8 +15,8 @@ import (
 // testsIn matches a list of test names followed by their package, in a cell of the fault table.
 var testsIn = regexp.MustCompile("((?:`Test\\w+`(?:, | and )?)+) in `([\\w/]+)`")
 
-// TestFaultsAreCaused checks that everything named in the fault table exists, and that each target in the last column
-// can inject the row's fault.
+// TestFaultsAreCaused checks that everything named in the table of docs/experiment/faults.md exists, and that each
+// chaos target in the last column can inject the row's fault.
 func TestFaultsAreCaused(t *testing.T) {
 	rows := matches(regexp.MustCompile(`(?m)^\| (.*) \|$`), documents(t)["docs/experiment/faults.md"])
 	if len(rows) <= 45 {
@@ -50,8 +50,8 @@ func TestFaultsAreCaused(t *testing.T) {
 	}
 }
 
-// checkTargets checks the chaos targets named in the last cell of a fault table row. Each must be in can, the list of
-// targets that support at least one way of injecting the row's fault.
+// checkTargets checks the chaos targets named in the last cell of a fault table row. Each must appear in the "can"
+// list, which holds the targets that support at least one way of injecting the row's fault.
 func checkTargets(t *testing.T, row, cell string, can []string) {
 	named := strings.Split(cell, ", ")
 	switch cell {

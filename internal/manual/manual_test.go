@@ -1,4 +1,4 @@
-// Package manual tests the Markdown files of the tree: every link, file, function and command they name must exist.
+// Package manual tests the repository's Markdown files: every link, file, function and command they mention must exist.
 package manual
 
 import (
@@ -24,7 +24,7 @@ import (
 
 const root = "../.."
 
-// documents returns the texts of all Markdown files of the tree, by path from the root.
+// documents returns the contents of all Markdown files in the repository, keyed by path relative to the root.
 func documents(t *testing.T) map[string]string {
 	t.Helper()
 	texts := make(map[string]string)
@@ -116,7 +116,7 @@ func anchor(title string) string {
 	return notInAnchor.ReplaceAllString(title, "")
 }
 
-// treePath matches files and directories of the tree in backquotes, such as `pkg/crush/straw2.go` or `pkg/pg/testdata`.
+// treePath matches repository paths in backquotes, such as `pkg/crush/straw2.go` or `pkg/pg/testdata`.
 var treePath = regexp.MustCompile("`((?:pkg|cmd|internal|scripts|zephtest|bench|gateway|python)(?:/[A-Za-z0-9_.*-]+)+)`")
 
 func TestNamedFilesExist(t *testing.T) {
@@ -277,7 +277,7 @@ func TestDependenciesAreDecided(t *testing.T) {
 	}
 }
 
-// command matches a command to type, at the start of a line or in backquotes.
+// command matches a zeph command in the documentation, at the start of a line or in backquotes.
 var command = regexp.MustCompile("(?m)(?:^|`|\\$ )(?:bin/)?zeph ([a-z][a-z0-9]*(?: [a-z][a-z-]*)?)")
 
 func TestCommandsExist(t *testing.T) {
@@ -356,7 +356,7 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// shell runs a line from the root of the tree, with the given program as zeph.
+// shell runs a shell command line in the repository root, using the given binary for "zeph".
 func shell(zeph, line string) (string, error) {
 	cmd := exec.Command("sh", "-c", line)
 	cmd.Dir = root
@@ -394,7 +394,7 @@ func buildZeph(t *testing.T) string {
 	return zeph
 }
 
-// matches returns the text of the first group for each match of a pattern.
+// matches returns the first capture group of each match of pattern in text.
 func matches(pattern *regexp.Regexp, text string) []string {
 	var found []string
 	for _, m := range pattern.FindAllStringSubmatch(text, -1) {

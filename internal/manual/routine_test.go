@@ -81,7 +81,7 @@ var afterBlock = map[string][]string{
 		says 'now lists mon.b, mon.c' ssh h8 zeph mon refresh --from "$LOOPBACK.7"`},
 }
 
-// prelude defines the shell functions of afterBlock.
+// prelude defines the shell functions that the scripts in afterBlock use.
 const prelude = `
 await() { until "$@" >/dev/null 2>&1; do sleep 0.2; done; }
 says() { text=$1; shift; out=$("$@" 2>&1) || true; case $out in *"$text"*) ;; *) echo "$*: no '$text' in: $out"; return 1 ;; esac; }
@@ -146,7 +146,8 @@ func operatorShell(t *testing.T) func(script string) {
 		"UNITS="+filepath.Join(here, root, "deploy/systemd"))
 	return func(script string) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute) // not t.Context, which ends before the cleanup
+		// t.Context would be canceled before cleanup functions run
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, "sh", "-ec", prelude+script)
 		cmd.Dir, cmd.Env, cmd.WaitDelay = dir, env, time.Second

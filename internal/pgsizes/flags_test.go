@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// report has a replicated pool with 3 PGs, an erasure pool with k=4, and one whose profile is missing.
+// report is sample "ceph report" output with three pools: a replicated pool with 3 PGs, an erasure-coded pool with k=4,
+// and an erasure-coded pool whose profile is missing.
 const report = `report 12345
 {"osdmap": {"osds": [], "erasure_code_profiles": {"wide": {"k": "4", "m": "2"}}, "pools": [
   {"pool": 1, "pool_name": "rep", "type": 1, "size": 3, "pg_num": 3, "pg_placement_num": 3, "flags": 1, "crush_rule": 0},

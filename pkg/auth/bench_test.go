@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// BenchmarkSeal shows the cost of sealing a frame and of opening it again.
+// BenchmarkSeal measures the cost of encrypting (sealing) a frame and decrypting it again.
 func BenchmarkSeal(b *testing.B) {
 	for _, size := range []int{0, 4 << 10, 4 << 20} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {

@@ -25,7 +25,7 @@ func TestKeyringKeepsContent(t *testing.T) {
 	}
 }
 
-// A keyring parses to the same keys regardless of the encoding and line endings that an editor or tool saved it with.
+// A keyring parses to the same keys regardless of the file's text encoding and line endings.
 func TestKeyringAsSaved(t *testing.T) {
 	t.Parallel()
 	ring := FirstKeys(nil)

@@ -14,7 +14,7 @@ import (
 
 var hello, welcome = []byte("header and body of the hello"), []byte("header and body of the welcome")
 
-// shake runs a complete handshake. change modifies the messages in transit.
+// shake runs a complete Noise handshake. The "change" callback may modify the messages in transit.
 func shake(a, b Key, change func(hello, welcome, first, second []byte) (h, w, f, s []byte)) (dialler, answerer *Channel, err error) {
 	greeted, first, err := Greet(a, hello, &wire.HelloProof{Salt: []byte("salt"), Ticket: []byte("a")})
 	if err != nil {

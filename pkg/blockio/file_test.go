@@ -153,8 +153,8 @@ func TestPunch(t *testing.T) {
 	}
 }
 
-// TestFailedSyncPoisons simulates a kernel that reports a sync error to only one of several concurrent callers, as
-// Linux does.
+// TestFailedSyncPoisons checks that a failed sync is reported to all concurrent callers, even though the simulated
+// kernel, like Linux, reports the error to only one of them.
 func TestFailedSyncPoisons(t *testing.T) {
 	f := openNew(t, nil)
 	var reported atomic.Bool

@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// TestPunchFree deletes most entries, and checks that the file takes less space, and that the remaining entries and
-// later changes are intact.
+// TestPunchFree deletes most entries and punches out the free pages. The file must then use less disk space, and the
+// remaining entries and later changes must be intact.
 func TestPunchFree(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "db")
 	db, err := bbolt.Open(name, 0o644, nil)

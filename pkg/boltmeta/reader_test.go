@@ -76,7 +76,7 @@ func openReader(t *testing.T, name string) (*Reader, error) {
 	return r, err
 }
 
-// allRows reads a bucket in one direction.
+// allRows returns all entries of a bucket, in forward or reverse key order.
 func allRows(r *Reader, bucket string, backwards bool) (rows [][2]string, err error) {
 	c := r.Cursor([]byte(bucket))
 	step := c.Next

@@ -52,7 +52,7 @@ func endsInKey(_, key, value []byte, _ func(_, _ []byte) []byte) bool {
 	return bytes.HasSuffix(value, key)
 }
 
-// rowsOf returns all entries.
+// rowsOf returns all entries in the named bbolt file.
 func rowsOf(t *testing.T, name string) (rows []string) {
 	t.Helper()
 	db, err := bbolt.Open(name, 0o600, &bbolt.Options{ReadOnly: true})
@@ -174,8 +174,8 @@ func TestRepair(t *testing.T) {
 	}
 }
 
-// cachedDisk is a disk behind a Linux-style page cache. After a failed sync, the written pages count as clean although
-// they are not on the disk, and reads still return them.
+// cachedDisk is a disk behind a Linux-style page cache. After a failed sync, the written pages are marked clean even
+// though they never reached the disk, and reads still return their new contents.
 type cachedDisk struct {
 	cache, disk []byte
 	dirty       [][2]int

@@ -59,7 +59,7 @@ func TestPool(t *testing.T) {
 	}
 }
 
-// TestPoison checks that poisoning makes the use of a buffer after Put detectable.
+// TestPoison checks that poisoning makes it possible to detect a buffer that is used after Put.
 func TestPoison(t *testing.T) {
 	Poison.Store(true)
 	defer Poison.Store(false)

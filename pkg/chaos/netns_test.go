@@ -12,9 +12,9 @@ import (
 )
 
 // TestNetns partitions primaries, both by dropping and by rejecting packets. Some clients are in the same network as a
-// partitioned primary, and must not get stale replies from it. Meanwhile OSDs move in the CRUSH hierarchy, join and
-// leave, links are throttled, a monitor fails, and the number of clients rises tenfold. Finally an OSD is permanently
-// lost and purged.
+// partitioned primary, and must not get stale replies from it. Meanwhile, OSDs join, leave and move within the CRUSH
+// hierarchy, links are throttled, a monitor fails, and the number of clients rises tenfold. Finally, an OSD is
+// permanently lost and purged.
 func TestNetns(t *testing.T) {
 	testenv.Needs(t, lab.CanNetns())
 	daemonsInPath(t)

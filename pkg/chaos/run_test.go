@@ -16,12 +16,12 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// stuckTarget is a target that never finishes one of its calls.
+// stuckTarget is a target that hangs forever in one of its methods.
 type stuckTarget struct {
 	targets.Target
 	at        string
 	interrupt context.CancelFunc // if not nil, called when the target gets stuck
-	left      error              // what Down returns
+	left      error              // error that Down returns
 }
 
 func (s stuckTarget) reach(ctx context.Context, where string) error {

@@ -21,10 +21,10 @@ import (
 	"zeph/zephtest"
 )
 
-// advised matches a command in a text: from "zeph" to the next punctuation mark.
+// advised matches a zeph command mentioned in a message, from "zeph" to the next punctuation mark.
 var advised = regexp.MustCompile(`\bzeph ([a-z][^:;,?()"\n]*)`)
 
-// advice is a command that a user-facing text mentions.
+// advice is a zeph command that is mentioned in a user-facing message.
 type advice struct {
 	file, text string
 	words      []string // the words after "zeph": the command, and perhaps the rest of the sentence
@@ -90,7 +90,7 @@ func namesCommand(words []string) bool {
 	return false
 }
 
-// TestAdviceParses checks that every command mentioned in a health check, an error or a help text parses.
+// TestAdviceParses checks that the CLI can parse every command mentioned in a health check, an error or a help text.
 func TestAdviceParses(t *testing.T) {
 	t.Parallel()
 	for _, a := range allAdvice(t) {
@@ -112,7 +112,7 @@ func TestAdviceIsAnswered(t *testing.T) {
 	for _, advice := range allAdvice(t) {
 		group := advice.words[0]
 		if !slices.Contains([]string{"status", "health", "df", "osd", "pg", "pool", "mon", "flag", "config", "heartbeat", "log", "audit", "whoami"}, group) {
-			continue // the command needs no cluster, or it needs objects and files
+			continue // skip commands that do not use the cluster or that need objects or files
 		}
 		words := slices.Clone(advice.words)
 		for i, w := range words {
@@ -168,7 +168,7 @@ func runWith(t *testing.T, c *zephtest.Cluster, cl *client.Client, words []strin
 	return code, out.String()
 }
 
-// shared is a connection that several commands use, so Close leaves it open.
+// shared wraps a connection that several commands share, making Close a no-op.
 type shared struct{ app.ClusterConnection }
 
 func (shared) Close() error { return nil }

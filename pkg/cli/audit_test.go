@@ -157,7 +157,7 @@ func TestAttack36_EndsOfAuditFiles(t *testing.T) {
 		jan, feb string // contents of the files
 		args     string // JAN and FEB stand for their paths
 		dropped  int    // number of lines that the cluster has trimmed from its log
-		copied   bool   // February's file was copied before the last record was logged
+		copied   bool   // simulate a copy of February's file taken before the last record was logged
 		ok       bool
 		want     string
 	}{

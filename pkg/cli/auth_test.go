@@ -51,7 +51,7 @@ func TestOutKeepsTheRestOfAKeyring(t *testing.T) {
 		{"# ours\n[client.app]\n\tkey = old\n\n" + other, "# ours\n" + fresh + "\n" + other, ""},
 		{other + "[mgr.x]\n", other + "[mgr.x]\n\n" + fresh, ""},
 		{"[client.b]\nkey = ?\n", "[client.b]\nkey = ?\n\n" + fresh, "line 2: [client.b]"},
-		{other, fresh, ""}, // a single-entry keyring, as an earlier --out writes, is replaced
+		{other, fresh, ""}, // a single-entry keyring, such as an earlier --out would write, is replaced
 		{"no keyring\n", fresh, ""},
 	} {
 		if err := os.WriteFile(file, []byte(c.old), 0o600); err != nil {
@@ -64,8 +64,8 @@ func TestOutKeepsTheRestOfAKeyring(t *testing.T) {
 	}
 }
 
-// TestRotatedKeyIsNotLost checks that a new key is printed if its file cannot be written, because the old key is
-// already invalid.
+// TestRotatedKeyIsNotLost checks that a rotated key is printed if the keyring file cannot be written. Otherwise the
+// user would be left without a valid key, since the old one is already revoked.
 func TestRotatedKeyIsNotLost(t *testing.T) {
 	t.Chdir("testdata")
 	stdout, stderr, code := zeph("auth", "rotate", "client.app", "--out", "/none/app.keyring")

@@ -122,8 +122,8 @@ var cephStates = map[string]struct {
 	"inactive": {"1", 1, `^(peered\+undersized(\+degraded)?|undersized(\+degraded)?\+peered)$`},
 }
 
-// observe drives a cluster through the states that the batches need, and returns the output of each step for which skip
-// returns false.
+// observe puts the cluster into each state that the batches need and runs their steps. It returns the output of every
+// step except those for which skip returns true.
 func observe(t *testing.T, c comparedCluster, batches [][]cephStep, skip func(*cephStep) bool) map[string]cephOutput {
 	dir := t.TempDir()
 	files := strings.NewReplacer("FILE", filepath.Join(dir, "file"), "MAP", filepath.Join(dir, "map"))
@@ -274,7 +274,7 @@ func TestAgainstCeph(t *testing.T) {
 	c.checkMonitorReplies()
 }
 
-// checkOmitted compares the keys that Zeph omits with the reviewed list.
+// checkOmitted checks that the Ceph JSON keys missing from Zeph's output match the checked-in list of known omissions.
 func checkOmitted(t *testing.T, omitted map[string]map[string]bool) {
 	text := "# Keys of Ceph's JSON that Zeph omits, by the command or the key that contains them.\n" +
 		"# Written by: go test ./pkg/cli -run AgainstCeph -update\n"

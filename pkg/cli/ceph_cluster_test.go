@@ -53,7 +53,7 @@ func TestCephOnCluster(t *testing.T) {
 	}
 }
 
-// TestRados operates on objects the way rados users do.
+// TestRados exercises typical rados commands on objects.
 func TestRados(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

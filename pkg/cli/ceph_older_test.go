@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// olderMonitors has one pool, and rejects the query for per-pool I/O, as release 0.2 does.
+// olderMonitors is a fake of the monitors of release 0.2. It has one pool, and rejects the query for per-pool I/O.
 type olderMonitors struct{}
 
 func (olderMonitors) Map(osdmap.Epoch) (*osdmap.Map, error) { return nil, wire.NotFound }

@@ -12,14 +12,16 @@ import (
 	"testing"
 )
 
-// A shape is a command's output with the concrete values removed. The shape of text is a string with placeholders. The
-// shape of JSON is the same JSON with every number set to 0, every string to "" and every boolean to false, and with
-// each list's elements merged into one. A path identifies a value within a shape, as in ".pools[].name".
+// A shape is a command's output with the concrete values removed. For text output, the shape is a string with
+// placeholders. For JSON output, it is the same JSON with every number set to 0, every string to "" and every boolean
+// to false, and with each list's elements merged into one. A path identifies a value within a shape, as in
+// ".pools[].name".
 
 var (
-	// dataKeys matches the paths of objects whose keys are data, such as health codes. The keys become "*".
+	// dataKeys matches the paths of JSON objects whose keys are data, such as health codes, rather than field names. In
+	// a shape, such keys are replaced by "*".
 	dataKeys = regexp.MustCompile(`\.(checks|stats_by_class)$`)
-	// transient matches the paths of values that depend on the load, or that an in-process cluster lacks.
+	// transient matches the paths of values that vary with load, or that are missing in an in-process cluster.
 	transient = regexp.MustCompile(`(_sec|\.progress_events\..*|\.(ops|hb_peers|network_ping_times|pool_statfs|histogram)\[\]|` +
 		`(public|cluster|back|front)_addrs\.addrvec\[\])$`)
 	placeholders = compiled([][2]string{
@@ -30,7 +32,7 @@ var (
 	})
 )
 
-// compiled returns a function for each pair of a regular expression and its replacement.
+// compiled turns each pair of a regular expression and its replacement into a function that applies the replacement.
 func compiled(pairs [][2]string) (replacers []func(string) string) {
 	for _, pair := range pairs {
 		re := regexp.MustCompile(pair[0])
@@ -70,7 +72,7 @@ func (s *cephStep) shapeOf(output cephOutput) any {
 	return strings.Join(lines, "\n")
 }
 
-// merge adds a value to a shape, which may be nil.
+// merge merges the shape of a JSON value into an existing shape, which may be nil, and returns the result.
 func (s *cephStep) merge(shape, value any, path string) any {
 	switch value := value.(type) {
 	case map[string]any:
@@ -121,7 +123,8 @@ func flatten(shape any, path string) map[string]string {
 
 var lastStep = regexp.MustCompile(`(\.[^.\[]*|\[\])$`)
 
-// compare returns the differences between Zeph's shape and Ceph's. It adds the keys that only Ceph has to omitted.
+// compare returns the differences between Zeph's output shape and Ceph's. Keys that appear only in Ceph's output are
+// recorded in the "omitted" map.
 func (s *cephStep) compare(ours, theirs any, omitted map[string]map[string]bool) (differences []string) {
 	_, isText := ours.(string)
 	if _, wantText := theirs.(string); isText || wantText {
@@ -153,7 +156,7 @@ func (s *cephStep) compare(ours, theirs any, omitted map[string]map[string]bool)
 	return differences
 }
 
-// recording is the exit code and the shape of one step on Ceph.
+// recording holds the exit code and output shape that a real Ceph produced for one step.
 type recording struct {
 	code  int
 	shape any

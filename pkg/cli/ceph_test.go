@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// cephKeys lists the fields that ceph-nagios-plugins, ceph_exporter and telegraf read from Ceph's replies. A path ends
-// in the value's type. A * matches every element of a list or an object.
+// cephKeys lists the fields that ceph-nagios-plugins, ceph_exporter and telegraf read from Ceph's replies. Each entry
+// is a JSON path followed by the value's type. A * matches every element of a list or an object.
 var cephKeys = map[string]string{
 	"status": `fsid string, health.status string, health.checks.*.severity string, health.checks.*.summary.message string, quorum.* number,
 		quorum_names.* string, monmap.num_mons number, osdmap.num_osds number, osdmap.num_up_osds number, osdmap.num_in_osds number,
@@ -64,7 +64,7 @@ func TestCephKeys(t *testing.T) {
 	}
 }
 
-// hasKey returns an error if a value is missing or has the wrong type.
+// hasKey returns an error if the JSON value at path is missing or has the wrong type.
 func hasKey(value any, path []string, kind string) error {
 	if len(path) == 0 {
 		is := map[string]bool{}

@@ -39,8 +39,9 @@ steps:
 seconds: 100
 `
 
-// TestRealChaos kills an OSD while client operations are recorded, checks the run, and checks it again from its
-// directory. It then interrupts a second run and kills a third; these must leave only their directories behind.
+// TestRealChaos runs a chaos scenario that kills an OSD while client operations are recorded, and then verifies the run
+// again from its directory. It also interrupts a second run and kills a third; both must leave nothing behind but their
+// directories.
 func TestRealChaos(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -66,7 +67,7 @@ func TestRealChaos(t *testing.T) {
 	if out := x.run(cmdline.ExitDone, "chaos", "table", "one"); !strings.Contains(out, "short-kill     1     1     0") {
 		t.Error(out)
 	}
-	// fails because the directory already exists
+	// Reusing the first run's directory must fail.
 	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one")
 
 	x.write("long.yaml", longKill)
@@ -180,7 +181,8 @@ func TestChaosVerify(t *testing.T) {
 	}
 }
 
-// TestScriptsFindZeph checks that the scripts use the zeph that was built in their tree, or print how to build it.
+// TestScriptsFindZeph checks that the shell scripts use the zeph binary built in their own checkout, or else explain
+// how to build it.
 func TestScriptsFindZeph(t *testing.T) {
 	t.Parallel()
 	clone := t.TempDir()

@@ -20,8 +20,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// recorded is a cluster that replies from files in testdata/cluster. A mutating command has no file; its reply echoes
-// the command and its arguments.
+// recorded is a fake cluster that serves canned replies from files in testdata/cluster. A mutating command has no file;
+// its reply echoes the command and its arguments.
 type recorded struct{}
 
 func fakeCluster(_ context.Context, a *app.App) (app.Commander, error) {
@@ -83,7 +83,7 @@ func (recorded) Map(context.Context) (*osdmap.Map, error) {
 	return mapinput.ReadOSDMap(a, "maps/small.osdmap.json", "maps/small.crush.json")
 }
 
-// history returns the maps that the cluster still has, ending with the newest, epoch 41.
+// history returns the osdmaps that the fake cluster retains, ending with the newest (epoch 41).
 func (r recorded) history() ([]*osdmap.Map, error) {
 	m, err := r.Map(context.Background())
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 // cephMap is a CRUSH map as text and as the file that crushtool compiled.
 type cephMap struct{ name, text, compiled string }
 
-// cephMaps compiles all maps of the crush package, and some from testdata.
+// cephMaps uses crushtool to compile all of the crush package's test maps, and some from this package's testdata.
 func cephMaps(t *testing.T) []cephMap {
 	t.Helper()
 	testenv.Program(t, "crushtool", "ceph-base")

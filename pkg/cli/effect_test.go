@@ -49,7 +49,8 @@ func TestLookingChangesNothing(t *testing.T) {
 		c.Command(&lines, "log", client.Args{"last": "1000"})
 		for _, l := range lines.Lines {
 			if l.Channel == "audit" && !strings.HasSuffix(l.Text, "was read") {
-				// The condition skips "was read" lines: reading a secret key is audited although it changes nothing.
+				// The condition skips "was read" lines, because reading a secret key is audited even though it changes
+				// nothing.
 				audited++
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// makeFiles creates files. Each one contains its own name.
+// makeFiles creates the named files in dir, each containing its own name.
 func makeFiles(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -25,8 +25,8 @@ func makeFiles(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// partlyFails runs a command that is expected to fail for some of its arguments. It checks stdout, that each line on
-// stderr contains one of words, and that the exit code is 1.
+// partlyFails runs a command that is expected to fail for some of its arguments. It checks the command's stdout, that
+// each line on stderr contains one of the given words, and that the exit code is 1.
 func (s *shell) partlyFails(stdout string, words []string, args ...string) {
 	s.t.Helper()
 	out, stderr, code := s.run(nil, args...)
@@ -112,7 +112,7 @@ func TestObjectsThatExcludeEachOther(t *testing.T) {
 	s.fails(cmdline.ExitFailed, "its name is not a valid file name", "get", "demo/x/..", to)
 }
 
-// TestNamesGivenBack checks that every command accepts the names that ls prints.
+// TestNamesGivenBack checks that every command accepts object names in the quoted form that ls prints.
 func TestNamesGivenBack(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -171,7 +171,7 @@ func TestPutAsksForName(t *testing.T) {
 	}
 }
 
-// TestRemovePrefix checks that an "rm -r" that is rejected for lack of confirmation lists the objects that it would
+// TestRemovePrefix checks that when "rm -r" is rejected for lack of confirmation, it lists the objects that it would
 // have removed.
 func TestRemovePrefix(t *testing.T) {
 	t.Parallel()
@@ -203,7 +203,7 @@ func TestPutLinkedFolder(t *testing.T) {
 	}
 }
 
-// TestCopyLongOmap copies an omap that needs several requests.
+// TestCopyLongOmap copies an object whose omap is too large for a single request.
 func TestCopyLongOmap(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)

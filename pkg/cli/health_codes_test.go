@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// healthScript triggers a health check. testdata/health.yaml explains the fields.
+// healthScript describes how to trigger one health check. Its fields are explained in testdata/health.yaml.
 type healthScript struct {
 	About    string         `yaml:"about"`
 	Cluster  map[string]any `yaml:"cluster"`
@@ -30,7 +30,7 @@ type healthScript struct {
 	Says     string         `yaml:"says"`
 }
 
-// healthScripts returns the scripts keyed by health code. Each code has one.
+// healthScripts returns the scripts, keyed by health code, and checks that every code has one.
 func healthScripts(t *testing.T) map[string]healthScript {
 	t.Helper()
 	text, err := os.ReadFile("testdata/health.yaml")
@@ -117,8 +117,8 @@ func documentedLooks(t *testing.T) map[string]string {
 	return looks
 }
 
-// TestHealthCodes triggers each health check. It then runs the first command that every raised check recommends,
-// exactly as printed, against the cluster in that state.
+// TestHealthCodes triggers each health check. For every check that is raised, it then runs the first recommended
+// command, exactly as printed, against the unhealthy cluster.
 func TestHealthCodes(t *testing.T) {
 	t.Parallel()
 	looks := documentedLooks(t)

@@ -37,7 +37,7 @@ func TestBucketsStandForOSDs(t *testing.T) {
 	walk = func(cmd *cobra.Command) {
 		path := cmd.CommandPath()
 		if name := strings.TrimPrefix(path, "zeph "); name == "lab" || slices.Contains(exempt, name) {
-			return // lab commands need processes; see TestRoutineOperations in internal/manual
+			return // lab commands need real processes; see TestRoutineOperations in internal/manual
 		}
 		for _, sub := range cmd.Commands() {
 			walk(sub)
@@ -86,7 +86,7 @@ func TestBucketsStandForOSDs(t *testing.T) {
 	}
 }
 
-// paced is a simulated cluster whose time advances with the time of a synctest bubble.
+// paced is a simulated cluster whose clock follows the fake clock of a synctest bubble.
 type paced struct {
 	simulated
 	last *time.Time

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/learn"
 )
 
-// TestLearn solves a "zeph learn" exercise as a student would, making a mistake first. It then grades the packed answer
-// as a teacher would.
+// TestLearn solves a "zeph learn" exercise as a student would, making a mistake first. It then packs the answer for
+// submission and grades it as a teacher would.
 func TestLearn(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run := func(want int, args ...string) string {

@@ -87,8 +87,8 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// TestInterruptedChaos checks that an interrupted chaos run that hangs is given time to undo its faults, and that the
-// final message says what the run left behind.
+// TestInterruptedChaos checks that a chaos run that hangs after an interrupt is given time to undo its faults, and that
+// the final message says what the run left behind.
 func TestInterruptedChaos(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

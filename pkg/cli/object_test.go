@@ -47,7 +47,7 @@ func (s *shell) ok(stdin []byte, args ...string) string {
 	return stdout
 }
 
-// fails runs a command that must fail with the given exit code and words on stderr.
+// fails runs a command and checks that it exits with the given code and prints the given words on stderr.
 func (s *shell) fails(code int, words string, args ...string) {
 	s.t.Helper()
 	stdout, stderr, got := s.run(nil, args...)

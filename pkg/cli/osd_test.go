@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// withOSDDown is the recorded cluster, but osd.1 is down.
+// withOSDDown is the fake cluster "recorded" with osd.1 marked down.
 type withOSDDown struct{ recorded }
 
 func (c withOSDDown) Map(ctx context.Context) (*osdmap.Map, error) {

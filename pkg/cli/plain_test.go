@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestNamesCannotSteerTheTerminal checks that stdout and stderr contain no control characters from names.
+// TestNamesCannotSteerTheTerminal checks that control characters in names never reach stdout or stderr.
 func TestNamesCannotSteerTheTerminal(t *testing.T) {
 	t.Parallel()
 	maps := []string{"--osdmap", "testdata/maps/small.osdmap.json", "--crush", "testdata/maps/small.txt"}

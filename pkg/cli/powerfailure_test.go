@@ -51,7 +51,7 @@ func (x *terminal) lostAfter(dir string, words []string) []string {
 	if err := cmd.Start(); err != nil {
 		x.t.Fatal(err)
 	}
-	if words[1] == "lab" { // strace follows the lab's daemons, so it does not exit until they all have.
+	if words[1] == "lab" { // strace follows the lab's daemons, so it runs until all of them have exited
 		for text := ""; !strings.Contains(text, "ready in"); time.Sleep(10 * time.Millisecond) {
 			b, err := os.ReadFile(out.Name())
 			if text = string(b); err != nil || strings.Contains(text, "zeph: ") {
@@ -67,7 +67,7 @@ func (x *terminal) lostAfter(dir string, words []string) []string {
 	return lost(x.t, traces, dir)
 }
 
-// call is a system call in a trace.
+// call is one system call in strace's output.
 type call struct {
 	at    string // seconds since 1970, as strace prints them
 	name  string
@@ -124,15 +124,15 @@ type entry struct {
 	whole  bool // its contents were synced
 }
 
-// lost returns what would be lost under the directory "below" if power failed when the traced command exited. Another
-// thread or process may be in the middle of replacing a file at that moment, so a directory sync after the exit still
-// counts, provided that no other call touched that directory in between.
+// lost returns the files and directories under the path "below" that would be lost if power failed when the traced
+// command exited. Another thread or process may be in the middle of replacing a file at that moment, so a directory
+// sync after the exit still counts, provided that no other call touched that directory in between.
 func lost(t *testing.T, traces, below string) []string {
 	t.Helper()
 	calls, end := readTrace(t, traces)
 	disk := map[string]*entry{below: {folder: true, named: true, whole: true}}
-	// over holds the directories in which a call other than a sync was made after the command exited. Later syncs of
-	// these directories are ignored.
+	// The "over" set holds the directories touched by a system call other than a sync after the command exited. Later
+	// syncs of these directories are ignored.
 	over := make(map[string]bool)
 	var faults []string
 	for _, c := range calls {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestResize changes a pool's pg_num in a simulated cluster, and follows it with the commands that show the progress.
+// TestResize changes a pool's pg_num in a simulated cluster, and checks the commands that report the progress of the
+// change.
 func TestResize(t *testing.T) {
 	t.Parallel()
 	c := (&healthScript{About: "A pool grows.", Run: []string{"zeph flag set norebalance"}}).start(t)

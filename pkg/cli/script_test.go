@@ -21,7 +21,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// runLine runs a command line of a script.
+// runLine runs one command line from a test script.
 func runLine(t *testing.T, command string) script.Result {
 	args, ok := strings.CutPrefix(command, "zeph ")
 	if !ok {

@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// TestServeRefuses checks that zeph serve suggests a next step if it cannot listen, and permits faults only on a lab.
+// TestServeRefuses checks that "zeph serve" suggests a next step if it cannot listen, and that it allows fault
+// injection only on a lab cluster.
 func TestServeRefuses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

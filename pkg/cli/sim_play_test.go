@@ -66,7 +66,7 @@ func TestSimPlayErrors(t *testing.T) {
 	}
 }
 
-// TestSimPage writes a failing run as an HTML page.
+// TestSimPage checks that a failing simulation can be saved as an HTML page.
 func TestSimPage(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -12,7 +12,7 @@ import (
 // small holds the flags of a short simulation that lists all its steps, faults and operations explicitly.
 const small = " --seed 7 --mons 1 --osds 3 --pgs 1 --seconds 1 --end healed --objects 2 --steps 1,3 --strikes reset/1@500ms --ops w0/1@100ms,w0/2@600ms"
 
-// TestSimPlan checks that a run has only the listed faults and operations.
+// TestSimPlan checks that a simulation executes only the faults and operations listed on its command line.
 func TestSimPlan(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// traceTexts matches the fields of a trace that are not part of its hash.
+// traceTexts matches the fields of a simulation trace that are excluded from the trace's hash.
 var traceTexts = regexp.MustCompile(`,"(text|error|message|args|key)":"(\\.|[^"\\])*"|,"on":"\w+\.\w+"`)
 
 // TestSimRun checks that the printed hash matches the trace, and that the exit code reflects whether the run passed.
@@ -92,7 +92,7 @@ func TestSimRefuses(t *testing.T) {
 	}
 }
 
-// scenarioOf writes a small scenario to a file, with the text in more appended.
+// scenarioOf writes a small scenario, followed by the extra text "more", to a file and returns its path.
 func scenarioOf(t *testing.T, more string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "mine.yaml")

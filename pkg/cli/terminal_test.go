@@ -20,7 +20,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// terminal runs commands as a user would, with freshly built binaries. Its labs are registered in a separate directory.
+// terminal runs commands as a user would, with freshly built binaries. It registers its labs in a private directory,
+// isolated from the user's own labs.
 type terminal struct {
 	t   *testing.T
 	dir string
@@ -49,7 +50,7 @@ func TestReleaseVersion(t *testing.T) {
 	}
 }
 
-// state returns the directory for the lab registry and for labs without --dir.
+// state returns the directory that holds the lab registry and any labs started without --dir.
 func (x *terminal) state() string { return filepath.Join(x.dir, "state") }
 
 func (x *terminal) command(words ...string) *exec.Cmd {
@@ -142,7 +143,8 @@ func TestRealLab(t *testing.T) {
 	t.Run("power failure", func(t *testing.T) { testPowerFailure(t, &terminal{t, x.dir}) })
 }
 
-// waitGone waits until an exited process disappears. Its parent is now init, which may need a moment to reap it.
+// waitGone waits until an exited daemon disappears from the process table. It has been reparented to init, which may
+// need a moment to reap it.
 func (x *terminal) waitGone(d lab.Daemon) {
 	for end := time.Now().Add(10 * time.Second); !errors.Is(syscall.Kill(d.Pid, 0), syscall.ESRCH); {
 		if time.Now().After(end) {

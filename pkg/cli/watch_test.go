@@ -44,7 +44,7 @@ func watch(t *testing.T, until int, command string) (m *moving, stdout, stderr s
 	return m, out.String(), talk.String(), code
 }
 
-// TestWatch checks that a watch continues after an error, and that an interrupt stops it cleanly.
+// TestWatch checks that --watch keeps polling after an error, and that an interrupt stops it cleanly.
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	_, stdout, stderr, code := watch(t, 4, "flag ls --watch=100ms")

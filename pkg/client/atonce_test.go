@@ -50,7 +50,8 @@ func atOnce(t *testing.T, pools []client.Pool, do func(p client.Pool, i int) err
 // smallPiece is the chunk size in these tests.
 const smallPiece = 4096
 
-// connectPrograms connects n clients to a cluster and returns their pools. piece is the chunk size.
+// connectPrograms connects n clients to a cluster and returns a pool handle for each. The parameter "piece" is the
+// chunk size.
 func connectPrograms(t *testing.T, c *zephtest.Cluster, n, piece int) []client.Pool {
 	var pools []client.Pool
 	for range n {
@@ -65,7 +66,8 @@ func connectPrograms(t *testing.T, c *zephtest.Cluster, n, piece int) []client.P
 	return pools
 }
 
-// TestConcurrentCallsSucceed checks that unconditional calls do not fail because of other calls on the same object.
+// TestConcurrentCallsSucceed checks that operations without preconditions do not fail because of concurrent operations
+// on the same object.
 func TestConcurrentCallsSucceed(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -226,7 +228,7 @@ func TestAppendersDoNotStarveOthers(t *testing.T) {
 	}
 }
 
-// plainWriter is a Writer without Restart, such as a pipe.
+// plainWriter is an io.Writer that, like a pipe, has no Restart method.
 type plainWriter struct{}
 
 func (plainWriter) Write(b []byte) (int, error) { return len(b), nil }

@@ -35,7 +35,7 @@ func (f *fake) connect(change ...func(*Config)) *Client {
 // piece is the chunk size in these tests.
 const piece = 4096
 
-// demo starts a fake cluster, connects a client, and returns its pool demo.
+// demo starts a fake cluster, connects a client, and returns the cluster and its pool "demo".
 func demo(t *testing.T, change ...func(*Config)) (*fake, Pool) {
 	f := newFake(t)
 	p, err := f.connect(change...).Pool(t.Context(), "demo")
@@ -75,8 +75,8 @@ func wantError(t *testing.T, err, want error) {
 	}
 }
 
-// TestPutAndGet overwrites an object of each size with an object of every size. The sizes are less than a chunk,
-// exactly one chunk, and several chunks.
+// TestPutAndGet overwrites objects, for every combination of old and new size. The sizes are less than a chunk, exactly
+// one chunk, and several chunks.
 func TestPutAndGet(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -475,7 +475,7 @@ func TestManyAtOnce(t *testing.T) {
 	}
 }
 
-// TestRealSizes uses the real chunk size, at which an unstriped object may need several requests.
+// TestRealSizes uses the production chunk size, at which even an unstriped object may need several requests.
 func TestRealSizes(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

@@ -13,8 +13,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestEachAppendOnce appends lines while OSDs are killed and restarted. Each acknowledged line must be in the object
-// once. Lines with an unknown outcome may be there once, or not at all (protocol 9).
+// TestEachAppendOnce appends lines while OSDs are killed and restarted. Each acknowledged line must appear in the
+// object exactly once, and each line with an unknown outcome at most once (protocol 9).
 func TestEachAppendOnce(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

@@ -99,7 +99,7 @@ func TestCopyDuringChanges(t *testing.T) {
 	<-ended
 }
 
-// TestCopyGivesUp checks that a copy times out if the source changes before each request.
+// TestCopyGivesUp checks that a copy times out if the source object keeps changing between requests.
 func TestCopyGivesUp(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t, func(c *Config) { c.Timeout = time.Second })

@@ -19,8 +19,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// fake is a cluster without faults, so that the tests only check the client. It has one monitor with a single map, and
-// OSDs that share one store in memory.
+// fake is a fault-free fake cluster, so that the tests exercise only the client. It has one monitor with a single map,
+// and OSDs that share one in-memory store.
 type fake struct {
 	t         *testing.T
 	transport messenger.Transport
@@ -32,7 +32,7 @@ type fake struct {
 	objects map[fakeKey]*fakeObject
 	seq     uint64
 
-	// before is called for each write and read. If it returns false, the request is lost.
+	// before is a hook that is called before each read and write. If it returns false, the request is dropped.
 	before func(name string, body any) bool
 	after  func(name string, body any) bool // called after each write; if it returns false, the reply is lost
 
@@ -182,7 +182,7 @@ func (f *fake) mon(ev core.Received) core.Effect {
 	return core.Fail{To: ev.Request, Err: wire.NoHandler.Errorf("")}
 }
 
-// command only handles the "echo" command. Its JSON is sent in several parts.
+// command handles only the "echo" command, and sends its JSON reply in several parts.
 func (f *fake) command(ev core.Received, c *wire.Command) core.Effect {
 	if c.Name != "echo" {
 		return core.Fail{To: ev.Request, Err: wire.Denied.Errorf("no such command")}

@@ -77,7 +77,8 @@ func TestFS(t *testing.T) {
 
 	w.Abort()
 
-	// Check against a real OSD the request that a File sends to verify that only the object's metadata has changed.
+	// If an open object changes, File sends a request to verify that only its metadata has changed. Check that a real
+	// OSD handles this request.
 	pool.Client().SetPiece(client.PieceSize)
 	_, err = pool.Put(ctx, "plain", strings.NewReader(strings.Repeat("z", 200<<10)), client.PutOptions{})
 	must(err)

@@ -58,8 +58,8 @@ var errFailing = errors.New("the disk is gone")
 
 func (failing) Read([]byte) (int, error) { return 0, errFailing }
 
-// TestSwitchWithoutAnswer drops the request that commits a put's new manifest in one case, and only its reply in
-// another. In both cases the client must find out whether the manifest was committed.
+// TestSwitchWithoutAnswer drops either the request that commits a put's new manifest, or only the reply to that
+// request. In both cases the client must find out whether the manifest was committed.
 func TestSwitchWithoutAnswer(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -134,7 +134,7 @@ func TestSweep(t *testing.T) {
 	if res, err = p.GC(t.Context(), GCOptions{}); err != nil || res != (GCResult{}) {
 		t.Errorf("another gc: %+v, %v", res, err)
 	}
-	// Create a placeholder record (kind void) that has a put's note but no chunks.
+	// Create a placeholder object (kindVoid) that has a put's in-progress marker but no chunks.
 	_, _, err = p.write(t.Context(), "void", all(setXattr(attrKind, []byte(kindVoid)), setXattr(attrNote+strings.Repeat("0", 32), nil)))
 	wantError(t, err, nil)
 	if res, err = p.GC(t.Context(), GCOptions{Prefix: "a"}); err != nil || res != (GCResult{}) {

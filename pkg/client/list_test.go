@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestListAllNamespaces checks that a listing of all namespaces has each object with its namespace, and no chunks.
+// TestListAllNamespaces checks that listing all namespaces returns each object with its namespace, and omits chunks.
 func TestListAllNamespaces(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

@@ -30,7 +30,7 @@ func TestOpen(t *testing.T) {
 		flag, env, here string // cluster files
 		labs            []*fake
 		want            *fake
-		err             string // a part of the expected error
+		err             string // a substring of the expected error
 	}{
 		{name: "option", flag: file(one), env: file(two), here: file(two), want: one},
 		{name: "environment", env: file(one), here: file(two), want: one},
@@ -75,7 +75,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// pretendLab registers a lab whose only daemon is the process of this test.
+// pretendLab registers a fake lab that lists this test process as its only daemon.
 func pretendLab(t *testing.T, f *fake) {
 	dir := t.TempDir()
 	self, _ := running.FindProcess(os.Getpid())

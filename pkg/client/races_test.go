@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// racePiece is the chunk size in TestRaces. It is large enough for an unstriped object to exceed blindBytes and
-// firstBytes.
+// racePiece is the chunk size in TestRaces. It is large enough that an unstriped object can exceed the blindBytes and
+// firstBytes thresholds.
 const racePiece = 256 << 10
 
 var (
@@ -25,7 +25,7 @@ var (
 	}
 )
 
-// TestRaces executes testdata/races.txt, which the Python package must pass too.
+// TestRaces runs the test cases in testdata/races.txt, which are shared with the Python client.
 func TestRaces(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/races.txt")

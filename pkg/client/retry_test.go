@@ -13,8 +13,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// busy changes an object's data, attributes and omap before each request to it, as another client might, so every
-// request that depends on the object's version fails. The changes stop after the given number of requests.
+// busy simulates a competing client by changing an object's data, attributes and omap before each request to it, so
+// that every request that is conditional on the object's version fails. The changes stop after the given number of
+// requests.
 func (f *fake) busy(name string, times int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,8 +43,8 @@ func (f *fake) busy(name string, times int) {
 	}
 }
 
-// TestCallsSucceedDespiteConflicts checks that unconditional calls succeed although the object changes before each of
-// their requests.
+// TestCallsSucceedDespiteConflicts checks that client operations without preconditions succeed even if the object
+// changes before every request that they send.
 func TestCallsSucceedDespiteConflicts(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -103,7 +104,7 @@ func TestCallsSucceedDespiteConflicts(t *testing.T) {
 	}
 }
 
-// onlyWriter is a Writer without Restart, such as a pipe.
+// onlyWriter is an io.Writer that, like a pipe, has no Restart method.
 type onlyWriter struct{}
 
 func (onlyWriter) Write(b []byte) (int, error) { return len(b), nil }

@@ -79,7 +79,7 @@ func TestUnfinishedWriterLeavesOldObject(t *testing.T) {
 		wantOnly(t, f, p, old)
 
 		for result, ended := startWriter(t.Context(), t, p, data).result, false; !ended; {
-			runtime.GC() // the Writer is unreachable, so collecting it aborts it
+			runtime.GC() // the Writer is unreachable, so garbage collection aborts its upload
 			select {
 			case <-result.done:
 				ended = true

@@ -7,9 +7,9 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestAddAfterEarlyRecovery checks that members can be added after a disaster recovery of a log that had only one
-// entry. New members must be sent the snapshot written by the recovery, even though the log is not missing any earlier
-// entries.
+// TestAddAfterEarlyRecovery checks that members can be added after disaster recovery of a log that had only one entry.
+// New members must be sent the snapshot written by the recovery, even though no earlier entries have been trimmed from
+// the log.
 func TestAddAfterEarlyRecovery(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		for m := range 3 {
@@ -31,7 +31,7 @@ func TestAddAfterEarlyRecovery(t *testing.T) {
 }
 
 // TestNeverAgreedBehindSnapshot checks that a member discards its uncommitted entries when it installs a snapshot from
-// the new leader whose last index falls within those entries.
+// the new leader, even if those entries extend past the snapshot's last index.
 func TestNeverAgreedBehindSnapshot(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		old := a.leader()

@@ -23,19 +23,19 @@ import (
 type cluster struct {
 	t       testing.TB
 	members []*testMember
-	edit    func(*Config) // changes each Config before Open
+	edit    func(*Config) // modifies each member's Config before Open
 	late    bool          // if set, some messages are delayed by seconds
 	resend  atomic.Int32  // number of upcoming messages to delay as if TCP retransmitted a lost packet (200 ms or more)
 
 	under sync.WaitGroup // messages in flight
 	over  context.Context
-	calls atomic.Int64 // number of calls by all members
+	calls atomic.Int64 // total number of RPCs sent by all members
 
 	mu    sync.Mutex
 	nodes map[string]*testMember // by member id
 }
 
-// testMember is one member, across restarts of its process.
+// testMember is one member of the test cluster. It outlives restarts of the member's simulated process.
 type testMember struct {
 	c    *cluster
 	name string
@@ -249,7 +249,7 @@ func (m *testMember) call(ctx context.Context, to core.Member, class wire.Class,
 	return nil, nil, ctx.Err()
 }
 
-// carry delivers a call even if the caller is no longer waiting for the reply.
+// carry delivers an RPC to the other member, even if the caller is no longer waiting for the reply.
 func (m *testMember) carry(ctx context.Context, other *testMember, call *wire.LogCall, bulk []byte) served {
 	late, cancel := context.WithTimeout(m.c.over, time.Minute) // the message may sit in a network buffer this long
 	defer cancel()
@@ -286,7 +286,7 @@ func (m *testMember) carry(ctx context.Context, other *testMember, call *wire.Lo
 	return served{reply, b, err}
 }
 
-// delay returns how long a message takes.
+// delay returns the simulated network latency for one message.
 func (c *cluster) delay() time.Duration {
 	if c.resend.Add(-1) >= 0 {
 		return 250 * time.Millisecond

@@ -125,7 +125,7 @@ func TestRefusedRequests(t *testing.T) {
 	}
 }
 
-// FuzzDecode checks that any input results in a request that raft can handle, or in an error.
+// FuzzDecode checks that decoding arbitrary input yields either an error or a request that raft can handle.
 func FuzzDecode(f *testing.F) {
 	for _, request := range requests() {
 		kind, b := encodeWhole(request)

@@ -15,7 +15,7 @@ var (
 	soak    = flag.Duration("soak", 0, "how long to look for what the tests do not find, in simulated time")
 )
 
-// TestContract runs the scenarios of package logtest.
+// TestContract runs the replicated-log contract tests from package logtest.
 func TestContract(t *testing.T) {
 	for _, s := range logtest.Scenarios {
 		t.Run(s.Name, func(t *testing.T) {

@@ -9,8 +9,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestLeaderKilled measures how long commands wait for a new leader, with the default settings, in
-// virtual time.
+// TestLeaderKilled measures, in virtual time and with the default settings, how long commands wait for a new leader.
 func TestLeaderKilled(t *testing.T) {
 	for _, fault := range []struct {
 		name string

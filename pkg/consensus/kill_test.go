@@ -47,7 +47,8 @@ func write(dir string) error {
 	}
 }
 
-// TestKilledWriter checks that after its process is killed, a store has exactly what it reported as written.
+// TestKilledWriter kills a process that is writing to a log store, and checks that the store contains exactly what the
+// process reported as written.
 func TestKilledWriter(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	dir := makeTest(t)

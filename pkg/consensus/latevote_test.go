@@ -13,9 +13,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestLateVote checks that a vote from an earlier term is not counted. Member a is a candidate. Before it gets b's
-// vote, it receives a heartbeat from c, the leader of the next term. If that heartbeat bypassed raft's main loop, a
-// would still count the vote and become a second leader in c's term.
+// TestLateVote checks that a vote from an earlier term is not counted. Candidate A receives a heartbeat from C, the
+// leader of the next term, and only then gets B's vote. If that heartbeat bypassed raft's main loop, A would still
+// count the vote and become a second leader in C's term.
 func TestLateVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

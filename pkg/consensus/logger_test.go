@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRaftLog checks that the log has raft's warnings, except those that occur in every new cluster.
+// TestRaftLog checks that raft's warnings are logged, except for those that occur in every new cluster.
 func TestRaftLog(t *testing.T) {
 	var out strings.Builder
 	l := newRaftLog(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})))

@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// makeTest creates a log store. openTest opens it, and fails the test on error.
+// makeTest creates a log store in a temporary directory, which openTest can then open. Both fail the test on error.
 func makeTest(t testing.TB) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -80,7 +80,7 @@ func sameEntries(s raft.LogStore, first, last uint64) error {
 	return nil
 }
 
-// TestLogStore checks what raft requires of a log store, before and after the store is reopened.
+// TestLogStore checks that the log store meets raft's requirements, both before and after it is reopened.
 func TestLogStore(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
@@ -311,7 +311,7 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// TestNoSpace checks that a full disk does not count as corruption, and that the error says what to do.
+// TestNoSpace checks that a full disk is not reported as corruption, and that the error tells the operator what to do.
 func TestNoSpace(t *testing.T) {
 	for _, err := range []error{
 		&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC},

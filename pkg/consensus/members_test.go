@@ -57,7 +57,7 @@ func (a *observer) until(what string, true func() bool) {
 	a.t.Fatalf("after a minute it is still not true that %s", what)
 }
 
-// leader returns a leader that the other members accept.
+// leader returns the index of the member that the other members accept as leader.
 func (a *observer) leader() int {
 	a.t.Helper()
 	leader := -1
@@ -173,9 +173,9 @@ func TestMembers(t *testing.T) {
 	})
 }
 
-// TestAddsOnlyAnsweringMembers checks that a monitor only becomes a member if it replies at its address with the right
-// id. A rejected attempt leaves nothing behind, and a member that stops responding after being added can be removed
-// immediately.
+// TestAddsOnlyAnsweringMembers checks that a monitor is added as a member only if it replies at its address with the
+// expected id. A rejected attempt leaves no state behind, and a member that stops responding after being added can be
+// removed immediately.
 func TestAddsOnlyAnsweringMembers(t *testing.T) {
 	bubble(t, 1, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -309,7 +309,7 @@ func TestHungDiskEndsTheProcess(t *testing.T) {
 		if took := time.Since(began); !errors.Is(err, ErrDisk) || took < 5*time.Second || took > 6*time.Second {
 			t.Errorf("after %v: %v", took, err)
 		}
-		mem.heal() // raft can only stop once the disk works; a real process would just exit
+		mem.heal() // raft cannot stop until the disk recovers; a real process would just exit
 		n := mem.node
 		mem.node = nil
 		_ = n.raft.Shutdown().Error()
@@ -353,8 +353,8 @@ func TestRecover(t *testing.T) {
 		a.wantVoters("a", 0)
 		a.until("it has all commands", func() bool { return a.state[0].Count == 20 && a.leading[0].Me })
 		a.commit(0)
-		// The other monitors join as new members. The old members, which are unaware of the recovery, must not disrupt
-		// the log.
+		// Replace the lost monitors with new members. The old members, which are unaware of the recovery, must not
+		// disrupt the log.
 		a.c.Restart(1)
 		a.c.add("d", nil)
 		if p := a.change(0, core.AddMember, testID("d")); p.Outcome != core.Committed {

@@ -25,8 +25,8 @@ func newLogCluster(t *testing.T, names ...string) *observer {
 	return observe(t, c)
 }
 
-// empty replaces a member's data directory with an empty one under the same member id, as mkfs does if the cluster file
-// is unchanged.
+// empty replaces a member's data directory with an empty one under the same member id, as rerunning mkfs with an
+// unchanged cluster file would.
 func (m *testMember) empty() { m.remake(unverifiedFolder{folder: newFolderID()}) }
 
 func (m *testMember) remake(b unverifiedFolder) {
@@ -145,8 +145,8 @@ func TestNewLogWithoutOne(t *testing.T) {
 }
 
 // TestOneEmptied checks a cluster in which one member lags, one has lost its data directory, and only the third is up
-// to date. If the wiped member could vote under its old id, it would elect the lagging member and committed entries
-// would be lost.
+// to date. If the wiped member could vote under its old id, it could help elect the lagging member, and committed
+// entries would be lost.
 func TestOneEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")

@@ -44,8 +44,8 @@ func stateSnapshot(t *testing.T, s *snapshots, term, index uint64) {
 	}
 }
 
-// TestPrepare checks the states that a crash may leave in a directory, and how prepare corrects them before raft
-// starts.
+// TestPrepare sets up each state that a crash can leave in a data directory, and checks that prepare repairs it before
+// raft starts.
 func TestPrepare(t *testing.T) {
 	for _, tt := range []struct {
 		name        string

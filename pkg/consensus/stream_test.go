@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// largeState is a Machine whose state needs several messages.
+// largeState is a Machine whose snapshot is too large for a single message.
 type largeState struct{ logtest.Machine }
 
 const extraStateSize = 3*snapshotPart + 12345
@@ -100,7 +100,7 @@ func TestParts(t *testing.T) {
 	ok(part(1, 0, state[:40], false))
 	refused(part(1, 39, state[39:], true))
 	refused(part(2, 40, state[40:], true))
-	refused(part(1, 40, state[40:], false)) // it is the last part, but not marked as such
+	refused(part(1, 40, state[40:], false)) // the last part, but without the flag that marks it as last
 	refused(part(1, 40, state[40:50], true))
 	refused(part(1, 40, append(bytes.Clone(state[40:]), 1), true))
 	ok(part(3, 0, state[:10], false)) // another snapshot starts
@@ -125,8 +125,8 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestLateSnapshot checks that a snapshot older than the member's current state is not passed to raft, which would roll
-// the state back to it.
+// TestLateSnapshot checks that a snapshot older than the member's current state is not passed to raft, because raft
+// would roll the state back to that snapshot.
 func TestLateSnapshot(t *testing.T) {
 	tr := testTransport(t)
 	mon, _ := wire.ParseEntity("mon.a")
@@ -142,8 +142,8 @@ func TestLateSnapshot(t *testing.T) {
 	}
 }
 
-// TestServeRefuses checks that a request under another member's id is rejected, as is every request while the disk
-// hangs.
+// TestServeRefuses checks that a request is rejected if it carries another member's id, and that all requests are
+// rejected while the disk is hung.
 func TestServeRefuses(t *testing.T) {
 	tr := testTransport(t)
 	kind, b := encodeWhole(requests()["vote"])

@@ -20,7 +20,7 @@ func TestRebuildTwiceChangesNothing(t *testing.T) {
 	})
 }
 
-// twoClasses has devices of the classes hdd and ssd, and a rule that takes the class "tape", which no device has.
+// twoClasses is a CRUSH map with hdd and ssd devices, and a rule that selects the class "tape", which no device has.
 const twoClasses = `device 0 osd.0 class hdd
 device 1 osd.1 class ssd
 type 1 host
@@ -55,8 +55,8 @@ func TestRebuildShadows(t *testing.T) {
 			}
 		}
 	}
-	// The weight set has weights for host a but not for host b, so b's regular weights are used. It has two positions
-	// for bucket r but only one for a, so a's single position is used for both.
+	// The weight set has weights for host "a" but not for host "b", so the regular weights are used for "b". It has two
+	// positions for bucket "r" but only one for "a", whose single position is therefore used for both.
 	want := map[string][][]Weight{
 		"a~hdd":  {{3 * One / 2, 5 * One / 2}},
 		"a~tape": {{}},

@@ -104,7 +104,8 @@ func setEqualWeights(m *Map) {
 	}
 }
 
-// weightSet returns a default weight set with different weights at each position. It has no entry for some buckets.
+// weightSet returns a default weight set with different weights at each position. Some buckets are left without an
+// entry.
 func weightSet(m *Map, positions int, ids bool) ChooseArgs {
 	set := ChooseArgs{ID: DefaultChooseArgs}
 	for i := range m.Buckets {

@@ -16,8 +16,8 @@ func crushtool(t *testing.T) string {
 	return testenv.Program(t, "crushtool", "ceph-base")
 }
 
-// compileAndDump compiles a text with crushtool and returns the dump of the result. If crushtool rejects the text, ok
-// is false and complaint is its output.
+// compileAndDump compiles a text-format CRUSH map with crushtool and returns a dump of the result. If crushtool rejects
+// the text, ok is false and complaint holds its error output.
 func compileAndDump(t tester, tool, dir string, text []byte) (dump []byte, complaint string, ok bool) {
 	t.Helper()
 	in, out := filepath.Join(dir, "map.txt"), filepath.Join(dir, "map.bin")

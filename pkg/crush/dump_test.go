@@ -63,7 +63,7 @@ func TestParseDump(t *testing.T) {
 	checkEqual(t, m, want)
 }
 
-// TestParseDumpEdits changes one part of a dump at a time. want is the expected warning or error.
+// TestParseDumpEdits modifies one part of a dump at a time, and checks for the expected warning or error.
 func TestParseDumpEdits(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ old, new, want string }{
@@ -114,8 +114,8 @@ func TestParseDumpEdits(t *testing.T) {
 	}
 }
 
-// TestParseDumpFindsRulesByRuleset reads a rule whose ruleset differs from its id. Before Ceph 12 that was possible,
-// and pools referred to the ruleset.
+// TestParseDumpFindsRulesByRuleset parses a rule whose ruleset differs from its id. Releases before Ceph 12 allowed
+// this, and pools referred to rules by ruleset.
 func TestParseDumpFindsRulesByRuleset(t *testing.T) {
 	t.Parallel()
 	m, warnings, err := ParseDump([]byte(strings.Replace(smallDump, `"rule_id": 0`, `"rule_id": 0, "ruleset": 4`, 1)))
@@ -124,10 +124,10 @@ func TestParseDumpFindsRulesByRuleset(t *testing.T) {
 	}
 }
 
-// positionInError matches the position in an error.
+// positionInError matches the line and column in an error message.
 var positionInError = regexp.MustCompile(`line [0-9]+:[0-9]+: `)
 
-// TestDumpKeys checks that keys are in the same order as in the output of crushtool.
+// TestDumpKeys checks that a dump lists its JSON keys in the same order as crushtool does.
 func TestDumpKeys(t *testing.T) {
 	t.Parallel()
 	for name, src := range vectorMaps(t, "*/*.json") {

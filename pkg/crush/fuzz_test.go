@@ -19,7 +19,7 @@ func seeds(f *testing.F, form func([]byte) ([]byte, error), patterns ...string) 
 
 func unchanged(src []byte) ([]byte, error) { return src, nil }
 
-// FuzzParseText checks that any text that parses is printed as an equivalent text.
+// FuzzParseText checks that any text-format map that parses can be printed back as equivalent text.
 func FuzzParseText(f *testing.F) {
 	seeds(f, unchanged, "vectors/*.txt", "text/*.txt")
 	f.Add([]byte("A title\n$ crushtool -d map\n" + plainText + "$ exit"))
@@ -38,7 +38,7 @@ func FuzzParseText(f *testing.F) {
 	})
 }
 
-// FuzzParseDump checks that any dump that parses is printed as an equivalent dump.
+// FuzzParseDump checks that any JSON dump that parses can be printed back as an equivalent dump.
 func FuzzParseDump(f *testing.F) {
 	seeds(f, unchanged, "vectors/*.json", "text/*.json")
 	f.Add([]byte("talk {" + smallDump + ", \"crushmap\": " + smallDump + "} talk"))

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// genMap generates valid maps that the text format can represent exactly: everything has a name, a float32 can hold the
-// weights, and the shadow trees match the classes.
+// genMap generates valid maps that the text format can represent exactly: every item has a name, every weight fits in a
+// float32, and the shadow trees match the device classes.
 func genMap() *rapid.Generator[*Map] { return rapid.Custom(drawMap) }
 
 func drawMap(t *rapid.T) *Map {
@@ -35,8 +35,8 @@ func drawMap(t *rapid.T) *Map {
 	return g.m
 }
 
-// tooHeavy reports whether a weight set has weights too large for a float32 to represent exactly. The text format
-// cannot round-trip these: it can omit such a weight for a bucket, but not in a weight set.
+// tooHeavy reports whether a weight set has weights too large for a float32 to represent exactly. Such a weight set
+// cannot round-trip through the text format, which allows a weight to be omitted in a bucket but not in a weight set.
 func tooHeavy(a ChooseArg) bool {
 	return slices.ContainsFunc(a.Weights, func(ws []Weight) bool { return len(ws) > 0 && slices.Max(ws) >= 256*One })
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestHashBlocksEqualOneByOne checks that items hashed together have the same hashes as items hashed one by one, for
-// every block length. (Other tests compare whole mappings with Ceph.)
+// TestHashBlocksEqualOneByOne checks that hashing items in blocks gives the same results as hashing them individually,
+// for every block length. (Other tests compare whole mappings with Ceph.)
 func TestHashBlocksEqualOneByOne(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -6,7 +6,7 @@ import (
 )
 
 // TestMapAppends checks that Map appends to dst without counting its existing elements as results, and that one Scratch
-// works for two maps whose uniform buckets have the same ids.
+// can be reused across two maps whose uniform buckets have the same ids.
 func TestMapAppends(t *testing.T) {
 	t.Parallel()
 	var s, fresh Scratch

@@ -63,7 +63,7 @@ func atoi(t testing.TB, s string) int {
 	return n
 }
 
-// lines returns the reference mappings in the file: the line for x is at index x.
+// lines returns the reference mappings in the file, indexed by CRUSH input x.
 func (v vector) lines(t testing.TB) []string {
 	t.Helper()
 	f, err := os.Open(filepath.Join("testdata/vectors", v.file))
@@ -128,7 +128,7 @@ func listOf(items []ItemID) string {
 	return strings.ReplaceAll(fmt.Sprint(items), " ", ",")
 }
 
-// TestMappingsEqualCeph checks every reference mapping, with both the text and the JSON of each map.
+// TestMappingsEqualCeph checks every reference mapping, loading each map from both its text and its JSON form.
 func TestMappingsEqualCeph(t *testing.T) {
 	t.Parallel()
 	for _, v := range readVectors(t) {

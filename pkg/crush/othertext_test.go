@@ -12,7 +12,8 @@ root default { alg straw2 item osd.0 weight 1.0 }
 rule r { id 0 type replicated step take default step emit }
 `
 
-// TestReadSkipsOtherText reads maps that were pasted from terminals, mails and web pages, with other text around them.
+// TestReadSkipsOtherText parses maps that were pasted from terminals, emails and web pages along with unrelated
+// surrounding text.
 func TestReadSkipsOtherText(t *testing.T) {
 	t.Parallel()
 	want := parseText(t, []byte(plainText))

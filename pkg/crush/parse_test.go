@@ -55,7 +55,7 @@ func rule(steps string) string {
 	return "host h { alg straw2 item osd.0 }\nrule x { id 0 type replicated min_size 1 max_size 10\n" + steps + " step emit }"
 }
 
-// badTexts lists map texts that must be rejected with an error that contains want. If ours is set, only Zeph rejects
+// badTexts lists map texts that must be rejected with an error containing "want". If "ours" is set, only Zeph rejects
 // the text; crushtool accepts it.
 var badTexts = []struct {
 	name, text, want string

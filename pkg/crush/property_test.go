@@ -67,9 +67,9 @@ func moved(before, after [][]ItemID) int {
 	return n
 }
 
-// TestAddingADeviceMovesLittle checks that adding a device moves at most the new device's share of the replicas times
-// the depth of the hierarchy. The depth is a factor because the device adds weight to its ancestor at every level, and
-// each of those changes moves data.
+// TestAddingADeviceMovesLittle checks that when a device is added, the fraction of replicas that move is at most the
+// new device's share of the weight times the depth of the hierarchy. The depth matters because the device adds weight
+// to its ancestor at every level, and each of those changes moves data.
 func TestAddingADeviceMovesLittle(t *testing.T) {
 	t.Parallel()
 	before := cluster(4, 4, 4)
@@ -80,8 +80,8 @@ func TestAddingADeviceMovesLittle(t *testing.T) {
 	checkMoves(t, before, after, One)
 }
 
-// TestRemovingADeviceMovesLittle checks that removing a device moves at most that device's share of the replicas times
-// the depth of the hierarchy.
+// TestRemovingADeviceMovesLittle checks that when a device is removed, the fraction of replicas that move is at most
+// that device's share of the weight times the depth of the hierarchy.
 func TestRemovingADeviceMovesLittle(t *testing.T) {
 	t.Parallel()
 	before := cluster(4, 4, 4)
@@ -215,8 +215,8 @@ func TestIndepKeepsPositions(t *testing.T) {
 	}
 }
 
-// TestFirstnShiftsLaterItems marks a device out and checks its replicated mappings. The other devices stay in the same
-// order, those after the out device move up, and a new one is added.
+// TestFirstnShiftsLaterItems marks a device out and checks the firstn mappings that contained it. The remaining devices
+// keep their order, those after the out device shift forward, and a replacement is added.
 func TestFirstnShiftsLaterItems(t *testing.T) {
 	t.Parallel()
 	m := cluster(4, 4, 4)

@@ -39,7 +39,8 @@ func TestNegLogIsCloseToTheLogarithm(t *testing.T) {
 	}
 }
 
-// TestStraw2WithoutDivision compares straw2 with its definition: the item with the largest ln(u)/weight.
+// TestStraw2WithoutDivision checks that the division-free straw2 implementation matches the definition, which picks the
+// item with the largest ln(u)/weight.
 func TestStraw2WithoutDivision(t *testing.T) {
 	t.Parallel()
 	weights := []Weight{0, 1, 0x8000, One, One, 3 * One, 1000 * One, math.MaxUint32, 0, One / 3}

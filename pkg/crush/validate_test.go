@@ -2,8 +2,8 @@ package crush
 
 import "testing"
 
-// TestTooManyPathsAreRefused checks a small map with 40 levels, in which each bucket contains both buckets of the next
-// level. It has a trillion paths, so code that follows each of them would never finish.
+// TestTooManyPathsAreRefused checks that validation rejects a small map with 40 levels, in which each bucket contains
+// both buckets of the next level. The map has a trillion paths, so code that follows each of them would never finish.
 func TestTooManyPathsAreRefused(t *testing.T) {
 	t.Parallel()
 	m := &Map{Tunables: DefaultTunables(), Devices: []Device{{ID: 0, Name: "osd.0"}}}

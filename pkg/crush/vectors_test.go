@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// tester has the methods of *testing.T that helpers need. *rapid.T has them too.
+// tester is the subset of *testing.T's methods that the helpers need, so that they also accept a *rapid.T.
 type tester interface {
 	Helper()
 	Errorf(format string, args ...any)
@@ -19,8 +19,8 @@ type tester interface {
 	Fatal(args ...any)
 }
 
-// vectorMaps returns the files in testdata that match a pattern, keyed by name. They are maps as Ceph's tools print
-// them.
+// vectorMaps returns the contents of the files in testdata that match a pattern, keyed by name. Each file is a CRUSH
+// map as printed by Ceph's tools.
 func vectorMaps(t tester, pattern string) map[string][]byte {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join("testdata", pattern))

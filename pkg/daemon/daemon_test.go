@@ -74,7 +74,7 @@ func TestNumbersAndTexts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "toy.yaml")
 	for _, tt := range []struct {
 		number, text string
-		want         int // 0 means rejected
+		want         int // the expected number; 0 if the input must be rejected
 	}{
 		{"8", "a", 8}, {"010", "007", 10}, {"08", "0x10", 8}, {"0x10", "a", 0}, {"0b11", "a", 0}, {"1e3", "a", 0}, {"007", "1e3", 7}, {"3", "true", 3}, {"3", "1_000", 3},
 	} {

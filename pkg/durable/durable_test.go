@@ -48,7 +48,7 @@ func TestWriteFileKeepsOldOnFailure(t *testing.T) {
 	if err := os.WriteFile(path, []byte("old"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	// a directory at this path makes creating the temporary file fail
+	// Create a directory at the temporary file's path, so that creating that file fails.
 	if err := os.Mkdir(path+Suffix, 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestFree checks that free space is counted in fragments, which are smaller than blocks on some file systems.
+// TestFree checks that free space is computed from the fragment size (Frsize), which is smaller than the block size on
+// some file systems.
 func TestFree(t *testing.T) {
 	t.Parallel()
 	if got := free(&syscall.Statfs_t{Bavail: 10, Bsize: 1 << 20, Frsize: 4096}); got != 40960 {

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// A copied lab is a separate lab: neither sees, stops or replaces the other's daemons.
+// Copying a lab's directory yields an independent lab: neither lab sees, stops or replaces the other's daemons.
 func TestCopy(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, filepath.Join(t.TempDir(), "first"))
@@ -169,7 +169,7 @@ func TestStablePorts(t *testing.T) {
 	}
 }
 
-// A lab starts without the daemons whose directories are missing.
+// If some daemons' directories are missing, the lab starts without those daemons.
 func TestMissingFolder(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -183,7 +183,7 @@ func TestMissingFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f.unhealthy = true // because two daemons are down
+	f.unhealthy = true // the cluster is unhealthy, because two daemons are down
 	l = up(t, f, Options{Dir: l.Dir(), Bin: opts.Bin, connect: opts.connect})
 	for _, d := range list(t, l) {
 		lost := d.Name == "osd.1" || d.Name == "mon.c"

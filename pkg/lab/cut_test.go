@@ -135,14 +135,14 @@ func TestCut(t *testing.T) {
 	seen("refused", "cut off, refused")
 	must(l.Rejoin(ctx, "osd.0"))
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.1"}}))
-	seen("open", "cut off from osd.1") // this process is not osd.1
+	seen("open", "cut off from osd.1") // still reachable, because only osd.1 is partitioned from osd.0
 	if got := dial(t, find(t, l, "osd.1"), "open"); got != "open" {
 		t.Errorf("osd.1: %s", got)
 	}
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true})) // heals one of the two identical partitions
-	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))               // there is no such partition
+	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))               // no effect, because no such partition exists
 	seen("refused", "cut off from osd.1", "cut off, refused")
 	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	seen("open", "cut off from osd.1")
@@ -218,7 +218,7 @@ func TestHang(t *testing.T) {
 		t.Helper()
 		d := find(t, l, "osd.0")
 		for end := time.Now().Add(time.Minute); d.State != want && time.Now().Before(end) && Sleep(ctx, pollInterval) == nil; {
-			d = find(t, l, "osd.0") // strace stops all threads for a moment when it attaches
+			d = find(t, l, "osd.0") // poll, because strace briefly stops all threads when it attaches
 		}
 		if d.State != want || !slices.Equal(d.Faults, faults) {
 			t.Errorf("%s with %q, want %s with %q", d.State, d.Faults, want, faults)
@@ -258,7 +258,7 @@ func TestHang(t *testing.T) {
 }
 
 // A process with I/O stuck on a hung disk may be unable to exit until the disk is unblocked. Until then, no other
-// process can use its files.
+// process can use the stuck process's files.
 func TestExitWhileDiskHangs(t *testing.T) {
 	testenv.Needs(t, CanHang())
 	f := &fakeMons{}
@@ -298,7 +298,8 @@ func TestExitWhileDiskHangs(t *testing.T) {
 	if now := find(t, l, "osd.0"); now.State != Dead {
 		t.Errorf("after its disk was released it is %s", now.State)
 	}
-	if err := l.Start(t.Context(), "osd.0"); err != nil { // no other process has its files open
+	// must succeed, because no other process has the OSD's files open
+	if err := l.Start(t.Context(), "osd.0"); err != nil {
 		t.Error(err)
 	}
 }

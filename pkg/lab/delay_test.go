@@ -110,7 +110,7 @@ func TestQueue(t *testing.T) {
 	}
 }
 
-// leadTo routes the packets for a listener through a queue.
+// leadTo routes the packets addressed to a listener through the queue q.
 func leadTo(t *testing.T, to net.Listener, q *Queue) {
 	t.Helper()
 	filter := Filter{Hook: "OUTPUT", Owner: "zeph test " + t.TempDir()}
@@ -123,7 +123,7 @@ func leadTo(t *testing.T, to net.Listener, q *Queue) {
 	t.Cleanup(func() { filter.Remove() })
 }
 
-// A throttled link is slow. After Close, packets pass immediately.
+// Throttling limits a link's throughput. After Close, packets pass without delay.
 func TestThrottle(t *testing.T) {
 	testenv.Needs(t, CanDelay())
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")

@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// fakeInit acts as an init process or as its child, which waits for SIGTERM.
+// fakeInit runs the test binary as either an init process or that process's child. The child waits for SIGTERM.
 func fakeInit() int {
 	if os.Getenv("ZEPH_TEST_CHILD") == "" {
 		os.Setenv("ZEPH_TEST_CHILD", "yes")

@@ -14,8 +14,9 @@ import (
 	"zeph/pkg/client"
 )
 
-// TestSharedDiskFills completely fills the disk that all daemons share. They must survive a write that does not fit,
-// restart, serve reads and deletes, and accept writes again once there is space.
+// TestSharedDiskFills completely fills the disk that all daemons share. The daemons must survive a write that does not
+// fit, and must still be able to restart and to serve reads and deletes. They must accept writes again once there is
+// space.
 func TestSharedDiskFills(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	smalldisk.Run(t, "200m", func(t *testing.T, dir string) {

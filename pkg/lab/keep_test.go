@@ -51,8 +51,7 @@ func TestKeep(t *testing.T) {
 	}
 }
 
-// TestRunAsInit runs an init process, which returns its child's exit code. The child
-// receives the signals that are sent to the init process.
+// TestRunAsInit checks that an init process forwards signals to its child and exits with the child's exit code.
 func TestRunAsInit(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -67,7 +66,7 @@ func TestRunAsInit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := out.Read(make([]byte, 1)); err != nil { // the child waits for a signal
+		if _, err := out.Read(make([]byte, 1)); err != nil { // block until the child is ready to receive a signal
 			t.Fatal(err)
 		}
 		if err := cmd.Process.Signal(signal); err != nil {

@@ -25,7 +25,7 @@ func up(t *testing.T, f *fakeMons, opts Options) *Lab {
 	}
 	t.Cleanup(func() {
 		if _, err := os.Stat(l.Dir()); err != nil {
-			return // the test removed it
+			return // the test has already removed the lab
 		}
 		if err := l.Down(context.Background()); err != nil {
 			t.Error(err)
@@ -209,8 +209,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestAddTogether adds OSDs in parallel. Their directories must be created concurrently so that the OSDs also come up
-// together.
+// TestAddTogether adds OSDs in parallel. Their directories must be created concurrently, so that the OSDs come up at
+// about the same time.
 func TestAddTogether(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -395,7 +395,7 @@ func TestUpAfterCutShort(t *testing.T) {
 	}
 }
 
-// nothingLeft checks that the directory does not exist, and that no process has it in its arguments.
+// nothingLeft checks that dir does not exist, and that it appears in no running process's command line.
 func nothingLeft(t *testing.T, dir string) {
 	t.Helper()
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
@@ -437,7 +437,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// After one monitor has been recovered on its own, the monitors that the recovery removed must not start from their old
+// After disaster recovery from a single monitor, the monitors that the recovery removed must not start from their old
 // data directories.
 func TestRemovedMonitors(t *testing.T) {
 	f := &fakeMons{}
@@ -483,14 +483,14 @@ func TestRemovedMonitors(t *testing.T) {
 	if err := l.Down(ctx); err != nil {
 		t.Fatal(err)
 	}
-	// now two monitors were recovered independently, each removing the other
+	// Simulate two monitors that were recovered independently, each of which removed the other.
 	write(filepath.Join(b.Folder, "removed"), "a/"+a.Store+"\nc/5\n")
 	if _, err := Up(ctx, Options{Dir: l.Dir(), Bin: opts.Bin, connect: opts.connect}); !errors.As(err, &not) {
 		t.Errorf("up: %v", err)
 	}
 }
 
-// A cluster with one OSD always has a health warning.
+// A lab with a single OSD must start successfully, even though such a cluster always has a health warning.
 func TestTooSmallToBeHealthy(t *testing.T) {
 	f := &fakeMons{unhealthy: true, check: "TOO_FEW_OSDS"}
 	opts := f.options(t, t.TempDir())

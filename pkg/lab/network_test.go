@@ -99,7 +99,7 @@ func TestStaleNetwork(t *testing.T) {
 	if err := os.Mkdir(gone.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	// Hold the lab's lock, or other labs would immediately remove its network as stale.
+	// Hold this lab's lock, because other labs would otherwise immediately remove its network as stale.
 	unlock, err := gone.lock(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,8 @@ func setAll(t *testing.T, env map[string]string) {
 	}
 }
 
-// A lab that was started in a login session is found without the session's environment variables, and vice versa.
+// A lab started in a login session can be found from a process without the session's environment variables, such as a
+// cron job, and vice versa.
 func TestFoundFromCron(t *testing.T) {
 	home := t.TempDir()
 	session := map[string]string{"HOME": home, "XDG_STATE_HOME": "", "XDG_RUNTIME_DIR": t.TempDir()}
@@ -55,7 +56,7 @@ func TestFoundFromCron(t *testing.T) {
 	}
 }
 
-// Paths are found without HOME, since systemd starts programs without it.
+// The default paths can be determined even if HOME is unset, as it is for programs started by systemd.
 func TestWithoutHome(t *testing.T) {
 	setAll(t, map[string]string{"HOME": "", "XDG_STATE_HOME": "", "XDG_RUNTIME_DIR": t.TempDir()})
 	if dir, err := DefaultDir(); err != nil || !filepath.IsAbs(dir) {

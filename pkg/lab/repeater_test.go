@@ -6,12 +6,13 @@ import (
 	"testing"
 )
 
-// frames returns what one side sends: a greeting, a command, a message of two frames, and a long message.
+// frames returns sample ZMTP data from one side of a connection: a greeting, a command, a two-frame message, and a long
+// message.
 func frames() (greets, readies, short, large string) {
 	return strings.Repeat("g", greeting), "\x04\x05READY", "\x01\x02ab\x00\x01c", "\x02\x00\x00\x00\x00\x00\x00\x01\x00" + strings.Repeat("x", 256)
 }
 
-// Complete messages are sent twice, but greetings and commands are not. Data that is not ZMTP is an error.
+// The repeater duplicates complete messages, but not greetings or commands. Data that is not ZMTP causes an error.
 func TestRepeat(t *testing.T) {
 	greets, readies, short, large := frames()
 	for _, tt := range []struct {

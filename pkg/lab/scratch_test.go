@@ -25,7 +25,7 @@ func TestScratch(t *testing.T) {
 		}
 	}
 	killed, kept := start(), start()
-	killed.owner.Close() // simulate the owner's exit, on which the kernel closes this file
+	killed.owner.Close() // simulate the owner's exit, when the kernel would close this file
 	if err := kept.End(true); err != nil {
 		t.Fatal(err)
 	}

@@ -76,7 +76,8 @@ func useKeys(t *testing.T, l *Lab) map[string]string {
 		{"": "auth get-or-create", "name": "client.app", "key": first, "mon": "allow r"},
 		{"": "auth get", "name": "client.app"},
 		{"": "auth rotate", "name": "client.app", "key": second},
-		{"": "auth get", "name": "client.app", "key": second}, // an unknown argument: the error must not echo its value
+		// "key" is not a valid argument here; the error must not echo its value
+		{"": "auth get", "name": "client.app", "key": second},
 		{"": "status"},
 	} {
 		name := command[""]

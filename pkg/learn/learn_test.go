@@ -13,7 +13,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// TestAnswers checks the answers in testdata. README.md explains the files.
+// TestAnswers grades the sample exercise answers in testdata. README.md explains the files.
 func TestAnswers(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "grades every answer in the simulator")
@@ -119,7 +119,7 @@ func demand(t *testing.T, text string, phrases []string) {
 	}
 }
 
-// formatted returns the full text of a grade.
+// formatted returns a grade formatted as text.
 func formatted(g *Grade) string {
 	var b strings.Builder
 	for i := range g.Claims {

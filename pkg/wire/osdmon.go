@@ -189,7 +189,7 @@ type Reached struct {
 	Classes Classes `cbor:"1,keyasint,omitzero"`
 }
 
-// Heard is an OSD that replies to pings.
+// Heard describes a peer OSD that is replying to the sender's pings.
 type Heard struct {
 	OSD  osdmap.OSDID `cbor:"1,keyasint"`
 	RTT  uint32       `cbor:"2,keyasint"`           // smoothed round-trip time, in microseconds
@@ -210,8 +210,8 @@ type PGStat struct {
 	Epoch      osdmap.Epoch   `cbor:"3,keyasint"`            // epoch of the primary's map
 	Interval   osdmap.Epoch   `cbor:"4,keyasint"`            // first epoch of the interval
 	Up         []osdmap.OSDID `cbor:"5,keyasint,omitempty"`  // the up set
-	Acting     []osdmap.OSDID `cbor:"6,keyasint,omitempty"`  // the first one is the primary
-	Version    PGVersion      `cbor:"7,keyasint,omitzero"`   // version of the last write
+	Acting     []osdmap.OSDID `cbor:"6,keyasint,omitempty"`  // the acting set, with the primary first
+	Version    PGVersion      `cbor:"7,keyasint,omitzero"`   // version of the PG's last write
 	Clean      osdmap.Epoch   `cbor:"8,keyasint"`            // last_epoch_clean: maps before it are not needed for this PG
 	Objects    uint64         `cbor:"9,keyasint,omitzero"`   // number of objects
 	Bytes      uint64         `cbor:"10,keyasint,omitzero"`  // total size of the objects
@@ -231,7 +231,8 @@ type PGStat struct {
 	DeepScrub  uint64         `cbor:"24,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
 	Log        uint64         `cbor:"25,keyasint,omitzero"`  // entries in the log
 	Anew       []osdmap.OSDID `cbor:"26,keyasint,omitempty"` // OSDs whose replica was unreadable and is being rebuilt
-	// Objects and Bytes are underestimates, because the primary is missing objects or has not counted them yet.
+	// Uncounted is true if Objects and Bytes are underestimates, because the primary is missing objects or has not
+	// counted them yet.
 	Uncounted bool `cbor:"27,keyasint,omitzero"`
 	// OSDs that keep the PG down because an unclean stop may have lost the newest writes in their logs.
 	Unconfirmed []osdmap.OSDID `cbor:"28,keyasint,omitempty"`
@@ -275,7 +276,8 @@ type BeaconReply struct {
 	Settings []Setting   `cbor:"5,keyasint,omitempty"`
 	Grace    []PeerGrace `cbor:"6,keyasint,omitempty"` // OSDs whose heartbeat grace period is longer than configured
 	Monmap   Monmap      `cbor:"7,keyasint,omitzero"`  // current monmap; sent only if the OSD has an older version
-	// settings of all daemons, sent with Settings; OSDs keep a backup in case all monitors are lost
+	// All holds the settings of every daemon and is sent along with Settings. OSDs keep it as a backup in case all
+	// monitors are lost.
 	All AllSettings `cbor:"8,keyasint,omitzero"`
 	// authentication policy and revocations; zero if the cluster has no auth database
 	Auth AuthNews `cbor:"9,keyasint,omitzero"`

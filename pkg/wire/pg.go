@@ -13,7 +13,7 @@ type PGHead struct {
 	To       GID          `cbor:"4,keyasint,omitzero"` // incarnation that the message is for
 }
 
-// Head returns the body's head.
+// Head returns h, which gives access to the PGHead of any message body that embeds one.
 func (h *PGHead) Head() *PGHead { return h }
 
 // PGMember is a member of an interval.
@@ -23,7 +23,7 @@ type PGMember struct {
 	GID   GID          `cbor:"3,keyasint"` // the OSD's incarnation in that interval
 }
 
-// PGInterval is a series of epochs in which a PG had the same members and settings.
+// PGInterval is a range of consecutive epochs during which a PG's members and settings did not change.
 type PGInterval struct {
 	First   osdmap.Epoch   `cbor:"1,keyasint"`
 	Last    osdmap.Epoch   `cbor:"2,keyasint,omitzero"` // 0: the interval is still open
@@ -32,18 +32,19 @@ type PGInterval struct {
 	Primary osdmap.OSDID   `cbor:"5,keyasint,omitzero"`  // acting primary; meaningless if Acting is empty
 	Size    uint32         `cbor:"6,keyasint,omitzero"`
 	MinSize uint32         `cbor:"7,keyasint,omitzero"`
-	Lease   uint64         `cbor:"8,keyasint,omitzero"`  // longest lease that its primary was granted, in microseconds
-	Wrote   bool           `cbor:"9,keyasint,omitzero"`  // the PG may have accepted writes
-	CutOff  bool           `cbor:"10,keyasint,omitzero"` // the osdmaps for the start of the interval have been trimmed
+	// longest read lease granted to the interval's primary, in microseconds
+	Lease  uint64 `cbor:"8,keyasint,omitzero"`
+	Wrote  bool   `cbor:"9,keyasint,omitzero"`  // the PG may have accepted writes
+	CutOff bool   `cbor:"10,keyasint,omitzero"` // the osdmaps for the start of the interval have been trimmed
 }
 
-// PGInfo describes one replica of a PG and the PG's history. The store keeps it as the PG's info.
+// PGInfo describes one replica of a PG and the PG's history. It is persisted in the store as the PG's info record.
 type PGInfo struct {
 	// Newest osdmap that the replica had processed when the info was written.
 	Epoch      osdmap.Epoch `cbor:"1,keyasint"`
 	Created    osdmap.Epoch `cbor:"2,keyasint,omitzero"` // epoch in which the pool was created
-	LastUpdate PGVersion    `cbor:"3,keyasint,omitzero"` // newest entry of its log
-	LogTail    PGVersion    `cbor:"4,keyasint,omitzero"` // newest entry that was trimmed from its log
+	LastUpdate PGVersion    `cbor:"3,keyasint,omitzero"` // version of the newest entry in the replica's log
+	LogTail    PGVersion    `cbor:"4,keyasint,omitzero"` // version of the newest entry trimmed from the replica's log
 	// First epoch of the last interval in which this replica was activated (last_epoch_started).
 	LES osdmap.Epoch `cbor:"5,keyasint,omitzero"`
 	// First epoch of the last interval in which all members are known to have activated.
@@ -55,11 +56,12 @@ type PGInfo struct {
 	Interval   PGInterval   `cbor:"10,keyasint"`           // current interval
 	Past       []PGInterval `cbor:"11,keyasint,omitempty"` // intervals since last_epoch_clean, oldest first
 	Cleared    osdmap.Epoch `cbor:"12,keyasint,omitzero"`  // Past omits intervals that ended before this epoch
-	// newest write whose result is no longer kept for duplicate detection
+	// DupTail is the version of the newest write whose result is no longer kept for duplicate detection.
 	DupTail PGVersion `cbor:"13,keyasint,omitzero"`
-	// Number of logged objects that the replica is missing; set only in messages.
+	// Missing is the number of objects that appear in the log but are missing from this replica. It is set only in
+	// messages.
 	Missing      uint64 `cbor:"14,keyasint,omitzero"`
-	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num that determines the replica's hash range
+	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // the pg_num from which the replica's hash range is computed
 	Objects      uint64 `cbor:"16,keyasint,omitzero"` // number of objects; set only in messages
 	Bytes        uint64 `cbor:"17,keyasint,omitzero"` // total size of the objects; set only in messages
 	Scrubbed     uint64 `cbor:"18,keyasint,omitzero"` // time of the last scrub, in milliseconds since 1970
@@ -69,7 +71,8 @@ type PGInfo struct {
 	// The replica was unreadable; until it is rebuilt, peering does not count it as a survivor of past intervals.
 	Damaged bool `cbor:"22,keyasint,omitzero"`
 	Unsure  bool `cbor:"23,keyasint,omitzero"` // the replica's store may have lost objects; set only in messages
-	// the store's count of unclean stops when peering last confirmed the log; stored, but never sent
+	// Confirmed is the value of the store's unclean-stop counter when peering last confirmed that this replica's log
+	// had lost no writes. It is persisted but never sent.
 	Confirmed   uint64 `cbor:"24,keyasint,omitzero"`
 	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // an unclean stop may have lost the log's newest writes; only in messages
 	// The replica is missing only objects whose writes were interrupted by an interval change. Set only in messages.

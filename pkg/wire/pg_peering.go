@@ -5,11 +5,12 @@ import "zeph/pkg/osdmap"
 // PGQuery requests a replica's info or log.
 type PGQuery struct {
 	PGHead
-	Log   bool      `cbor:"5,keyasint,omitzero"` // requests the log, too
+	Log   bool      `cbor:"5,keyasint,omitzero"` // also request the log
 	After PGVersion `cbor:"6,keyasint,omitzero"` // requests log entries after this version
 }
 
-// PGNotify carries a replica's info. It is the reply to a query, but strays also send it unsolicited, with round 0.
+// PGNotify carries a replica's info, in reply to a PGQuery. Stray replicas also send it unsolicited, with Round set to
+// 0.
 type PGNotify struct {
 	PGHead
 	Info   PGInfo    `cbor:"5,keyasint"`
@@ -30,16 +31,17 @@ type PGLog struct {
 type PGActivate struct {
 	PGHead
 	Info    PGInfo    `cbor:"5,keyasint"`           // info of the authoritative replica
-	Since   PGVersion `cbor:"6,keyasint,omitzero"`  // version before the first entry
+	Since   PGVersion `cbor:"6,keyasint,omitzero"`  // the version that precedes the first of Entries
 	Entries []PGEntry `cbor:"7,keyasint,omitempty"` // oldest first
-	// results of trimmed writes, for a replica that is backfilled from scratch
+	// Dups holds the results of writes that were trimmed from the log. It is sent to a replica that is backfilled from
+	// scratch.
 	Dups []PGDup `cbor:"8,keyasint,omitempty"`
-	// The replica's log ends before Entries starts, so backfill it from scratch.
+	// Restart tells the replica that it must be backfilled from scratch, because its log ends before Entries starts.
 	Restart bool      `cbor:"9,keyasint,omitzero"`
 	Target  bool      `cbor:"10,keyasint,omitzero"`  // the replica is a backfill target outside the acting set
 	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` // time limits on read leases from earlier intervals
 	Lease   PGLease   `cbor:"12,keyasint,omitempty"` // the interval's first lease request
-	// Entries is the whole log; the replica finds the last common entry itself.
+	// Full is true if Entries is the whole log, in which case the replica must find the last common entry itself.
 	Full bool `cbor:"13,keyasint,omitzero"`
 }
 
@@ -61,8 +63,9 @@ type PGActivated struct {
 	Extended bool `cbor:"14,keyasint,omitzero"`
 }
 
-// PGLeases grants or acknowledges the leases of many PGs between two OSDs. It also reports how full the sender's store
-// is, so it is sent even without leases: every second if the usage has changed, and otherwise every five seconds.
+// PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the
+// sender's store is, so it is sent even without leases: every second if the usage has changed, and otherwise every five
+// seconds.
 type PGLeases struct {
 	To     GID       `cbor:"1,keyasint"`
 	Leases []PGLease `cbor:"2,keyasint,omitempty"`

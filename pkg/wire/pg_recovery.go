@@ -17,7 +17,7 @@ type PGPull struct {
 type PGPush struct {
 	PGHead
 	Object PGObject `cbor:"5,keyasint"`
-	// object version; the push is applied only if the replica is missing this version
+	// Version is the object's version. The push is applied only if the replica is missing this version.
 	Version  PGVersion        `cbor:"6,keyasint"`
 	Batch    uint64           `cbor:"7,keyasint,omitzero"`   // backfill batch; 0: log-based recovery
 	Delete   bool             `cbor:"8,keyasint,omitzero"`   // the object should not exist
@@ -33,7 +33,8 @@ type PGPush struct {
 	Damaged  bool             `cbor:"18,keyasint,omitzero"`  // reply to a pull: this replica is corrupt
 	Pulled   bool             `cbor:"19,keyasint,omitzero"`  // this is the reply to a pull
 	Go       uint64           `cbor:"20,keyasint,omitzero"`  // attempt number; each new attempt restarts from part 0
-	// a client is waiting for the object, so the store may be filled further than usual
+	// Urgent is true if a client is waiting for the object. The receiver then applies a higher fullness limit than for
+	// ordinary recovery.
 	Urgent bool `cbor:"21,keyasint,omitzero"`
 }
 
@@ -45,16 +46,17 @@ type PGPushed struct {
 	Batch   uint64    `cbor:"7,keyasint,omitzero"`
 	Part    uint64    `cbor:"8,keyasint,omitzero"`
 	Last    bool      `cbor:"9,keyasint,omitzero"` // the object is complete
-	// rejected: the replica is not missing this version, or the batch is not in progress
+	// Refused is true if the push was rejected, because the replica is not missing this version or the backfill batch
+	// is not in progress.
 	Refused bool   `cbor:"10,keyasint,omitzero"`
 	NoRoom  bool   `cbor:"11,keyasint,omitzero"` // the store is too full
-	Go      uint64 `cbor:"12,keyasint,omitzero"` // attempt, as in the PGPush
+	Go      uint64 `cbor:"12,keyasint,omitzero"` // attempt number, echoed from the PGPush
 }
 
 // Reserving is the kind of a PGReserve message: a reservation request, grant, rejection or release.
 type Reserving uint8
 
-// The steps of a reservation.
+// The kinds of PGReserve message.
 const (
 	ReserveAsk     Reserving = 1 // requests or renews a reservation
 	ReserveGrant   Reserving = 2
@@ -62,7 +64,7 @@ const (
 	ReserveRelease Reserving = 4
 )
 
-// String returns the step's name.
+// String returns the name of the message kind.
 func (r Reserving) String() string {
 	switch r {
 	case ReserveAsk:
@@ -117,7 +119,7 @@ type PGCursor struct {
 	PGHead
 	Batch uint64 `cbor:"5,keyasint"`
 	To    Cursor `cbor:"6,keyasint,omitzero"`
-	Done  bool   `cbor:"7,keyasint,omitzero"` // the replica is complete
+	Done  bool   `cbor:"7,keyasint,omitzero"` // backfill has finished, so the replica is complete
 }
 
 // PGCursorAck confirms that the target has stored the new cursor.

@@ -8,7 +8,7 @@ type PGScrub struct {
 	From  Cursor `cbor:"6,keyasint,omitzero"`
 	To    Cursor `cbor:"7,keyasint,omitzero"`
 	End   bool   `cbor:"8,keyasint,omitzero"` // scrub to the end of the PG, ignoring To
-	Deep  bool   `cbor:"9,keyasint,omitzero"` // read and compare all data, too
+	Deep  bool   `cbor:"9,keyasint,omitzero"` // also read and compare all object data
 }
 
 // PGScrubbed is the reply to a PGScrub.
@@ -44,7 +44,7 @@ type PGRepair struct {
 	PGHead
 	Chunk  uint64    `cbor:"5,keyasint"`
 	Object PGObject  `cbor:"6,keyasint"`
-	Need   PGVersion `cbor:"7,keyasint,omitzero"` // the replica records this version as missing
+	Need   PGVersion `cbor:"7,keyasint,omitzero"` // version that the replica must record as missing
 	Delete bool      `cbor:"8,keyasint,omitzero"` // the object should not exist: the replica removes it
 }
 
@@ -53,6 +53,6 @@ type PGRepaired struct {
 	PGHead
 	Chunk  uint64   `cbor:"5,keyasint"`
 	Object PGObject `cbor:"6,keyasint"`
-	// rejected: the chunk's scrub has ended, or the object has been modified
+	// Refused is true if the repair was rejected, because the chunk's scrub has ended or the object has been modified.
 	Refused bool `cbor:"7,keyasint,omitzero"`
 }

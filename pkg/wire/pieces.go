@@ -12,7 +12,7 @@ const PiecesNamespace = ".zeph.pieces"
 
 const generationSize = 32
 
-// PieceNameExtra is how much longer a chunk's name is than its object's name.
+// PieceNameExtra is the number of bytes that a chunk's name adds to the name of its object.
 const PieceNameExtra = generationSize + 1 + 8 + 1
 
 // PieceName returns the name of chunk i of a large object. generation is the id of the object's generation, as 32

@@ -1,6 +1,6 @@
 package wire
 
-// Result is the result of a step.
+// Result is the outcome of one step (operation) of a request.
 type Result struct {
 	Code Code `cbor:"1,keyasint,omitzero"` // error code; 0: success
 	// Length of this step's data in the reply's bulk payload, which concatenates the data of all steps in order.

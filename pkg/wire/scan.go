@@ -6,12 +6,12 @@ import (
 	"unicode/utf8"
 )
 
-// The most frequent bodies are encoded and decoded without reflection. Each has an AppendCBOR method and a scan method.
+// The most frequent message bodies are encoded and decoded without reflection, by their AppendCBOR and scan methods.
 // scan decodes what AppendCBOR writes, and also accepts integers that are not in their shortest form. On any other
-// input (an unknown key, keys out of order, null, malformed bytes) scan returns false and the CBOR library decodes the
-// body, so only the library decides what is valid.
+// input (an unknown key, keys out of order, null, malformed bytes) scan returns false and decoding falls back to the
+// CBOR library, so only the library decides what is valid.
 
-// Major types of CBOR, as the upper bits of the first byte, and its two booleans.
+// The CBOR major types, shifted into the top three bits of an item's first byte, and the encodings of false and true.
 const (
 	majorUint  = 0 << 5
 	majorInt   = 1 << 5
@@ -109,7 +109,7 @@ type scanner struct {
 	declined bool
 }
 
-// done reports whether all items were as expected, and all bytes were read.
+// done reports whether the whole input was consumed without encountering an unexpected item.
 func (s *scanner) done() bool { return !s.declined && s.at == len(s.b) }
 
 func (s *scanner) left() int { return len(s.b) - s.at }
@@ -160,7 +160,7 @@ func bigEndian(b []byte) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-// scanUint reads an unsigned integer that T can hold.
+// scanUint decodes an unsigned integer, and makes the scan fail if the value overflows T.
 func scanUint[T ~uint8 | ~uint16 | ~uint32 | ~uint64](s *scanner) T {
 	n := s.head(majorUint)
 	if uint64(T(n)) != n {

@@ -63,7 +63,7 @@ const (
 	GetsBulk                     // the step returns data in the reply's bulk payload
 )
 
-// stepOps holds each operation's name and what it uses.
+// stepOps holds each operation's name and Uses flags.
 var stepOps = []struct {
 	name string
 	uses Uses

@@ -39,7 +39,7 @@ type Asker struct {
 
 // Target identifies the object of a request.
 type Target struct {
-	PG        PG     `cbor:"1,keyasint"`          // the object's PG, according to the sender
+	PG        PG     `cbor:"1,keyasint"`          // the object's PG, as computed by the sender
 	Namespace string `cbor:"2,keyasint,omitzero"` // namespace within the pool; empty: the default
 	// locator key, hashed for placement instead of the name; empty: the name is hashed
 	Key    string `cbor:"3,keyasint,omitzero"`

@@ -18,8 +18,8 @@ func MicrosOf(d time.Duration) Micros {
 // Duration returns the value as a time.Duration.
 func (us Micros) Duration() time.Duration { return time.Duration(us) * time.Microsecond }
 
-// Times is the latency breakdown of a traced request on the OSD that serves it, in microseconds by that OSD's clock.
-// The stages are sequential, except that a primary waits for its disk and its replicas concurrently.
+// Times is the latency breakdown of a traced request, in microseconds, as measured by the OSD that serves it. The
+// stages are sequential, except that a primary waits for its disk and its replicas concurrently.
 type Times struct {
 	Total Micros `cbor:"1,keyasint"`          // from the request's arrival to the reply
 	Inbox Micros `cbor:"2,keyasint,omitzero"` // queued in the OSD's inbox
@@ -27,7 +27,7 @@ type Times struct {
 	Wait Micros `cbor:"3,keyasint,omitzero"`
 	// time to read the object or, for a write, the object's current state
 	Read   Micros      `cbor:"4,keyasint,omitzero"`
-	Commit Micros      `cbor:"5,keyasint,omitzero"`  // making the write durable
+	Commit Micros      `cbor:"5,keyasint,omitzero"`  // time to make the write durable
 	Copies []CopyTimes `cbor:"6,keyasint,omitempty"` // timings of the sub-writes to the other acting OSDs; writes only
 }
 

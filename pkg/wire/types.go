@@ -20,7 +20,7 @@ const (
 	TypeSubWrite Type = 8 // passes a write to a replica
 )
 
-// The types for osdmaps and monitors.
+// The message types related to osdmaps and monitors.
 const (
 	TypeMaps     Type = 20 // osdmap changes for a peer that is behind
 	TypeGetMaps  Type = 21 // requests changes or a full osdmap

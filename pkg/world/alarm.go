@@ -10,14 +10,14 @@ import (
 // thread keeps waking up. On Linux the alarm therefore uses a timerfd, which the kernel makes readable at the deadline.
 type alarm struct {
 	at    time.Duration // when the alarm fires, on the loop's clock
-	rung  atomic.Bool   // the alarm has fired and has not been set again
+	rung  atomic.Bool   // the alarm has fired and has not been rearmed
 	file  *timerFile    // the timerfd; nil if the alarm uses a time.Timer instead
 	timer *time.Timer
 }
 
-// newAlarm returns an alarm that calls ring, which must not block. Only the loop may use the alarm. If cheap is false,
-// the alarm uses a time.Timer instead of a timerfd. A time.Timer is better for tests with a fake clock, and for
-// clients, since one process may have thousands of them.
+// newAlarm returns an alarm that calls ring when it fires; ring must not block. Only the loop goroutine may use the
+// alarm. If cheap is false, the alarm uses a time.Timer instead of a timerfd. A time.Timer is better for tests with a
+// fake clock, and for clients, since one process may run thousands of clients.
 func newAlarm(ring func(), cheap bool) *alarm {
 	a := new(alarm)
 	a.rung.Store(true)

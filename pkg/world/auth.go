@@ -16,7 +16,7 @@ type Auth struct {
 	Key     auth.Key             // the key of the core's entity
 	Cluster []auth.ClusterPublic // the cluster's public keys
 
-	// Signer is the cluster's signing key, which the monitors hold. A process that has this key signs its own ticket
+	// Signer is the cluster's signing key, held by the monitors. A process that has this key signs its own ticket
 	// instead of requesting one.
 	Signer auth.ClusterKey
 
@@ -28,7 +28,8 @@ type Auth struct {
 	Demand core.Demand
 }
 
-// NewAuth returns the Auth for a section of a keyring, or nil if the section has no key.
+// NewAuth returns the Auth for keyring section e, or nil if the section has no key. If the section holds a login
+// ticket, Auth.Login calls find to reload the section and pick up a renewed ticket.
 func NewAuth(e *auth.Entry, find func() (*auth.Entry, error)) *Auth {
 	if e == nil || e.Key.IsZero() {
 		return nil
@@ -87,8 +88,8 @@ func (id *identity) party() *messenger.Party {
 	}
 }
 
-// insists reports whether a peer that this process dials must authenticate. Until the cluster has an auth database, a
-// monitor does not require other monitors to authenticate, because they may not have their keys yet.
+// insists reports whether this process requires a peer that it dials to authenticate. Until the cluster has an auth
+// database, a monitor does not require other monitors to authenticate, because they may not have their keys yet.
 func (id *identity) insists(peer wire.Entity) bool {
 	switch {
 	case id.w.cfg.Entity.Kind() == wire.Mon:

@@ -21,7 +21,7 @@ import (
 //	  a: {control: tcp://127.0.0.1:41001, bulk: tcp://127.0.0.1:41002, hints: tcp://127.0.0.1:41003, store: 0a…}
 type Cluster struct {
 	FSID osdmap.UUID
-	Mons []ClusterMon // ascending by name
+	Mons []ClusterMon // sorted by name
 
 	Version uint64 // version of the monmap that Mons comes from; 0 if the file was written by hand
 
@@ -101,7 +101,7 @@ func (c *Cluster) Mon(name string) (*ClusterMon, bool) {
 	return nil, false
 }
 
-// Dest returns the destination for messages to the monitor, whichever incarnation of it is up.
+// Dest returns the destination for messages to the monitor. It matches any incarnation of the monitor.
 func (m *ClusterMon) Dest() core.Dest {
 	e, err := wire.ParseEntity("mon." + m.Name)
 	if err != nil {

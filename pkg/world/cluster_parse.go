@@ -28,8 +28,8 @@ import (
 // unportable matches control characters, and the characters that are line breaks only in YAML 1.1.
 var unportable = regexp.MustCompile(`[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]`)
 
-// ParseCluster parses the text of a cluster file. An unknown key is an error, because it may be a misspelt key whose
-// value would be ignored.
+// ParseCluster parses the text of a cluster file. It rejects unknown keys, so that a misspelled key is not silently
+// ignored.
 func ParseCluster(text []byte) (*Cluster, error) {
 	body, err := clusterDocument(text)
 	if err != nil {
@@ -69,8 +69,8 @@ func ParseCluster(text []byte) (*Cluster, error) {
 	return c, nil
 }
 
-// clusterDocument parses the YAML of a cluster file. Tabs count as spaces, because YAML libraries disagree about where
-// they are allowed.
+// clusterDocument parses the YAML of a cluster file. It treats tabs as spaces, because YAML libraries disagree about
+// where tabs are allowed.
 func clusterDocument(src []byte) (ast.Node, error) {
 	if len(src) > yamlfile.MaxSize {
 		return nil, fmt.Errorf("not a cluster file: larger than %d KiB", yamlfile.MaxSize>>10)
@@ -170,9 +170,9 @@ func (c *Cluster) checkEndpoints() error {
 // yamlFields holds the values of a YAML mapping, by key.
 type yamlFields map[string]ast.Node
 
-// fieldsOf returns the values of a mapping, including those that a merge key (<<) adds. If known is not empty, any key
-// outside it is rejected. Two parameters are for error messages: "what" names the mapping, and "example" is a
-// sample line of it.
+// fieldsOf returns the values of a YAML mapping, including those added by a merge key (<<). If the list of known keys
+// is not empty, any other key is rejected. The parameters "what" (the mapping's name) and "example" (a sample line from
+// such a mapping) are used only in error messages.
 func fieldsOf(n ast.Node, what, example string, known ...string) (yamlFields, error) {
 	mapping, ok := n.(ast.MapNode)
 	if !ok {

@@ -21,8 +21,8 @@ import (
 // Numeric fields left at zero take their defaults.
 type Config struct {
 	Entity wire.Entity
-	// GID is the gid of the first incarnation. If it is 0, New generates one. For a client with a key, the gid is
-	// derived from the key.
+	// GID is the global id of the core's first incarnation. If it is 0, New generates one. For a client with a key, the
+	// id is derived from the key.
 	GID       wire.GID
 	Auth      *Auth       // the core's keys; if nil, the core neither authenticates itself nor verifies its peers
 	FSID      osdmap.UUID // the cluster's id; zero if unknown
@@ -38,16 +38,16 @@ type Config struct {
 	PublicHost, ClusterHost string
 
 	Monitors []core.Dest        // the monitors to subscribe to, until the core learns a newer monmap
-	Hear     []wire.Type        // the types of hints to subscribe to
+	Hear     []wire.Type        // the types of hints (messages that monitors broadcast) to subscribe to
 	Monmap   func(*wire.Monmap) // optional; called on the loop goroutine whenever the core learns a newer monmap
 
-	Store   store.Store   // nil if the core submits no transactions and reads nothing
+	Store   store.Store   // nil if the core does not use a store
 	Readers int           // number of concurrent reads of the store; default 4
 	Goodbye time.Duration // how long the core may take to stop once Run's context is done; default 5 s
 
-	// Log is called by New to open this monitor's member of the replicated log; it is nil if there is no log. LogDests
-	// extracts the monitors' endpoints from the replicated state. LogDests is needed because the Monitors field comes
-	// from the cluster file, which may be out of date.
+	// Log is called by New to open this monitor's Raft node, which maintains the replicated log; it is nil if there is
+	// no log. LogDests extracts the monitors' endpoints from the replicated state. LogDests is needed because the
+	// Monitors field comes from the cluster file, which may be out of date.
 	Log      func(LogEnv) (LogMember, error)
 	LogDests func(core.State) []core.Dest
 
@@ -65,7 +65,7 @@ type Config struct {
 	Logger   *slog.Logger         // nil disables logging
 	Clock    func() time.Duration // monotonic clock; the default is the time since boot, including suspend
 	WallSkew time.Duration        // added to the wall clock, for tests
-	Poison   bool                 // for tests: see messenger.Config
+	Poison   bool                 // overwrite released buffers, for tests; see messenger.Config
 }
 
 // Validate returns an error listing every problem with the Config.

@@ -7,12 +7,12 @@
 //	log ────── applied ─────▶   │         ▼
 //	timers ───── due ───────────┘   messenger, store, readers, log, slog
 //
-// The loop is the only goroutine that uses the core. In each turn it takes a limited number of waiting events and then
-// reads the clock, once. It passes the events to the core, and executes the effects that the core returns, in order.
-// The loop never waits for the network, the store or the log: their results come back as events. Message bodies are
-// decoded on the goroutines that read the sessions. Pings are handled there too, and the reply reports how long the
-// loop and the disk have been busy with their current work. A hung daemon therefore still replies to pings, and its
-// replies reveal the hang.
+// The loop is the only goroutine that uses the core. In each iteration it dequeues a bounded batch of events and then
+// reads the clock once. It passes the events to the core and executes the resulting effects in order. The loop never
+// blocks on the network, the store or the log: their results come back as events. Message bodies are decoded on the
+// goroutines that read the sessions. Pings are handled there too, and the reply reports how long the loop and the disk
+// have been busy with their current work. A hung daemon therefore still replies to pings, and its replies reveal the
+// hang.
 //
 // # Connections
 //

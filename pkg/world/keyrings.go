@@ -41,8 +41,8 @@ func KeyringOf(clusterFile, name string) string {
 	return cluster + "." + strings.TrimSuffix(name, ".") + ".keyring"
 }
 
-// LoginKeyring returns the path of the keyring file that is written by logging in as the given entity. It returns "" if
-// the user has no runtime directory.
+// LoginKeyring returns the path of the keyring file that "zeph login" writes for the given entity. It returns "" if the
+// user has no runtime directory.
 func LoginKeyring(fsid osdmap.UUID, name string) string {
 	dir := os.Getenv("XDG_RUNTIME_DIR")
 	if dir == "" {
@@ -112,7 +112,7 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 			continue
 		}
 		why := fmt.Errorf("%s: %s has no key, so log in first: zeph login %s", files[i], name, name)
-		if len(e.Cluster) == 0 { // a section meant for "zeph login" would list the cluster's public keys
+		if len(e.Cluster) == 0 { // no cluster public keys either, so the section is not meant for "zeph login"
 			why = fmt.Errorf(`%s: [%s] has no line "key = …"`, files[i], name)
 		}
 		missing.Tried = append(missing.Tried, why)
@@ -124,8 +124,8 @@ func (k *Keyrings) find(name string, complete bool) (*auth.Entry, error) {
 }
 
 // ClusterKeys returns the public keys that an entity uses to authenticate the monitors. They come from the entity's
-// keyring section, which need not contain a key of its own. If there is no such section, ClusterKeys falls back to
-// client.admin's section, which was found for the same cluster file and so lists the same public keys.
+// keyring section, which need not contain the entity's own key. If there is no such section, ClusterKeys falls back to
+// client.admin's section, which belongs to the same cluster and so lists the same public keys.
 func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	var first error
 	for _, entity := range []string{name, auth.AdminName} {

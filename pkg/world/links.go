@@ -59,8 +59,8 @@ func (r *run) linkTo(d core.Dest, c wire.Class) *messenger.Link {
 	return l.Link
 }
 
-// probe returns a link to an entity at an endpoint, and a function that releases it. Later messages to the entity do
-// not use this link, and an existing link to another of the entity's endpoints is left alone.
+// probe returns a temporary link to entity e at addr, and a function that releases it. Later messages to the entity do
+// not use this link, and any existing link to the entity at a different endpoint is unaffected.
 func (r *run) probe(e wire.Entity, addr string, c wire.Class) (link *messenger.Link, end func()) {
 	r.links.mu.Lock()
 	defer r.links.mu.Unlock()

@@ -91,7 +91,7 @@ func (s *sharedListeners) close() {
 	s.accepting.Wait()
 }
 
-// Listen returns a messenger.Listener that uses the shared listener with the given name.
+// Listen returns a handle on the shared listener with the given name.
 func (s *sharedListeners) Listen(name string, _ messenger.Pattern) (messenger.Listener, error) {
 	l, ok := s.byName[name]
 	if !ok {
@@ -109,7 +109,7 @@ type borrowedListener struct {
 
 func (b *borrowedListener) Accept() (messenger.Conn, error) {
 	select {
-	case <-b.closing: // checked first: a closed borrowedListener must not take a connection from its successor
+	case <-b.closing: // checked first, so that a closed handle cannot steal a connection from the next messenger
 		return nil, net.ErrClosed
 	default:
 	}

@@ -22,8 +22,8 @@ type mailbox struct {
 	mark core.Request                        // value of the field "last" at the previous call to takeStanding
 }
 
-// oneWay is a flag bit that marks the core.Request number of a one-way message. Such numbers are never passed to the
-// core.
+// oneWay is the bit that is set in the core.Request number of a one-way message. Such numbers are internal to the
+// mailbox and are never passed to the core.
 const oneWay core.Request = 1 << 63
 
 func newMailbox() *mailbox {
@@ -108,7 +108,7 @@ func (b *mailbox) takeStanding() map[*messenger.Session][]uint64 {
 	defer b.mu.Unlock()
 	all := make(map[*messenger.Session][]uint64)
 	for r, m := range b.held {
-		// the comparison with mark also skips one-way messages, whose numbers have the top bit set
+		// One-way messages are skipped too: their numbers have the top bit set, so they always exceed b.mark.
 		if s := m.Session(); r <= b.mark && s != nil && s.Class() == wire.Data {
 			all[s] = append(all[s], m.Request)
 		}

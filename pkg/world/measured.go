@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// measured tracks the effects whose duration the core has asked to measure. Usually there are none, in which case the
-// end method costs only one atomic load.
+// measured records the start times of effects that the core has asked to have timed. Usually there are none, in which
+// case the end method costs only one atomic load.
 type measured struct {
 	count atomic.Int32 // number of entries in the map "began", readable without the lock
 

@@ -17,8 +17,7 @@ import (
 //	3/16  data that clients read, until it has been sent
 //	1/16  data from other reads, such as for recovery
 //
-// A write in flight from the primary to the replicas still uses the memory of the client's message, and is not counted
-// again.
+// While a primary replicates a write, it reuses the buffer of the client's message, so the data is not counted twice.
 
 // limits returns the messenger limits. In an OSD, each peer may use only a share of the memory for in-flight messages.
 func (w *World) limits() messenger.Limits {
@@ -27,7 +26,8 @@ func (w *World) limits() messenger.Limits {
 		return l
 	}
 	if data := &l.Class[wire.Data]; data.Window == 0 && data.Reserve == 0 {
-		// headroom: if the window held only one maximum-size message, freeing each message would send a Credit
+		// Add headroom to the flow-control window. If it held only one maximum-size message, a Credit would have to be
+		// sent every time a message is freed.
 		const more = 4 << 20
 		data.Window = max(wire.MaxDataFrame+more, int(w.cfg.Memory/8))
 		data.Reserve = max(wire.MaxDataFrame, int(w.cfg.Memory/8))
@@ -79,8 +79,8 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	l.readers.release(taken, left)
 }
 
-// onlyUser returns the index of the one reply in effects that references the memory of a client read. It returns -1 if
-// no reply or several replies do. The core sends the data of a client read once and keeps no reference to it.
+// onlyUser returns the index of the only reply in effects that references the given client read buffer, or -1 if there
+// is not exactly one such reply. The core sends the data of a client read once and keeps no reference to it.
 func onlyUser(effects []core.Effect, memory []byte) int {
 	found := -1
 	for i, e := range effects {

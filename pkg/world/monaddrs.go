@@ -10,9 +10,9 @@ import (
 )
 
 // monAddrs tracks the addresses at which this monitor may reach the other monitors. They come from three sources, which
-// may disagree: the cluster file, the monmap that the monitors agreed on, and Raft's own configuration. The cluster
-// file may be newer or older than the monmap. A monitor therefore tries each source's address in turn, and keeps using
-// the first one that responds.
+// may disagree: the cluster file, the committed monmap, and Raft's own configuration. The cluster file may be newer or
+// older than the monmap. A monitor therefore tries each source's address in turn, and keeps using the first one that
+// responds.
 type monAddrs struct {
 	mu sync.Mutex
 	by map[wire.Entity]*knownAddrs
@@ -54,7 +54,7 @@ func (a *monAddrs) setAgreed(dests []core.Dest) {
 	}
 }
 
-// ofMember returns the destination for a member of the log. addr is the member's address according to Raft.
+// ofMember returns the destination for Raft member e. addr is the member's address in the Raft configuration.
 func (a *monAddrs) ofMember(e wire.Entity, addr string) core.Dest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -87,7 +87,8 @@ func (a *monAddrs) switchFrom(d core.Dest) {
 	k.inUse = findAddr(all[(i+1)%len(all)].Addrs, "", wire.Control)
 }
 
-// all returns the addresses from all sources, most likely first and without duplicate control addresses.
+// all returns the addresses from all sources, starting with the one most likely to work. Entries that repeat a control
+// address are omitted.
 func (k *knownAddrs) all() (all []core.Dest) {
 	for _, d := range []core.Dest{k.file, k.agreed, k.raft} {
 		control := findAddr(d.Addrs, "", wire.Control)

@@ -21,9 +21,9 @@ func (r *run) subscribe() {
 	r.subscriptions = next
 }
 
-// publishers returns the monitors to subscribe to, keyed by name and endpoint. A daemon subscribes to each monitor. A
-// client subscribes to one monitor at a time, because there may be thousands of clients. If a client misses a hint, it
-// still requests newer maps once an operation stalls.
+// publishers returns the monitors to subscribe to, keyed by name and endpoint. A daemon subscribes to every monitor,
+// but a client subscribes to only one at a time, because there may be thousands of clients. Missing a hint is harmless,
+// because a client requests newer maps whenever an operation stalls.
 func (r *run) publishers() map[string][]messenger.Peer {
 	all := make(map[string][]messenger.Peer)
 	if len(r.w.cfg.Hear) == 0 {

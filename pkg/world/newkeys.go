@@ -26,7 +26,7 @@ type NewKeys struct {
 // KeyNames lists the keyring sections for which Write creates files.
 var KeyNames = []string{auth.MonName, auth.AdminName, auth.BootstrapName}
 
-// Files returns the paths of the keyring files, by the names in KeyNames.
+// Files returns the paths of the keyring files, keyed by the names in KeyNames.
 func (n *NewKeys) Files() map[string]string {
 	dir := cmp.Or(n.Dir, filepath.Dir(n.Cluster))
 	secret := filepath.Join(dir, filepath.Base(n.Cluster))
@@ -62,7 +62,7 @@ func (n *NewKeys) Write() (made int, err error) {
 	for _, name := range KeyNames[1:] {
 		entry, ok := ring.Entry(name)
 		if !ok {
-			continue // the monitors' keyring was written by hand
+			continue // a handwritten monitor keyring may not have this section
 		}
 		one := auth.Keyring{Entries: []auth.Entry{*entry}}
 		err := create(files[name], one.Encode())
@@ -78,7 +78,7 @@ func (n *NewKeys) Write() (made int, err error) {
 func create(path string, text []byte) error {
 	err := durable.Create(path, text, 0o600)
 	if link := (*os.LinkError)(nil); errors.As(err, &link) {
-		err = link.Err // the link error also names a temporary file, which would mean nothing to users
+		err = link.Err // unwrap, because LinkError names a temporary file that would confuse users
 	}
 	if path2 := (*fs.PathError)(nil); errors.As(err, &path2) {
 		err = path2.Err

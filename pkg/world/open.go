@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// warnIfOpen logs a one-time warning that the cluster serves anyone who can reach this daemon. It warns only if the
-// daemon is reachable from other machines.
+// warnIfOpen logs a one-time warning if this daemon serves clients without authentication and is reachable from other
+// machines.
 func (w *World) warnIfOpen() {
 	if id := w.identity; w.cfg.Entity.Kind() == wire.Client || id != nil && (id.isStarting() || id.demand.Load().Clients) {
 		return

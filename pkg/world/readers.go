@@ -38,14 +38,15 @@ type reading struct {
 // readBudget limits the bytes that reads of one kind may use.
 type readBudget struct{ limit, used int }
 
-// fits reports whether a read may use n more bytes. A read is always allowed if no other read is using memory.
+// fits reports whether a read may use n more bytes. A read is always allowed if no other read is using this budget,
+// even if n exceeds the limit.
 func (l *readBudget) fits(n int) bool { return l.used == 0 || l.used+n <= l.limit }
 
 // readMemory is the memory that one read uses.
 type readMemory struct {
 	budget *readBudget
 	bytes  int
-	buffer []byte // buffer from package buffers, if any; only client reads use one
+	buffer []byte // pooled buffer from the buffers package, if any; only client reads use one
 }
 
 func newReaders(w *World, s store.Store) *readers {
@@ -207,14 +208,14 @@ type meteredReader struct {
 	readMemory
 	left     int // reserved bytes not used yet
 	returned int // bytes returned so far
-	lacking  int // bytes that did not fit in memory; if nonzero, the read's result is invalid
+	lacking  int // size of a reservation that failed; if nonzero, the read's result is invalid
 }
 
 // fewBytes is the number of bytes that a read may always use without waiting for memory.
 const fewBytes = 64 << 10
 
 func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
-	if n > fewBytes { // reserve only the object's actual size, since most callers ask for more
+	if n > fewBytes { // cap the reservation at the object's size, since most callers ask for more
 		info, err := m.Reader.Stat(k)
 		if err != nil {
 			return dst, store.Info{}, err

@@ -14,17 +14,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// replog runs this monitor's member of the replicated log. Its calls to the other members share the links that carry
-// all other messages.
+// replog runs this monitor's node of the replicated (Raft) log. Its RPCs to the other monitors share the links that
+// carry all other messages.
 type replog struct {
 	w       *World
 	node    LogMember
-	ctx     context.Context // cancelled when calls are no longer served
+	ctx     context.Context // cancelled when the log stops serving RPCs
 	cancel  context.CancelFunc
 	serving sync.WaitGroup
 
 	mons *monAddrs
-	// the osdmap.Features that log members must support, according to the latest replicated state
+	// requires holds the osdmap.Features that every Raft member must support, taken from the latest replicated state.
 	requires atomic.Uint64
 
 	mu     sync.Mutex
@@ -66,7 +66,7 @@ func (l *replog) run(ctx context.Context) {
 	}
 }
 
-// close releases the data directory if the member never ran.
+// close releases the data directory. It is needed if the log was opened but never run.
 func (l *replog) close() { _ = l.node.Close() }
 
 // stop cancels the calls that are being served, and waits for them to return.
@@ -118,8 +118,8 @@ func (l *replog) call(ctx context.Context, to core.Member, c wire.Class, call *w
 }
 
 func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
-	// Pad the call to a full-size packet. Otherwise, on a network that drops only large packets, small heartbeats could
-	// keep a leader in place while its appends are being lost.
+	// Pad the call to a full-size packet. Otherwise, on a network that drops only large packets, a leader's small
+	// heartbeats would still arrive and prevent an election while its appends were being lost.
 	full := *call
 	full.Pad = wire.Padding(len(call.Body) + len(bulk))
 	header := wire.Header{Type: wire.TypeLog}
@@ -168,8 +168,9 @@ func (l *replog) serve(m *messenger.Message, call *wire.LogCall) {
 	})
 }
 
-// checkFeatures rejects a call if either member lacks a feature that the other one requires. Such a member would
-// misread the log, so it must neither receive entries nor win a vote (protocol 20.5).
+// checkFeatures rejects a call if either the caller or this monitor does not support a feature that the other requires.
+// A monitor without the feature would misread the log, so it must neither receive entries nor win an election (protocol
+// 20.5).
 func (l *replog) checkFeatures(m *messenger.Message, call *wire.LogCall) *wire.Error {
 	if err := compat.Check(l.w.cfg.Entity, ^osdmap.SupportedFeatures(), call.Requires); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tickets obtains the tickets that this process presents to its peers, and caches the newest. It requests a ticket only
-// when a session is opened, so an idle process causes no traffic.
+// tickets obtains the authentication tickets that this process presents to its peers, and caches the newest one. It
+// requests a ticket only when a session is opened, so an idle process generates no traffic.
 type tickets struct {
 	id *identity
 
@@ -25,7 +25,7 @@ type tickets struct {
 	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
 }
 
-// ticketTick is the length of one unit of the coarse clock that tickets use (ticket time).
+// ticketTick is the resolution of the coarse clock in which ticket timestamps are expressed.
 const ticketTick = 10 * time.Minute
 
 // noMonitorFor is how long an old ticket remains in use when no monitor replies.
@@ -119,7 +119,7 @@ func (t *tickets) request(ctx context.Context) ([]byte, error) {
 	return t.ticket, nil
 }
 
-// ask requests a ticket from one monitor after another, starting with those that are connected.
+// ask tries the monitors in turn until one replies to a ticket request, starting with those that are already connected.
 func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 	r := t.id.w.currentRun()
 	if r == nil {
@@ -163,8 +163,8 @@ func askOne(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
 }
 
 // renew replaces a ticket that an OSD rejected during a request, along with the session on which the ticket was
-// presented. began is the time at which the request was sent. Other requests may already have triggered a renewal, so a
-// newer ticket or session is left in place.
+// presented. The parameter "began" is the time at which the request was sent. Other requests may already have triggered
+// a renewal, so a newer ticket or session is left in place.
 func (t *tickets) renew(l *messenger.Link, s *messenger.Session, began time.Duration) {
 	t.mu.Lock()
 	if t.got < began {

@@ -73,8 +73,8 @@ func New(cfg Config) (*World, error) {
 		w.readers = newReaders(w, cfg.Store)
 	}
 	var err error
-	// Open the log before the listeners. If another process is using the data directory, we want to report that, rather
-	// than the "address in use" error that it would also cause.
+	// Open the log before the listeners. If another daemon is already running on this data directory, both would fail,
+	// and the error about the directory is more helpful than "address in use".
 	if cfg.Log != nil {
 		if w.log, err = newReplog(w, cfg.Log); err != nil {
 			return nil, fmt.Errorf("world: %w", err)
@@ -199,8 +199,8 @@ type Stats struct {
 	Held     int // bytes of memory in use, in an OSD: see Config.Memory
 }
 
-// Request is a received request that the core has not completed. It counts against its sender's credit until it is
-// completed.
+// Request is a received request that the core has not completed. It counts against its sender's flow-control credit
+// until it is completed.
 type Request struct {
 	From core.Peer
 	Type wire.Type

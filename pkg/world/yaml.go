@@ -32,7 +32,7 @@ var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 // yamlWords are the words that YAML 1.1 or 1.2 does not read as strings.
 var yamlWords = map[string]bool{"null": true, "true": true, "false": true, "yes": true, "no": true, "on": true, "off": true, "y": true, "n": true}
 
-// QuoteName returns a name as a YAML key. It quotes a name that a parser might read as something else.
+// QuoteName formats a name as a YAML key, quoting it if a parser might not read it as a plain string.
 func QuoteName(name string) string {
 	if plainName.MatchString(name) && !yamlWords[strings.ToLower(name)] {
 		return name

@@ -20,7 +20,7 @@ import (
 type answers struct {
 	After  []time.Duration // how long each successful client waited
 	Failed int             // number of clients that gave up
-	Cause  string          // one of their errors, as a sample
+	Cause  string          // a sample error from one of the failed clients
 }
 
 // member is one of the benchmark's clients.

@@ -96,7 +96,7 @@ func bench(ctx context.Context, o options) (err error) {
 	return errors.Join(err, w.downs())
 }
 
-// rest waits for ten seconds, to measure an idle cluster.
+// rest waits for ten seconds, so that the benchmark can measure the cluster while no fault is injected.
 func rest(ctx context.Context) (answers, error) {
 	select {
 	case <-time.After(10 * time.Second):

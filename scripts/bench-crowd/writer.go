@@ -28,8 +28,8 @@ type writer struct {
 	*loadgen.Driver
 }
 
-// newWriter writes each object once, and then continues in the background at rate writes per second, or unthrottled if
-// rate is 0.
+// newWriter writes each object once, and then keeps writing in the background. rate is the number of writes per second;
+// 0 means unthrottled.
 func newWriter(ctx context.Context, l *lab.Lab, rate int) (*writer, error) {
 	c, err := l.Connect(ctx)
 	if err != nil {

@@ -39,8 +39,8 @@ func (b *bench) prepare(ctx context.Context) error {
 		return err
 	}
 	b.client = c
-	// This benchmark injects more OSD failures than a real cluster sees in a year. Stop the monitors from extending the
-	// heartbeat grace period in response (protocol 15.7).
+	// This benchmark injects more OSD failures than a real cluster sees in a year. The monitors would react by
+	// extending the heartbeat grace period (protocol 15.7), so disable that adjustment.
 	if _, err := c.MonCommand(ctx, "config set", client.Args{"who": "mon", "name": "mon_osd_adjust_heartbeat_grace", "value": "false"}); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (b *bench) hangOSD(ctx context.Context, i int) (sample, error) {
 }
 
 // victim picks the OSD to fail in round i, in round-robin order, and returns it with two objects for which it is
-// primary. It first waits until the cluster has recovered from the previous fault.
+// primary. Before picking, victim waits until the cluster has recovered from the previous fault.
 func (b *bench) victim(ctx context.Context, i int) (osdmap.OSDID, []string, error) {
 	id := osdmap.OSDID(i % osds)
 	if err := b.settled(ctx); err != nil {

@@ -13,7 +13,7 @@ import (
 // sample is the result of one fault: a duration for each measured quantity.
 type sample map[string]time.Duration
 
-// The variable what lists the measured quantities, in the order in which they are printed.
+// The "what" list names the measured quantities, in the order in which they are printed.
 var what = []string{"down in the map", "first write", "first read", "all is clean", "next command", "longest wait of a writer"}
 
 func (s sample) String() string {

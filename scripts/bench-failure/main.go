@@ -1,4 +1,4 @@
-// Command bench-failure measures how long a fault of one daemon delays clients, on real processes.
+// Command bench-failure measures how long clients are delayed when one daemon fails, using real processes.
 //
 //	make bench-failure                    ten of each OSD fault, five of each monitor fault
 //	make bench-failure ARGS='-n 3 -json'
@@ -10,7 +10,7 @@
 // and a read succeed on a PG for which the OSD was primary. The client issues both operations at the moment of the
 // fault, so it has to detect the fault itself.
 //
-// A restarted OSD shuts down gracefully (SIGTERM) and starts again immediately. In that case the command also measures
+// In the restart test, an OSD is shut down gracefully (SIGTERM) and started again immediately. That test also measures
 // the time until all PGs are clean.
 //
 // For a monitor fault, the command measures the time until the next monitor command completes, and the longest stall of

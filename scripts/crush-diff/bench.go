@@ -34,7 +34,7 @@ type bench struct {
 	ctx   context.Context
 	tools tools
 	dir   string
-	draws int // approximate limit on CRUSH bucket draws for each of Ceph and Zeph
+	draws int // approximate budget of CRUSH bucket draws, applied to Ceph and Zeph separately
 }
 
 // mismatch is an output line on which Ceph and Zeph differ.
@@ -48,7 +48,7 @@ func (m *mismatch) Error() string {
 	return fmt.Sprintf("%s\n  ours:   %s\n  theirs: %s\n  by:     %s", m.where, m.ours, m.theirs, m.command)
 }
 
-// commandLine formats a command so that it can be typed in the directory of the trial.
+// commandLine formats a command so that a user can rerun it from the trial's directory.
 func commandLine(tool string, args []string) string {
 	words := []string{filepath.Base(tool)}
 	for _, a := range args {

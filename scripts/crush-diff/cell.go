@@ -25,8 +25,8 @@ const (
 	numShapes
 )
 
-// corner is a combination of bucket algorithm, tunables profile and feature. It determines the kind of map that a trial
-// generates.
+// corner is one combination of test parameters: bucket algorithm, tunables profile and feature. It determines the kind
+// of map that a trial generates.
 type corner struct {
 	kind, profile, feature string
 }
@@ -52,7 +52,7 @@ func (c corner) possible() bool { return c.kind != "uniform" || c.feature != "cl
 // pgs reports whether the feature involves osdmaps and PGs rather than CRUSH alone.
 func (c corner) pgs() bool { return c.feature == "upmap" || c.feature == "affinity" }
 
-// trialID identifies a random map.
+// trialID identifies a trial, and thus the random map that is generated for it.
 type trialID struct {
 	corner
 	number int

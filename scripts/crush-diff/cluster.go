@@ -40,8 +40,8 @@ func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cephmap.Ma
 	return cl
 }
 
-// osds generates OSDs in all states: down, out, partly in, missing. max_osd may be higher or lower than the CRUSH map
-// needs.
+// osds generates OSDs in a mix of states: down, out, partially reweighted and nonexistent. max_osd may be higher or
+// lower than the CRUSH map needs.
 func (c *testCase) osds(cl *cephmap.Map) {
 	weights := c.deviceWeights()
 	n := len(weights)

@@ -18,7 +18,7 @@ type testCase struct {
 	m        *crush.Map
 	shapes   map[crush.RuleID]int // shape of each rule
 	reweight map[crush.ItemID]crush.Weight
-	pool     int // pool id with which inputs are hashed; -1 uses them unchanged
+	pool     int // pool id to hash with each CRUSH input; -1 leaves the inputs unhashed
 	firstX   int
 
 	count    int // number of devices that the current rule should return
@@ -156,7 +156,7 @@ func (c *testCase) bucket(level int) crush.ItemID {
 	return id
 }
 
-// newID returns the next device id for which == 0, and the next bucket id for which == 1.
+// newID returns the next device id if the argument is 0, or the next bucket id if it is 1.
 func (c *testCase) newID(which int) crush.ItemID {
 	id := c.nextItem[which]
 	step := 1

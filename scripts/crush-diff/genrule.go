@@ -47,7 +47,7 @@ func (c *testCase) steps(shape int) []crush.Step {
 	return c.block(steps, c.several())
 }
 
-// block returns steps that take a bucket, choose below it, and emit.
+// block appends one "take, choose, emit" sequence to steps, using the given choose steps.
 func (c *testCase) block(steps, choose []crush.Step) []crush.Step {
 	steps = append(steps, c.take())
 	steps = append(c.settings(steps), choose...)
@@ -140,7 +140,7 @@ func (c *testCase) takeDevice() crush.Step {
 	return crush.Step{Op: crush.OpTake, Arg1: int32(held[c.rand.IntN(len(held))])}
 }
 
-// settings adds steps that change tunables.
+// settings appends random rule steps that override tunables.
 func (c *testCase) settings(steps []crush.Step) []crush.Step {
 	for _, s := range []struct {
 		op          crush.Op

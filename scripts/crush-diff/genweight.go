@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// The ways to generate a map's weights.
+// The distributions from which a map's weights are generated.
 const (
 	equalWeights = iota
 	randomWeights

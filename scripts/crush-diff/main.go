@@ -12,8 +12,9 @@
 //	                           └─ osdmap, binary ─┬─ osdmaptool --test-map-pgs-dump-all
 //	                                              └─ osdmaptool --dump ─ osdmap.ParseDump
 //
-// A mismatch stops the run with exit code 1. Crush-diff prints the command and both results, and keeps the files. "-at
-// CORNER/NUMBER" with the same seed repeats a single trial. Exit code 2 means that the comparison was not possible.
+// A mismatch stops the run with exit code 1; crush-diff then prints the command and both results, and keeps the trial's
+// files. To repeat a single trial, pass "-at CORNER/NUMBER" with the same seed. Exit code 2 means that the comparison
+// could not be run.
 package main
 
 import (

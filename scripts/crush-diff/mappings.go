@@ -73,7 +73,7 @@ func (q *query) mapping(rule *crush.Rule, x int, trace crush.Tracer) []crush.Ite
 	q.items = q.mapper.Map(q.items[:0], &q.scratch, crush.Query{
 		Rule: rule.ID, X: hashed, Count: rule.MaxSize,
 		Reweight:  q.reweight,
-		WeightSet: q.mapper.WeightSet(0), // crushtool uses the set of pool 0, or else the default one
+		WeightSet: q.mapper.WeightSet(0), // like crushtool, use pool 0's weight set, or else the default set
 		Trace:     trace,
 	})
 	return q.items
@@ -100,7 +100,7 @@ func appendList[T ~int32](dst []byte, ids []T) []byte {
 	return append(dst, ']')
 }
 
-// The limits for the number of inputs (or PGs) of each rule in a trial.
+// The minimum and maximum number of inputs (or PGs) that a trial maps with each rule.
 const (
 	fewInputs  = 50
 	manyInputs = 6_000

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// comparePGs places the PGs and some objects of a cluster, with osdmaptool and with package placement, and compares the
-// results.
+// comparePGs computes the placement of a cluster's PGs and of some objects, using both osdmaptool and Zeph's placement
+// package, and compares the results.
 func (b *bench) comparePGs(c *testCase) (counts, int, error) {
 	m, err := b.dumped()
 	if err != nil {
@@ -52,7 +52,7 @@ func (b *bench) comparePGs(c *testCase) (counts, int, error) {
 // osdmaptoolMaps is how many times osdmaptool computes the CRUSH mapping of each PG.
 const osdmaptoolMaps = 3
 
-// readOSDMap reads osdmaptool's dump of the cluster, and checks that it matches the cluster.
+// readOSDMap parses the osdmap that osdmaptool dumps, and checks that it matches the generated cluster cl.
 func (b *bench) readOSDMap(cl *cephmap.Map, m *crush.Map) (*osdmap.Map, error) {
 	dump, err := b.run(b.tools.osdmaptool, "osdmap", "--dump", "json")
 	if err != nil {

@@ -89,7 +89,7 @@ func (s *sweep) report(finished <-chan struct{}) {
 	}
 }
 
-// The method one reruns the single trial with the given id.
+// The "one" method reruns a single trial, identified by id.
 func (s *sweep) one(ctx context.Context, id trialID) error {
 	compared, objects, err := s.trial(ctx, id)
 	if err == nil {

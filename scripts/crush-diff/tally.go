@@ -61,7 +61,7 @@ func (t *tally) emptiest(c corner) int {
 	return least
 }
 
-// done adds the mappings that a trial compared.
+// done records a finished trial, adding its compared mappings to the table.
 func (t *tally) done(id trialID, compared counts, objects int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -136,7 +136,7 @@ func goingOut(st *status.Status, id osdmap.OSDID) *status.Going {
 	return nil
 }
 
-// skipLog marks all current lines of the cluster log as shown.
+// skipLog makes the next showLog call skip the lines that are already in the cluster log.
 func (s *story) skipLog(ctx context.Context) {
 	lines, err := ask[status.LogLines](ctx, s.client, "log", client.Args{"last": "1"})
 	if err == nil && len(lines.Lines) > 0 {

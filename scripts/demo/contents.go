@@ -49,7 +49,7 @@ func (c *contents) verdict() string {
 	return fmt.Sprintf("%d objects, %s: every byte is as it was written,", c.read, size(c.bytes))
 }
 
-// put stores a reader's bytes, and records their checksum.
+// put stores the contents of r as an object, and records their checksum.
 func (s *story) put(ctx context.Context, name string, r io.Reader) (uint64, error) {
 	h := sha256.New()
 	count := &counter{hash: h}

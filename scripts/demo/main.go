@@ -1,4 +1,4 @@
-// Command demo shows Zeph at work on real processes. Three monitors and six OSDs, on three hosts in two racks, store a
+// Command demo demonstrates Zeph on real processes. Three monitors and six OSDs, on three hosts in two racks, store a
 // directory and a large file, and lose no data while OSDs and monitors are killed, added and drained.
 //
 //	make demo                        the project's own tree, and a file of 256 MiB
@@ -45,7 +45,7 @@ func run(ctx context.Context) (err error) {
 	dir := flag.String("dir", "", "`DIR` for the cluster (default: a temporary one)")
 	keep := flag.Bool("keep", false, "keep the cluster's directory, with the logs")
 	flag.Parse()
-	// if set, the variable names a keyring for the user's own cluster, not the demo's
+	// Ignore any keyring set in the environment, because it belongs to the user's own cluster rather than the demo's.
 	os.Unsetenv(world.KeyringVariable)
 	folder := "."
 	if flag.NArg() > 0 {

@@ -131,7 +131,7 @@ func (s *story) until(ctx context.Context, what string, patience time.Duration, 
 	}
 }
 
-// glance summarizes the states of the PGs, and how much data is still to move.
+// glance summarizes the PG states and the amount of data left to move.
 func glance(st *status.Status) string {
 	var words []string
 	for _, p := range st.PGs.States {
@@ -158,7 +158,7 @@ func clean(st *status.Status) bool {
 	return st.Known && st.PGs.Total > 0 && whole == st.PGs.Total && st.PGs.Degraded == 0 && st.PGs.Misplaced == 0
 }
 
-// showLog prints the lines of the cluster log since the last call.
+// showLog prints the lines added to the cluster log since the previous call.
 func (s *story) showLog(ctx context.Context) {
 	if s.client == nil || ctx.Err() != nil {
 		return

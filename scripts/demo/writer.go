@@ -18,7 +18,7 @@ import (
 type writer struct {
 	*loadgen.Driver
 	client        *client.Client
-	acked, unsure atomic.Int64 // writes that were acknowledged, and those whose outcome is unknown
+	acked, unsure atomic.Int64 // number of acknowledged writes, and of writes with an unknown outcome
 }
 
 const (

@@ -23,7 +23,7 @@ func certificates() []byte {
 	return text
 }
 
-// writeCertificates writes the root certificates to a file that the image's user can read, whatever the umask.
+// writeCertificates writes the root certificates to a file that the image's user can read, regardless of the umask.
 func writeCertificates(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err

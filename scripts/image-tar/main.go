@@ -4,8 +4,8 @@
 //	make image-tar                          dist/zeph-image.tar
 //	docker load -i dist/zeph-image.tar
 //
-// A name ending in .gz produces a compressed file. The image is the same as the Dockerfile's "local" target; a test
-// compares them.
+// If the output file name ends in .gz, the file is compressed. The image is identical to the one built by the
+// Dockerfile's "local" target, and a test verifies this.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 	"time"
 )
 
-// user is the user id of the processes, and the owner of the directories where volumes are mounted.
+// user is the uid that the container's processes run as. It also owns the volume mount points.
 const user = 65532
 
 func main() {

@@ -78,10 +78,11 @@ func copyModule(module, folder string) error {
 // paths holds patterns for the contexts in which the module path appears. In each pattern, the second capture group is
 // the module path.
 var paths = []*regexp.Regexp{
-	regexp.MustCompile(`(^|[^\w./-])(zeph)/(?:pkg|cmd|internal|scripts|test|bench|gateway|zephtest)\b`), // a package
-	regexp.MustCompile("(?m)((?:module|replace|-replace) [\"`]?)(zeph)(?:$|[ =`])"),                     // go.mod and its commands
-	regexp.MustCompile(`(?m)^(\t)(zeph) v\d`),                                                           // a requirement in go.mod
-	regexp.MustCompile(`(")(zeph)/"`),                                                                   // the prefix of all packages, in tests
+	// a package import path
+	regexp.MustCompile(`(^|[^\w./-])(zeph)/(?:pkg|cmd|internal|scripts|test|bench|gateway|zephtest)\b`),
+	regexp.MustCompile("(?m)((?:module|replace|-replace) [\"`]?)(zeph)(?:$|[ =`])"), // go.mod and its commands
+	regexp.MustCompile(`(?m)^(\t)(zeph) v\d`),                                       // a requirement in go.mod
+	regexp.MustCompile(`(")(zeph)/"`),                                               // the prefix of all packages, in tests
 }
 
 // rewrite replaces the module's path in a file. Binary files are returned unchanged.

@@ -1,4 +1,5 @@
-// mutants disables protocol rules one at a time, and checks that a script test and the simulator detect each such bug.
+// Command mutants disables protocol rules one at a time, and checks that a script test and the simulator detect each
+// resulting bug.
 //
 // A mutant is a file testdata/mutants/NAME.txt in the package that it changes:
 //
@@ -11,8 +12,9 @@
 //	-	return pg.now.Mono < pg.pri.leases.until
 //	+	return true
 //
-// An edit starts with === and a file name; a mutant may have several. The lines prefixed with a space or minus must
-// occur in the file exactly once, and are replaced by the lines prefixed with a space or plus.
+// Each edit starts with === and a file name; a mutant may contain several edits. As in a unified diff, the lines
+// prefixed with a space or minus are replaced by the lines prefixed with a space or plus. The text to be replaced must
+// occur in the file exactly once.
 //
 // The header line "script - REASON" marks a harmless mutant, which no script test can detect, and gives the reason.
 // Such a mutant is not run.
@@ -21,8 +23,8 @@
 // mutant. Its fields are the scenario in pkg/sim/testdata/mutants, the first seed that exposes the bug, the CPU time
 // needed to reach that seed from seed 1, and the violation.
 //
-// The shipped code has no trace of mutants. Edited files replace the originals through go test -overlay and go build
-// -overlay.
+// Mutants never touch the source tree: the edited files are substituted for the originals at build time, using go test
+// -overlay and go build -overlay.
 //
 //	go run ./scripts/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
 //	go run ./scripts/mutants -scripts                 try them against their scripts only

@@ -21,13 +21,13 @@ type mutant struct {
 	edits   []edit
 }
 
-// edit is a change of one file.
+// edit is a single text replacement in one file.
 type edit struct {
 	file     string // relative to the package directory
 	old, new string
 }
 
-// readMutants reads all mutants of the tree.
+// readMutants reads all mutant files in the source tree.
 func readMutants(root string) ([]mutant, error) {
 	files, err := filepath.Glob(filepath.Join(root, "pkg", "*", "testdata", "mutants", "*.txt"))
 	if err != nil {
@@ -58,7 +58,7 @@ func readMutants(root string) ([]mutant, error) {
 	return all, errors.Join(errs...)
 }
 
-// parseMutant parses the file of a mutant.
+// parseMutant parses the contents of a mutant file.
 func parseMutant(text string) (mutant, error) {
 	head, rest, _ := strings.Cut(text, "\n\n")
 	m, err := parseHead(head)
@@ -131,7 +131,8 @@ func parseEdits(text string) (edits []edit, err error) {
 	return edits, nil
 }
 
-// editedFiles returns the edited files of a mutant, by their path from the root.
+// editedFiles returns the contents of the files with the mutant's edits applied, keyed by path relative to the
+// repository root.
 func (m *mutant) editedFiles(root fs.FS) (map[string]string, error) {
 	files := map[string]string{}
 	for _, e := range m.edits {

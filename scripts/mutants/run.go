@@ -31,7 +31,7 @@ type result struct {
 	output  string
 }
 
-// try runs the mutant's script with the edited files.
+// try runs the mutant's script test with the mutant's edits applied.
 func (m *mutant) try(ctx context.Context, root string) result {
 	if m.script == "" {
 		return result{verdict: harmless}

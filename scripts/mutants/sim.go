@@ -18,7 +18,7 @@ type simRecord struct {
 	scenario string        // a file in scenarioDir; empty if the simulator does not detect the mutant
 	seed     uint64        // first seed that exposes the mutant
 	took     time.Duration // CPU time to search from seed 1 to the exposing seed, as last measured
-	judge    string        // the first violation
+	judge    string        // description of the first violation found
 }
 
 // scenarioDir holds the scenarios that expose mutants.
@@ -48,7 +48,7 @@ func (p simRecord) String() string {
 	return fmt.Sprintf("%s %d %v %s", p.scenario, p.seed, p.took, p.judge)
 }
 
-// simulator is a simulator that was built with or without a mutant.
+// simulator is a simulator binary, built with or without a mutant.
 type simulator struct {
 	root, program string
 }

@@ -13,7 +13,7 @@ import (
 type trial struct {
 	root     string
 	jobs     int
-	known    bool // first try the seeds that are known to expose a mutant
+	known    bool // try each mutant's recorded seed before searching from seed 1
 	noScript bool
 	noSim    bool
 	verbose  bool
@@ -26,8 +26,8 @@ type outcome struct {
 	sim    simulated
 }
 
-// run tries the chosen mutants, and prints a table. It first checks that their scripts pass on the unmodified code, and
-// afterwards stores the simulator's findings in each mutant.
+// run tests the chosen mutants and prints a table of results. It first checks that their script tests pass on the
+// unmodified code, and afterwards stores the simulator's findings in each mutant.
 func (t *trial) run(ctx context.Context, chosen []mutant) error {
 	if !t.noScript {
 		if err := checkScripts(ctx, t.root, chosen); err != nil {

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// file is a file of an archive or package.
+// file is an entry in an archive or package.
 type file struct {
 	name string // its path, such as usr/bin/zeph
 	mode fs.FileMode

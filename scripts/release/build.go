@@ -60,7 +60,8 @@ func modulesOf(programs []*program) []debug.Module {
 				if m.Replace != nil {
 					m = m.Replace
 				}
-				// a module without a checksum is Zeph itself, which zeph-s3 imports from a local directory
+				// Skip modules without a checksum. The only one is Zeph itself, which zeph-s3 imports from a local
+				// directory.
 				if m.Sum != "" {
 					all = append(all, debug.Module{Path: m.Path, Version: m.Version, Sum: m.Sum})
 				}

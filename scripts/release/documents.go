@@ -19,7 +19,7 @@ import (
 type manual struct {
 	command *cobra.Command
 	section int
-	files   []string // alternating paths and descriptions
+	files   []string // list of path, description, path, description and so on
 }
 
 func manuals() []manual {

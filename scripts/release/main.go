@@ -144,7 +144,7 @@ func (r *release) write(name string, text []byte) error {
 	return os.WriteFile(filepath.Join(r.out, name), text, 0o644)
 }
 
-// packImage writes a container image, which docker load reads.
+// packImage writes a container image in the format that "docker load" accepts.
 func (r *release) packImage(p *program) error {
 	name := fmt.Sprintf("zeph-%s-image-%s.tar.gz", r.version, p.arch)
 	path := filepath.Join(r.out, name)

@@ -44,7 +44,7 @@ type page struct{ bytes.Buffer }
 
 func (p *page) line(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
 
-// commands describes the commands below cmd. A command that only groups subcommands gets no section.
+// commands documents all subcommands of cmd. A command that only groups other subcommands gets no section.
 func (p *page) commands(cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		if !c.IsAvailableCommand() {

@@ -40,7 +40,8 @@ func collectManual(tree fs.FS) ([]file, error) {
 	return files, nil
 }
 
-// resolveLinks returns the text of a page without its links to directories, and the paths of the files it links to.
+// resolveLinks returns the text of a page with its directory links turned into plain text, and the paths of the files
+// that the page links to.
 func resolveLinks(tree fs.FS, page string, text []byte) (_ []byte, linked []string, err error) {
 	text = markdownLink.ReplaceAllFunc(text, func(link []byte) []byte {
 		m := markdownLink.FindSubmatch(link)

@@ -45,7 +45,7 @@ type (
 	}
 )
 
-// bill returns the list of all modules in the release's binaries, as CycloneDX.
+// bill returns the software bill of materials in CycloneDX format, listing all modules in the release's binaries.
 func (r *release) bill(modules []debug.Module) ([]byte, error) {
 	self := component("application", debug.Module{Path: "zeph", Version: "v" + r.version})
 	self.Licenses = make([]bomLicense, 1)

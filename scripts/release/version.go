@@ -36,7 +36,8 @@ func (r *release) identify() error {
 	return err
 }
 
-// later matches what git describe adds to a tag: the number of commits since then, and the revision.
+// later matches the suffix that git describe appends for a commit after a tag: the number of commits since the tag, and
+// the revision.
 var later = regexp.MustCompile(`-(\d+)-(g[0-9a-f]+)$`)
 
 // versionOf converts the output of git describe to a version: 1.2.0 for a tagged commit, or 1.2.0+3.g88fa0ca for the

@@ -1,5 +1,5 @@
-// Command soak-heartbeat puts full load on a cluster of real processes, and checks that no OSD is marked down because
-// of it.
+// Command soak-heartbeat saturates a cluster of real processes, and checks that the load does not cause any OSD to be
+// marked down.
 //
 //	make soak-heartbeat                     ten minutes
 //	make soak-heartbeat ARGS='-for 1m'

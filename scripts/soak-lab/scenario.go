@@ -18,8 +18,8 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		Name: "soak-lab", Mons: 3, OSDs: osds, Hosts: 3, Racks: 2, PGs: pgs, DownOut: 5 * time.Second, Heal: int(healTime / time.Second),
 		Workload: scenario.Workload{
 			Writers: 4, Readers: 4, Lanes: 4, Objects: 40, Think: 300 * time.Millisecond,
-			// only 0.1% appends, because the history entry for each read of an appended object lists all earlier
-			// appends
+			// Keep appends at 0.1% to limit the size of the history: each recorded read of an object lists all earlier
+			// appends to that object.
 			Append: 10,
 		},
 	}
@@ -35,8 +35,8 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		at += between(r, 200*time.Millisecond, 3*time.Second)
 	}
 	s.Seconds = int(at/time.Second) + 1
-	// Check health and OSD states explicitly, because the runner's own final check requires only clean PGs and first
-	// marks all OSDs in.
+	// Check health and OSD states explicitly, because the runner's final check is too weak: it marks all OSDs in and
+	// then requires only that the PGs are clean.
 	s.Steps = append(s.Steps, scenario.Step{Do: "wait", When: &scenario.Condition{Of: "health", Is: "ok"}, Within: healTime})
 	for id := range osds {
 		s.Steps = append(s.Steps, scenario.Step{Do: "check", That: &scenario.Condition{Of: "osd", OSD: id, Is: "in"}})

@@ -1,6 +1,6 @@
-// Testsum runs tests and checks, and counts them. Its arguments are a list of jobs, each introduced by "--". A job is
-// either the arguments for "go test" or a "make" command, which counts as one test. The flag -j sets how many jobs run
-// at a time. A test job prefixed with "nice" runs alongside the others at low priority.
+// Testsum runs tests and checks, and summarizes the results. Its arguments are a list of jobs, each introduced by "--".
+// A job is either the arguments for "go test" or a "make" command, which counts as one test. The -j flag sets how many
+// jobs run at a time. A test job prefixed with "nice" runs alongside the others at low priority.
 //
 //	go run ./scripts/testsum -- -race ./pkg/osd -- -C gateway/s3 ./... -- make python-test
 //

@@ -50,7 +50,7 @@ func newSummary(out io.Writer) *summary {
 	return &summary{out: out, running: make(map[string]map[string]*test)}
 }
 
-// read counts the events of a stream until it ends.
+// read consumes "go test -json" events until EOF, and counts the results.
 func (s *summary) read(events io.Reader) error {
 	lines := bufio.NewReader(events)
 	for {
@@ -159,7 +159,8 @@ func (s *summary) fail(e event, t *test) {
 	}
 }
 
-// check counts a job that is not a Go test. A job that is missing a required tool prints "skipped: " and the reason.
+// check records the result of a job that is not a Go test. The job counts as skipped if its output starts with
+// "skipped: " and a reason, which a job prints when a required tool is missing.
 func (s *summary) check(name, output string, err error, took time.Duration) {
 	action := "pass"
 	switch reason, skipped := strings.CutPrefix(output, "skipped: "); {

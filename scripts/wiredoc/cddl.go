@@ -104,7 +104,8 @@ func basic(t reflect.Type) string {
 	panic("wiredoc: no CDDL for " + t.String())
 }
 
-// fieldDoc returns the field's name and comment. An embedded field uses its type's comment.
+// fieldDoc returns the field's name and comment. For a field promoted from an embedded struct, the comment comes from
+// that struct's definition.
 func (c *cddlWriter) fieldDoc(t reflect.Type, f reflect.StructField) string {
 	if len(f.Index) > 1 {
 		t = t.Field(f.Index[0]).Type

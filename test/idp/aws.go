@@ -46,7 +46,7 @@ func (k publicKey) Key() any                           { return k.private.Public
 func (k publicKey) Algorithm() jose.SignatureAlgorithm { return jose.ES384 }
 func (k publicKey) Use() string                        { return "sig" }
 
-// aws returns a server that issues tokens like AWS's outbound identity federation.
+// aws returns a server that issues tokens in the format of AWS outbound identity federation.
 func aws(at string) (line string, h http.Handler, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {

@@ -5,8 +5,8 @@
 //	okta http://127.0.0.1:40001/oauth2/default 0oa1zeph
 //	aws http://127.0.0.1:40002 zeph
 //
-// Each line shows an issuer and an audience for which it issues tokens. In addition to the standard protocol, both
-// servers have an endpoint that hands out tokens directly, standing in for an Okta application or "aws sts
+// Each line shows an issuer and an audience for which it issues tokens. In addition to the standard protocol, the Okta
+// and AWS servers each have an endpoint that hands out tokens directly, standing in for an Okta application or "aws sts
 // get-web-identity-token":
 //
 //	http://127.0.0.1:40001/token?user=alice                      members of groups: alice (app-writers), bob (none)

@@ -108,8 +108,8 @@ func TestKeyEncryption(t *testing.T) {
 			t.Errorf("after the migration, Get returned %+v, %v", got, err)
 		}
 
-		// Release 0.2 would misread the encrypted entries as plaintext Key values. It starts only on a pool with format
-		// 1, so the migration must have changed the format.
+		// Release 0.2 would misread the encrypted entries as plaintext Key values. That release starts only on a pool
+		// with format 1, so the migration must change the format number to lock it out.
 		if format, err := pool.GetXattr(ctx, "runs", "s3.format"); err != nil || string(format) == "1" {
 			t.Errorf("the format is %q, %v", format, err)
 		}

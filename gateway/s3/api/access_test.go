@@ -61,7 +61,7 @@ func (u user) create(bucket string) error {
 	return u.MakeBucket(u.t.Context(), bucket, minio.MakeBucketOptions{})
 }
 
-// buckets returns the names of the buckets that the user sees.
+// buckets returns the names of the buckets that are visible to the user.
 func (u user) buckets() string {
 	all, err := u.ListBuckets(u.t.Context())
 	if err != nil {
@@ -200,7 +200,8 @@ func TestAccess(t *testing.T) {
 	})
 }
 
-// eventually waits until f returns true: servers reload caps, keys and policies only periodically.
+// eventually polls until f returns true. Polling is needed because servers reload caps, keys and policies only
+// periodically.
 func eventually(t *testing.T, what string, f func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

@@ -48,7 +48,7 @@ func TestDefaultChecksum(t *testing.T) {
 	}
 }
 
-// TestCombinedChecksum compares the checksum combined from the parts with the checksum of the whole.
+// TestCombinedChecksum checks that combining the checksums of an upload's parts gives the checksum of the whole object.
 func TestCombinedChecksum(t *testing.T) {
 	sum := func(algorithm string, parts ...string) string {
 		b, err := newBody(strings.NewReader(strings.Join(parts, "")), &struct{}{}, algorithm)

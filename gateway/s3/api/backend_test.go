@@ -27,7 +27,7 @@ type requester struct {
 	bucket string
 }
 
-// TestBackend runs tests of the backend, each with a bucket of its own, on one cluster.
+// TestBackend runs the backend's subtests on one shared cluster, giving each its own bucket.
 func TestBackend(t *testing.T) {
 	store, err := bucket.Open(t.Context(), bucket.Config{Pool: zephtest.Start(t, 1, 1).Pool("s3")})
 	if err != nil {
@@ -147,8 +147,8 @@ func testLifecyclePass(c *requester) {
 	up, err := c.b.CreateMultipartUpload(c.Context(), s3response.CreateMultipartUploadInput{Bucket: &c.bucket, Key: new("big")})
 	c.check(err)
 
-	// Lifecycle passes are due at midnight, so the test gives their times relative to the next midnight. That midnight
-	// is computed after the puts, in case the date changed while they ran.
+	// Lifecycle passes are due at midnight, so the test expresses pass times relative to the next midnight. Compute it
+	// after the puts, in case the date changed while they ran.
 	midnight := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 	pass := func(after time.Duration, want ...string) {
 		c.Helper()
@@ -251,7 +251,8 @@ func testLocksInUpdate(c *requester) {
 	}
 }
 
-// testVersionLookupError checks that a failure to read the bucket is not reported as an object without a version.
+// testVersionLookupError checks that a failure to read the bucket is reported as an error, rather than mistaken for an
+// unversioned object.
 func testVersionLookupError(c *requester) {
 	stopped := newBackend(c.b.store)
 	stopped.Shutdown()

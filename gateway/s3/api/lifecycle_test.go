@@ -49,7 +49,7 @@ func TestParseLifecycle(t *testing.T) {
 	}
 }
 
-// TestLifecycleIsReturned checks that a client gets back the rules that it has sent, with an ID for each.
+// TestLifecycleIsReturned checks that a client reads back the lifecycle rules that it stored, each with an ID.
 func TestLifecycleIsReturned(t *testing.T) {
 	const doc = `<Rule><ID>rule-1</ID><Status>Disabled</Status><Filter><Tag><Key>k</Key><Value></Value></Tag></Filter><Expiration><Days>3</Days></Expiration></Rule>`
 	const more = `<Status>Enabled</Status><Filter></Filter><AbortIncompleteMultipartUpload><DaysAfterInitiation>7</DaysAfterInitiation></AbortIncompleteMultipartUpload></Rule>`

@@ -28,7 +28,7 @@ const (
 	testDomain = "s3.test"
 	testSecret = "secret-of-everyone"
 
-	// The callers. alice is a gateway user, so only policies and ACLs give her access.
+	// The users that send requests. alice is a gateway user, so she gets access only through policies and ACLs.
 	root, alice, nobody = "root", "alice", ""
 )
 
@@ -43,7 +43,7 @@ type wire struct {
 	presign bool
 }
 
-// reply is a response that has been read.
+// reply is an HTTP response whose body has been read.
 type reply struct {
 	header http.Header
 	body   string
@@ -156,7 +156,7 @@ func (w *wire) want(result, line, body string, headers ...string) reply {
 	return r
 }
 
-// has checks that a text contains all the parts.
+// has checks that text contains each of the given substrings.
 func (w *wire) has(text string, parts ...string) {
 	w.Helper()
 	for _, part := range parts {
@@ -350,7 +350,7 @@ func testWriteConditions(w *wire) {
 	const future, past = "Thu, 01 Jan 2099 00:00:00 GMT", "Mon, 01 Jan 2001 00:00:00 GMT"
 	w.want("200", "PUT /from", "new")
 	head := w.send("HEAD /k", "").header
-	for _, from := range []string{"from", "k"} { // a copy onto itself takes a different code path
+	for _, from := range []string{"from", "k"} { // copying an object onto itself takes a different code path
 		for _, h := range []string{"If-None-Match: *", `If-Match: "0123"`} {
 			w.want("PreconditionFailed", "PUT /k", "", w.source(from), "x-amz-metadata-directive: REPLACE", h)
 		}

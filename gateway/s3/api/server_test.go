@@ -12,7 +12,8 @@ import (
 	"zeph/gateway/s3/s3test"
 )
 
-// The gateway accepts any region, because applications written for other S3 servers may be configured with any.
+// The gateway accepts any region name, because applications written for other S3 servers may be configured with an
+// arbitrary region.
 func TestRegions(t *testing.T) {
 	s := s3test.Start(t, s3test.OSDs(1))
 	for _, region := range []string{"us-east-1", "eu-central-1", "mars-1"} {

@@ -16,7 +16,7 @@ import (
 	"zeph/zephtest"
 )
 
-// TestStore runs the tests that need no faults, each in a pool of its own.
+// TestStore runs the subtests that need no fault injection, each in its own pool.
 func TestStore(t *testing.T) {
 	t.Parallel()
 	cluster := zephtest.Start(t, 1, 1)
@@ -132,7 +132,7 @@ func testObjects(t *testing.T, s *Store) {
 	want(t, "head after a delete", err, ErrNoKey)
 }
 
-// failing is a Reader that fails.
+// failing is an io.Reader that always returns err.
 type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
@@ -161,7 +161,7 @@ func testVersions(t *testing.T, s *Store) {
 		if err := s.Change(ctx, "b", func(b *Bucket) error { b.Versioning = state; return nil }); err != nil {
 			t.Fatal(err)
 		}
-		for { // the settings may be up to a second stale
+		for { // poll, because the cached bucket settings may be up to a second stale
 			if b, err := s.Bucket(ctx, "b"); err != nil || b.Versioning == state {
 				return
 			}

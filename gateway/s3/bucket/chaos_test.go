@@ -21,8 +21,8 @@ import (
 var soak = flag.Duration("soak", time.Second, "duration of TestChaos")
 
 // TestChaos crashes gateways and kills OSDs while objects are put, uploaded in parts and removed. Afterwards each
-// object must reflect the last acknowledged request, or a later one that got no response. The cluster must hold those
-// objects' data and nothing else.
+// object must reflect the last acknowledged request, or a later request that got no response. No orphaned data may
+// remain in the cluster.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	cluster := zephtest.Start(t, 1, 3)
@@ -68,7 +68,7 @@ func TestChaos(t *testing.T) {
 // chaosUser stores and removes objects that no other user changes.
 type chaosUser struct {
 	name     string
-	possible map[string][]string // by key: the contents that the object may have
+	possible map[string][]string // maps each key to the contents that its object may have
 	answers  int
 }
 

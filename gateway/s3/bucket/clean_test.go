@@ -55,7 +55,7 @@ func stored(t *testing.T, pool client.Pool) (names []string) {
 	return names
 }
 
-// needed returns the Zeph objects that the index of bucket "b" references.
+// needed returns the names of the Zeph objects that are referenced by the index of bucket "b".
 func needed(t *testing.T, s *Store) (names []string) {
 	t.Helper()
 	b, err := s.space(t.Context(), "b")
@@ -181,7 +181,7 @@ func testGarbage(t *testing.T, s *Store) {
 		t.Errorf("the objects have %q", got)
 	}
 
-	// Data is kept while it is being read.
+	// An object's data is not garbage collected while a read is in progress.
 	o := put(t, s, "a", "slowly")
 	r, err := s.Read(ctx, "b", o, 0, o.Size)
 	want(t, "read", err, nil)

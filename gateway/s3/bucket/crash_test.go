@@ -16,16 +16,16 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCrashes crashes a gateway at each message that it sends, in the middle of puts, uploads and removals. Afterwards
-// each object must reflect either the last acknowledged step or the next one. Another gateway removes the unreferenced
-// data.
+// TestCrashes runs a sequence of puts, uploads and removals repeatedly, crashing the gateway at a different outgoing
+// message each time. Afterwards each object must reflect either the last acknowledged step or the next one, and another
+// gateway must remove the unreferenced data.
 func TestCrashes(t *testing.T) {
 	t.Parallel()
 	cluster := zephtest.Start(t, 1, 1)
 	s := openQuick(t, cluster.Pool("s3"))
 	defer s.Close()
 	want(t, "create", s.Create(t.Context(), Bucket{Name: "b"}), nil)
-	last := map[string]int{} // by key: the last step that was acknowledged
+	last := map[string]int{} // maps each key to its last acknowledged step
 	for at := 1; ; at++ {
 		key := fmt.Sprint("key", at)
 		last[key] = crashAt(t, cluster, at, key)
@@ -85,8 +85,8 @@ func contentAfter(steps int) string {
 	return crashSteps[min(steps, len(crashSteps))-1].content
 }
 
-// crashAt runs crashSteps through a gateway that crashes when it sends the message whose number is given by "at". It
-// returns how many steps were acknowledged.
+// crashAt runs crashSteps through a gateway that crashes while sending message number "at". It returns how many steps
+// were acknowledged.
 func crashAt(t *testing.T, cluster *zephtest.Cluster, at int, key string) (answered int) {
 	t.Helper()
 	cut := &cutter{Transport: cluster.Transport(), left: -1}
@@ -100,7 +100,7 @@ func crashAt(t *testing.T, cluster *zephtest.Cluster, at int, key string) (answe
 		t.Fatal(err)
 	}
 	s := openQuick(t, pool)
-	defer func() { // without Close, which would clean up
+	defer func() { // simulate a crash: skip Close, which would clean up
 		s.stop()
 		s.work.Wait()
 	}()
@@ -127,7 +127,7 @@ type cutter struct {
 	crash func()
 }
 
-// start makes the transport fail at the nth write from now, and call crash.
+// start arms the transport to fail, and to call crash, at the nth write from now.
 func (c *cutter) start(n int, crash func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

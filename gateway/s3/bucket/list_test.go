@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// testList reads listings page by page, with every page size. All sizes must give the same result.
+// testList pages through listings with every page size, and checks that all sizes give the same result.
 func testList(t *testing.T, s *Store) {
 	ctx := t.Context()
 	setVersioning(t, s, Enabled)
@@ -56,7 +56,7 @@ func setVersioning(t *testing.T, s *Store, state string) {
 	}
 }
 
-// allPages returns the keys of a listing and the common prefixes, which are in parentheses.
+// allPages reads every page of a listing and returns its keys and common prefixes, with each prefix in parentheses.
 func allPages(t *testing.T, s *Store, what string, opt ListOptions, limit int) string {
 	t.Helper()
 	var all []string
@@ -86,7 +86,7 @@ func allPages(t *testing.T, s *Store, what string, opt ListOptions, limit int) s
 		if n := len(keys) + len(page.Prefixes); n > limit || page.More && n < limit {
 			t.Fatalf("a page of %s has %d items, and the limit is %d", what, n, limit)
 		}
-		for _, prefix := range page.Prefixes { // both lists are in order
+		for _, prefix := range page.Prefixes { // merge the two sorted lists, keys and prefixes
 			for len(keys) > 0 && keys[0] < prefix {
 				all, keys = append(all, keys[0]), keys[1:]
 			}

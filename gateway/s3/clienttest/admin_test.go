@@ -16,7 +16,8 @@ import (
 	"github.com/versity/versitygw/auth"
 )
 
-// adminName is the command that versitygw's tests run to create users. The test binary stands in for it.
+// adminName is the name of the command that versitygw's tests run to create users. The test binary emulates that
+// command.
 const adminName = "versitygw"
 
 // runAdmin executes a command such as

@@ -174,7 +174,7 @@ func testVersions(t *testing.T, c *minio.Client, bucket string) {
 	}
 }
 
-// testSettings uses presigned URLs, tags and lifecycles.
+// testSettings exercises presigned URLs, tags and lifecycle rules.
 func testSettings(t *testing.T, c *minio.Client, bucket string) {
 	ctx := t.Context()
 	upload, err := c.PresignedPutObject(ctx, bucket, "from a browser", time.Minute)

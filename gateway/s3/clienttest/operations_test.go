@@ -32,7 +32,8 @@ func documentedOperations(t *testing.T) map[string]bool {
 	return documented
 }
 
-// TestOperations calls all operations that boto3 has, and compares the results with the table in docs/use/s3.md.
+// TestOperations calls every S3 operation that boto3 supports, and compares the results with the table in
+// docs/use/s3.md.
 func TestOperations(t *testing.T) {
 	testenv.Python(t, "boto3", "python3-boto3")
 	c := program(t, start(t), "operations.py")

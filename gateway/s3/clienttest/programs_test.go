@@ -13,7 +13,7 @@ import (
 // python is the path of Debian's Python interpreter, for which the AWS CLI, s3cmd and boto3 are installed.
 const python = "/usr/bin/python3"
 
-// TestPrograms runs the S3 clients that Debian packages.
+// TestPrograms tests the gateway with the S3 clients available as Debian packages.
 func TestPrograms(t *testing.T) {
 	testenv.Long(t, "needs other S3 clients")
 	s := start(t)

@@ -81,7 +81,8 @@ func TestEveryOperation(t *testing.T) {
 	}
 }
 
-// invoke calls a method of the client with the fields that its URL needs, and returns the error code or "".
+// invoke calls an S3 client method, setting the input fields needed to build the request URL. It returns the S3 error
+// code, or "" on success.
 func invoke(t *testing.T, method reflect.Value, bucket, key string) string {
 	in := reflect.New(method.Type().In(1).Elem())
 	for name, value := range map[string]any{

@@ -53,8 +53,8 @@ var groups = []func(*integration.TestState){
 	integration.TestGatewayIAM, integration.TestServer,
 }
 
-// runFlow runs versitygw's tests with limited parallelism, because some of them sleep for seconds. The versitygw
-// command itself runs either one test at a time or a hundred, and a hundred would overload a busy machine until
+// runFlow runs versitygw's tests with limited parallelism. The versitygw command offers only one test at a time, which
+// is slow because some tests sleep for seconds, or a hundred at a time, which would overload a busy machine until
 // requests hit their 10 s timeout.
 func runFlow() {
 	state := integration.NewTestState(context.Background(), integration.NewS3Conf(

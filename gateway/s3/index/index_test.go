@@ -60,7 +60,7 @@ func mustChange(t *testing.T, x *Index, key string, f func(*Rows) error) {
 	}
 }
 
-// keys returns the keys of a scan.
+// keys returns the keys that a scan yields.
 func keys(t *testing.T, s *Scan) (found []string) {
 	t.Helper()
 	for row, err := range s.Rows() {
@@ -72,7 +72,7 @@ func keys(t *testing.T, s *Scan) (found []string) {
 	return found
 }
 
-// testScan checks the order of rows, prefixes, positions and skips.
+// testScan checks a scan's entry order, prefix filtering, start position and skipping.
 func testScan(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 3)
 	all := []string{"a", "a\x01", "a/1", "a/2", "a0", "b\ud7ff", "b\ue000", "b\U0010ffff", "b\U0010ffffx", "é"}
@@ -298,8 +298,8 @@ func (f *faulty) Apply(ctx context.Context, name string, w *client.Write) (clien
 	return f.pool.Apply(ctx, name, w)
 }
 
-// testFaults increments a counter from several gateways while writes get no reply. Each change that succeeds must have
-// been applied exactly once, and the others not at all.
+// testFaults increments a counter from several gateways while some write replies are lost. Each successful change must
+// have been applied exactly once, and each failed change not at all.
 func testFaults(t *testing.T, pool client.Pool) {
 	create(t, pool, 2)
 	var all, late sync.WaitGroup

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestLeave checks that a power failure preserves all synced writes and an arbitrary subset of the unsynced ones.
+// TestLeave checks that a simulated power failure preserves all synced writes and an arbitrary subset of the unsynced
+// ones.
 func TestLeave(t *testing.T) {
 	dir := t.TempDir()
 	r := New(dir)

@@ -9,7 +9,7 @@ import (
 	"zeph/zephtest"
 )
 
-// A step can be undone long after the request that triggered it has finished.
+// Undoing a step still works long after the request that triggered the step has finished.
 func TestHandsUndoLater(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 4)

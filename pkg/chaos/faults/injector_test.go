@@ -29,7 +29,8 @@ func (s slowToUndo) Undo(context.Context, targets.Fault) error {
 
 func (s slowToUndo) Mend(context.Context) error { return nil }
 
-// Random faults skip a daemon with an active fault, from just before its injection until its undo has finished.
+// Random fault injection never picks a daemon that has an active fault. A fault counts as active from just before it is
+// injected until it has been fully undone.
 func TestPickHealthy(t *testing.T) {
 	path := filepath.Join(t.TempDir(), record.FaultsFile)
 	file, err := record.CreateLines(path)

@@ -33,7 +33,7 @@ func (s recordingTarget) Do(context.Context, targets.Fault) error {
 
 func (s recordingTarget) Undo(context.Context, targets.Fault) error { return nil }
 
-// flapping observes a cluster in which osd.0 goes down or comes up periodically.
+// flapping is a fake Observer that reports osd.0 going down and coming up periodically.
 type flapping struct {
 	Observer
 	now   func() time.Duration
@@ -65,7 +65,8 @@ func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done [
 	return done, st
 }
 
-// The second OSD is killed shortly after the first. A target's Notice is logged, and does not fail the run.
+// strikeDouble kills a second OSD shortly after the first. A Notice returned by the target is logged, and does not fail
+// the run.
 func TestStrikeDouble(t *testing.T) {
 	done, st := inVirtualTime(t, func(ctx context.Context, st *striker) { st.strikeDouble(ctx, rand.New(rand.NewPCG(1, 2))) })
 	if len(done) != 2 || done[0] != 0 || done[1] == 0 || done[1] > time.Second {

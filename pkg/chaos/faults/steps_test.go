@@ -28,7 +28,7 @@ func (s fakeDaemons) Daemons(context.Context) ([]targets.Daemon, error) {
 	return all, nil
 }
 
-// layoutOf returns a layout with some daemons and without a map.
+// layoutOf returns a cluster layout with the named daemons and no osdmap.
 func layoutOf(leader string, names ...string) *scenario.Layout {
 	daemons, _ := fakeDaemons{names: names}.Daemons(context.Background())
 	return newLayout(daemons, nil, nil, leader, nil)
@@ -86,8 +86,8 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 	}
 }
 
-// A step waits until the target can list its daemons again. Without that list, a partition would have no daemons on its
-// far side.
+// If the target temporarily cannot list its daemons, a step waits until it can. Without the list, a partition would
+// have no daemons on its far side.
 func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, lasts := range []time.Duration{time.Second, time.Hour} {

@@ -60,7 +60,7 @@ func TestUnsupportedFaultsAreRefused(t *testing.T) {
 	}
 }
 
-// limitedTarget is a target on a machine that does not support some verbs.
+// limitedTarget is a target on which some fault verbs are unsupported.
 type limitedTarget struct {
 	targets.Target
 	lacks map[string]error

@@ -110,8 +110,8 @@ func TestBridgeRules(t *testing.T) {
 	}
 }
 
-// If the container engine counts stale endpoints in an empty network, removeNetworks leaves the network in place and
-// reports that it did. A network that is really in use is an error.
+// If the container engine wrongly believes that an empty network still has endpoints, removeNetworks leaves the network
+// in place and reports this. A network that is really in use causes an error.
 func TestEmptyNetworksCanStay(t *testing.T) {
 	dir := t.TempDir()
 	engine := `#!/bin/sh

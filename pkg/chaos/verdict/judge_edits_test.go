@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/chaos/workload"
 )
 
-// TestNoEditPasses tampers with the history of a correct run at random places. Each edit hides or fakes data loss, and
-// the checkers must reject it.
+// TestNoEditPasses tampers with the history of a correct run at random places. Each edit either hides or fakes data
+// loss, so the checkers must reject every edited history.
 func TestNoEditPasses(t *testing.T) {
 	t.Parallel()
 	honest, err := record.Read(recorded)
@@ -50,7 +50,7 @@ func TestNoEditPasses(t *testing.T) {
 				return nil
 			}
 			var old, newer *record.Op
-			for i := range ops { // sorted by start time
+			for i := range ops { // ops is sorted by start time
 				switch o := &ops[i]; {
 				case o.Object != at.Object || o.Kind == "read" || o.Outcome != "done" || o.End >= at.Begin:
 				case old == nil && o.Kind == "write":

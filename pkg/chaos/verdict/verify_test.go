@@ -107,7 +107,7 @@ func TestEditedHistoriesFail(t *testing.T) {
 		t.Parallel()
 		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
 			last := lastRead(t, ops)
-			// Find a read that returned a different value and finished before the last value's write started.
+			// Find a read that returned a different value and that finished before the final value began to be written.
 			write := findOp(t, ops, func(o *record.Op) bool { return o.Object == last.Object && o.Kind != "read" && o.Value == last.Value })
 			first := findOp(t, ops, func(o *record.Op) bool {
 				return o.Object == last.Object && o.Kind == "read" && o.Outcome == "done" && o.End < write.Begin && o.Value != last.Value
@@ -213,7 +213,7 @@ func TestRefusalsDoNotCount(t *testing.T) {
 	}
 }
 
-// A run is inconclusive if its scenario has random faults and none was injected.
+// A run is inconclusive if its scenario specifies random faults but none was injected.
 func TestNoFaultsDoNotCount(t *testing.T) {
 	t.Parallel()
 	end := record.Mark{What: "say", Ended: true}
@@ -321,8 +321,7 @@ func TestDetectionCountsForLastFault(t *testing.T) {
 	}
 }
 
-// The stalls of clients that are on the isolated daemon's side of a partition do not count against the cluster's
-// availability.
+// Stalls of clients that are partitioned off together with a daemon do not count against the cluster's availability.
 func TestCutOffClientsDoNotCount(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -381,7 +380,7 @@ func TestClaimsUsePGStates(t *testing.T) {
 	s := time.Second
 	for _, c := range []struct {
 		claim  string
-		gap    time.Duration // how long some PG is inactive; the clients' stall is always 4 s
+		gap    time.Duration // how long a PG stays inactive; the clients always stall for 4 s
 		apart  time.Duration // interval between polls of the PG states
 		result string
 	}{
@@ -413,7 +412,7 @@ func TestClaimsUsePGStates(t *testing.T) {
 	}
 }
 
-// The report names the containers' image, and warns if it was built from different sources than this binary.
+// The report names the container image, and warns if the image was built from different sources than this binary.
 func TestReportNamesImage(t *testing.T) {
 	for _, c := range []struct{ revision, source, doubt string }{
 		{"abc", "abc, modified", ""},

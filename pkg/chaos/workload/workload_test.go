@@ -36,7 +36,8 @@ func exampleMap(t *testing.T) *osdmap.Map {
 }
 
 // A reader that shares an OSD's network must not start an operation that needs another OSD. During a partition, that
-// operation would block until the partition heals, so the reader could not detect stale reads from its own OSD.
+// operation would block until the partition heals, and the blocked reader would miss any stale reads served by its own
+// OSD.
 func TestReadersBesideAnOSDReadOnlyFromIt(t *testing.T) {
 	t.Parallel()
 	m := exampleMap(t)

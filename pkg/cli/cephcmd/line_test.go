@@ -7,7 +7,8 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// TestAbsentDefaults checks that Ceph's default paths in the environment select a file only if it exists.
+// TestAbsentDefaults checks that CEPH_CONF and CEPH_KEYRING are ignored if they point to Ceph's default paths and those
+// files do not exist.
 func TestAbsentDefaults(t *testing.T) {
 	env := map[string]string{"CEPH_CONF": "/etc/ceph/ceph.conf", "CEPH_KEYRING": "/etc/ceph/ceph.client.admin.keyring"}
 	l, err := parseCeph([]string{"status"}, false)

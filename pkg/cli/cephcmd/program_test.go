@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/cli/cephcmd"
 )
 
-// TestCephCommandsAreFound needs the whole command tree. It is outside package cephcmd because package cli imports
-// cephcmd.
+// TestCephCommandsAreFound checks the command tables against zeph's whole command tree. It lives in an external test
+// package to avoid an import cycle, because package cli imports cephcmd.
 func TestCephCommandsAreFound(t *testing.T) {
 	t.Parallel()
 	cephcmd.CheckTables(t, cli.Command)

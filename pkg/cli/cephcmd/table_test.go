@@ -86,7 +86,8 @@ func (c *cephCommand) dropsArgument() string {
 	return ""
 }
 
-// TestEveryEntryHasACase checks that the comparison with a real Ceph covers each entry that runs a command.
+// TestEveryEntryHasACase checks that each table entry that runs a command has a test case in the comparison with a real
+// Ceph.
 func TestEveryEntryHasACase(t *testing.T) {
 	t.Parallel()
 	const path = "../testdata/ceph/cases.txt"

@@ -11,9 +11,10 @@ import (
 	"zeph/pkg/cli/app"
 )
 
-// TestLabOfTheClusterFile checks that lab commands select the lab whose cluster file the other commands would use.
+// TestLabOfTheClusterFile checks that lab commands operate on the same cluster as other commands, by selecting the lab
+// that owns the cluster file in use.
 func TestLabOfTheClusterFile(t *testing.T) {
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // no lab is running
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // use an empty registry, so that no lab appears to be running
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Setenv("ZEPH_CLUSTER", "")
 	folder := func(files ...string) string {

@@ -47,7 +47,8 @@ func TestFileModes(t *testing.T) {
 	}
 }
 
-// TestWriteThroughLinks checks that symlinks are preserved and their targets written, even if these do not exist yet.
+// TestWriteThroughLinks checks that writing to a symlink preserves the link and writes its target, even if the target
+// does not exist yet.
 func TestWriteThroughLinks(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -93,7 +94,7 @@ func TestWriteThroughLinks(t *testing.T) {
 	}
 }
 
-// TestDiscard checks that discard keeps the old file and leaves no other file.
+// TestDiscard checks that discarding the output leaves the existing file intact, with no temporary file left behind.
 func TestDiscard(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -113,7 +114,7 @@ func TestDiscard(t *testing.T) {
 	}
 }
 
-// TestWriteInPlace checks that pipes, devices and open files are written directly.
+// TestWriteInPlace checks that pipes, devices and already open files are written in place, rather than replaced.
 func TestWriteInPlace(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/cli/app"
 )
 
-// TestFileChangesMeanwhile checks the warning about a file that changes while it is stored.
+// TestFileChangesMeanwhile checks the warning about a local file that is modified while it is being uploaded.
 func TestFileChangesMeanwhile(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -25,7 +25,8 @@ func (c oneAnswer) MonCommand(_ context.Context, name string, _ map[string]strin
 	return []byte(c.answer), "", nil
 }
 
-// TestRecoveryEstimate checks the inputs of the time estimate, and which OSDs would become too full.
+// TestRecoveryEstimate checks the figures from which the recovery time is estimated, and which OSDs are predicted to
+// become too full.
 func TestRecoveryEstimate(t *testing.T) {
 	t.Parallel()
 	m := osdmap.New(osdmap.UUID{1}, 0)

@@ -154,7 +154,8 @@ func TestCertificateIsReplaced(t *testing.T) {
 	write := func(path, kind string, content []byte, at time.Time) {
 		t.Helper()
 		text := string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: content}))
-		text = "\ufeff" + strings.NewReplacer("\n", "\r\n", " ", "\u00a0").Replace(text) // as saved from a web page on Windows
+		// mangle the PEM as if it had been copied from a web page on Windows
+		text = "\ufeff" + strings.NewReplacer("\n", "\r\n", " ", "\u00a0").Replace(text)
 		if err := errors.Join(os.WriteFile(path, []byte(text), 0o600), os.Chtimes(path, at, at)); err != nil {
 			t.Fatal(err)
 		}

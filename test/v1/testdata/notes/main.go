@@ -2,8 +2,8 @@
 //
 //	notes CLUSTER-FILE POOL NAMESPACE
 //
-// It uses the pool until its standard input closes, and then prints the number of rounds. It exits with status 1 if an
-// operation fails or a read differs from what was stored.
+// It performs rounds of writes and reads on the pool until its standard input is closed, and then prints the number of
+// rounds completed. It exits with status 1 if an operation fails or a read differs from what was stored.
 package main
 
 import (

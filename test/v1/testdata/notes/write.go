@@ -62,7 +62,7 @@ func write(ctx context.Context, pool client.Pool, round int) error {
 	return nil
 }
 
-// read compares an object with what it should be.
+// read reads an object and checks that its contents equal want.
 func read(ctx context.Context, pool client.Pool, name, want string) error {
 	got, info, err := pool.Get(ctx, name)
 	if err != nil {
