@@ -91,7 +91,7 @@ func (st *striker) carryOut() {
 	})
 }
 
-// recording calls do and attributes the resulting actions to the strike.
+// recording calls the function do and records the events that it notes as actions of the strike (the injected fault).
 func (st *striker) recording(do func()) {
 	w := st.c.w
 	outer := w.onNote
@@ -102,9 +102,9 @@ func (st *striker) recording(do func()) {
 	w.onNote = outer
 }
 
-// action is something that a strike did, to one node or several.
+// action is one step that a strike (an injected fault) performed on one or more nodes.
 type action struct {
-	after      time.Duration // time since the strike
+	after      time.Duration // time since the fault was injected
 	node, what string
 	to         []string
 }

@@ -20,8 +20,8 @@ type tenant struct {
 	rand   *core.Rand
 }
 
-// grantedCaps is one grant of caps to a tenant. The begin and ended times bound the period in which the monitors may
-// have had this grant in effect.
+// grantedCaps is one grant of caps to a tenant. The fields begin and ended bound the period during which the grant may
+// have been in effect on the monitors.
 type grantedCaps struct {
 	*caps.Caps
 	begin, ended time.Duration // ended is 0 for the latest grant
@@ -101,7 +101,7 @@ func (t *tenant) drawCaps() *caps.Caps {
 	return parsed
 }
 
-// changeCaps gives the tenant new caps, and invokes the then callback once the monitors have accepted them.
+// changeCaps gives the tenant new caps, and calls the function then once the monitors have accepted them.
 func (t *tenant) changeCaps(then func()) {
 	next := t.drawCaps()
 	t.grants = append(t.grants, grantedCaps{Caps: next, begin: t.c.w.now})
@@ -119,8 +119,8 @@ func (t *tenant) sendCaps(next *caps.Caps, then func()) {
 	}, "auth caps", "name", t.n.name, "mon", "allow r", "osd", next.String())
 }
 
-// startTenants starts the tenants' operations and the changes to their caps. Every second tenant keeps its initial
-// caps, so that the checkers know exactly which caps apply.
+// startTenants starts the tenants' operations and the changes to their caps. Half of the tenants keep their initial
+// caps, so that the checkers know exactly which caps apply to them.
 func (c *Cluster) startTenants() {
 	for i, t := range c.tenants {
 		t.start()

@@ -13,10 +13,12 @@ import (
 type timeline struct {
 	c         *Cluster
 	striker   *striker      // gives access to the state shared by all faults, such as whether they have ended
-	lastTaken time.Duration // when the last step was taken
+	lastTaken time.Duration // when the most recent step was executed
 	next      int           // index of the next step to schedule
-	taken     int           // number of steps taken
-	plan      int           // incremented when a live run changes the pending steps, which cancels any scheduled step
+	taken     int           // number of steps executed so far
+	// generation of the step list; a live run increments it when it edits the pending steps, which cancels the
+	// scheduled step
+	plan int
 }
 
 // startSteps schedules the first step, if the scenario has steps.
@@ -28,8 +30,8 @@ func (c *Cluster) startSteps(st *striker) {
 	c.timeline.scheduleNext()
 }
 
-// judgeUntaken reports a violation if a step was never executed because its time never came or its condition never
-// held.
+// judgeUntaken reports a violation if a step was never executed, because the run ended before the step was due or
+// before its condition became true.
 func (t *timeline) judgeUntaken() {
 	if t != nil && t.taken < len(t.c.cfg.Steps) {
 		s := &t.c.cfg.Steps[t.taken]
@@ -37,7 +39,7 @@ func (t *timeline) judgeUntaken() {
 	}
 }
 
-// scheduleNext schedules the next step for its time, or waits for its condition.
+// scheduleNext schedules the next step to run at its start time, or as soon as its condition is true.
 func (t *timeline) scheduleNext() {
 	if t.next == len(t.c.cfg.Steps) || t.striker.faultsEnded {
 		return
@@ -69,8 +71,8 @@ func (t *timeline) unlessReplanned(do func()) func() {
 	}
 }
 
-// await invokes the then callback as soon as the condition holds, or the late callback if the timeout (patience)
-// expires first. If patience is 0, it waits until the faults end.
+// await polls cond and calls the function then as soon as it is true. If the timeout, patience, expires first, await
+// calls late instead. With a patience of 0, polling continues until fault injection ends.
 func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then, late func()) {
 	c := t.c
 	end := c.w.now + patience
@@ -122,7 +124,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 		c.w.After(s.For, undo)
 	}
 	if s.Until != nil {
-		// Wait briefly, because the step's effect takes a moment to show.
+		// Wait briefly before checking the Until condition, because the step's effect is not visible immediately.
 		c.w.After(2*lookEvery, func() { t.await(s.Until, 0, undo, nil) })
 	}
 	t.scheduleNext()

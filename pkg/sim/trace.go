@@ -49,7 +49,7 @@ func (t *trace) name(name string) {
 	t.line = append(append(append(t.line, `,"`...), name...), `":`...)
 }
 
-// word appends a value that needs no escaping, such as the name of a node or type.
+// word appends a string field whose value needs no escaping, such as the name of a node or type.
 func (t *trace) word(name, value string) *trace {
 	if t == nil {
 		return nil

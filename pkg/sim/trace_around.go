@@ -7,7 +7,7 @@ import (
 )
 
 // Around replays a run and returns the last n trace lines that precede a violation and are relevant to it: messages and
-// steps of its PG, operations on its object, faults, and daemon log lines.
+// events of the affected PG, operations on the affected object, faults, and daemon log lines.
 func Around(o Options, v *Violation, n int) []string {
 	a := &around{pg: field("pg", v.PG), object: field("object", v.Object), until: v.At, n: n}
 	o.Trace = a

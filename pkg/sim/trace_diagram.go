@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// Diagram collects trace lines for a sequence diagram. Use it as Options.Trace. It shows all faults, and the messages
-// of one time window, placement group or object.
+// Diagram collects trace lines for a sequence diagram. Use it as Options.Trace. It shows all faults, but only the
+// messages that belong to the selected time window, placement group or object.
 type Diagram struct {
 	Title    string
 	From, To time.Duration // in virtual time; a zero To means the end of the run
-	PG       string        // empty means all
+	PG       string        // show only this PG; empty means all PGs
 	Object   string
 
 	events  []traceLine
 	states  []traceLine // node and link faults since the start of the run
-	omitted int         // number of events that did not fit
+	omitted int         // number of events left out because the diagram was full
 }
 
 // mostDrawn is the maximum number of events in a diagram. Larger diagrams are hard to read and make large files.
@@ -85,8 +85,8 @@ var stateEvents = []string{"cut", "crash", "delay", "disk", "exit", "hang", "hea
 // isMessage reports whether an event is the arrival of a message.
 func (e *traceLine) isMessage() bool { return e.Peer != "" && e.Type != "" }
 
-// shows reports whether an event passes the diagram's filters. Events that start or end a fault are included regardless
-// of the result; see isState.
+// shows reports whether an event passes the diagram's filters. The caller includes events that start or end a fault
+// even if they do not pass; see isState.
 func (d *Diagram) shows(e *traceLine) bool {
 	switch {
 	case e.Event == "session", e.Event == "reset", e.Event == "durable", e.Type == "ping":
@@ -158,7 +158,7 @@ func rank(name string) int {
 	return -1
 }
 
-// bar is a period that a node spends in some state.
+// bar is a period during which a node is in a fault state, such as down or partitioned. It is drawn as a vertical bar.
 type bar struct {
 	node, what string
 	from, to   int64 // in microseconds; to is -1 if the period lasts until the end

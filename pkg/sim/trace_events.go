@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// subject is the placement group or object that an event is about. The zero value means none in particular.
+// subject is the placement group or object that an event concerns. It is the zero value if the event concerns neither.
 type subject struct {
 	pg     osdmap.PGID
 	object string
@@ -51,7 +51,7 @@ func (t *trace) pg(id osdmap.PGID) *trace {
 	return t
 }
 
-// token appends the token of the effect that an event completes.
+// token appends an effect's token, which links a completion event to the effect that started the operation.
 func (t *trace) token(token core.Token) *trace {
 	if token.PG != (osdmap.PGID{}) {
 		t.pg(token.PG)

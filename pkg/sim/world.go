@@ -51,9 +51,10 @@ type World struct {
 	nodes      []*Node
 	byEntity   map[wire.Entity]*Node // index of nodes; never iterated, to keep runs deterministic
 	linkFaults [][]linkFaults        // by sender index, then by receiver index
-	// per-injection faults that are combined into linkFaults; never iterated
+	// link faults, with one layer for each injection; the layers are combined into linkFaults. The map is never
+	// iterated, to keep runs deterministic.
 	linkLayers   map[[2]*Node]*layers[linkFaults]
-	injecting    *injection // faults of the World.inject call in progress, if any
+	injecting    *injection // collects the faults of the World.inject call in progress; nil outside such a call
 	stoppedPipes []*pipe    // pipes blocked until resumePipes, in the order they stopped
 	lastID       uint64     // last session or request id; ids are never reused
 	rand         *core.Rand
@@ -79,7 +80,7 @@ func New(cfg Config) *World {
 // Now returns the virtual time.
 func (w *World) Now() time.Duration { return w.now }
 
-// Steps returns the number of events that have happened.
+// Steps returns the number of events processed so far.
 func (w *World) Steps() uint64 { return w.steps }
 
 // Hash returns the hash of the trace so far.
@@ -94,7 +95,7 @@ func (w *World) Nodes() []*Node { return w.nodes }
 // After schedules the callback do to run after d of virtual time.
 func (w *World) After(d time.Duration, do func()) { w.queue.add(w.now+max(0, d), do) }
 
-// Run advances virtual time to until, or until Stop is called.
+// Run processes events until virtual time reaches the given time or Stop is called.
 func (w *World) Run(until time.Duration) {
 	w.stopped = false
 	for !w.stopped && len(w.queue.heap) > 0 && w.queue.heap[0].at <= until {

@@ -8,7 +8,7 @@ type AuthEntity struct {
 	Key     string            `json:"key,omitempty"`     // secret key; only set if the command asks for it
 	Cluster string            `json:"cluster,omitempty"` // the cluster's public key; sent along with Key
 	Caps    map[string]string `json:"caps"`              // by service: mon, osd
-	// false if the entity has no key and can only be used by logging in
+	// false if the entity has no secret key, so that clients can only authenticate as it by logging in with a token
 	HasKey  bool       `json:"has_key"`
 	Trust   []AuthRule `json:"trust,omitempty"`   // rules for logging in as this entity
 	Changed int64      `json:"changed,omitempty"` // time of the last change, in milliseconds since 1970
@@ -17,10 +17,11 @@ type AuthEntity struct {
 	LastUsed int64 `json:"last_used,omitempty"`
 }
 
-// AuthRule is a login rule: anyone whose token has all of the rule's claims may log in as the entity.
+// AuthRule is a login rule: anyone whose token contains all of the rule's claims may log in as the entity that the rule
+// belongs to.
 type AuthRule struct {
 	Claims map[string]string `json:"claims"`
-	TTL    int64             `json:"ttl"` // maximum duration of a login, in seconds
+	TTL    int64             `json:"ttl"` // maximum lifetime of a login, in seconds
 }
 
 // AuthList is the reply to "auth ls".
@@ -33,7 +34,7 @@ type Identity struct {
 	Entity string `json:"entity"`
 	Proof  string `json:"proof"`           // authentication method: key, login, cluster key or none
 	Login  string `json:"login,omitempty"` // person or role that logged in
-	// keyed by service; if Proof is "none", the caps granted to anonymous clients
+	// The sender's caps, keyed by service. If Proof is "none", these are the caps granted to anonymous clients.
 	Caps  map[string]string `json:"caps"`
 	Until int64             `json:"until,omitempty"` // login expiry, in milliseconds since 1970; 0 if none
 	Auth  string            `json:"auth"`            // who must authenticate: none, daemons or all

@@ -9,7 +9,7 @@ type Balancer struct {
 	Tolerance Decimal `json:"tolerance_share"` // fraction by which an OSD may exceed its fair share
 
 	State string `json:"state"` // one of the constants below
-	// the balancer's last action, or why it is waiting or resting
+	// the balancer's last action, or the reason why it is idle
 	Reason string `json:"reason,omitempty"`
 	// when the current monitor leader last ran the balancer's planner
 	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"`
@@ -21,9 +21,9 @@ type Balancer struct {
 // The values of Balancer.State.
 const (
 	BalancerOff     = "off"
-	BalancerWaiting = "waiting" // the cluster is not ready for more moves
+	BalancerWaiting = "waiting" // the cluster is not ready to move more PGs
 	BalancerWorking = "working"
-	BalancerResting = "resting" // the OSDs are balanced, or no move helps
+	BalancerResting = "resting" // the OSDs are balanced, or no move would improve the balance
 )
 
 // Upmapped is the reply to the "osd upmap" command.

@@ -24,7 +24,7 @@ type Config struct {
 
 // Setting is one entry in the cluster's configuration.
 type Setting struct {
-	Who     string `json:"who"` // scope: global, osd, osd.3 or mon; "default" if never set
+	Who     string `json:"who"` // scope: global, osd, osd.3 or mon; "default" if the setting was never changed
 	Name    string `json:"name"`
 	Value   string `json:"value"`
 	Default string `json:"default"`

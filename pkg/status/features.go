@@ -18,7 +18,7 @@ type Features struct {
 type Feature struct {
 	Name     string   `json:"name"`
 	Level    string   `json:"level"`    // "client" if clients and daemons need it; "daemon" if only daemons do
-	Required bool     `json:"required"` // the cluster has opted in, and rejects peers without it
+	Required bool     `json:"required"` // the cluster has enabled the feature and rejects peers that do not support it
 	Lacking  []string `json:"lacking"`  // daemons and recent clients that are known not to support it
 }
 
@@ -26,7 +26,7 @@ type Feature struct {
 type Supporter struct {
 	Name     string `json:"name"`               // such as osd.3 or client.admin
 	Software string `json:"software,omitempty"` // software name and version, if reported
-	// whether it has reported to the current leader; if not, Features is empty
+	// whether the daemon or client has reported to the current monitor leader; if not, Features is empty
 	Known    bool     `json:"known"`
 	Features []string `json:"features"`
 	Seconds  int64    `json:"seen_seconds_ago,omitempty"` // clients only: time since the last request
@@ -41,9 +41,10 @@ type Resize struct {
 	PGPNum       uint32        `json:"pgp_num"`
 	PGPNumTarget uint32        `json:"pgp_num_target"`
 	// Waits describes what the resize is waiting for, such as "for 3 PGs to become active".
-	Waits   string `json:"waits,omitempty"`
-	Next    string `json:"next,omitempty"` // the command that resumes the resize, if an operator paused it
-	Seconds int64  `json:"seconds"`        // time since the resize last advanced or the current leader was elected
+	Waits string `json:"waits,omitempty"`
+	Next  string `json:"next,omitempty"` // the command that resumes the resize, if an operator paused it
+	// time since the resize last made progress, or since the current monitor leader was elected if that is more recent
+	Seconds int64 `json:"seconds"`
 }
 
 // Progress describes the progress of the resize, such as "growing to 128 PGs: 128 split, 71 placed".

@@ -27,15 +27,16 @@ type Mute struct {
 
 // Check is one failed health check.
 type Check struct {
-	Code     string           `json:"code"`     // Ceph's code where there is one, such as OSD_DOWN
+	Code     string           `json:"code"`     // Ceph's equivalent code, if any, such as OSD_DOWN
 	Severity string           `json:"severity"` // HEALTH_WARN, HEALTH_ERR
 	Summary  string           `json:"summary"`
 	Detail   []string         `json:"detail"`
 	Why      string           `json:"why"`  // what the problem means and its possible consequences
 	Next     []string         `json:"next"` // recommended actions, in order
 	SinceMS  osdmap.UnixMilli `json:"since_ms"`
-	Seconds  int64            `json:"since_seconds"` // how long the current leader has known of the problem
-	Count    int              `json:"count"`         // number of affected items, such as OSDs or PGs
+	// how long ago the current monitor leader first detected the problem
+	Seconds int64 `json:"since_seconds"`
+	Count   int   `json:"count"` // number of affected items, such as OSDs or PGs
 	// muted checks are listed last and do not affect the overall status
 	Muted bool `json:"muted"`
 }

@@ -109,8 +109,8 @@ type SafeToDestroy struct {
 	Unknown string         `json:"unknown,omitempty"`
 }
 
-// Heartbeats shows which daemons can reach each other. It covers the OSDs that ping each other, and all pairs of
-// monitors.
+// Heartbeats shows which daemons can reach each other. It covers all pairs of OSDs that are heartbeat peers, and all
+// pairs of monitors.
 type Heartbeats struct {
 	OSDs  []Heartbeat    `json:"osds"`    // sorted by OSD, then peer
 	Mons  []MonHeartbeat `json:"mons"`    // sorted by monitor, then peer

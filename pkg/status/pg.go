@@ -38,11 +38,11 @@ type PG struct {
 	Blocked   []osdmap.OSDID   `json:"blocked_by"` // OSDs that peering is waiting for
 	ScrubMS   osdmap.UnixMilli `json:"last_scrub_ms"`
 	DeepMS    osdmap.UnixMilli `json:"last_deep_scrub_ms"`
-	Seconds   int64            `json:"state_seconds"` // time in this state, as observed by the leader
+	Seconds   int64            `json:"state_seconds"` // time in this state, as observed by the monitor leader
 
 	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
 
-	// Client I/O that the primary has served for this PG since it last started.
+	// Client I/O that the primary has served for this PG since the primary last started.
 	ReadOps    uint64 `json:"read_ops,omitempty"`
 	ReadBytes  uint64 `json:"read_bytes,omitempty"`
 	WriteOps   uint64 `json:"write_ops,omitempty"`

@@ -42,7 +42,7 @@ type PoolIO struct {
 	Total IOTotal       `json:"total"`
 }
 
-// IOTotal counts the client I/O that the leader has observed since it was elected.
+// IOTotal counts the client I/O that the monitor leader has observed since its election.
 type IOTotal struct {
 	ReadBytes  uint64 `json:"read_bytes"`
 	WriteBytes uint64 `json:"write_bytes"`
@@ -98,22 +98,22 @@ type ClusterMap struct {
 	UpmapItems     []PGMoves        `json:"pg_upmap_items"`
 	UpmapPrimaries []PGPrimary      `json:"pg_upmap_primaries,omitempty"`
 	OldestEpoch    osdmap.Epoch     `json:"oldest_epoch"`       // oldest map that the monitors still have
-	Requires       []string         `json:"requires,omitempty"` // client features that the cluster uses
+	Requires       []string         `json:"requires,omitempty"` // features in use that clients must support
 }
 
-// PGOSDs is a PG with a list of OSDs.
+// PGOSDs pairs a PG with a list of OSDs.
 type PGOSDs struct {
 	PG   string         `json:"pg"`
 	OSDs []osdmap.OSDID `json:"osds"`
 }
 
-// PGPrimary is a PG with its entry in pg_upmap_primaries.
+// PGPrimary pairs a PG with its entry in pg_upmap_primaries.
 type PGPrimary struct {
 	PG  string       `json:"pg"`
 	OSD osdmap.OSDID `json:"osd"`
 }
 
-// PGMoves is a PG with its pg_upmap_items.
+// PGMoves pairs a PG with its entries in pg_upmap_items.
 type PGMoves struct {
 	PG    string `json:"pg"`
 	Moves []Move `json:"moves"`

@@ -15,8 +15,8 @@ type Status struct {
 	PGs    PGCounts         `json:"pgs"`
 	IO     IO               `json:"io"`
 	Moving []Moving         `json:"moving"` // data movement by cause, largest first
-	// Recovery is the recovery throughput, averaged over the time that data has been moving since the current leader
-	// was elected. It is 0 if unknown.
+	// Recovery is the average recovery throughput. The average covers only the time since the current monitor leader
+	// was elected during which data was moving. It is 0 if unknown.
 	Recovery uint64 `json:"recovery_bytes_per_second,omitempty"`
 	// Auth indicates which peers must authenticate: none, daemons or all.
 	Auth    string           `json:"auth"`
@@ -53,15 +53,17 @@ type OSDCounts struct {
 
 // Going describes an OSD that is down, including the time until it is marked out automatically.
 type Going struct {
-	OSD        osdmap.OSDID `json:"osd"`
-	Host       string       `json:"host,omitempty"`
-	In         bool         `json:"in"`
-	OutSeconds int64        `json:"out_seconds"`       // time until it is marked out; -1 if it stays in
-	Held       string       `json:"held,omitempty"`    // why the OSD is not being marked out
-	Seconds    int64        `json:"down_seconds"`      // how long the current leader has known that the OSD is down
-	Why        string       `json:"reason,omitempty"`  // why it was marked down
-	Waits      string       `json:"waits,omitempty"`   // why the OSD, though running, has not yet asked to be marked up
-	Goodbye    bool         `json:"goodbye,omitempty"` // the OSD shut down gracefully
+	OSD  osdmap.OSDID `json:"osd"`
+	Host string       `json:"host,omitempty"`
+	In   bool         `json:"in"`
+	// time until the OSD is marked out; -1 if it will not be marked out
+	OutSeconds int64  `json:"out_seconds"`
+	Held       string `json:"held,omitempty"` // why the OSD is not being marked out
+	// how long ago the current monitor leader learned that the OSD is down
+	Seconds int64  `json:"down_seconds"`
+	Why     string `json:"reason,omitempty"`  // why it was marked down
+	Waits   string `json:"waits,omitempty"`   // why the OSD, though running, has not yet asked to be marked up
+	Goodbye bool   `json:"goodbye,omitempty"` // the OSD shut down gracefully
 
 	// Silent is set if the OSD may have stopped responding without exiting, as when it is paused or its host is down.
 	Silent bool `json:"silent,omitempty"`
@@ -120,6 +122,6 @@ type Moving struct {
 	Rate       uint64 `json:"bytes_per_second"`
 	ETASeconds int64  `json:"eta_seconds"` // -1 if unknown, as when nothing is moving
 
-	Stalled string `json:"stalled,omitempty"` // why some or all of the data cannot move; empty if nothing holds it back
-	Next    string `json:"next,omitempty"`    // what the operator should do about Stalled
+	Stalled string `json:"stalled,omitempty"` // why some or all of the data cannot move; empty if nothing is blocked
+	Next    string `json:"next,omitempty"`    // what the operator should do to unblock the data movement
 }

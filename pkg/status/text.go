@@ -34,7 +34,7 @@ func List(list string) []string {
 	return strings.Split(list, ",")
 }
 
-// HasState reports whether a compound PG state, such as active+clean, includes the given word.
+// HasState reports whether a compound PG state, such as active+clean, includes the given single state, such as clean.
 func HasState(state, word string) bool {
 	for w := range strings.SplitSeq(state, "+") {
 		if w == word {

@@ -8,7 +8,7 @@ import (
 )
 
 // State is the view of a store that Txn.Against uses to validate a transaction. Its methods return zero values for
-// items that do not exist. For corrupt items, they return whatever is still readable.
+// items that do not exist. For a corrupt item, they return whatever is still readable.
 type State interface {
 	Span(pg osdmap.PGID) (Span, bool) // the PG's span, and whether the PG exists
 	Overlaps(s Span) bool             // whether the span of any PG overlaps s

@@ -116,8 +116,8 @@ func checkEntries(entries []LogEntry) error {
 	return nil
 }
 
-// limit returns ErrTooBig if n > most. The argument named what is the subject of the error message, such as "a write"
-// or "an attribute".
+// limit returns ErrTooBig if n > most. The error message starts with what, a description such as "a write" or "an
+// attribute".
 func limit(what string, n, most uint64) error {
 	if n > most {
 		return fmt.Errorf("%s of %d, the limit is %d: %w", what, n, most, ErrTooBig)

@@ -29,12 +29,12 @@
 //
 // # Reading
 //
-// A read sees a prefix of the submitted transactions, and never part of one. It sees every transaction for which
-// done(nil) was called before the read started, and none that a crash could still undo. (It may see a transaction
-// shortly before done is called.) These guarantees come naturally to a store with group commit: bbolt exposes its last
-// commit, and an engine with a write-ahead log exposes what it has synced. A crash therefore never invalidates a reply
-// that was based on a read. The store does not show the effects of pending writes, so a caller that orders writes must
-// track those itself.
+// A read sees a prefix of the submitted transactions, and never part of a transaction. It sees every transaction for
+// which done(nil) was called before the read started, and none that a crash could still undo. (It may see a transaction
+// shortly before done is called.) A crash therefore never invalidates a reply that was based on a read. These
+// guarantees are easy to provide with group commit: bbolt exposes its last commit, and an engine with a write-ahead log
+// exposes what it has synced. Reads do not see pending writes, so a caller that orders writes must track the pending
+// ones itself.
 //
 // Results are plain values. They share no memory with the store, and the caller may keep them. Listings are paginated.
 // A page has at most the requested number of items, or fewer if they are large, and comes with a flag that says whether
@@ -51,12 +51,12 @@
 // The store verifies every byte that it reads. Corrupt data yields a *CorruptError, never wrong bytes, and everything
 // else stays readable. Corruption persists until the corrupt part is replaced. To clear it, overwrite the whole data
 // block (BlockSize bytes), set or delete the omap entry, or remove the object if its record is corrupt. Other
-// operations on such an object succeed and leave it corrupt, because a replica cannot reject a write that its primary
-// has ordered.
+// operations on a corrupt object succeed and leave it corrupt, because a replica must not reject a write that the
+// primary has already accepted.
 //
 // A store that has failed to write or sync is dead: every call returns ErrDead, and the state on disk is unknown until
-// a new process opens the store. This is because a sync that follows a failed one may succeed without writing anything,
-// as Ceph and PostgreSQL both discovered.
+// a new process opens the store. Retrying is unsafe, because a sync that follows a failed sync may succeed without
+// writing anything, as Ceph and PostgreSQL both discovered.
 //
 // # Files
 //

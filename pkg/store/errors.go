@@ -24,8 +24,8 @@ var (
 // CorruptError reports corrupt data or metadata. The store returns no bytes from the corrupt part.
 type CorruptError struct {
 	Part Part
-	Key  Key         // the affected object; unused for parts of a PG
-	PG   osdmap.PGID // the affected PG; unused for parts of an object
+	Key  Key         // the affected object; unset if the corruption is in PG metadata
+	PG   osdmap.PGID // the affected PG; unset if the corruption is in an object
 	Off  uint64      // for PartData: offset of the corrupt blocks in the object
 	Len  uint64      // for PartData: length of the corrupt blocks, in bytes
 	Why  string      // the check that failed, for logging

@@ -14,12 +14,13 @@ type Key struct {
 	Pool      osdmap.PoolID // 0 for the OSD's own metadata
 	Hash      uint32        // selects the object's PG; see placement.Object.Hash
 	Namespace string        // empty for the default namespace
-	Name      string        // never empty for an object; "" sorts before all objects with this hash
+	// never empty for a real object; as a range bound, "" sorts before all objects with this hash
+	Name string
 }
 
 // Compare compares keys by pool, bit-reversed hash, namespace and name.
 func (k Key) Compare(other Key) int {
-	switch { // compare field by field; the hash usually decides
+	switch { // the hashes usually differ, so the strings rarely need to be compared
 	case k.Pool != other.Pool:
 		return cmp.Compare(k.Pool, other.Pool)
 	case k.Hash != other.Hash:

@@ -27,5 +27,5 @@ const (
 	CachedBytes = 64 << 10 // Store.Cached always serves reads up to this size if the data is in memory
 
 	MaxPage      = 1000    // maximum items in a page of a listing, even if more are requested
-	MaxPageBytes = 1 << 20 // a page ends with the item that brings its total size to this limit
+	MaxPageBytes = 1 << 20 // a page of a listing ends as soon as its total size reaches this limit
 )

@@ -56,5 +56,5 @@ type PGStats struct {
 	Objects    uint64
 	Bytes      uint64 // sum of the objects' sizes, holes included
 	OmapRows   uint64 // omap entries of all objects
-	LogEntries uint64 // expected length of the log; any other length means corruption
+	LogEntries uint64 // expected number of log entries; if the log has a different number, it is corrupt
 }

@@ -18,7 +18,7 @@ type Op struct {
 	Rows     []Row
 	Entries  []LogEntry
 	Version  Version          // version of an object's last write, or of a log entry
-	Modified osdmap.UnixMilli // when the primary ordered the object's last write
+	Modified osdmap.UnixMilli // when the primary accepted the object's last write
 	Count    uint32           // pg_num for OpMakePG and OpSplitPG; object count for OpRemovePG
 }
 
@@ -26,7 +26,7 @@ type Op struct {
 // marked "removing" below, which do nothing if the object does not exist.
 type OpKind uint8
 
-// The operations.
+// The kinds of operation.
 const (
 	OpTouch      OpKind = iota + 1 // creates an empty object if it does not exist
 	OpWrite                        // writes Data at Off; any hole before it reads as zeros
@@ -47,7 +47,8 @@ const (
 	OpSetRows                      // sets the PG's own key-value pairs from Rows, which must be sorted
 	OpDeleteRows                   // deletes a range of the PG's own key-value pairs
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
-	OpSplitPG                      // splits the PG in two; Count is any pg_num that yields the PG's span before the split
+	// splits the PG in two; Count is the pool's pg_num before the split, or any pg_num that gives the PG the same span
+	OpSplitPG
 	opKinds
 )
 

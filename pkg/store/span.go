@@ -14,7 +14,7 @@ type Span struct {
 }
 
 // SpanOf returns the span of a PG in a pool with pgNum PGs. If pgNum is not a power of two, the pool has PGs of two
-// sizes: the PGs that have yet to split on the way to the next power of two are twice as large as the others. The seed
+// sizes, because only some of them have been split: the unsplit PGs are twice as large as the others. The PG's seed
 // must be lower than pgNum.
 func SpanOf(pg osdmap.PGID, pgNum uint32) Span {
 	return Span{PG: pg, Bits: osdmap.SpanBits(pg.Seed, pgNum)}

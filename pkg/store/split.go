@@ -9,9 +9,9 @@ import (
 // SplitPG divides a PG in two; see Span.Halves. pgNum determines the span that the PG is expected to have before the
 // split, as in MakePG. If the PG has a different span, the result is ErrConflict.
 //
-// No object moves, but the store reads every object's record to compute the statistics of the two halves. If a record
-// is corrupt, or the records do not add up to the PG's previous totals, both halves report LostWrites, because either
-// may be missing an object.
+// No object is moved, but the store reads every object's record to compute the statistics of the two halves. If a
+// record is corrupt, or the records do not add up to the PG's previous totals, both halves report LostWrites, because
+// either may be missing an object.
 //
 // The parent keeps its log and key-value pairs, and the child starts with neither. The info of both PGs is left empty,
 // so the caller should call SetInfo for each in the same transaction.

@@ -93,9 +93,9 @@ type Stats struct {
 	Damaged  uint64        // reads that found corruption since the store was opened
 	Stalled  time.Duration // time since the current write last made progress; 0 if none is running
 
-	// UncleanStops counts how many times the store was reopened without a clean Close. After such a stop, the newest
-	// durable transactions may be missing without a trace, because corruption at the end of a journal looks like a torn
-	// write. The counter is durable, and never decreases (protocol 5.12).
+	// UncleanStops counts how many times the store was reopened without a clean Close. After an unclean shutdown, the
+	// newest durable transactions may be lost undetectably, because corruption at the end of a journal looks like a
+	// torn write. The counter is durable, and never decreases (protocol 5.12).
 	UncleanStops uint64
 
 	// The remaining fields are reported only by the disk store, and reset when it is opened. Other stores leave them 0.
@@ -130,7 +130,7 @@ const (
 // Finding is an inconsistency that Fsck has found.
 type Finding struct {
 	Part Part
-	Key  Key         // the affected object; unused for parts of a PG
-	PG   osdmap.PGID // the affected PG; unused for parts of an object
+	Key  Key         // the affected object; unset if the finding concerns PG metadata
+	PG   osdmap.PGID // the affected PG; unset if the finding concerns an object
 	Text string      // description for logging
 }

@@ -49,14 +49,14 @@ func (t *Txn) DeleteOmap(k Key, from, to string) {
 	t.add(Op{Kind: OpDeleteOmap, Key: k, From: from, To: to})
 }
 
-// SetVersion records the version of the object's last write and the time at which the primary ordered that write.
+// SetVersion records the version of the object's last write and the time at which the primary accepted that write.
 func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified})
 }
 
 // MakePG creates an empty PG in a pool with pgNum PGs. A PG must exist before objects can be stored in it. If the PG
-// already exists with the same span, MakePG only recomputes its statistics, which until then may still count objects
-// lost to corruption. If it would overlap another PG, the outcome is ErrConflict.
+// already exists with the same span, MakePG only recomputes its statistics, so that they no longer count objects lost
+// to corruption. If the PG would overlap another PG, the outcome is ErrConflict.
 func (t *Txn) MakePG(pg osdmap.PGID, pgNum uint32) {
 	t.add(Op{Kind: OpMakePG, PG: pg, Count: pgNum})
 }

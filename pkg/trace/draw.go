@@ -85,7 +85,7 @@ type drawing struct {
 // column returns the column of a lane.
 func (d *drawing) column(name string) int { return timeWidth + slices.Index(d.lanes, name)*laneWidth }
 
-// line writes one line of the diagram. It draws the lanes, and then lets the callback "over" draw text on top of them.
+// line writes one line of the diagram. It draws the lanes, and then calls over to draw text on top of them.
 func (d *drawing) line(at string, lane rune, over func(row []rune)) {
 	row := []rune(strings.Repeat(" ", timeWidth+len(d.lanes)*laneWidth))
 	copy(row[max(0, timeWidth-3-utf8.RuneCountInString(at)):], []rune(at))

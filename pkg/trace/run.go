@@ -13,8 +13,8 @@ import (
 // Options configures Run.
 type Options struct {
 	client.TraceOptions
-	// Tries is the number of times to run the operation; 0 means once. Run returns the trace with the median latency.
-	// The first try takes longer if it has to open connections between OSDs.
+	// Tries is the number of times to run the operation; 0 means once. Run returns the trace with the median latency,
+	// since the first try is slower if it has to open connections between OSDs.
 	Tries int
 }
 

@@ -40,7 +40,7 @@ type Trace struct {
 	Worst    string         `json:"worst,omitempty"`    // description of the slowest try's slowest stage
 }
 
-// Stage is a part of the operation. Stages of different OSDs overlap.
+// Stage is one phase of the operation on a client or OSD. Stages on different OSDs may overlap in time.
 type Stage struct {
 	At      string `json:"at"`           // the client or OSD on which the stage ran
 	To      string `json:"to,omitempty"` // for a Wire stage, the other end
@@ -58,7 +58,8 @@ const (
 	Sending Kind = "sending" // time in the client, including resent requests
 	Wire    Kind = "wire"    // in transit between two processes, including connection queues
 	Inbox   Kind = "inbox"   // queued while the OSD was handling earlier events
-	Waiting Kind = "waiting" // blocked in the PG on earlier operations on the object, a lease, recovery or free space
+	// blocked in the PG, waiting for earlier operations on the object, a lease, recovery or free space
+	Waiting Kind = "waiting"
 	Reading Kind = "reading" // disk read
 	Storing Kind = "storing" // disk write, until it is durable
 	Busy    Kind = "busy"    // the reply was delayed while the OSD handled other events
@@ -135,8 +136,8 @@ func (b *builder) build(c *Timings) {
 	b.add(Stage{At: primary, Kind: Busy, StartUS: end, TookUS: arrived + int64(p.Total) - end, Awaited: true})
 }
 
-// last returns the index of the replica that the primary waited for longest, or -1 if the primary's own disk was
-// slower.
+// last returns the index of the replica whose reply reached the primary last, or -1 if the primary's own disk write
+// finished even later.
 func last(p *wire.Times) int {
 	end, last := p.Inbox+p.Wait+p.Read+p.Commit, -1
 	for i, c := range p.Copies {

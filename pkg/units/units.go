@@ -71,7 +71,8 @@ func parseDecimal(text string, unit uint64) (uint64, bool) {
 	return n, n < 1<<63
 }
 
-// durations lists the duration units. A longer name precedes its prefixes, so ms comes before m.
+// durations lists the duration units. Names are matched in order, so a name must precede any name that is a prefix of
+// it: ms comes before m.
 var durations = []struct {
 	name string
 	unit time.Duration

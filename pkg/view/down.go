@@ -26,7 +26,7 @@ func failureHeadline(s *status.Status, down []status.Going) Verdict {
 }
 
 // stillDown returns the OSDs that are down and have been marked out. As in Ceph, no health check reports these OSDs,
-// because they no longer hold data. stillDown returns nil if the operator has muted OSD_DOWN.
+// because no data is mapped to them. stillDown returns nil if the operator has muted OSD_DOWN.
 func stillDown(s *status.Status) []status.Going {
 	if slices.ContainsFunc(s.Health.Mutes, func(m status.Mute) bool { return m.Code == "OSD_DOWN" }) {
 		return nil
@@ -34,8 +34,8 @@ func stillDown(s *status.Status) []status.Going {
 	return slices.DeleteFunc(slices.Clone(s.OSDs.Down), func(g status.Going) bool { return g.In })
 }
 
-// addStillDown adds the OSDs that are down and out to a headline that would otherwise report good health or only the
-// other down OSDs.
+// addStillDown amends the headline to mention OSDs that are down and out. Without this, the headline would report good
+// health, or name only the down OSDs that are still in.
 func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	out := stillDown(s)
 	if len(out) == 0 {
@@ -63,8 +63,8 @@ func (v *Verdict) addStillDown(s *status.Status, daemons []Daemon) {
 	}
 }
 
-// orWaiting returns an answer that names the first down OSD that is running and waiting to rejoin. If there is no such
-// OSD, it returns the fallback answer a.
+// orWaiting returns an answer that names the first OSD that is marked down although it is running and waiting to
+// rejoin. If there is no such OSD, it returns the fallback answer a.
 func orWaiting(down []status.Going, a Answer) Answer {
 	for _, g := range down {
 		if g.Waits != "" {
@@ -74,8 +74,8 @@ func orWaiting(down []status.Going, a Answer) Answer {
 	return a
 }
 
-// startOSDs returns an answer that asks the operator to bring back the down OSDs. The argument why gives the reason
-// that the cluster is not rebuilding their replicas.
+// startOSDs returns an answer that asks the operator to restart the down OSDs. The argument why explains why the
+// cluster is not rebuilding their replicas.
 func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
 	return orWaiting(down, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
 }

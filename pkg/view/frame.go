@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// Frame is everything that the web UI shows for one moment. Running clusters, the simulator and recordings all produce
-// frames.
+// Frame is a snapshot of everything that the web UI shows at one point in time. Running clusters, the simulator and
+// recordings all produce frames.
 type Frame struct {
 	TimeMS  int64   `json:"time_ms"` // wall clock; in the simulator, time since the clients started
 	Verdict Verdict `json:"verdict"`
@@ -28,7 +28,7 @@ type Frame struct {
 	// Log holds the cluster log lines added since the previous frame. Lines in the "step" channel record actions that
 	// were taken on the cluster.
 	Log  []status.LogLine `json:"log,omitempty"`
-	Mons []string         `json:"mons,omitempty"` // names of all monitors, such as a
+	Mons []string         `json:"mons,omitempty"` // names of all monitors, such as "a"
 	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set only in labs and the
 	// simulator.
 	Daemons []Daemon `json:"daemons,omitempty"`

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/units"
 )
 
-// JudgeFrame returns the verdict for a frame, which must list all PGs. Judge uses only the monitors' status, whereas
-// JudgeFrame also uses information that is available only in a lab or the simulator: processes that are not working
-// although the map shows them as up, and clients that are waiting.
+// JudgeFrame returns the verdict (health summary) for a frame, which must list all PGs. Judge uses only the monitors'
+// status, whereas JudgeFrame also uses information that is available only in a lab or the simulator: daemons that have
+// failed although the osdmap still shows them as up, and clients that are blocked.
 func JudgeFrame(f *Frame) Verdict {
 	t := truth{f, make(map[osdmap.OSDID]string)}
 	if f.Status == nil {
@@ -49,7 +49,8 @@ func JudgeFrame(f *Frame) Verdict {
 	return v
 }
 
-// trouble returns a word for what is wrong with a daemon, or "" if it works. all is the total number of daemons.
+// trouble returns a short description of the daemon's fault, or "" if it is healthy. all is the total number of
+// daemons.
 func (d *Daemon) trouble(all int) string {
 	switch {
 	case d.State != Runs:
@@ -65,7 +66,7 @@ func (d *Daemon) trouble(all int) string {
 // truth holds the actual state of the daemons in a frame, which the monitors may not have noticed yet.
 type truth struct {
 	*Frame
-	unnoticed map[osdmap.OSDID]string // the fault of each OSD that is not working although the map shows it as up
+	unnoticed map[osdmap.OSDID]string // the fault of each OSD that has failed but that the osdmap still shows as up
 }
 
 // maxParts is the maximum number of different problems that a headline names.
@@ -130,8 +131,8 @@ func (t *truth) tooFewWork() int {
 	return n
 }
 
-// addFaults amends the headline if the monitors consider the cluster healthy but it has a fault that is not causing
-// harm yet.
+// addFaults amends the headline to mention a fault that has had no effect yet, in a cluster that the monitors still
+// consider healthy.
 func (t *truth) addFaults(v *Verdict) {
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
@@ -224,10 +225,11 @@ func (t *truth) data(a Answer) Answer {
 	return a
 }
 
-// longWait is the time in milliseconds after which a client counts as waiting.
+// longWait is how long an operation must be outstanding, in milliseconds, before its client counts as blocked.
 const longWait = 1000
 
-// longestWait describes what the longest-waiting client is waiting for. It returns "" if no client has waited long.
+// longestWait describes what the longest-blocked client is waiting for. It returns "" if no client has been waiting for
+// at least longWait.
 func (t *truth) longestWait() string {
 	if len(t.Clients) == 0 {
 		return ""
@@ -260,8 +262,8 @@ func (t *truth) clients(a Answer) Answer {
 	return a
 }
 
-// waits reports whether operations in a PG are blocked. One failed OSD in the acting set is enough, because a write
-// needs all of them.
+// waits reports whether operations in a PG are blocked. A single failed OSD in the acting set blocks the PG, because
+// every acting OSD must acknowledge a write.
 func (t *truth) waits(p *status.PG) bool {
 	words := strings.Split(p.State, "+")
 	return !slices.Contains(words, "active") || slices.Contains(words, "wait") || slices.Contains(words, "laggy") ||

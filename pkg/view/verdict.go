@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// Verdict is a headline plus the answers to three follow-up questions.
+// Verdict summarizes a cluster's health as a headline plus the answers to three follow-up questions.
 type Verdict struct {
 	Level    Level  `json:"level"`
 	Headline string `json:"headline"`
@@ -19,7 +19,7 @@ type Verdict struct {
 
 	Data    Answer `json:"data"`    // is the data safe?
 	Clients Answer `json:"clients"` // are clients served?
-	Next    Answer `json:"next"`    // what happens next, and who acts?
+	Next    Answer `json:"next"`    // what happens next, and does the operator have to act?
 }
 
 // Answer is the answer to one of a Verdict's questions.
@@ -30,7 +30,7 @@ type Answer struct {
 	Seconds int64  `json:"seconds,omitempty"` // time until the event in Text; 0 if unknown or not applicable
 }
 
-// Level is the severity of a statement.
+// Level is the severity of a Verdict or an Answer.
 type Level string
 
 // The severity levels.
@@ -68,8 +68,8 @@ func judge(s *status.Status, daemons []Daemon) Verdict {
 	return v
 }
 
-// matchAnswers replaces a headline that reports good health if one of the answers is bad. This can happen because
-// health checks lag slightly behind PG states.
+// matchAnswers replaces a headline that reports good health if one of the answers reports a problem. The two can
+// disagree because health checks lag slightly behind PG states.
 func (v *Verdict) matchAnswers() {
 	switch {
 	case v.Level != Good:
@@ -279,8 +279,8 @@ func clientsOf(s *status.Status) Answer {
 	return a
 }
 
-// nextOf returns the answer to "what happens next?": what the cluster does on its own, or else what the operator should
-// do.
+// nextOf returns the answer to "what happens next?": either what the cluster will do automatically, or what the
+// operator should do.
 func nextOf(s *status.Status, daemons []Daemon) Answer {
 	if a, ok := stallNext(s); ok {
 		return a
@@ -296,7 +296,8 @@ func nextOf(s *status.Status, daemons []Daemon) Answer {
 	if len(s.Resizing) > 0 && len(down) == 0 && s.PGs.Degraded == 0 && len(checksOf(s)) == 0 {
 		return nextStep(&s.Resizing[0])
 	}
-	// The data on a down OSD is counted as pending recovery, although nothing is copied until the OSD is marked out.
+	// The data on a down OSD counts as pending recovery, although nothing is copied until the OSD is marked out. While
+	// OSDs are down, report recovery only if some PG is actually recovering or backfilling.
 	if a, ok := recovery(s); ok && (len(down) == 0 || pgsWith(&s.PGs, "recovering", "backfilling") > 0) {
 		return a
 	}
@@ -391,7 +392,8 @@ func recovery(s *status.Status) (Answer, bool) {
 	return a, true
 }
 
-// checksOf returns the health checks that are neither muted nor contradicted by the PG states, which may be newer.
+// checksOf returns the active health checks. It omits muted checks, and checks that the more recent PG states
+// contradict.
 func checksOf(s *status.Status) []status.Check {
 	var all []status.Check
 	for _, c := range s.Health.Checks {

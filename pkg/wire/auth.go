@@ -15,8 +15,8 @@ func (k PublicKey) IsZero() bool { return k == PublicKey{} }
 // String returns the key in base64.
 func (k PublicKey) String() string { return base64.StdEncoding.EncodeToString(k[:]) }
 
-// TicketLife is the maximum lifetime of a ticket, in ticket time. Ticket time is a counter in the monitors' state that
-// advances every ten minutes. It is used instead of wall clocks, which may be wrong.
+// TicketLife is the maximum lifetime of a ticket, in units of ticket time. Ticket time is a counter in the monitors'
+// state that advances every ten minutes. It is used instead of wall clocks, which may be wrong.
 const TicketLife = 72
 
 // Claims is the content of a ticket: which entity owns a key, and what it may do on OSDs.

@@ -33,14 +33,14 @@ func must[T any](mode T, err error) T {
 	return mode
 }
 
-// hot is implemented by the most frequently sent message bodies, which are encoded and decoded without reflection; see
-// scan.go.
+// hot is implemented by the most frequently sent message bodies, so that they can be encoded and decoded without
+// reflection; see scan.go.
 type hot interface {
 	AppendCBOR(b []byte) []byte
 	scan(b []byte) bool
 }
 
-// AppendBody appends the encoding of a body, a pointer to one of this package's structs, to b.
+// AppendBody appends the CBOR encoding of body to b. body must be a pointer to one of this package's structs.
 func AppendBody(b []byte, body any) []byte {
 	if h, ok := body.(hot); ok {
 		return h.AppendCBOR(b)

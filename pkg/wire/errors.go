@@ -131,7 +131,7 @@ func (c Code) Error() string {
 	return fmt.Sprintf("error code %d", uint16(c))
 }
 
-// Is makes errors.Is match a code with the equivalent error of package io/fs.
+// Is lets errors.Is match a code against the equivalent io/fs error, such as fs.ErrNotExist.
 func (c Code) Is(target error) bool {
 	switch c {
 	case NotFound, NoPool:
@@ -181,7 +181,7 @@ func (e *Error) Error() string {
 	return e.Code.Error() + ": " + e.Text
 }
 
-// Is makes errors.Is match the rejection of an unauthenticated sender with fs.ErrPermission.
+// Is lets errors.Is match fs.ErrPermission if the request was rejected because its sender had not authenticated.
 func (e *Error) Is(target error) bool { return e.Keys && target == fs.ErrPermission }
 
 // Unwrap returns the code.

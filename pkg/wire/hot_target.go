@@ -43,7 +43,7 @@ func (s *scanner) pg() (pg PG) {
 	return pg
 }
 
-// two appends key k, with a nested CBOR map of two integers as its value.
+// two appends the map key k, followed by its value: a nested CBOR map that holds two integers.
 func (m *mapAppender) two(k byte, one, two uint64) {
 	m.key(k)
 	m.b = appendHead(append(m.b, majorMap|2, 1), majorUint, one)

@@ -51,8 +51,8 @@ func DecodeKept(b []byte) (*Kept, error) {
 	return k, keptMode.Unmarshal(body[len(keptMagic):], k)
 }
 
-// keptMode is the CBOR decoding mode for Kept. It allows longer arrays than in messages, because a cluster that has not
-// been clean for weeks keeps many osdmaps.
+// keptMode is the CBOR decoding mode for Kept. It allows longer arrays than the mode for messages does, because a
+// cluster whose PGs have not been clean for weeks retains many osdmaps.
 var keptMode = must(func() cbor.DecOptions {
 	o := decOptions
 	o.MaxArrayElements = 1 << 24

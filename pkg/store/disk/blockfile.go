@@ -38,7 +38,7 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 	b.disk = func() uint64 {
 		free, err := cfg.freeSpace(dir)
 		if err != nil {
-			return growthStep // let the attempt to extend the file report the error
+			return growthStep // assume that there is room, so that the attempt to extend the file reports the error
 		}
 		return free / store.BlockSize
 	}

@@ -31,8 +31,8 @@ func (b blockSet) resized(size uint64) blockSet {
 	return append(b, make(blockSet, words-len(b))...)
 }
 
-// differing returns a mask for the 64-bit word that contains block. A bit in the mask is set if the corresponding bit
-// in the word differs from value.
+// differing returns the bitmap word that contains block's bit, transformed so that exactly the bits that differ from
+// value are set.
 func (b blockSet) differing(block uint64, value bool) uint64 {
 	if value {
 		return ^b[block/64]

@@ -25,9 +25,9 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 	return len(b), nil
 }
 
-// look runs a read on the last durable state. Every error except "not found" becomes ErrUncached, because what looks
-// like corruption may just be a block that is being overwritten, and only the store's regular read path can tell the
-// two apart.
+// look runs a read against the last durable state. Every error except "not found" becomes ErrUncached, because apparent
+// corruption may just be a block that is being overwritten, and only the store's regular read path can tell the
+// difference.
 func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) error {
 	v, err := c.s.acquire()
 	if err != nil {

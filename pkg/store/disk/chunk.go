@@ -7,8 +7,8 @@ import (
 )
 
 // On-disk format 1 kept object data in bbolt, one row per chunk, with the chunk's block hashes in a second row. An
-// object written in format 1 stays in that format until its data changes or the background migration (the "mover", see
-// mover.go) converts it. Format 1 and the current format use the same block hashes.
+// object written in format 1 stays in that format until its data changes or the background migration in mover.go
+// converts it. Format 1 and the current format use the same block hashes.
 const (
 	chunkSize      = 16 << 10
 	blocksPerChunk = chunkSize / store.BlockSize
@@ -74,8 +74,8 @@ func (c *chunk) grow(length int) {
 	}
 }
 
-// damagedFrom counts the consecutive corrupt blocks that start at block i, ignoring blocks that start at or after the
-// byte offset given by to.
+// damagedFrom returns the length of the run of corrupt blocks that starts at block i. It counts only blocks that start
+// before byte offset to.
 func (c *chunk) damagedFrom(i, to int) (n int) {
 	for i+n < blocksPerChunk && (i+n)*store.BlockSize < to && c.damaged[i+n] {
 		n++

@@ -63,7 +63,7 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 func checkOwner(dir string) error {
 	info, err := os.Stat(filepath.Join(dir, dbName))
 	if err != nil {
-		return nil // Open will report what is missing
+		return nil // leave it to Open to report the missing file
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != os.Geteuid() {
 		return fmt.Errorf("directory %s: it belongs to the user with id %d: run this command as that user", dir, st.Uid)
@@ -88,7 +88,8 @@ func mayCompact(dir string) error {
 	if err != nil {
 		return err
 	}
-	old := uint64(0) // bytes of format 1 data, which leave the index before the index is copied
+	// bytes of format 1 data, which is migrated out of the index first and so needs no space in the copy
+	old := uint64(0)
 	for _, b := range u.Buckets {
 		if b.Bucket == string(bucketData) {
 			old = b.Values
@@ -148,7 +149,8 @@ func packBlockFile(ctx context.Context, dir string, progress func(string, uint64
 	if err := s.fsck(ctx, store.Quick, func(store.Finding) { found++ }, checked); err != nil {
 		return err
 	}
-	if found > 0 { // a corrupt record's blocks look free, so compacting would destroy them
+	// the blocks of an object with a corrupt record appear to be free, so compaction would overwrite them
+	if found > 0 {
 		return fmt.Errorf("it has corrupt parts (%d), which zeph-osd store fsck lists: repair them first with zeph pg repair", found)
 	}
 	return s.pack(ctx, progress)

@@ -53,7 +53,8 @@ type Config struct {
 	sliceRows  int // for tests: rows per index commit; default 4,096
 	// For tests: maximum time that Close spends purging deleted rows; default 1 s.
 	closePurge time.Duration
-	eagerBytes int // for tests: bytes of rows deleted per transaction without a tombstone; default 32 KiB
+	// for tests: bytes of rows that a transaction deletes individually before it uses a range tombstone; default 32 KiB
+	eagerBytes int
 	mostPurged int // for tests: maximum bytes of rows purged per batch; default 4 MiB
 	// For tests: how often the store looks for unused space to return to the file system; default 1 s.
 	reviewEvery time.Duration

@@ -4,13 +4,13 @@ import (
 	"zeph/pkg/store"
 )
 
-// Data reaches the block file in one of two ways. Large writes go to free blocks before the batch that refers to them
-// is committed; see blockFile.place. For small writes and partial blocks, the new block contents are journaled as part
-// of the batch. These blocks are written in place only after the batch is durable, so that replaying the journal
-// repairs a write torn by a crash.
+// Data reaches the block file in one of two ways. A large write goes to free blocks before the batch that refers to
+// those blocks is committed; see blockFile.place. For small writes and partial blocks, the new block contents are
+// journaled as part of the batch. These blocks are written in place only after the batch is durable, so that replaying
+// the journal repairs a write torn by a crash.
 
-// directBlocks is the minimum number of whole blocks (32 KiB) for a write to go directly to free blocks. Smaller writes
-// are faster through the journal, because that takes one sync instead of two.
+// directBlocks is the minimum number of whole blocks (32 KiB) that a write must cover to bypass the journal and go
+// directly to free blocks. Smaller writes are faster through the journal, which takes one sync instead of two.
 const directBlocks = 8
 
 // wholeBlocks returns the range of blocks that a write sends directly to free space, bypassing the journal. The range
@@ -46,7 +46,7 @@ func (b *batch) write(o *object, off uint64, data []byte, placed []piece) error 
 	return nil
 }
 
-// link attaches placed blocks to the object, starting at the given block index.
+// link attaches blocks that blockFile.place has already written to the object, starting at the given block index.
 func (b *batch) link(o *object, block uint64, pieces []piece) error {
 	b.placed = true
 	for _, p := range pieces {

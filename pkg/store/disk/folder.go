@@ -185,8 +185,8 @@ func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.
 	return f.store.fsck(ctx, depth, report, f.store.outOfAllObjects(progress))
 }
 
-// outOfAllObjects adapts a progress callback: the returned function calls progress with done and the store's total
-// number of objects.
+// outOfAllObjects wraps a progress callback. The returned function takes the number of objects processed, and passes it
+// to progress together with the store's total number of objects.
 func (s *Store) outOfAllObjects(progress func(done, all uint64)) func(done uint64) {
 	all := uint64(0)
 	for _, p := range s.pgs.all {

@@ -67,7 +67,8 @@ func isSuspect(dir string) bool {
 
 // asWritten reports whether a row is intact, by verifying the hash that covers its key and value; see boltmeta.Rows.
 func asWritten(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool {
-	if bytes.Equal(bucket, bucketData) { // data rows have no hash, so check their length against the sums row
+	// data rows have no hash of their own, so compare their length with the length recorded in bucketSums
+	if bytes.Equal(bucket, bucketData) {
 		sums, err := unsealed(bucketSums, key, get(bucketSums, key))
 		return err == nil && sumsLength(sums) == len(value)
 	}

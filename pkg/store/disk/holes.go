@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// The store sheds free blocks, that is, returns them to the file system, in two ways: it truncates the file if they are
+// The store returns free blocks to the file system ("sheds" them) in two ways: it truncates the file if the blocks are
 // at its end, and otherwise it punches a hole. The allocator treats a hole as used until the space has been
 // preallocated again, so every block that it hands out can be written even on a full disk. The highest free blocks are
 // shed first, and the lowest holes are filled first.
@@ -64,10 +64,10 @@ func (s *space) forgetHoles() {
 
 // excess returns how many free blocks the file does not need. demand is the number of blocks allocated recently.
 //
-// The number of free blocks to keep is the sum of the slack (below which allocate would grow the file), two growth
-// steps, and twice the demand. Blocks that are waiting for a checkpoint count towards this amount, up to one growth
-// step plus the demand (see holdsBack). As a result, a steady workload never makes the file alternately shrink and
-// grow. Fewer blocks are kept if the file would otherwise exceed the store's configured size.
+// The file keeps enough free blocks to cover the minimum slack (see slackShare), two growth steps, and twice the
+// demand. Freed blocks that are waiting for a checkpoint count towards this total, up to one growth step plus the
+// demand (see holdsBack). This margin prevents a steady workload from making the file alternately shrink and grow.
+// Fewer blocks are kept if the file would otherwise exceed the store's configured size.
 func (s *space) excess(demand uint64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,9 +115,10 @@ func (s *space) shed(end, n uint64) (next uint64) {
 
 // findHoles determines which free blocks are holes, once Open has marked the blocks in use.
 //
-// The file system also reports preallocated blocks that were never written as holes. Unlike real holes, they count
-// towards the file's disk usage, so their number is the disk usage minus the written blocks. They have lower addresses
-// than the real holes, because the highest blocks are shed first and the lowest holes are filled first.
+// The file system also reports blocks that were preallocated but never written as holes. Unlike real holes, these
+// unwritten blocks count towards the file's disk usage, so subtracting the written blocks from the disk usage gives
+// their number. They have lower addresses than the real holes, because the store punches holes from the end of the file
+// and refills them from the start.
 func (b *blockFile) findHoles() error {
 	info, err := os.Stat(b.Name())
 	if err != nil {
@@ -139,8 +140,8 @@ func (b *blockFile) findHoles() error {
 		n := min(unwritten, e.n)
 		unwritten -= n
 		for free := range b.used.gaps(extent{e.start, n}) {
-			// These blocks should already be allocated, so Fill needs no space, unless file system metadata inflated
-			// the disk usage from which they were counted.
+			// These blocks should already be preallocated, so Fill normally uses no additional space. It is needed only
+			// if their number was overestimated, because the file's disk usage also includes file system metadata.
 			_ = b.Fill(free.bytes())
 		}
 		for free := range b.used.gaps(between(e.start+n, e.end())) {

@@ -44,8 +44,8 @@ func (s *Store) commitSome(rows []row) (n int, err error) {
 	}
 }
 
-// writeHeldBlocks writes the blocks that were held back because the disk was full, and waits for space as commitSome
-// does.
+// writeHeldBlocks writes the blocks that were kept in memory because the disk was full. Like commitSome, it waits for
+// space if necessary.
 func (s *Store) writeHeldBlocks() error {
 	for {
 		if err := s.blocks.writeHeld(); !hasNoSpace(err) || !s.awaitSpace() {

@@ -25,8 +25,8 @@ type Inspection struct {
 	Own      uint64       `json:"own_objects"`     // objects that the OSD stores for itself, such as osdmaps
 	Old      uint64       `json:"format1_objects"` // format 1 objects, which are migrated after Open
 	Pending  uint64       `json:"pending_batches"` // journal batches not yet in kv.db, which Open replays
-	Unclean  bool         `json:"unclean"`         // the last stop was unclean
-	Stops    uint64       `json:"unclean_stops"`   // number of unclean stops, including the last stop if it was unclean
+	Unclean  bool         `json:"unclean"`         // the last shutdown was unclean
+	Stops    uint64       `json:"unclean_stops"`   // number of unclean shutdowns, including the most recent one
 	PGs      []PGSize     `json:"pgs"`
 	Problems []string     `json:"problems"` // problems that would make Open fail or repair something
 }

@@ -10,12 +10,12 @@ import (
 	"zeph/pkg/durable"
 )
 
-// location identifies a store's directory by its lock file and its machine. It is needed because the lock alone cannot
-// stop two processes from running the same store: a copy of the directory, or the same disk in another machine, has a
-// different lock.
+// location identifies a store's directory by its lock file and its machine. The lock alone cannot stop two processes
+// from running the same store, because a copy of the directory, or the same disk in another machine, can be locked
+// independently.
 //
-// Within one boot of the machine, locations can be compared reliably, even from inside a container. Device numbers may
-// change across reboots, so after a reboot the machine ids are compared instead, if they are known.
+// As long as the machine has not rebooted, locations can be compared reliably, even from inside a container. Device
+// numbers may change across reboots, so after a reboot the machine ids are compared instead, if they are known.
 type location struct {
 	boot     string // kernel boot id
 	machine  string // /etc/machine-id
@@ -50,7 +50,7 @@ func line(name string) string {
 	return strings.Join(strings.Fields(string(text)), "-")
 }
 
-// is reports whether the current location p matches the stored location other.
+// is reports whether p, the current location, matches the stored location.
 func (p location) is(other location) bool {
 	switch {
 	case p.inode != other.inode:
@@ -103,8 +103,8 @@ func writeLocation(dir string, lock *os.File) error {
 }
 
 // findLocation determines whether the directory has moved. If it has not, the stored location is refreshed after each
-// reboot, so that later copies can still be detected by device number. If the disk is too full for the update, the old
-// location file is kept.
+// reboot, so that the device number stays valid for detecting later copies of the directory. If the disk is too full
+// for the update, the old location file is kept.
 func (s *Store) findLocation(dir string) error {
 	now, err := currentLocation(s.lock)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// LossError reports that the journal has lost durable transactions, or may have. The store does not open until
+// LossError reports that the journal has, or may have, lost durable transactions. The store cannot be opened until
 // AcceptLoss is called. The error wraps a *journal.LossError.
 type LossError struct {
 	Dir     string
@@ -68,16 +68,17 @@ func (s *Store) knownJournal(covered uint64) journal.Known {
 	st := s.state
 	known := journal.Known{Durable: max(st.Durable, s.started())}
 	if covered <= max(st.Covered, s.started()) {
-		// Segments and Closed are stale if release 0.2, which does not update the state file, has used the store since
-		// the state was saved. In that case the index would have a higher checkpoint number than the ones recorded.
+		// The index has no checkpoint newer than the recorded ones, so Segments and Closed are up to date. A newer
+		// checkpoint would mean that release 0.2, which does not update the state file, has used the store since the
+		// state was saved.
 		known.Segments, known.Closed = st.Segments[:st.Count], st.Closed
 	}
 	return known
 }
 
 // AcceptLoss makes a store usable again after Open has returned a *LossError. It keeps every transaction before the
-// first lost one, discards all later ones, and counts an unclean stop. It returns the loss, or nil if there was none.
-// After an interruption it can be called again.
+// first lost one, discards all later ones, and records an unclean shutdown. It returns the loss, or nil if there was
+// none. If it is interrupted, it is safe to call it again.
 func AcceptLoss(dir string, cfg Config) (*LossError, error) {
 	if err := checkOwner(dir); err != nil {
 		return nil, err

@@ -11,8 +11,8 @@ const (
 	staleAfter   = 500 * time.Millisecond // age of the last measurement at which Stats triggers a new one
 )
 
-// headroom is the free space, in bytes, that the store keeps in reserve if overwrites need free space, which is the
-// case on a copy-on-write file system or if the block file has holes. The store counts as full once less than half of
+// headroom is the free space, in bytes, that the store keeps in reserve when even overwrites consume disk space, as
+// they do on a copy-on-write file system or in a block file with holes. The store counts as full once less than half of
 // the headroom is left.
 const headroom = 32 << 20
 
@@ -50,9 +50,10 @@ func (s *Store) measure() {
 	keep := min(most/keptShare, mostKept)
 	s.blocks.setKeep((margin + keep - min(keep, s.indexSpare.Load())) / store.BlockSize)
 	if s.cfg.Size > 0 {
-		most = min(most, s.cfg.Size) // the capacity is less than the configured size if the disk is filling up
+		// the capacity is the configured size, or less if the disk has too little free space
+		most = min(most, s.cfg.Size)
 	}
-	s.size.Store(max(1, most)) // 0 would mean no limit
+	s.size.Store(max(1, most)) // at least 1, because 0 would mean no limit
 }
 
 // The block file must leave part of the disk free for the index and the journal, because otherwise a full store could

@@ -61,7 +61,7 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 	if err := writeLocation(dir, lock); err != nil {
 		return fmt.Errorf("directory %s: %w", dir, err)
 	}
-	return writeSuper(dir, id) // last, because this file marks the directory as a store
+	return writeSuper(dir, id) // write the super file last, because it marks the directory as a store
 }
 
 // Keys in bucketSelf, which holds the store's own metadata.
@@ -70,7 +70,7 @@ var (
 	journalKey    = []byte("journal")    // u64: journal ID
 	checkpointKey = []byte("checkpoint") // u64: number of the newest batch in the index
 	startedKey    = []byte("started")    // u64: newest batch that may be partially written to the index
-	stopsKey      = []byte("stops")      // u64: lower bound on the number of unclean stops; see markOpen
+	stopsKey      = []byte("stops")      // u64: lower bound on the number of unclean shutdowns; see markOpen
 )
 
 // makeBuckets creates any missing buckets and the journal id. The id is random and never exposed, so a client cannot

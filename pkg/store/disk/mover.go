@@ -30,7 +30,8 @@ func (s *Store) moveChunked() {
 			refused, pause = true, s.cfg.fullPause
 		case err != nil:
 			return
-		case s.txns.Load() > before+1: // other transactions are running, so yield 3/4 of the time to them
+		// other transactions are running, so pause to limit the migration to 1/4 of the time
+		case s.txns.Load() > before+1:
 			pause = 3 * time.Since(began)
 		}
 		select {

@@ -15,10 +15,10 @@ type object struct {
 	seed    uint64 // seed for its block hashes
 	there   bool
 	broken  bool   // its row is corrupt or lost, so its content is unknown
-	lost    bool   // its row may have been lost, because a neighboring row is corrupt
+	lost    bool   // its row was not found, but a neighboring row has a corrupt key and may be this object's row
 	dirty   bool   // its row must be written
 	seal    uint64 // hash of its stored row; 0 if it has none
-	longest uint64 // largest size reached during this batch; no group rows exist past it
+	longest uint64 // largest size of the object during this batch; no block groups are stored past this offset
 	record  record
 	groups  map[uint32]*blockGroup // groups that were read or changed, except for the first
 }

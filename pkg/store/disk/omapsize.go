@@ -31,8 +31,8 @@ func (s *Store) OmapBytes(k store.Key) (uint64, error) {
 	}
 	v, err := s.acquireLocked()
 	first := size == nil && err == nil
-	// Register the size entry atomically with taking the view, so that the entry accumulates exactly the changes that
-	// the view does not include.
+	// Register the size entry and acquire the view in the same critical section, so that the entry accumulates exactly
+	// the changes that the view does not include.
 	if first {
 		size = new(omapSize)
 		if s.omapSizes == nil {

@@ -220,7 +220,8 @@ func (s *Store) readAll() (err error) {
 	if err != nil {
 		return err
 	}
-	// The journal has blocks past the end of the file, because a power failure lost an extension of the file.
+	// If the journal has blocks past the end of the file, the file had been extended, but the new size was lost in a
+	// power failure. Extend it again.
 	if end := int64(s.blocks.heldEnd()) * blockio.Align; end > size {
 		if err := os.Truncate(s.blocks.Name(), end); err != nil { // a sparse extension needs no disk space
 			return err
@@ -236,7 +237,7 @@ func (s *Store) readAll() (err error) {
 	}
 	s.releaser.replayed = s.working.tree.Len() > 0
 	s.noteIndexSize()
-	s.measure() // the index's reserve depends on the store's size
+	s.measure() // measure first, because the size of the index's reserve depends on the store's size
 	s.findReserve(s.shown.index.Bytes())
 	s.noteIndexSize()
 	s.measure()

@@ -20,7 +20,7 @@ type packer struct {
 	buffer     []byte
 }
 
-// The packer closes a batch as soon as an object takes it to either of these limits.
+// The packer adds no more objects to a batch once the batch reaches either of these limits.
 const (
 	packBlocks  = 8192 // blocks moved (32 MiB)
 	packObjects = 1024 // objects examined
@@ -63,7 +63,7 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 // commit moves a batch of objects, starting at a key. It returns the key to continue from, or nil when it is done.
 func (p *packer) commit(from []byte) (next []byte, err error) {
 	b := p.s.newBatch()
-	defer func() { p.s.release(b.view) }() // read b.view late, as a checkpoint may replace it
+	defer func() { p.s.release(b.view) }() // use a closure, because a checkpoint may replace b.view before this runs
 	c := b.view.cursor(bucketObjects)
 	k, _ := c.seek(from)
 	for limit := p.moved + packBlocks; k != nil && p.moved < limit && len(b.objects) < packObjects; k, _ = c.next() {
@@ -88,7 +88,7 @@ func (p *packer) commit(from []byte) (next []byte, err error) {
 	return next, p.s.checkpointIfDue()
 }
 
-// moveObject moves those blocks of an object that lie past the new end of the file.
+// moveObject relocates an object's blocks that lie past the new end of the file.
 func (p *packer) moveObject(b *batch, row []byte) error {
 	key, _, err := splitObject(row)
 	if err != nil {
@@ -112,7 +112,8 @@ func (p *packer) moveObject(b *batch, row []byte) error {
 			}
 			o.dirty, b.placed = true, true
 			if pg := b.owner(key); pg != nil {
-				pg.dirty = true // the PG's record holds the sum of its objects' record hashes, which changes
+				// moving blocks changes the object's record hash, and the PG's record holds the sum of these hashes
+				pg.dirty = true
 			}
 		}
 	}

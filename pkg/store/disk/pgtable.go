@@ -35,8 +35,8 @@ func (t *pgTable) update(pgs map[osdmap.PGID]*pgState) {
 // note registers the span's size, so that owner will look for PGs of that size.
 func (t *pgTable) note(span store.Span) { t.sizes[span.PG.Pool] |= 1 << span.Bits }
 
-// owner returns the PG that owns an object, or nil. It looks up each candidate PG by calling get. Callers may rely on
-// the last call to get being for the PG that is returned.
+// owner returns the PG that owns an object, or nil. It looks up each candidate PG by calling get, and stops at the
+// first match, so callers may assume that the last PG passed to get is the one returned.
 func (t *pgTable) owner(k store.Key, get func(osdmap.PGID) *pgRecord) *pgRecord {
 	sizes := t.sizes[k.Pool]
 	for bits := uint8(0); sizes != 0; bits, sizes = bits+1, sizes>>1 {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// A user's disk quota is not reflected in the file system's free space, so the store detects it by trying to allocate a
-// file.
+// A user's disk quota is not reflected in the file system's free space, so the store detects an exhausted quota by
+// trying to allocate a probe file.
 const (
 	probeName  = "probe"
 	probeBytes = 32 << 20 // more than one growth step of the block file

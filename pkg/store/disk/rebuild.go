@@ -61,8 +61,8 @@ func (s *Store) rebuildIndex() error {
 	return s.renewIndex(false)
 }
 
-// prepareIndex copies the index's newest commit to the file named copied, and preallocates the index's reserve space
-// after it. It returns the file offset at which the reserve ends.
+// prepareIndex copies the latest committed state of the index to the path copied, and preallocates the index's reserve
+// at the end of the copy. It returns the file offset at which the reserve ends.
 func (s *Store) prepareIndex(copied string) (owned int64, err error) {
 	v, err := s.acquire()
 	if err != nil {

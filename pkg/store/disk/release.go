@@ -5,29 +5,32 @@ import (
 	"time"
 )
 
-// Between batches, the committer returns unused space to the file system. Once a second it runs a review, which
-// measures how much space recent writes have needed. It then sheds (releases) the excess blocks in short time slices.
-// Only free blocks are shed, so the rules that protect a block from reuse also protect it from being shed.
+// Between batches, the committer returns unused space to the file system. Once a second it measures how much space
+// recent writes have needed; this is called a space review. It then releases ("sheds") the excess blocks in short time
+// slices. Only free blocks are shed, so the rules that protect a block from reuse also protect it from being shed.
 
 const (
-	// number of recent space reviews over which block allocations are summed to estimate demand
+	// Demand for space is estimated from the blocks allocated during this many of the most recent space reviews
+	// (periodic measurements of space usage).
 	demandReviews = 5
-	// the store is quiet if it committed fewer transactions than this over the last demandReviews space reviews
+	// The store counts as quiet if it committed fewer than this many transactions during the period over which demand
+	// is measured; see demandReviews.
 	quietTxns    = 50
-	quietDeleted = 1 << 20 // a quiet store checkpoints once this many bytes of rows have been deleted
-	// time budget for one slice of returning blocks to the file system, checked after each system call
+	quietDeleted = 1 << 20 // a nearly idle store checkpoints once this many bytes of rows have been deleted
+	// maximum time spent returning blocks to the file system before pausing; checked after each system call
 	shedSlice = 2 * time.Millisecond
 	shedPause = 4 // the pause after a time slice is this many times the slice's duration
 )
 
 // releaser is the committer's state for returning unused space to the file system.
 type releaser struct {
-	due      time.Time               // when to run the next space review or time slice of shedding
-	reviewAt time.Time               // when to run the next review
-	history  [demandReviews]activity // activity totals at the most recent space reviews, oldest first
-	demand   uint64                  // blocks allocated over the last demandReviews space reviews
+	due      time.Time               // when releaseIfDue next has work to do: measuring space usage or releasing blocks
+	reviewAt time.Time               // when to measure space usage next; see reviewSpace
+	history  [demandReviews]activity // activity totals at the most recent calls to reviewSpace, oldest first
+	demand   uint64                  // blocks allocated during the period that history covers
 	deleted  int                     // approximate bytes of rows deleted since the last checkpoint started
-	below    uint64                  // address below which the next slice sheds blocks; 0 if there is nothing to shed
+	// address below which to look for more blocks to release; 0 if there is nothing to release
+	below uint64
 
 	// replayed is set until a checkpoint covers the batches that Open replayed. The blocks that those batches freed
 	// look unused to Open, but must not be returned to the file system yet: if the end of the journal is later lost,

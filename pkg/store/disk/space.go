@@ -44,7 +44,7 @@ type space struct {
 	reserve uint64        // number of free blocks that only allocateReserved may take
 	from    uint64        // where the next search for free blocks starts
 	step    uint64        // preferred number of blocks to grow the file by
-	limit   uint64        // maximum blocks for the file under the store's configured size; 0 if unlimited
+	limit   uint64        // maximum file size in blocks, derived from the store's configured size; 0 if unlimited
 	taken   uint64        // number of blocks allocated since Open
 	disk    func() uint64 // returns how many blocks the file could grow by; nil if unlimited
 	keep    uint64        // free disk blocks to leave for the index and the journal
@@ -84,8 +84,8 @@ func (s *space) resize(size uint64) {
 func (s *space) mark(block uint64) {
 	switch {
 	case block >= lostBlock:
-	// The block has two owners, or lies past the end of a truncated file, where other data may be written once the file
-	// grows again.
+	// Either another object already uses the block, or the block lies past the end of a truncated file, where other
+	// data may be written once the file grows again.
 	case block >= s.size || s.used.has(block):
 		if s.shared == nil {
 			s.shared = make(map[uint64]struct{})
@@ -192,9 +192,9 @@ func (s *space) setLimit(blocks uint64) {
 	s.limit = blocks
 }
 
-// ceiling returns the maximum number of blocks that the file may occupy, given that the caller needs wanted additional
-// blocks. The size limit restricts only free blocks and blocks waiting for a checkpoint, not blocks in use, so after a
-// checkpoint there is always room for a transaction that Submit has accepted.
+// ceiling returns the maximum number of blocks that the file may occupy, where wanted is the number of additional
+// blocks that the caller needs. The size limit restricts only free blocks and blocks waiting for a checkpoint, not
+// blocks in use, so after a checkpoint there is always room for a transaction that Submit has accepted.
 func (s *space) ceiling(wanted uint64) uint64 {
 	if s.limit == 0 {
 		return math.MaxUint64
@@ -202,15 +202,16 @@ func (s *space) ceiling(wanted uint64) uint64 {
 	return max(s.limit, s.inUse-s.inHoles-s.waiting+s.reserve+max(s.step/2, wanted+1))
 }
 
-// growthFor returns how many blocks the file should grow by, given that the caller needs wanted additional blocks.
+// growthFor returns how many blocks the file should grow by, where wanted is the number of additional blocks that the
+// caller needs.
 func (s *space) growthFor(wanted uint64) uint64 {
 	most := s.ceiling(wanted)
 	return min(max(s.step, wanted+1), most-min(most, s.backed()))
 }
 
-// grow adds free blocks by filling holes or, if there are none, by extending the file. The argument more is the
-// preferred number of blocks, least is the minimum, and keep is the number of disk blocks that must stay free. It fails
-// if it cannot add the minimum. Some of the new blocks may already be in use; see mark.
+// grow adds free blocks by filling holes or, if there are none, by extending the file. It tries to add the number of
+// blocks given by more, and fails if it cannot add the number given by least while leaving keep blocks free on the
+// disk. Some of the new blocks may already be in use; see mark.
 func (s *space) grow(least, more, keep uint64) (err error) {
 	if s.disk != nil && more > 0 {
 		free := s.disk()

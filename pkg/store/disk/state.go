@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// The state file records two facts that cannot be read from the journal itself: whether the journal was closed cleanly,
-// and where it ends. The file is overwritten in place, so updates need no free space. It has three pages:
+// The state file records two facts that cannot be determined from the journal itself: whether the journal was closed
+// cleanly, and where it ends. The file is overwritten in place, so updates need no free space. It has three pages:
 //
 //	0, 1  two copies of a state, each within one sector, which a disk writes completely or not at all
 //	2     the number of the newest durable batch, written after every batch and never synced

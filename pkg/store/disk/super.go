@@ -18,8 +18,9 @@ import (
 
 // Errors for a directory that cannot be opened. They are wrapped with the directory's path and details.
 var (
-	ErrNoStore     = errors.New("no store")                  // create one with Mkfs
-	ErrExists      = errors.New("a store exists already")    // returned by Mkfs, which then changes nothing
+	ErrNoStore = errors.New("no store") // create one with Mkfs
+	// returned by Mkfs, which leaves the existing store untouched
+	ErrExists      = errors.New("a store exists already")
 	ErrInUse       = errors.New("directory is in use")       // another process has it open
 	ErrOtherFormat = errors.New("unknown format")            // written by another release
 	ErrOtherStore  = errors.New("belongs to another store")  // wrong cluster, OSD or disk

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// A range tombstone deletes any number of adjacent rows at the cost of writing one. It hides the rows in every layer
-// of a view, and later batches purge them in slices (see purge.go).
+// A range tombstone deletes any number of adjacent rows for the cost of writing a single row. It hides the rows in
+// every layer of a view, and later batches purge them incrementally (see purge.go).
 //
 // Tombstones never overlap, and never cover a live row: setting a row splits the tombstone around it. Tombstones
 // therefore need no sequence numbers. Each is stored as an ordinary row, so it commits atomically with its transaction.
@@ -50,9 +50,9 @@ func (ts tombstones) covering(bucket byte, key []byte) (tombstone, bool) {
 // successor returns the smallest key after key.
 func successor(key []byte) []byte { return append(slices.Clip(key), 0) }
 
-// tombstonePrefix is the key prefix of tombstones, which are stored in the PG bucket and sort after every PG. That
-// bucket was chosen because release 0.2 refuses to open a store with such a key in it. In any other bucket, release 0.2
-// would ignore the tombstone and serve the deleted rows.
+// tombstonePrefix is the key prefix of tombstones, which are stored in the PG bucket and sort after every PG. They are
+// stored there because release 0.2, which does not support tombstones, refuses to open a store with such a key in that
+// bucket. In any other bucket, release 0.2 would ignore the tombstone and serve the deleted rows.
 var tombstonePrefix = []byte{0xff, 't'}
 
 // key returns the key under which the tombstone is stored. It is derived from the end of the range, so that purging,
@@ -87,7 +87,7 @@ func (b *batch) dropTombstone(t tombstone) {
 	b.delete(bucketPGs, t.key())
 }
 
-// cover adds a tombstone, and merges it with those that it overlaps or touches.
+// cover adds a tombstone, merging it with any overlapping or adjacent tombstones.
 func (b *batch) cover(t tombstone) {
 	for {
 		old, ok := b.view.tombstones.from(t.bucket, t.from)

@@ -4,21 +4,21 @@ import (
 	"fmt"
 )
 
-// After an unclean stop, the newest durable batch may be lost undetectably, because a corrupt batch at the end of the
-// journal looks like a torn write. The store counts unclean stops so that peering knows to confirm this store's PG logs
-// against another replica.
+// After an unclean shutdown, the newest durable batch may be lost undetectably, because a corrupt batch at the end of
+// the journal looks like a torn write. The store counts unclean shutdowns so that peering can tell when to verify this
+// store's PG logs against another replica.
 
 // Warnings returns messages, meant for logging, about the problems that Open recovered from.
 func (s *Store) Warnings() []string { return s.warnings }
 
-// countStops returns the number of unclean stops, and whether the last stop was one of them.
+// countStops returns the number of unclean shutdowns, and whether the most recent shutdown was unclean.
 func (s *Store) countStops() (stops uint64, unclean bool) {
 	st := s.state
 	backup, err := s.shown.number(stopsKey)
 	hadState := err == nil
 	covered, _ := s.shown.number(checkpointKey) // cannot fail: openJournal has already read this key
-	// Release 0.2 ignores the state file. An unclean stop under that release is detected by journal batches that are
-	// newer than both the last checkpoint and the state file.
+	// Release 0.2 does not update the state file. If it shut down uncleanly, the journal has batches that are newer
+	// than both the last checkpoint and the last batch recorded in the state file.
 	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
 	if st.saved {
 		unclean = unclean || !st.Closed || backup > st.UncleanStops
@@ -32,8 +32,8 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 	return stops, unclean
 }
 
-// markOpen counts the previous stop if it was unclean, and marks the store as open so that a later crash is counted
-// too.
+// markOpen counts the previous shutdown if it was unclean, and marks the store as open so that a crash of this process
+// will be counted too.
 //
 // The index keeps a backup of the count, in case the state file is lost. If the state file cannot be written because
 // the disk is full, the backup is incremented instead. The next Open counts an unclean stop if the backup exceeds the
@@ -64,7 +64,7 @@ func (s *Store) markOpen() error {
 	case rejected != nil:
 		return fmt.Errorf("mark the store as open: %w: free %d KiB on the disk", rejected, stateBytes>>10)
 	}
-	s.working.set(r) // the next checkpoint writes it
+	s.working.set(r) // the next checkpoint writes the row to the index
 	s.show(s.working.copy())
 	return nil
 }
@@ -91,9 +91,9 @@ func (s *Store) saveState(closed bool) error {
 	return s.state.save(st)
 }
 
-// noteDurable records that the newest batch is durable, before it is acknowledged. Only the first batch of a segment
-// costs a sync. A full copy-on-write file system may reject the update, which is harmless: the recorded position is
-// then just an older lower bound.
+// noteDurable records in the state file that the newest batch is durable, before the batch is acknowledged. The file is
+// synced only for the first batch of a segment. A full copy-on-write file system may reject the update, which is
+// harmless, because the previously recorded batch number is still a valid lower bound.
 func (s *Store) noteDurable() (err error) {
 	if inUse := s.journal.InUse(); inUse[len(inUse)-1].First == s.journal.Last() {
 		err = s.saveState(false)

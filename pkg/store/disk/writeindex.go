@@ -18,7 +18,8 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	}
 	it := frozen.tree.Iter()
 	defer it.Release()
-	// Limit the commit size by the reserved disk space, because each entry may need a new index page.
+	// Each entry may need a new index page, so limit the entries per commit to what fits in the disk space reserved for
+	// the index.
 	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2)))
 	slice := append(make([]row, 0, most+1), numberRow(startedKey, covering))
 	for more, last := it.First(), false; !last; {
@@ -75,9 +76,9 @@ func (s *Store) commitRows(rows []row) error {
 	return explainMap(err)
 }
 
-// shrinkIndex returns the index pages freed by deleting object data (which store format 1 kept in the index) to the
-// file system, since bbolt would only reuse them for new entries. If a reader still has an older commit open, it may
-// need those pages, so shrinking is deferred to a later call.
+// shrinkIndex returns free index pages to the file system after format 1 object data has been deleted from the index.
+// Otherwise bbolt would keep the pages for new entries. A reader that still has an older commit open may need those
+// pages, in which case shrinking is deferred to a later call.
 func (s *Store) shrinkIndex() error {
 	s.mu.Lock()
 	used := s.openIndexes > 1

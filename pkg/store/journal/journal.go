@@ -18,18 +18,18 @@ var ErrDamaged = errors.New("the journal is corrupt")
 // Config describes a journal. Zero sizes select the defaults.
 type Config struct {
 	ID       uint64 // identifies the journal, so that stale files from another journal are ignored
-	Segment  int64  // size of the first two segments, after which the size doubles; default 1 MiB
+	Segment  int64  // size of each of the first two segments; each later one doubles, up to Largest; default 1 MiB
 	Largest  int64  // maximum segment size, in bytes; default 16 MiB
 	ReadOnly bool   // never modify the files; Append fails
 	Recorder blockio.Recorder
-	Known    Known // what the owner has recorded about the journal; lets Open detect lost batches
+	Known    Known // what the caller has recorded about the journal elsewhere; lets Open detect lost batches
 
 	// AcceptLoss makes Open succeed even if batches were lost, keeping the batches that precede the loss. Before
 	// calling Append, the caller must then record that every batch up to Last is checkpointed and needs no replay.
 	AcceptLoss bool
 
 	// HasSpace reports whether the disk has room for a spare segment of n bytes. It may be called from another
-	// goroutine. If it is nil, the journal always tries to create one.
+	// goroutine. If it is nil, the journal always tries to create a spare segment.
 	HasSpace func(n int64) bool
 }
 
@@ -182,7 +182,7 @@ func (j *Journal) willHave(length int64) bool {
 	return false
 }
 
-// start makes s the active segment, and starts creating a spare if there is none.
+// start makes s the active segment, and starts creating a spare segment if no free segment is left.
 func (j *Journal) start(s *segment) {
 	j.used, j.off, s.first = append(j.used, s), 0, j.last+1
 	if len(j.free) == 0 && j.next == nil {
@@ -212,7 +212,7 @@ func (j *Journal) makeNext(length int64, needed bool) {
 	}(j.next)
 }
 
-// Trim releases the batches up to and including upTo, which are no longer needed.
+// Trim releases the batches up to and including upTo. The caller must no longer need them.
 func (j *Journal) Trim(upTo uint64) {
 	for len(j.used) > 1 && j.used[0].last <= upTo {
 		j.free = append(j.free, j.used[0])

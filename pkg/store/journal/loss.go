@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// Known is what the journal's owner has recorded about the journal elsewhere. Without this information, a journal that
-// has lost its newest batches is indistinguishable from one that never had them.
+// Known is information about the journal that the caller has stored outside it. Without this information, a journal
+// that has lost its newest batches is indistinguishable from one that never had them.
 type Known struct {
 	Durable  uint64    // all batches up to this number were durable; later ones may have been too
 	Segments []Segment // an earlier result of InUse, or just its newest entries
@@ -26,7 +26,7 @@ type Segment struct {
 
 // LossError reports that durable batches are missing, or may be. It wraps ErrDamaged.
 type LossError struct {
-	File  string // the segment or directory at fault
+	File  string // the affected segment file, or the journal directory
 	Cause string
 	First uint64 // number of the first lost batch
 	Last  uint64 // newest batch known to be lost; First-1 if the loss is only suspected
@@ -67,8 +67,8 @@ func (j *Journal) path(name uint32) string {
 	return filepath.Join(j.dir, strconv.FormatUint(uint64(name), 10))
 }
 
-// findLoss checks the point where replay ended against the segment files and Config.Known. It returns nil if no batch
-// is missing.
+// findLoss checks whether replay ended too early, by comparing the last replayed batch with the segment files and
+// Config.Known. It returns nil if no batch is missing.
 func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, error) {
 	known := j.cfg.Known
 	loss := &LossError{File: j.dir, First: j.last + 1, Last: max(j.last, known.Durable)}
@@ -103,8 +103,8 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	}
 	want := known.Segments[at-1]
 	if !isCertain && (known.Closed || slices.ContainsFunc(segments, func(s *segment) bool { return s.first > want.First })) {
-		// No batch is missing: either the journal was closed after its last batch, or it has moved on to a newer
-		// segment since Config.Known was recorded.
+		// No batch is missing: either the journal was closed after its last batch, or it switched to a newer segment
+		// after Config.Known was recorded.
 		return nil, nil
 	}
 	// Find the segment by its first batch number, and fall back to its file name.
@@ -128,8 +128,8 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	return loss, nil
 }
 
-// endsWithin reports whether the next batch would be written to unused space inside s. If so, truncating s cannot have
-// removed any batch.
+// endsWithin reports whether the journal ends cleanly inside s, with room left for another batch. In that case, even if
+// s was truncated, no batch was cut off.
 func (j *Journal) endsWithin(s *segment) bool {
 	return s == j.active() && j.off+blockio.Align <= s.size && !j.torn
 }
@@ -163,7 +163,7 @@ func (j *Journal) findStranded(segments []*segment, covered uint64) (first *segm
 	return first, newest, nil
 }
 
-// findTorn reports whether the last intact batch is followed by the remains of a partially written one.
+// findTorn reports whether the last intact batch is followed by a partially written batch.
 func (j *Journal) findTorn() (bool, error) {
 	if s := j.active(); s != nil {
 		if torn, err := s.startsBatch(j.off, j.last+1, j.cfg.ID, j.hash); torn || err != nil {
@@ -178,8 +178,8 @@ func (j *Journal) findTorn() (bool, error) {
 	return false, nil
 }
 
-// skipLost makes the journal continue in another segment, numbering new batches from after the lost ones. Batch numbers
-// are never reused, so a lost batch that is still intact on disk cannot be mistaken for a new one.
+// skipLost switches the journal to another segment, and continues the batch numbering after the last lost batch. Batch
+// numbers are never reused, so a lost batch that is still intact on disk cannot be mistaken for a new one.
 func (j *Journal) skipLost(loss *LossError) {
 	j.loss, j.last, j.hash, j.torn = loss, loss.Last, 0, false
 	j.used, j.free = nil, append(j.free, j.used...)

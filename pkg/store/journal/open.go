@@ -83,7 +83,7 @@ func (j *Journal) recover(segments []*segment, replay func(body []byte) error) (
 }
 
 // prepare makes the journal ready for Append. It replaces missing segments if space allows, and syncs the replayed
-// batches, because a process that was killed may have left its last batch in a cache.
+// batches, because a killed process may have written its last batch without syncing it.
 func (j *Journal) prepare() error {
 	if err := durable.MkdirAll(j.dir, 0o750); err != nil {
 		return err
@@ -224,7 +224,8 @@ func isSuperseded(segments []*segment, i int, covered uint64) bool {
 	return i+1 < len(segments) && segments[i+1].first <= covered+1
 }
 
-// replaySegment reads the batches of a segment. Batches numbered up to covered are counted but not replayed.
+// replaySegment reads the batches of a segment. Batches up to number covered are already checkpointed, so they are read
+// but not replayed.
 func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []byte) error) error {
 	j.off, s.last = 0, s.first-1
 	for {

@@ -9,7 +9,7 @@
 // Unlike other stores, it is not safe for concurrent use. It is deterministic, because it neither iterates over maps
 // nor reads a clock.
 //
-// The files:
+// The package consists of these files:
 //
 //   - mem.go, apply.go: the Store, and how it applies transactions
 //   - object.go, pg.go, sorted.go: the data

@@ -59,9 +59,9 @@ func (s *Store) DamageRecord(k store.Key) bool {
 	return o != nil
 }
 
-// DamageKey corrupts the key of object k's record, so that the record appears as a corrupt object under the key "as",
-// which must be in the same PG. If "as" is zero, the record's key becomes unreadable instead. DamageKey returns false
-// if the corruption cannot be injected.
+// DamageKey corrupts the key of object k's record, so that the record appears as a corrupt object under a different
+// key, given by the argument as. Both keys must be in the same PG. If as is the zero Key, the record's key becomes
+// unreadable instead. DamageKey returns false if the corruption cannot be injected.
 func (s *Store) DamageKey(k, as store.Key) bool {
 	o, none := s.object(k), as == store.Key{}
 	to, taken := s.find(as)

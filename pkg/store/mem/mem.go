@@ -81,8 +81,7 @@ func (s *Store) admit(t *store.Txn) error {
 // Pending returns the number of transactions that are not yet durable.
 func (s *Store) Pending() int { return len(s.waiting) }
 
-// Commit makes the next n transactions durable, or all if there are fewer, and delivers their
-// outcomes.
+// Commit makes up to n pending transactions durable, in order, and calls their done callbacks.
 func (s *Store) Commit(n int) {
 	if s.delivering {
 		return // called from a done callback; the outer Commit continues with the queue

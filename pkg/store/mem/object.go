@@ -16,7 +16,7 @@ type object struct {
 	damagedBlocks []uint64    // indexes of corrupt blocks, sorted
 	damagedRows   damagedRows // corrupt omap entries
 	broken        bool        // the record is corrupt
-	lost          bool        // the record is corrupt and under another key, so listings omit the object
+	lost          bool        // the record's key is corrupt, so listings omit the object
 	sums          sums
 }
 

@@ -54,7 +54,7 @@ func (p *pg) rewind(to store.Version) {
 // count adds an object to the statistics (n = +1) or removes it (n = -1).
 func (p *pg) count(o *object, n int) {
 	s := &p.state.Stats
-	if !o.lost { // a lost object is counted under its corrupted key instead
+	if !o.lost { // a lost object's record appears under a corrupt key, and is counted under that key instead
 		s.Objects += uint64(n)
 	}
 	s.Bytes += uint64(n) * o.size()

@@ -144,7 +144,7 @@ func (s *Store) PG(id osdmap.PGID) (store.PGState, error) {
 	return state, nil
 }
 
-// LogAfter lists the log of a PG forwards.
+// LogAfter lists a PG's log entries newer than v, oldest first.
 func (s *Store) LogAfter(id osdmap.PGID, v store.Version, max int) (entries []store.LogEntry, more bool, err error) {
 	p, err := s.getPG(id)
 	if err != nil {
@@ -165,7 +165,7 @@ func (s *Store) LogAfter(id osdmap.PGID, v store.Version, max int) (entries []st
 	return entries, at < len(p.log), nil
 }
 
-// LogBefore lists the log of a PG backwards.
+// LogBefore lists a PG's log entries older than v, newest first.
 func (s *Store) LogBefore(id osdmap.PGID, v store.Version, max int) (entries []store.LogEntry, more bool, err error) {
 	p, err := s.getPG(id)
 	if err != nil {

@@ -27,7 +27,7 @@ func (r damagedRows) between(from, to string) (key string, found bool) {
 	return r[at], true
 }
 
-// heal clears the corruption of keys that are set again.
+// heal removes the corruption marks from keys that are being overwritten.
 func (r *damagedRows) heal(set []store.Row) {
 	for _, row := range set {
 		if at, found := slices.BinarySearch(*r, row.Key); found {
@@ -36,7 +36,7 @@ func (r *damagedRows) heal(set []store.Row) {
 	}
 }
 
-// healRange clears the corruption of keys that are deleted.
+// healRange removes the corruption marks from a range of keys that is being deleted.
 func (r *damagedRows) healRange(from, to string) {
 	*r = slices.DeleteFunc(*r, func(key string) bool {
 		return key >= from && (to == "" || key < to)

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// findRow returns the index of a key in sorted rows, or where it would be.
+// findRow returns the index of a key in sorted rows, or the index at which to insert it.
 func findRow(rows []store.Row, key string) (int, bool) {
 	return slices.BinarySearchFunc(rows, key, func(r store.Row, key string) int {
 		return strings.Compare(r.Key, key)
@@ -55,7 +55,7 @@ func pageOfRows(rows []store.Row, from, to string, max int) (page []store.Row, m
 	return page, lo < hi
 }
 
-// findEntry returns the index of a version in a log, or where it would be.
+// findEntry returns the index of a version in a log, or the index at which to insert it.
 func findEntry(log []store.LogEntry, v store.Version) (int, bool) {
 	return slices.BinarySearchFunc(log, v, func(e store.LogEntry, v store.Version) int {
 		return e.Version.Compare(v)

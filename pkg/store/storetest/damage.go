@@ -276,7 +276,8 @@ func testDamagedLog(f *fixture) {
 	f.fsck()
 }
 
-// testLostLog checks that the statistics reveal a lost log entry, whatever its position, until the log is emptied.
+// testLostLog checks that a PG's statistics reveal a lost log entry at any position in the log, and keep doing so until
+// the log is emptied.
 func testLostLog(f *fixture) {
 	f.withPool()
 	for lost := 1; lost <= 3; lost++ {

@@ -12,7 +12,7 @@ import (
 func testDamagedKey(f *fixture) {
 	f.withPool()
 	a, b, other := key("a"), key("b"), key("a")
-	other.Name = "q" // keeps the hash of "a"
+	other.Name = "q" // a different name with the same hash as "a", and thus in the same PG
 	f.do(func(t *store.Txn) {
 		t.Write(a, 0, pattern(1, 50_000))
 		t.SetOmap(a, store.Row{Key: "k"})

@@ -45,7 +45,8 @@ func testListOrder(f *fixture) {
 	f.touch(awkward)
 	f.touch([]store.Key{{Pool: 2, Name: "other pool"}})
 	want := slices.SortedFunc(slices.Values(awkward), func(a, b store.Key) int {
-		if a.Hash != b.Hash { // deliberately not the algorithm that Key.Compare uses
+		// sort by hash with a different algorithm from Key.Compare, so that the check is independent
+		if a.Hash != b.Hash {
 			for bit := range 32 {
 				if a, b := a.Hash>>bit&1, b.Hash>>bit&1; a != b {
 					return int(a) - int(b)

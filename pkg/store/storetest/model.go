@@ -100,7 +100,7 @@ func (m *model) apply(op store.Op) bool {
 	}
 	p, there := m.pgs[op.PG]
 	if op.Kind == store.OpMakePG {
-		if !there { // the random transactions use only one pg_num for each pool
+		if !there { // no need to check for overlaps, because the random transactions use only one pg_num per pool
 			m.pgs[op.PG] = modelPG{pgNum: op.Count}
 		}
 		return !there || p.pgNum == op.Count

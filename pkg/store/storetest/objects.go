@@ -302,7 +302,7 @@ func testCopies(f *fixture) {
 		t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: 1}, Entry: []byte("entry")})
 		t.SetRows(pgOne, store.Row{Key: "k", Value: []byte("row")})
 	})
-	for range 2 { // modifying the first round's results must not affect the second round
+	for range 2 { // read twice, to check that modifying the returned values does not change the store
 		data, _, _ := f.Store.Read(nil, k, 0, 10)
 		attrs, _, _ := f.Store.Attrs(k)
 		omap, _, _ := f.Store.Omap(k, "", "", 1)

@@ -62,7 +62,7 @@ func testLogEnds(f *fixture) {
 		t.AppendLog(pgOne, entry(1, 1), entry(1, 2), entry(1, 3), entry(1, 4), entry(1, 5), entry(1, 6))
 	})
 	f.do(func(t *store.Txn) { t.TrimLog(pgOne, version(1, 2)) })
-	// The log has diverged, so one transaction replaces its tail with the authoritative entries.
+	// Simulate resolving a divergent log: one transaction replaces the newest entries with the authoritative ones.
 	f.do(func(t *store.Txn) {
 		t.RewindLog(pgOne, version(1, 4))
 		t.AppendLog(pgOne, entry(2, 5), entry(2, 6))

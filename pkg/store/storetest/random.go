@@ -198,7 +198,7 @@ func (w *walk) rowRange() (from, to string) {
 	return from, w.rowKey()
 }
 
-// compare reads everything, and compares it with the model.
+// compare reads the store's entire contents and compares them with the model.
 func (w *walk) compare() {
 	keys := w.model.keys()
 	var listed []store.Key

@@ -73,12 +73,12 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 	}
 }
 
-// rot holds the keys of the objects that do not change while the test writes to a copy.
+// rot is the state of a bit rot test. It holds the keys of the objects that the test never modifies.
 type rot struct{ keys []store.Key }
 
 const (
 	rotObjects = 300
-	rotPGs     = 4 // number of PGs in pool 1; the test appends log entries to the first half
+	rotPGs     = 4 // number of PGs in pool 1; the test appends log entries to the first two
 )
 
 func rotKey(name string, i int) store.Key {

@@ -90,8 +90,8 @@ func testSplitRejected(f *fixture) {
 	f.fsck()
 }
 
-// testSplitAfterLoss returns a test in which a PG splits after the record of an object was corrupted. The split
-// recounts the objects, which must not hide the loss.
+// testSplitAfterLoss returns a test that corrupts an object's record and then splits the PG. The split recounts the
+// objects, and the test checks that the loss is still reported afterwards.
 func testSplitAfterLoss(how Target) func(*fixture) {
 	return func(f *fixture) {
 		f.withPool()

@@ -7,7 +7,7 @@
 //
 // The random tests are named after their seeds, so -run can repeat one of them.
 //
-// The files:
+// The package consists of these files:
 //
 //   - storetest.go, data.go, expect.go: the list of tests, their data, and their checks
 //   - objects.go, pgs.go, list.go, outcomes.go: objects, PGs, listings and the outcomes of transactions
