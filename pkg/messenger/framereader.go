@@ -102,8 +102,8 @@ func (f *frameReader) readInto(fr frame, front, rest []byte) error {
 	return nil
 }
 
-// next waits for the next frame and returns its header and data. It fails if the frame's length exceeds the longest
-// argument. The data is valid only until the next call to a frameReader method.
+// next waits for the next frame and returns its header and data. It fails if the frame is more than longest bytes long.
+// The data is valid only until the next call to a frameReader method.
 func (f *frameReader) next(longest int) (fr frame, b []byte, err error) {
 	for {
 		fr, ok, err := f.peek()

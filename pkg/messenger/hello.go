@@ -80,7 +80,7 @@ func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 	return terms{peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session, longest: clamp(uint64(w.Max)), window: clamp(w.Window), replies: clamp(w.Replies), sealed: w.Features&wire.FeatureSealed != 0}, nil
 }
 
-// clamp limits a peer-supplied number, so that sums of such numbers fit into an int.
+// clamp caps a peer-supplied number, so that adding several such numbers cannot overflow an int.
 func clamp(n uint64) int { return int(min(n, 1<<40)) }
 
 // openAccepted opens a session over a connection that the peer dialled: it reads the hello and replies. It invokes the
@@ -208,8 +208,8 @@ func (s *Session) readHello() (hello, error) {
 	}
 }
 
-// answerCommand replies to a ZMTP command on a connection that no other goroutine writes to. While the write is
-// blocked, the watchdog sees a frame in progress, so it can detect a peer that has stopped reading.
+// answerCommand replies to a ZMTP command. No other goroutine may be writing to the connection. It marks a frame as in
+// progress for the duration of the write, so that the watchdog can detect a peer that has stopped reading.
 func (f *frameReader) answerCommand(command []byte) error {
 	answer, err := commandReply(command)
 	if err != nil {

@@ -6,9 +6,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. Anyone with a
-// key can claim to be a given daemon, and the messenger does not verify that claim; only the daemon's core compares the
-// key with the entity's real key. Peers with different keys therefore count as different incarnations.
+// inbound holds the sessions that peers dialled: at most one per traffic class and entity incarnation. A peer can
+// authenticate with any key and claim to be any daemon, because only the daemon's core, not the messenger, checks that
+// the key belongs to the claimed entity. Peers with different keys are therefore treated as different incarnations, so
+// that an impostor cannot replace the real peer's session.
 type inbound struct {
 	mu sync.Mutex
 	by map[inboundKey]*Session

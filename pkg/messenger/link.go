@@ -142,7 +142,7 @@ func (l *Link) runSession(s *Session) (opened bool) {
 		return false
 	}
 	select {
-	case <-l.needed: // the message that triggered this session is already in its queue
+	case <-l.needed: // clear the dial request: the message that raised it is already queued on this session
 	default:
 	}
 	l.notify(Up, s, nil)
@@ -176,7 +176,7 @@ func (l *Link) connect(s *Session) error {
 func (l *Link) prepareSession() bool {
 	next := l.m.newSession(l, l.class)
 	l.session.Store(next)
-	if l.Closed() { // Close may have closed the previous session instead of this one
+	if l.Closed() { // a concurrent Close may have seen only the previous session, leaving the new one open
 		next.end(ErrClosed)
 		next.finish(false)
 		return false

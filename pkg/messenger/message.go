@@ -32,8 +32,8 @@ type Message struct {
 	// the peer's message size limit. 0 means no padding.
 	Fill int
 
-	// Patience is the maximum total time to wait for a reply while the peer keeps reporting that the request is in
-	// progress. It applies only to requests that have a timeout.
+	// Patience caps the total wait for a reply when the peer keeps extending the timeout by reporting that the request
+	// is still in progress. It applies only to requests that have a timeout.
 	Patience time.Duration
 
 	// Turn batches the messages that a goroutine sends consecutively. The message is written no later than the next
@@ -64,8 +64,8 @@ func (m *Message) free() {
 	}
 }
 
-// Session returns the session on which the message arrived. For a report it is the sender's control session, and for a
-// hint it is nil.
+// Session returns the session on which the message arrived. Reports and hints (best-effort messages) arrive outside any
+// session: for a report, Session returns the sender's control session, and for a hint it returns nil.
 func (m *Message) Session() *Session { return m.session }
 
 // From returns the sender's identity, as stated in the header.

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Party authenticates this process to its peers, and decides which peers must authenticate. Its functions may be called
-// at any time, from several goroutines.
+// Party holds the credentials with which this process authenticates to its peers, and the policy for which peers must
+// authenticate. Its callbacks may be called concurrently and at any time.
 type Party struct {
 	Key auth.Key // the key of this process's entity
 	// Salt is an input to a client's gid: Config.GID must equal auth.GID(Key.Public(), Salt), so that the holder of
@@ -17,9 +17,9 @@ type Party struct {
 	Salt    []byte
 	Cluster []auth.ClusterPublic // the cluster's public keys, which verify tickets
 
-	// Ticket returns the ticket to present to a peer. It is called in two situations. Before dialling, it may block.
-	// Before replying to a hello, it receives an already cancelled context and must return its cached ticket. If Ticket
-	// is nil, no ticket is presented.
+	// Ticket returns the ticket to present to a peer. When called before dialling, it may block. When called to reply
+	// to a peer's hello, it is passed an already cancelled context and must return its cached ticket. If Ticket is nil,
+	// no ticket is presented.
 	Ticket func(context.Context, wire.Entity) ([]byte, error)
 
 	// Insist reports whether a peer that this side dials must authenticate. Its argument is zero if the dial does not

@@ -20,8 +20,8 @@ type proofQueue struct {
 
 func newProofQueue() *proofQueue { return &proofQueue{free: max(1, runtime.GOMAXPROCS(0)/2)} }
 
-// begin waits until the caller may compute a handshake, or fails after the timeout given by patience. If begin
-// succeeds, the caller must call end when it has finished.
+// begin waits for a slot in which to compute a handshake, and fails if none is free within the patience timeout. On
+// success, the caller must call end to release the slot.
 func (q *proofQueue) begin(patience time.Duration) error {
 	q.mu.Lock()
 	if q.free > 0 {

@@ -95,8 +95,8 @@ func (s *Session) checkAnswer(greeted auth.Handshake, a hello, to Peer, t *terms
 
 func (p *Party) insistsOn(e wire.Entity) bool { return p.Insist != nil && p.Insist(e) }
 
-// check returns the identity of a peer that holds key and has presented a ticket, which may be empty. An invalid ticket
-// is an error.
+// check verifies the ticket presented by a peer that holds key, and returns the peer's identity. An empty ticket is
+// allowed, but an invalid one is an error.
 func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.Who, error) {
 	who := &wire.Who{Key: key}
 	if len(ticket) == 0 {
@@ -227,8 +227,9 @@ func (m *Messenger) demands(p Peer, c wire.Class) bool {
 	return party != nil && party.Demand != nil && party.Demand(p.Entity.Kind(), c)
 }
 
-// checkDemand returns an error if a dialling peer is required to authenticate and has not. A key alone is enough for a
-// monitor, which knows every entity's key. Other daemons also require a ticket that vouches for the key.
+// checkDemand returns an error if a dialling peer is required to authenticate and has not. A monitor accepts a peer
+// that presents only a key, because monitors store every entity's key. Other daemons also require a ticket that vouches
+// for the key.
 func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	isProven := who != nil && (who.Claims.Entity != "" || m.cfg.Entity.Kind() == wire.Mon)
 	switch {

@@ -18,7 +18,7 @@ type publisher struct {
 
 	mu          sync.Mutex
 	counter     uint64
-	subscribers []*subscriber // the oldest first
+	subscribers []*subscriber // ordered from oldest to newest
 	stopped     bool
 	dropped     uint64
 }
@@ -28,8 +28,8 @@ func (p *publisher) init(m *Messenger) { p.m = m }
 // hint is an encoded frame. Several subscribers may share it.
 type hint []byte
 
-// Publish sends a hint to all subscribers of its type. The hint may be lost, so the receiver should only treat it as a
-// reason to ask for the current state. Body and Bulk are copied.
+// Publish sends a hint to all subscribers of its type. Hints may be lost, so a receiver should treat one only as a
+// prompt to fetch the current state. Body and Bulk are copied.
 func (m *Messenger) Publish(msg *Message) error {
 	defer msg.free()
 	n := msg.size()

@@ -14,8 +14,8 @@ type redial struct {
 // reset returns to the minimum delay. Call it after a successful attempt.
 func (r *redial) reset() { r.longest = 0 }
 
-// wait sleeps until the next attempt is due or the now channel is signaled. It returns false if the channel named
-// closed is closed first, which means that the caller is shutting down.
+// wait sleeps until the next attempt is due or the now channel is signaled. It returns false if the caller shuts down
+// first, which is signaled through the closed channel.
 func (r *redial) wait(closed <-chan struct{}, now <-chan struct{}) bool {
 	timer := time.NewTimer(r.next(rand.Int64N))
 	defer timer.Stop()

@@ -268,9 +268,10 @@ func (r *reporter) progress() (in, out progress) {
 
 // puller is the receiving (PULL) end of a connection that carries reports.
 type puller struct {
-	m    *Messenger
-	in   frameReader
-	seen map[wire.SessionID]uint64 // last counter seen, by the reports' session id
+	m  *Messenger
+	in frameReader
+	// highest message counter received so far, keyed by the session id that the reports carry
+	seen map[wire.SessionID]uint64
 }
 
 // servePusher receives the reports that arrive on one connection.

@@ -13,7 +13,7 @@ type Stats struct {
 	Classes [wire.NumClasses]ClassStats `json:"classes"`
 	Links   []LinkStats                 `json:"links"` // the open sessions, oldest first
 
-	Refused        uint64 `json:"refused"`     // connections that failed to become a session
+	Refused        uint64 `json:"refused"`     // connections that closed before a session was established
 	Strangers      int    `json:"strangers"`   // connections that have not sent a hello yet
 	Subscribers    int    `json:"subscribers"` // hint subscribers
 	HintsPublished uint64 `json:"hints_published"`
@@ -29,7 +29,7 @@ type ClassStats struct {
 	Resets    uint64 `json:"resets"`       // sessions closed so far
 	Held      int64  `json:"held_bytes"`   // bytes received and not yet released, excluding replies
 	HeldLimit int64  `json:"held_limit"`   // limit on held bytes; applies separately to clients and daemons
-	Queued    int64  `json:"queued_bytes"` // waiting to be written
+	Queued    int64  `json:"queued_bytes"` // bytes waiting to be written
 	Limit     int64  `json:"queued_limit"`
 }
 
@@ -64,7 +64,7 @@ type LinkStats struct {
 	Open      bool          `json:"open"`
 	Queued    int           `json:"queued_bytes"`
 	Held      int64         `json:"held_bytes"`    // received and not released yet
-	Credit    int64         `json:"credit_bytes"`  // bytes that may be sent now
+	Credit    int64         `json:"credit_bytes"`  // remaining flow-control credit, in bytes
 	Calls     int           `json:"calls"`         // outstanding calls
 	RoundTrip time.Duration `json:"round_trip_ns"` // moving average of the round-trip time
 }

@@ -31,8 +31,8 @@ type stranger struct {
 	silent     bool        // the peer has sent nothing yet
 }
 
-// peeker is a Conn that can wait for its peer's first byte without reading it. Connections that do not implement it
-// never count as silent.
+// peeker is an optional Conn interface for waiting for the peer's first byte without consuming it. A connection that
+// does not implement it is never evicted for having sent nothing.
 type peeker interface {
 	// AwaitPeer waits until the peer has sent something, or the connection has closed.
 	AwaitPeer() error
@@ -41,9 +41,9 @@ type peeker interface {
 	Silent() bool
 }
 
-// maxHelloTimes is the hello timeout, as a multiple of Limits.Hello, that applies while the number of pending
-// connections is below Limits.Strangers. It is generous because the peer's machine may be busy, and starting over would
-// cost both sides more than waiting.
+// maxHelloTimes multiplies Limits.Hello to give the hello timeout that applies while fewer than Limits.Strangers
+// connections are pending. The timeout is generous because the peer's machine may be busy, and reconnecting would cost
+// both sides more than waiting.
 const maxHelloTimes = 5
 
 // minSilence is how long a new connection may send nothing before it can be evicted to make room for another. This

@@ -11,19 +11,20 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Subscription receives the hints of a publisher, and reconnects when the connection closes. The messenger's Handler
-// receives the hints as messages without a Session. Hints published while the subscription is disconnected are lost, so
-// after each Up event for Hints, the receiver must ask for the current state.
+// Subscription receives a publisher's hints (best-effort notifications), and reconnects when the connection closes. The
+// messenger's Handler receives the hints as messages without a Session. Hints published while the subscription is
+// disconnected are lost, so the receiver must fetch the current state after each Up event on the Hints endpoint.
 type Subscription struct {
-	m            *Messenger
-	peers        []Peer // candidate publishers, any of which can be used
-	to           Peer   // the current or most recent publisher
-	types        []wire.Type
-	topics       []byte // pre-encoded subscription frames for the subscribed message types
-	ctx          context.Context
-	cancel       context.CancelFunc
-	counter      uint64      // counter of the last hint
-	silenceTimer *time.Timer // closes a silent connection; nil if silence is allowed
+	m       *Messenger
+	peers   []Peer // candidate publishers, any of which can be used
+	to      Peer   // the current or most recent publisher
+	types   []wire.Type
+	topics  []byte // pre-encoded subscription frames for the subscribed message types
+	ctx     context.Context
+	cancel  context.CancelFunc
+	counter uint64 // counter of the last hint
+	// closes the connection if the publisher sends nothing for too long; nil if there is no such timeout
+	silenceTimer *time.Timer
 
 	mu     sync.Mutex
 	conn   Conn
@@ -39,8 +40,8 @@ func (m *Messenger) Subscribe(to Peer, types ...wire.Type) *Subscription {
 	return m.SubscribeToAny([]Peer{to}, types...)
 }
 
-// SubscribeToAny starts receiving the hints of the given types from one of several peers that publish the same hints.
-// When its connection closes, or is silent for hintSilence, the subscription switches to the next peer.
+// SubscribeToAny subscribes to hints of the given types from one of several equivalent publishers. If the connection
+// closes, or nothing arrives for hintSilence, the subscription fails over to the next publisher.
 func (m *Messenger) SubscribeToAny(peers []Peer, types ...wire.Type) *Subscription {
 	s := &Subscription{m: m, peers: peers, types: types}
 	s.ctx, s.cancel = context.WithCancel(m.ctx)
@@ -157,8 +158,8 @@ func (s *Subscription) deliver(b []byte) error {
 	return nil
 }
 
-// allowedOutsideSession reports whether a message of type t may be sent as a report, which is not ordered with the
-// session's messages.
+// allowedOutsideSession reports whether a message of type t may be sent as a report, which bypasses the session and is
+// therefore not ordered relative to the session's messages.
 func allowedOutsideSession(t wire.Type) bool {
 	return t.Known() && t != wire.TypeHello && t != wire.TypeCredit
 }

@@ -52,7 +52,7 @@ type seen struct {
 type exchange struct {
 	session wire.SessionID
 	request uint64
-	sent    bool // the request was sent, not received
+	sent    bool // true if this process sent the request, false if it received it
 }
 
 // question is a request that is still awaiting its reply.
@@ -61,7 +61,7 @@ type question struct {
 	subject wire.Subject
 }
 
-// TapFilter selects messages. An empty field selects all.
+// TapFilter selects which captured messages to return. A field left at its zero value matches every message.
 type TapFilter struct {
 	Types  []wire.Type
 	PG     osdmap.PGID
@@ -86,8 +86,8 @@ type Tapped struct {
 	Messages []WireLine `json:"messages"`
 }
 
-// Read returns the messages that match f, starting at message number from. If from is 0, it returns only the number of
-// the next message. Capturing continues for a few seconds after each Read.
+// Read returns the captured messages that match f, starting at the sequence number given by from. If from is 0, it
+// returns no messages, only the next sequence number. Capturing continues for a few seconds after each Read.
 func (t *Tap) Read(from uint64, f *TapFilter) *Tapped {
 	selected, a := t.take(from, f)
 	for i := range selected {
@@ -149,8 +149,8 @@ func (t *Tap) add(v *seen) {
 	}
 }
 
-// match records a request, or copies a request's subject to its reply. It returns false for a reply whose request was
-// not seen.
+// match pairs replies with requests: it records each request, and copies the request's subject (such as its PG and
+// object) to the reply. It returns false for a reply whose request was not captured.
 func (t *Tap) match(v *seen) bool {
 	h := &v.header
 	if h.Request == 0 {

@@ -8,7 +8,7 @@ import (
 // Pattern is the ZeroMQ socket type of one end of a connection.
 type Pattern uint8
 
-// The patterns, in pairs: the dialling side, then the listening side.
+// Socket patterns, listed in pairs with the dialling side first and the listening side second.
 const (
 	Dealer Pattern = iota // sends requests to a Router
 	Router                // replies to requests
@@ -20,7 +20,7 @@ const (
 
 var patternNames = [...]string{"DEALER", "ROUTER", "SUB", "PUB", "PUSH", "PULL"}
 
-// String returns the socket type as ZMTP spells it.
+// String returns the socket type's name in ZMTP.
 func (p Pattern) String() string { return patternNames[p] }
 
 // Transport creates the connections that sessions use. A connection is a bidirectional byte stream. Its handshake
@@ -33,7 +33,7 @@ type Transport interface {
 	// Listener.Endpoint reports.
 	Listen(endpoint string, p Pattern) (Listener, error)
 
-	// Dial connects to an endpoint. It does no handshake: see Conn.Handshake.
+	// Dial connects to an endpoint without performing the handshake; see Conn.Handshake.
 	Dial(ctx context.Context, endpoint string, p Pattern) (Conn, error)
 }
 
@@ -43,13 +43,13 @@ type Listener interface {
 	// of file descriptors, Accept may be called again. After Close it returns net.ErrClosed.
 	Accept() (Conn, error)
 
-	// Endpoint returns the address to dial, with the port that was chosen.
+	// Endpoint returns the address to dial, including the actual port if one was assigned automatically.
 	Endpoint() string
 
 	Close() error
 }
 
-// Conn is one connection.
+// Conn is a bidirectional byte stream between two messengers, provided by a Transport.
 type Conn interface {
 	// Handshake exchanges the ZMTP greeting and READY command with the peer, validates every byte that the peer sends,
 	// and returns by the deadline. It is called once, before any other method. A slow peer can drag out the handshake,

@@ -52,7 +52,7 @@ func (w *stall) observe(p progress, now time.Time) {
 // stalledFor returns how long the current frame or batch has gone without advancing by minProgress bytes.
 func (w *stall) stalledFor(now time.Time) time.Duration { return now.Sub(w.since) }
 
-// runningFor returns how long the current frame or batch has been in transfer, regardless of its transfer rate. It
+// runningFor returns how long the current frame or batch has been in flight, regardless of its transfer rate. It
 // returns 0 if that time is shorter than limit.
 func (w *stall) runningFor(now time.Time, limit time.Duration) time.Duration {
 	if d := now.Sub(w.begun); w.item != 0 && d >= limit {
@@ -148,8 +148,9 @@ func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 	}
 }
 
-// mostBlocked returns the session in the class with the largest product of blocked time and blocked bytes, or nil if
-// that session has been blocked for less than shortest. The caller must hold mu.
+// mostBlocked scores each session in the class by blocked time multiplied by blocked bytes, and returns the session
+// with the highest score. It returns nil if that session's blocked time is below the minimum given by shortest. The
+// caller must hold mu.
 func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked blockedFunc, now time.Time) *Session {
 	var worst *Session
 	var longest time.Duration
@@ -194,16 +195,16 @@ func (m *Messenger) runWatchdog() {
 			idle = idle && queued == 0
 		}
 		if pause = every; idle {
-			// By default this wakes on whole seconds, like package daemon's periodic work, so that the wakeups
-			// coincide.
+			// Align the wakeup to a multiple of the idle interval (one second by default), so that it coincides with
+			// the periodic work in package daemon and the process wakes less often.
 			long := 4 * every
 			pause = now.Truncate(long).Add(long).Sub(now)
 		}
 	}
 }
 
-// addPause credits all stall timers with a period during which this process was not running, so that peers are not
-// blamed for the pause.
+// addPause excludes from all stall timers a period during which this process was not running, so that the pause is not
+// mistaken for a stalled peer.
 func (w *watchdog) addPause(lost time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// wireLog writes every message as one JSON line, without body and bulk. It is for debugging, not for production: it
-// writes each line unbuffered.
+// wireLog logs every message as one line of JSON, omitting the body and bulk data. Its writes are unbuffered, so it is
+// meant for debugging rather than production.
 type wireLog struct {
 	mu   sync.Mutex
 	enc  *json.Encoder
@@ -24,8 +24,8 @@ type wireLog struct {
 // takes precedence. Several processes may share the file, because each line is appended in one write.
 const WireLogVariable = "ZEPH_WIRE_LOG"
 
-// openWireLog returns a log that writes to w, or to the file that the environment names. It returns nil if
-// there is neither.
+// openWireLog returns a log that writes to w or, if w is nil, to the file named by $ZEPH_WIRE_LOG. It returns nil if
+// neither is set.
 func openWireLog(w io.Writer) (*wireLog, error) {
 	if w != nil {
 		return &wireLog{enc: json.NewEncoder(w)}, nil
@@ -80,8 +80,9 @@ type WireLine struct {
 	Object    string `json:"object,omitempty"`
 	Command   string `json:"command,omitempty"`
 
-	Result string `json:"result,omitempty"`  // for a reply: ok, or why the request failed
-	Took   int64  `json:"took_us,omitempty"` // for a reply: microseconds since the request, or 0 if it was not seen
+	Result string `json:"result,omitempty"` // for a reply: ok, or why the request failed
+	// for a reply: microseconds since the request; 0 if the request was not captured
+	Took int64 `json:"took_us,omitempty"`
 }
 
 // log passes a session's message to the wire log and to the tap. The body argument is the plaintext body.

@@ -12,8 +12,8 @@ func (s *Session) isQuiet() bool {
 	return s.pending.len() <= maxInline && s.in.unanswered.Load() <= maxInline
 }
 
-// unlockAndWrite releases mu, which must be held. Then it starts writing the ready batch and runs the callbacks. If
-// inline is set, it writes on this goroutine, as much as is possible without blocking.
+// unlockAndWrite releases mu, which must be held, then starts writing the ready batch and runs the pending callbacks.
+// If inline is set, the calling goroutine writes as much as it can without blocking.
 func (s *Session) unlockAndWrite(inline bool) {
 	due := s.callbacks
 	s.callbacks = nil
@@ -82,8 +82,8 @@ func (s *Session) write(b *batch, wait bool) {
 	}
 }
 
-// afterWrite updates the counters after n bytes have been written, of which settled bytes had been included in the
-// session's queued total. It returns the next batch to write, or nil if the write token was released.
+// afterWrite updates the counters after a write of n bytes. The settled argument is the number of bytes to deduct from
+// the session's queued total. It returns the next batch to write, or nil if the write token was released.
 func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,8 +176,8 @@ func (s *Session) acceptToken(b *batch) *batch {
 	return b
 }
 
-// cork holds messages back until uncork writes them together. The reading goroutine calls it before handling received
-// messages, so that the replies go out in one write.
+// cork defers writes until uncork is called. The reading goroutine calls it before handling received messages, so that
+// their replies go out in a single write.
 func (s *Session) cork() {
 	s.mu.Lock()
 	s.corked, s.in.receivedAt = true, time.Now()

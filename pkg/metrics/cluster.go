@@ -80,7 +80,7 @@ var pgWords = []string{
 // pgs emits PG counts by pool and state.
 func (out output) pgs(l *status.PGList) {
 	type poolState struct{ pool, state string }
-	counts := map[poolState]int{} // few entries, even with many PGs
+	counts := map[poolState]int{} // stays small even with many PGs, because most PGs in a pool share the same state
 	for i := range l.PGs {
 		counts[poolState{l.PGs[i].Pool, l.PGs[i].State}]++
 	}

@@ -1,7 +1,7 @@
 // Package metrics exports the state of a cluster to Prometheus.
 //
-// Names follow Ceph's exporter where the meaning is the same. No label holds the name of an object, a client or a
-// request, so the number of series depends only on the numbers of daemons and pools.
+// Metric names match those of Ceph's exporter wherever the meaning is the same. No label identifies an object, a client
+// or a request, so cardinality depends only on the number of daemons and pools.
 package metrics
 
 import (

@@ -48,8 +48,8 @@ func (out output) osds(l *status.OSDDF) {
 	}
 }
 
-// osdStats holds the fields of the "osd stats" reply that are exported as metrics. OSDs running older releases omit the
-// struct's last field.
+// osdStats holds the fields of the "osd stats" reply that are exported as metrics. The last field is absent from
+// replies sent by OSDs that run older releases.
 type osdStats struct {
 	Ops     uint64  `json:"ops"`
 	Done    uint64  `json:"ops_done"`
@@ -65,7 +65,7 @@ type served struct {
 	Read    uint64   `json:"read_bytes"`
 	Written uint64   `json:"written_bytes"`
 	UpTo    []uint64 `json:"up_to_us"`
-	Ops     []uint64 `json:"ops"` // one count per bound in UpTo, then one for operations above all bounds
+	Ops     []uint64 `json:"ops"` // operation counts: one bucket per upper bound in UpTo, plus a final overflow bucket
 	SumUS   uint64   `json:"ops_sum_us"`
 }
 

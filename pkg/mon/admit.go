@@ -23,7 +23,7 @@ import (
 // A cap of the form `allow command "osd out"` grants a single command.
 func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	if s.auth == nil {
-		return nil // auth commands fail later, with errNoAuth
+		return nil // no auth database, so everything is allowed; auth commands fail later with errNoAuth
 	}
 	id := s.identify(a.entity, a.who)
 	var need caps.Perm
@@ -125,8 +125,8 @@ func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 }
 
 // isMonitor reports whether a request comes from another monitor. Once an auth database exists, the sender must
-// authenticate with the cluster key. A monitor that holds the cluster key requires this even before it has any state;
-// otherwise an unauthenticated peer could replicate arbitrary state to it.
+// authenticate with the cluster key. A monitor that holds the cluster key requires authentication even while its own
+// state is still empty, because otherwise an unauthenticated peer could replicate arbitrary state to it.
 func (c *Core) isMonitor(a *asker) bool {
 	if a.entity.Kind() != wire.Mon {
 		return false

@@ -97,7 +97,8 @@ func proofOf(entity, login string) string {
 	return proofKey
 }
 
-// clientUse is the key for activity counts: a client, the person or role logged in as it (if any), and a pool.
+// clientUse is the key for activity counts: a client entity, the user or role that logged in as that entity (if any),
+// and a pool.
 type clientUse struct{ entity, login, pool string }
 
 type useCount struct{ reads, writes uint64 }
@@ -128,7 +129,7 @@ func (l *leader) refused(a *asker, err *wire.Error) {
 	}
 }
 
-// writeNotes enqueues the pending audit log lines and last-used times to be proposed.
+// writeNotes queues the pending audit log lines and last-used times for proposal to the replicated log.
 func (l *leader) writeNotes() {
 	lines, used := l.audit.take(l.c.now.Mono)
 	if len(lines) > 0 {

@@ -20,8 +20,8 @@ type Auth struct {
 	Sign    func(*wire.Claims) []byte // issues a ticket; must be deterministic
 	First   []AuthEntity              // initial entities for a new auth database
 
-	// Derive returns a secret that depends only on the cluster key and the purpose. If Derive is nil, pools have no
-	// keys.
+	// Derive returns a secret that is determined by the cluster key and the purpose string. It is used to derive pool
+	// keys, which are unavailable if Derive is nil.
 	Derive func(purpose string) []byte
 }
 
@@ -32,7 +32,8 @@ type AuthEntity struct {
 	Mon, OSD string // caps
 }
 
-// authDB is the auth database: the entities, their credentials and their caps. It is immutable.
+// authDB is the auth database, which holds each entity's credentials and caps. It is immutable: an edit produces a new
+// copy.
 type authDB struct {
 	Time     uint32       `cbor:"1,keyasint"`           // current ticket time
 	Version  uint64       `cbor:"2,keyasint"`           // state version of the last entity change; never 0
@@ -46,8 +47,9 @@ type authDB struct {
 type authEntity struct {
 	Name string `cbor:"1,keyasint"`
 	// Secret is the entity's full key in text form, or empty if the monitors do not store it.
-	Secret  string           `cbor:"2,keyasint,omitempty"`
-	Public  wire.PublicKey   `cbor:"3,keyasint,omitzero"`  // zero for a login-only entity
+	Secret string `cbor:"2,keyasint,omitempty"`
+	// zero if the entity has no key and can be used only through a login
+	Public  wire.PublicKey   `cbor:"3,keyasint,omitzero"`
 	Mon     string           `cbor:"4,keyasint,omitempty"` // caps
 	OSD     string           `cbor:"5,keyasint,omitempty"` // caps
 	Trust   []authRule       `cbor:"6,keyasint,omitempty"`
@@ -94,8 +96,8 @@ type entityUse struct {
 	Time osdmap.UnixMilli `cbor:"2,keyasint"`
 }
 
-// Ticket time is the clock by which tickets expire. It counts the ten-minute periods during which the cluster had a
-// leader.
+// ticketLife is the lifetime of a ticket, in ticket time. Ticket time is a logical clock that advances once every ten
+// minutes, but only while the cluster has a leader.
 const ticketLife = 72 // in ticket periods: 12 hours
 
 func compareEntity(e authEntity, name string) int { return cmp.Compare(e.Name, name) }
@@ -183,7 +185,8 @@ func (db *authDB) parse() *authDB {
 	return db
 }
 
-// changedSince returns the entities that changed after the given version. Their older tickets may be invalid.
+// changedSince returns the entities that changed after the given version. Tickets issued to them before the change may
+// be invalid.
 func (db *authDB) changedSince(version uint64) []wire.AuthChanged {
 	var list []wire.AuthChanged
 	for _, c := range db.Changed {
@@ -194,7 +197,8 @@ func (db *authDB) changedSince(version uint64) []wire.AuthChanged {
 	return list
 }
 
-// publicOf extracts the public key, which is the second half of the decoded key.
+// publicOf extracts the public key from a base64-encoded key pair. The public key is the second half of the decoded
+// bytes.
 func publicOf(key string) (wire.PublicKey, error) {
 	b, err := base64.StdEncoding.Strict().DecodeString(key)
 	if err != nil || len(b) != 64 || bytes.Equal(b[32:], make([]byte, 32)) {

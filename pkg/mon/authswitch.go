@@ -15,8 +15,8 @@ import (
 )
 
 // beginAuth is an intent (a queued state change) that adds an auth database to a cluster created without one. It waits
-// for every monitor to report the cluster key, because a monitor that does not may be running an older release, which
-// would silently drop the database from its state.
+// until every monitor has reported that it holds the cluster key. A monitor that has not reported this may be running
+// an older release, which would silently drop the database from its state.
 type beginAuth struct{}
 
 func (*beginAuth) absorb(_ *leader, other intent) bool { _, same := other.(*beginAuth); return same }
@@ -91,7 +91,8 @@ func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) erro
 	return lockedOut("clients that were served without a key within the last hour", unprovenClients(v), v.Unreported())
 }
 
-// lockedOut returns an error if any peers would be locked out, or if some OSDs have not reported their peers yet.
+// lockedOut returns an error if enabling authentication would lock out the named peers, or if the effect is unknown
+// because some OSDs have not reported their peers yet.
 func lockedOut(who string, names []string, unknown []osdmap.OSDID) error {
 	switch {
 	case len(names) > 0:

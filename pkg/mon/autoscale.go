@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A pool's autoscale mode is replicated as a setting for the pseudo-daemon "pool.ID". Keeping it out of the map means
-// that older clients are unaffected. Monitors of older releases preserve it like any other setting.
+// A pool's autoscale mode is stored as a config setting of the pseudo-daemon "pool.ID" rather than in the osdmap, so
+// that older clients are unaffected. Monitors running older releases preserve it like any other setting.
 const (
 	autoscaleKey = "pg_autoscale_mode"
 	poolTarget   = "pool."

@@ -37,8 +37,9 @@ type balancer struct {
 	plannedAt     osdmap.UnixMilli // when the last round started
 }
 
-// rest records each OSD's deviation at the end of the last search. Without this record, an OSD that cannot be brought
-// within the tolerance would make the balancer keep swapping PGs of almost equal size as they grow.
+// rest is the state of an idle balancer: it records each OSD's deviation from its target usage at the end of the last
+// search. Without this baseline, an OSD that cannot be brought within the tolerance would make the balancer keep
+// swapping PGs of almost equal size as they grow.
 type rest struct {
 	deviations map[osdmap.OSDID]balance.Deviation
 	obstacle   string
@@ -103,9 +104,9 @@ func (b *balancer) wait(why string, until time.Duration) {
 
 func waitsForData(bytes uint64) string { return "for " + units.SizeText(bytes) + " to move" }
 
-// endsWith reports whether, given the report, the balancer should stop resting and resume work. It should if some OSD's
-// deviation exceeds twice the tolerance and has grown by more than the tolerance since the last search. This keeps
-// evenly growing pools from constantly waking the balancer.
+// endsWith reports whether the idle balancer should resume work. It returns true if the report shows an OSD whose
+// deviation exceeds twice the tolerance and has grown by more than the tolerance since the last search. This hysteresis
+// keeps evenly growing pools from constantly waking the balancer.
 func (r *rest) endsWith(report *balance.Report, tolerance balance.Deviation) bool {
 	for _, o := range report.OSDs {
 		if o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance {
@@ -142,7 +143,7 @@ func (r *balanceRound) plan(l *leader, d *draft) verdict {
 	b, v, moves := &l.balancer, l.view(), r.result.Moves
 	switch {
 	case d.changed || len(d.config) > 0:
-		return later // the checks below do not account for the draft's changes
+		return later // retry in a later draft, because the checks below ignore this draft's pending changes
 	case b.round != r:
 		return done // the balancer was turned off
 	case !d.st.balancerIsOn() || r.opt.Primaries != (d.st.balancerMode() == modeUpmapRead),

@@ -9,8 +9,9 @@ import (
 )
 
 // markSilentDown marks down the OSDs that have stopped sending beacons, which covers the case where no peer is left to
-// report them as failed (protocol 15.4). If that would leave too few OSDs up, it is more likely that this monitor is
-// partitioned from them, so it marks none down and relies on failure reports from the OSDs that can reach it.
+// report them as failed (protocol 15.4). If too few OSDs would remain up, the likelier explanation is that this monitor
+// is partitioned from them. In that case it marks none down, and relies on failure reports from the OSDs that can reach
+// it.
 func (l *leader) markSilentDown(v *soft.View) {
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return

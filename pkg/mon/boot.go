@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// boot is an intent that marks an OSD up at its request. If the OSD's previous incarnation is still up in the map, this
-// takes two epochs: down, then up (protocol 3.2).
+// boot is an intent (a queued state change) that marks a booting OSD up. If the OSD's previous incarnation is still up
+// in the map, this takes two epochs: one to mark it down and one to mark the new incarnation up (protocol 3.2).
 type boot struct {
 	asker
 	ask *wire.Boot

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// command describes an operator command. Exactly one of three functions is set: query returns information, change
-// modifies the state, and member changes the monitors' membership or leader.
+// command describes an operator command. Exactly one of three function fields is set: query for a read-only command,
+// change for one that modifies the state, or member for one that changes the monitors' membership or leader.
 type command struct {
 	args string // argument names, separated by spaces
 
@@ -27,13 +27,13 @@ type command struct {
 	answered func(l *leader, a args, answer any)
 
 	secret bool // the reply describes an entity and must include its key
-	open   bool // requires no caps
+	open   bool // any client may run the command, regardless of its caps
 }
 
 // queryFunc runs a read-only command and returns a value from package status.
 type queryFunc func(v *view, a args) (any, error)
 
-// answerWith wraps answer as a query that takes no arguments.
+// answerWith adapts a function of the view to a queryFunc that ignores the command's arguments.
 func answerWith[T any](answer func(*soft.View) T) queryFunc {
 	return func(v *view, _ args) (any, error) { return answer(v.View), nil }
 }
@@ -126,8 +126,8 @@ func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' })
 }
 
-// osds parses the OSDs in the "id" and "ids" arguments. Each is written as 3 or osd.3, or is a bucket, which stands for
-// all OSDs below it.
+// osds parses the OSDs in the "id" and "ids" arguments. Each item is an OSD, written as 3 or osd.3, or the name of a
+// CRUSH bucket, which expands to all OSDs in that bucket.
 func (a args) osds(m *osdmap.Map) ([]osdmap.OSDID, error) {
 	words := splitList(a.text("id") + " " + a.text("ids"))
 	if len(words) == 0 {

@@ -32,7 +32,7 @@ var authCommands = map[string]command{
 // errNoAuth is returned by auth commands if the cluster has no auth database.
 var errNoAuth = errors.New("this cluster has no keys yet: every monitor needs the cluster key first; see zeph-mon new-keys --help")
 
-// describe returns an entity without its key.
+// describe returns the entity's description for a command reply, omitting its key.
 func (e *authEntity) describe() status.AuthEntity {
 	d := status.AuthEntity{
 		Entity: e.Name, Caps: map[string]string{}, HasKey: !e.Public.IsZero(), Changed: int64(e.Changed), By: e.By, LastUsed: int64(e.Used),

@@ -13,7 +13,7 @@ import (
 )
 
 // cephPrefix is the name prefix of the queries that reply in Ceph's format, such as "ceph osd tree". These queries
-// serve clients that cannot use package cephreply to format the reply themselves.
+// exist for clients that cannot use package cephreply to format the reply locally.
 const cephPrefix = "ceph "
 
 // init registers the Ceph-format queries. They run other commands, so listing them in the initializer of the commands

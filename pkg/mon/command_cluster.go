@@ -205,7 +205,7 @@ func mapGet(v *view, a args) (any, error) {
 		return nil, notFound("epoch %d: only the maps from %d to %d are kept", n, st.base.Epoch(), st.Epoch())
 	}
 	described := query.Map(m, st.base.Epoch())
-	if m == st.m { // autoscale modes are not kept for older epochs
+	if m == st.m { // only for the newest map, because autoscale modes are not stored for older epochs
 		st.withAutoscaleModes(described.Pools)
 	}
 	return described, nil

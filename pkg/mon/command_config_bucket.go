@@ -18,7 +18,7 @@ func (a args) perTarget(m *osdmap.Map) []args {
 	}
 	devices, err := m.Crush().SelectDevices(a.text("who"))
 	if err != nil {
-		return []args{a} // the command reports the invalid target
+		return []args{a} // pass the arguments through, so that the command itself reports the invalid target
 	}
 	others := slices.DeleteFunc(slices.Clone(a.cmd.Args), func(s wire.Setting) bool { return s.Name == "who" })
 	var all []args

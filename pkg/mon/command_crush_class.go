@@ -19,7 +19,8 @@ func crushSetClass(_ *view, d *draft, a args) (outcome, error) {
 
 func crushRemoveClass(_ *view, d *draft, a args) (outcome, error) { return setClass(d, a, "") }
 
-// setClass sets the device class of OSDs, or clears it if class is empty. Their data moves if a rule selects by class.
+// setClass sets the device class of the given OSDs, or clears it if class is empty. This can cause data movement if a
+// CRUSH rule selects OSDs by class.
 func setClass(d *draft, a args, class string) (outcome, error) {
 	ids, err := a.existingOSDs(d.m)
 	if err != nil {

@@ -33,8 +33,8 @@ func monOkToStop(v *view, a args) (any, error) {
 }
 
 // claimStopTurn gives a monitor the exclusive right to stop next, if the "claim" argument is set and the monitor can
-// safely stop. As a result, monitors that are told to stop at the same time stop one by one, each waiting until the
-// previous one is back.
+// safely stop. Monitors that are asked to stop at the same time therefore stop one by one, each waiting until the
+// previous one has restarted.
 func claimStopTurn(l *leader, a args, answer any) {
 	if r := answer.(*status.MonOkToStop); r.OK && a.isTrue("claim") {
 		l.soft.StopTurn = soft.StopTurn{Name: r.Mon, At: l.c.now.Mono}

@@ -81,7 +81,7 @@ func (d *draft) osdWithStore(store osdmap.UUID) (osdmap.OSDID, bool) {
 	return 0, false
 }
 
-// endReservation forgets which store an OSD's id was reserved for.
+// endReservation removes the setting that reserves an OSD id for a particular store.
 func (d *draft) endReservation(id osdmap.OSDID) {
 	if d.st.setFor(reservedFor, id.String()) != "" {
 		d.config = append(slices.Clip(d.config), configEdit{Who: id.String(), Name: reservedFor, Remove: true})

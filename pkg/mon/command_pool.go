@@ -346,7 +346,7 @@ func formatLimit(n uint64, what string) string {
 	return count(n, what)
 }
 
-// count is units.CountText for numbers that may not fit in an int.
+// count formats a number and a pluralized noun like units.CountText, but accepts numbers that may not fit in an int.
 func count(n uint64, what string) string {
 	if n == 1 {
 		return "1 " + what

@@ -16,9 +16,9 @@ import (
 
 // osdUpmap sets and removes the upmaps of any number of PGs in one epoch, or rejects the whole command (protocol 22.1).
 //
-// The arguments "items" and "primaries" list entries separated by semicolons. An entry is a PG, followed by pairs of
-// OSDs or by its primary, as in "1.a 3 5; 1.b". A PG with no OSDs after it removes that PG's upmap. If "epoch" is
-// given, the entries are a plan that was computed from the map of that epoch.
+// The "items" and "primaries" arguments are semicolon-separated lists, such as "1.a 3 5; 1.b". Each entry is a PG
+// followed by from/to pairs of OSDs (in "items") or by the new primary (in "primaries"). An entry with no OSDs removes
+// that PG's upmap. If "epoch" is given, the entries are a plan that was computed from the map of that epoch.
 func osdUpmap(v *view, d *draft, a args) (outcome, error) {
 	items, err1 := parseUpmaps(a.text("items"), balance.SetItems)
 	primaries, err2 := parseUpmaps(a.text("primaries"), balance.SetPrimary)
@@ -113,8 +113,8 @@ func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (opt
 	return optIn, d.addMoves(primaries)
 }
 
-// checkPrimary validates a move that sets a primary. If the OSD already comes first in the mapping, the move is
-// rewritten to remove the PG's primary override.
+// checkPrimary validates a move that overrides a PG's primary. If the OSD would be the primary anyway, because it is
+// first in the mapping, the move is rewritten to remove the override.
 func checkPrimary(t *placement.Table, m *balance.Move) error {
 	mapping, _ := t.PG(m.PG)
 	osds := t.Mapper().Upmapped(m.PG, mapping.Raw)

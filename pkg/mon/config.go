@@ -25,7 +25,8 @@ type Config struct {
 	Auth    *Auth // nil if this monitor has no keys
 	Archive bool  // emit Archive effects
 	Logins  bool  // emit CheckLogin effects; if false, logins are rejected
-	// The monitor has a new data directory and joins an existing cluster, replacing any monitor with the same name.
+	// Joins is true if the monitor has a new data directory and must join an existing cluster, replacing any monitor
+	// with the same name.
 	Joins bool
 }
 
@@ -95,7 +96,7 @@ func destOf(m *Mon) core.Dest {
 	return d
 }
 
-// self returns this monitor's entry from its cluster file, with the id of the store that it runs on.
+// self returns this monitor's entry from its cluster file, with the id of its data directory filled in.
 func (c *Config) self() Mon {
 	me := Mon{Name: c.Name}
 	if i := slices.IndexFunc(c.Mons, func(m Mon) bool { return m.Name == c.Name }); i >= 0 {

@@ -21,7 +21,7 @@ type Core struct {
 
 	started   bool
 	stopping  bool
-	tokens    uint64                         // last token issued
+	tokens    uint64                         // most recent token issued; tokens match replies to the callbacks below
 	calls     map[uint64]func(core.Answered) // callbacks for pending calls, by token
 	proposals map[uint64]func(core.Proposed) // callbacks for pending proposals, by token
 	logins    map[uint64]func(LoginChecked)  // callbacks for pending login checks, by token
@@ -31,7 +31,7 @@ type Core struct {
 	nextLine    uint64        // next cluster log line to publish
 	members     []core.Member // members of the replicated log
 	mapServer   mapsync.Server
-	oldServer   mapsync.Server // serves maps to clients that cannot decode the newest one
+	oldServer   mapsync.Server // serves maps to clients that are too old to decode the newest map
 	served      compat.Clients
 	demanded    *core.Demand // last authentication requirements sent to the runtime, or nil
 	nextRecord  uint64       // number of the next record to archive
@@ -77,7 +77,8 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	passed := now.Mono - c.lastStep
 	c.lastStep = now.Mono
 	if passed > suspendedAfter || c.leader.IsZero() && c.hadLeader {
-		c.down.skip(passed) // OSDs cannot boot while this monitor is suspended or there is no leader
+		// pause the auto-out countdown: OSDs cannot boot while this monitor is suspended or there is no leader
+		c.down.skip(passed)
 	}
 	if c.lead != nil {
 		c.lead.afterPause(passed)
@@ -240,7 +241,7 @@ func (c *Core) publishLines(old *State) {
 }
 
 // leading handles a change of leader or term. If this monitor is re-elected in a new term, it starts with a fresh
-// leader struct, because soft state is only valid for one term.
+// leader struct, because the leader's unreplicated in-memory state is valid for only one term.
 func (c *Core) leading(ev core.Leading) {
 	changed := ev.Leader != c.leader
 	c.term, c.leader = ev.Term, ev.Leader
@@ -273,7 +274,8 @@ func (c *Core) propose(e *entry, then func(core.Proposed)) {
 	c.emit(core.Propose{Token: t, Command: e.encode()})
 }
 
-// barrier requests a barrier from the replicated log and invokes the callback with the outcome.
+// barrier requests a read barrier from the replicated log, which confirms that this monitor is still the leader, and
+// invokes the callback with the outcome.
 func (c *Core) barrier(then func(core.Proposed)) {
 	t := c.newToken()
 	c.proposals[t.N] = then

@@ -1,5 +1,5 @@
-// Package mon implements the monitor: the replicated state that all monitors agree on, and the core that each of them
-// runs.
+// Package mon implements the monitor: the replicated state that all monitors agree on, and the event-driven state
+// machine (Core) that each monitor runs.
 //
 //	           ┌ Machine ─────────────────────────┐
 //	entries ──▶│ State ──▶ State ──▶ State        │  replicated: maps, settings, cluster log, replies
@@ -29,9 +29,9 @@
 //
 // # Soft state
 //
-// Only the leader tracks which OSDs are responding or have been reported, how full the disks are and what state the PGs
-// are in. This soft state comes from beacons and failure reports and lasts for one term. A new leader starts without it
-// (15.5) and reports "unknown" until it has heard from every OSD that is up.
+// Only the leader tracks which OSDs are responding or have been reported as failed, how full the disks are and what
+// state the PGs are in. This soft state is not replicated: it is built from beacons and failure reports and lasts for
+// one term. A new leader starts without it (15.5), and reports "unknown" until every OSD that is up has sent a beacon.
 //
 // Package soft stores this state and combines it with the map and the settings in a read-only view. Package health runs
 // health checks on a view, and package query uses one to answer commands. Both return types from package status and do
@@ -39,9 +39,9 @@
 //
 // # Units
 //
-// Times are monotonic (time.Duration), except for timestamps shown to users (osdmap.UnixMilli). The leader writes those
-// into entries, and they never decrease from one entry to the next. Ratios are in parts per million. settings.go lists
-// all settings.
+// Times are monotonic (time.Duration), except for timestamps shown to users (osdmap.UnixMilli). The leader writes these
+// timestamps into log entries, and they never decrease from one entry to the next. Ratios are in parts per million. All
+// settings are listed in settings.go.
 //
 // # Files
 //

@@ -32,10 +32,10 @@ func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	}
 }
 
-// downSince returns the DownTime of an OSD that was marked down in epoch e. The down time is the interval between the
-// timestamps of epoch e and the last log entry, plus, if fromDisk is set, the wall clock time since that entry. A
-// leader writes an entry at least once per ticketPeriod, so if the entry is older than that, there was no leader, and
-// the second interval does not count toward marking the OSD out.
+// downSince returns the DownTime of an OSD that was marked down in epoch e. It counts the time from epoch e to the last
+// log entry and, if fromDisk is set, adds the wall clock time since that entry. A leader writes an entry at least once
+// per ticketPeriod, so an older last entry means that the cluster had no leader. In that case, the time since the entry
+// does not count toward marking the OSD out.
 func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
 	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
 	if e == 0 { // the OSD has never been up

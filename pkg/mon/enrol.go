@@ -13,8 +13,8 @@ import (
 
 // enrolment keeps this monitor's entry in the monitor list in sync with the addresses in its own cluster file.
 //
-// The leader cannot find a monitor that has moved or has a new data directory, so that monitor updates its own entry.
-// It sends the commands that an operator would use to any monitor that it can reach.
+// The leader cannot reach a monitor that has changed address or has a new data directory, so such a monitor must update
+// its own entry. It does so by sending ordinary operator commands to any monitor that it can reach.
 type enrolment struct {
 	c *Core
 
@@ -25,8 +25,8 @@ type enrolment struct {
 	since       time.Duration // when the monitor started
 	lastProblem string        // the last problem that was logged
 
-	// changed holds the monitors whose entries have changed since startup. For them, the monitor list is newer than the
-	// cluster file.
+	// changed is the set of monitors whose entries have changed since startup. For these monitors, the replicated
+	// monitor list is newer than the cluster file.
 	changed map[string]bool
 }
 
@@ -41,7 +41,7 @@ const (
 	moveWait   = 30 * time.Second // time for monitors that have moved to update their entries
 )
 
-// ownMember returns this monitor as a member of the replicated log, or the zero Member if it is not one.
+// ownMember returns this monitor's membership record in the replicated log, or the zero Member if it is not a member.
 func (e *enrolment) ownMember() core.Member {
 	id := MemberID(e.c.cfg.Name, e.c.cfg.Store)
 	if i := slices.IndexFunc(e.c.members, func(m core.Member) bool { return m.ID == id }); i >= 0 {

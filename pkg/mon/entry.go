@@ -42,7 +42,7 @@ type monEdit struct {
 	Remove bool `cbor:"2,keyasint,omitzero"`
 }
 
-// answer is the stored result of a request, used to reply to retries.
+// answer is the stored result of a request, used to reply if the client retries it.
 type answer struct {
 	Asker wire.Asker   `cbor:"1,keyasint"`
 	Text  string       `cbor:"2,keyasint,omitempty"`
@@ -50,7 +50,7 @@ type answer struct {
 	JSON  []byte       `cbor:"4,keyasint,omitempty"`
 }
 
-// Mon is the record of a monitor. Its name and store identify it (protocol 14.6).
+// Mon is a monitor's entry in the monitor list. A monitor is identified by its name and store id (protocol 14.6).
 type Mon = wire.MonInfo
 
 var (

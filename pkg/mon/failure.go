@@ -50,9 +50,9 @@ type reportCheck struct {
 // remaining OSDs. In a cluster of three hosts, reports from the last surviving host are therefore enough to mark the
 // OSDs on the other two hosts down.
 //
-// If two OSDs report each other, the one with more reports against it is confirmed first, which voids its own reports.
-// This isolates an OSD whose own link is broken, since it reports all of its peers and they all report it. Ties go to
-// the OSD that became unreachable first.
+// If two OSDs report each other, the one with more reports against it is confirmed as unreachable first, which voids
+// its own reports. This singles out an OSD whose own link is broken, since it reports all of its peers and they all
+// report it. In a tie, the OSD that became unreachable earlier is confirmed first.
 func (j *reportCheck) findUnreachable() {
 	var reported []osdmap.OSDID
 	for _, id := range j.SortedOSDs() {
@@ -73,8 +73,8 @@ func (j *reportCheck) findUnreachable() {
 	}
 }
 
-// strongestReason returns the most conclusive reason in the reports about an OSD, in the order refused, silent,
-// blocked, no progress.
+// strongestReason returns the most conclusive reason given in the failure reports about an OSD. From strongest to
+// weakest, the reasons are: connection refused, no response, blocked, and no progress.
 func strongestReason(s *soft.OSD) wire.Reason {
 	how := wire.NoProgress
 	for _, r := range s.Reports {
@@ -161,7 +161,7 @@ func (j *reportCheck) describe(s *soft.OSD) string {
 	return strings.Join(words, ", ")
 }
 
-// markDown marks an unreachable OSD down.
+// markDown is an intent (a queued state change) that marks an unreachable OSD down.
 type markDown struct {
 	osd osdmap.OSDID
 	gid wire.GID

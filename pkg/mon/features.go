@@ -48,9 +48,9 @@ func required(m *osdmap.Map, config []configEdit) osdmap.Features {
 	return all
 }
 
-// require opts the cluster into one feature, unless the feature is already in use. It fails if a daemon does not
-// support the feature, or if opting in would lock out a recent client and the command was not confirmed with the "yes"
-// argument. It returns a clause for the command's reply, or "" if nothing changed.
+// require enables a feature for the cluster, unless it is already in use. It fails if a daemon does not support the
+// feature. It also fails if enabling the feature would lock out a recently seen client, unless the command was
+// confirmed with the "yes" argument. It returns a notice to include in the command's reply, or "" if nothing changed.
 func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 	if d.requires()&f != 0 {
 		return "", nil
@@ -83,9 +83,8 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 	return text, d.edit(func(c *osdmap.Change) { c.Require |= f })
 }
 
-// checkMonitors returns an error if a monitor is known not to support a feature. Unlike require, it records nothing and
-// ignores OSDs. Use it for state that an older monitor would preserve, but would not keep up to date if it became the
-// leader.
+// checkMonitors returns an error if a monitor is known not to support a feature. Unlike require, it does not enable the
+// feature and ignores OSDs. Use it for state that an older monitor would preserve but, as leader, would fail to update.
 func (v *view) checkMonitors(f osdmap.Features) error {
 	var old []string
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
@@ -190,8 +189,9 @@ func (c *Core) rejectOld(a asker, body any) bool {
 	return err != nil
 }
 
-// noteOldClient records the sender if it is a client that would be locked out by opting into a feature. A newly seen
-// client is reported to the leader immediately, in case an operator is about to opt in.
+// noteOldClient records the sender if it is a client that does not support all features, and so could be locked out
+// when one is enabled. A newly seen client is reported to the leader immediately, in case an operator is about to
+// enable a feature.
 func (c *Core) noteOldClient(a asker, m *core.Received) {
 	if m.Lacks != 0 && c.st.admit(&a, m.Type, m.Body) == nil && c.served.Note(m, c.now.Mono) {
 		c.reportToLeader()

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// goodbye is an intent that marks down an OSD that is shutting down gracefully. It ignores the nodown flag, because the
-// OSD's PGs cannot serve while the map shows it as up.
+// goodbye is an intent (a queued state change) that marks down an OSD that is shutting down gracefully. It ignores the
+// nodown flag, because the OSD's PGs would be unavailable for as long as the map showed the stopped OSD as up.
 type goodbye struct {
 	asker
 	osd osdmap.OSDID

@@ -9,7 +9,7 @@ import (
 const (
 	proofNone    = "none"        // the sender has no key, so it can claim any name
 	proofKey     = "key"         // the sender has the entity's key
-	proofLogin   = "login"       // a person or role is logged in as the entity
+	proofLogin   = "login"       // a user or role has logged in as the entity with an identity provider's token
 	proofCluster = "cluster key" // the sender is a monitor, or a tool with a monitor's keyring
 	proofUnknown = "unknown key" // the sender's key does not belong to the entity
 )
@@ -21,7 +21,7 @@ type identity struct {
 	login string     // the person or role that logged in
 	until uint32     // ticket time at which the login expires; 0 for never
 	ended bool       // the login has expired
-	mon   *caps.Caps // monitor and OSD caps; neither mon nor osd is ever nil
+	mon   *caps.Caps // the sender's monitor and OSD caps; never nil
 	osd   *caps.Caps
 }
 

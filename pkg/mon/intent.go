@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An intent is a change that the leader wants to make. Its plan method adds the change to a draft. If the state changes
-// before that draft is applied, the intent is planned again in the next one.
+// An intent is a queued state change that the leader will propose. Its plan method adds the change to a draft, which is
+// the next replicated log entry. If the state changes before that draft is applied, the intent is planned again in the
+// next draft.
 type intent interface {
 	plan(l *leader, d *draft) verdict
 
@@ -26,7 +27,7 @@ type verdict uint8
 const (
 	planned     verdict = iota // the change is in the draft
 	halfPlanned                // half of the change is in the draft; the other half needs another epoch
-	later                      // the change conflicts with others in the draft
+	later                      // the change conflicts with the draft and must wait for the next one
 	done                       // nothing is left to do, and the replies have been sent
 )
 
@@ -34,18 +35,18 @@ const (
 type urgency uint8
 
 const (
-	gathered urgency = iota // batched with others, after mon_osd_gather
-	urgent                  // as soon as the core has drained its pending events
+	gathered urgency = iota // batched with other intents and proposed after the mon_osd_gather delay
+	urgent                  // proposed as soon as the core has drained its pending events
 )
 
-// timer kind: "gather" or "joins" closes a batching window; "again" triggers a retry
+// leaderKey identifies a timer that the leader set in a given term.
 type leaderKey struct {
 	term uint64
 	what string // "gather" or "joins" when a batching window closes; "again" to retry
 }
 
-// enqueue adds an intent to the queue, unless a queued one absorbs it. Urgent intents are proposed as soon as the core
-// has handled its pending events, unless a batching window is open (protocol 14.7).
+// enqueue adds an intent to the queue, unless it can be merged into one that is already queued. Urgent intents are
+// proposed as soon as the core has handled its pending events, unless a batching window is open (protocol 14.7).
 func (l *leader) enqueue(in intent, u urgency) {
 	if slices.ContainsFunc(l.queue, func(other intent) bool { return other.absorb(l, in) }) {
 		return
@@ -77,7 +78,7 @@ func (l *leader) continued() {
 	}
 }
 
-// fired handles a timer of this term.
+// fired handles the expiry of a timer that was set in the current term.
 func (l *leader) fired(key leaderKey) {
 	switch key.what {
 	case "gather":

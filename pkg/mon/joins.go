@@ -10,8 +10,8 @@ import (
 // joins batches the boots of OSDs that join at about the same time, so that they come up in one epoch (protocol 14.7).
 // Each epoch that adds an OSD remaps PGs, which must then peer again while their clients wait.
 //
-// A new OSD announces itself at startup, shortly before it boots, so even the first boot to arrive can be held back for
-// OSDs that are still starting.
+// A new OSD announces itself at startup, shortly before it sends its boot request. This lets the leader delay even the
+// first boot request while other OSDs are still starting.
 type joins struct {
 	arrived map[osdmap.OSDID]time.Duration // when each OSD last announced itself or booted; kept for joinLimit
 	waiting []*boot
@@ -19,7 +19,7 @@ type joins struct {
 }
 
 const (
-	joinQuiet = 500 * time.Millisecond // boots wait until no other OSD has arrived for this long
+	joinQuiet = 500 * time.Millisecond // pending boots are proposed once no further OSD has arrived for this long
 	joinLimit = 2 * time.Second        // maximum time that a boot waits
 )
 
@@ -70,7 +70,7 @@ func (l *leader) join(b *boot) {
 
 func (l *leader) awaitJoins() { l.c.timer(leaderKey{l.term, "joins"}, l.joins.due()-l.c.now.Mono) }
 
-// joined proposes the waiting boots together, unless another OSD has arrived meanwhile.
+// joined proposes all pending boots in one batch, unless the arrival of another OSD has extended the batching window.
 func (l *leader) joined() {
 	j := &l.joins
 	if l.c.now.Mono < j.due() {

@@ -12,8 +12,8 @@ import (
 )
 
 // leader is the part of a monitor that runs only while the monitor is the leader. It plans changes based on requests
-// and its view of the cluster, and proposes them to the replicated log. It starts from the replicated state alone, and
-// its soft state is discarded at the end of the term (protocol 15.5).
+// and its view of the cluster, and proposes them to the replicated log. It is initialized from the replicated state
+// only, and anything that it keeps in memory is discarded at the end of the term (protocol 15.5).
 type leader struct {
 	c     *Core
 	term  uint64
@@ -27,7 +27,7 @@ type leader struct {
 	questions       []question // requests waiting for a barrier
 	barrierUnderWay bool       // a barrier is in flight
 
-	soft       *soft.State   // what daemons and clients have reported
+	soft       *soft.State   // unreplicated state built from the reports of daemons and clients
 	mappings   soft.Mappings // current mapping of every PG
 	viewed     *State        // state from which settings, modes, noOut, fitted and tree were computed
 	settings   soft.Settings
@@ -51,7 +51,7 @@ type leader struct {
 	watch      health.Watch
 
 	watchedSecond time.Duration // time of the last health comparison, in whole seconds
-	nextPeriod    time.Duration // when the next period of ticket time starts
+	nextPeriod    time.Duration // when the ticket clock next advances (see ticketLife)
 	silentStayUp  string        // why unresponsive OSDs are not being marked down; empty if there are none
 }
 
@@ -93,8 +93,8 @@ func (l *leader) start() {
 	l.answerQuestions()
 }
 
-// end fails all queued requests; none of them has taken effect. Requests in the in-flight draft keep waiting for its
-// outcome.
+// end fails all queued requests when the term ends; none of them has taken effect. Requests in the draft that has
+// already been proposed keep waiting for its outcome.
 func (l *leader) end() {
 	for _, in := range l.queue {
 		in.cancel(l, l.c.noLeader())

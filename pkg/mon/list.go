@@ -29,7 +29,7 @@ func (l list[T]) appended(v T) list[T] {
 	return list[T]{start: l.start, n: l.n + 1, skip: l.skip, chunks: chunks}
 }
 
-// from returns the list without the elements numbered below start.
+// from returns the list without the elements whose sequence numbers are less than start.
 func (l list[T]) from(start uint64) list[T] {
 	if start <= l.start {
 		return l

@@ -38,8 +38,9 @@ const (
 // isLogin reports whether a ticket request is part of a login rather than authenticated by the entity's key.
 func isLogin(ask *wire.TicketAsk) bool { return ask.Token != "" || ask.Begin || ask.Device != "" }
 
-// login logs a person or role in as an entity. The token is verified on the leader, because a follower may not know the
-// latest rules. Verification happens outside the core, so a slow issuer blocks nothing else.
+// login logs a user or role in as an entity. The token is verified on the leader, because a follower may not have the
+// latest login rules. Verification runs asynchronously, outside the core, so a slow token issuer does not block other
+// requests.
 func (l *leader) login(a asker, ask *wire.TicketAsk) {
 	st := l.c.st
 	switch {
@@ -107,7 +108,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 			person, in.entity, why))
 		return done
 	}
-	// The current ticket period may be almost over, so it does not count toward the ttl.
+	// Add one period, because the current ticket period may be almost over and must not count toward the TTL.
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
 	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())
@@ -143,7 +144,7 @@ func personIn(claims []wire.Claim) string {
 	return escaped(name, maxPerson)
 }
 
-// escaped escapes unprintable characters in text and truncates the result. most is the length limit in bytes.
+// escaped escapes unprintable characters in text and truncates the result to the byte limit given by most.
 func escaped(text string, most int) string {
 	const cut = "…"
 	var b strings.Builder

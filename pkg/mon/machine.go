@@ -12,7 +12,7 @@ func Machine() core.Machine { return machine{} }
 
 type machine struct{}
 
-// Result is the outcome of an entry.
+// Result is the outcome of applying a replicated log entry.
 type Result struct {
 	Stale   bool // the entry was based on an older state and changed nothing
 	Err     error
@@ -20,7 +20,7 @@ type Result struct {
 	Epoch   osdmap.Epoch
 }
 
-// New returns the state before the first entry.
+// New returns the initial state, before any log entry has been applied.
 func (machine) New() core.State {
 	return &State{changes: listFrom[[]byte](0), lines: listFrom[wireLine](1), answers: listFrom[answer](0)}
 }
@@ -37,7 +37,7 @@ func (machine) Apply(s core.State, _ uint64, command []byte) (core.State, any) {
 
 var errStale = fmt.Errorf("the state has changed")
 
-// apply returns the state after an entry.
+// apply returns the state that results from applying an encoded log entry to s.
 func (s *State) apply(command []byte) (*State, error) {
 	var e entry
 	if err := decMode.Unmarshal(command, &e); err != nil {

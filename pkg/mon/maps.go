@@ -23,9 +23,9 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 	c.reply(a, r, part)
 }
 
-// mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map would retry a rejected
-// GetMaps indefinitely. Such a sender is instead given a minimal map that lets it proceed to its next request. That
-// request is rejected, and the sender shows the error to the user (protocol 20.4).
+// mapsFor returns the reply to a request for maps. A peer that is too old to decode the newest map is not rejected
+// here, because it would retry GetMaps indefinitely. Instead it receives a minimal map, so that it proceeds to its next
+// request, whose rejection it does show to the user (protocol 20.4).
 func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	st := c.st
 	rejection := compat.Check(a.entity, a.lacks, st.m.Requires())
@@ -38,7 +38,8 @@ func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, 
 	// send no maps, so that the OSD believes it is up to date and sends a Boot, which is then rejected
 	case !ask.Whole && ask.After > 0:
 		return &wire.GetMapsReply{Oldest: min(st.Oldest(), ask.After), Newest: ask.After}, nil, nil
-	// a new OSD persists this map, so it must be a real map and not a stripped one
+	// A new OSD persists the map that it receives, so serve it only a map that needs no optional features stripped from
+	// it.
 	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch():
 		return new(mapsync.Server).Answer(plainMaps{st, st.base.Epoch()}, ask)
 	}

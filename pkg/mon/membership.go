@@ -22,7 +22,7 @@ type membership struct {
 	removals []monRemoval           // monitor removals waiting to be retried
 }
 
-// end fails the pending removals when the term ends.
+// end fails the pending removals when the leader's term ends.
 func (ms *membership) end() {
 	for _, r := range ms.removals {
 		ms.c.fail(r.asker, ms.c.noLeader())

@@ -19,7 +19,7 @@ func (s *State) Dests() []core.Dest {
 // Monmap returns the list of monitors. It is empty before the cluster is created.
 func (s *State) Monmap() wire.Monmap { return s.monmap(0) }
 
-// Members returns the monitors' member ids; see MemberID.
+// Members returns the monitors' member ids in the replicated log; see MemberID.
 func (s *State) Members() []string {
 	var all []string
 	for _, m := range s.mons {
@@ -28,8 +28,8 @@ func (s *State) Members() []string {
 	return all
 }
 
-// monmap returns the monitor list to send to a peer. has is the version that the peer already holds. The result is
-// empty if the peer is up to date, or if the list in the state may be stale.
+// monmap returns the monitor list to send to a peer. The has argument is the version of the list that the peer already
+// holds. The result is empty if the peer is up to date, or if the replicated list may be stale.
 func (c *Core) monmap(has uint64) wire.Monmap {
 	if c.enrolment.monmapMayBeOld() {
 		return wire.Monmap{}

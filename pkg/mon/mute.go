@@ -94,7 +94,8 @@ func (a args) healthCode() (string, error) {
 	return code, nil
 }
 
-// endMute removes a mute, unless it was changed meanwhile.
+// endMute is an intent (a queued state change) that removes a health mute, unless the mute has changed since the intent
+// was queued.
 type endMute struct {
 	old configEdit
 	why string

@@ -43,9 +43,9 @@ func osdSetGroup(v *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	// Check that the monitors support the flag, because a leader running an older release would ignore it. A monitor
-	// that is down is skipped, so that it does not block maintenance of its own host. If it comes back with an older
-	// release, the OSD_FLAGS health check reports it.
+	// Check that the monitors support the flag, because a leader running an older release would ignore it. Skip any
+	// monitor that is down, so that the flag can still be set for maintenance of that monitor's host. If such a monitor
+	// comes back with an older release, the OSD_FLAGS health check reports it.
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
 		if !p.Known && p.Age <= soft.ContactLifetime {
 			return outcome{}, wire.Busy.Errorf("waiting for a report from %s", p.Name)
@@ -90,8 +90,8 @@ func changeGroup(d *draft, a args, on bool) (outcome, error) {
 	return o, nil
 }
 
-// groupName returns the name under which the flag of an OSD or a bucket is stored. A bucket that has the flag is
-// accepted even if a new CRUSH map has dropped it, so that the flag can be cleared.
+// groupName returns the name under which the noout flag of an OSD or bucket is stored. It accepts a flagged bucket even
+// if the bucket is no longer in the CRUSH map, so that its flag can still be cleared.
 func (d *draft) groupName(word string) (string, error) {
 	item, err := d.m.Crush().Select(word)
 	switch id := osdmap.OSDID(item); {

@@ -21,7 +21,7 @@ func (d *draft) runsAt(id osdmap.OSDID) string {
 	return fmt.Sprintf("%v is already up at %s", id, strings.Join(where, " "))
 }
 
-// freeID returns the lowest id that has no OSD and no key.
+// freeID returns the lowest OSD id that is in neither the osdmap nor the auth database.
 func (d *draft) freeID() osdmap.OSDID {
 	free := osdmap.OSDID(0)
 	for d.m.Exists(free) || d.st.auth != nil && d.st.auth.entity(free.String()) != nil {
@@ -35,8 +35,8 @@ func (d *draft) adviseFreeID() string {
 	return fmt.Sprintf("the next free id is %d: to add an OSD, start it with --id %[1]d and an empty data directory", int32(d.freeID()))
 }
 
-// adviseReplace returns advice for an operator who starts an OSD on an empty store with an id that belongs to an OSD
-// that is down. The advice explains how to obtain a usable id.
+// adviseReplace returns advice on obtaining a usable OSD id. It is shown when an operator starts an OSD on an empty
+// store with the id of an existing OSD that is down.
 func (d *draft) adviseReplace(id osdmap.OSDID) string {
 	if !d.m.Exists(id) {
 		return "otherwise, " + d.adviseFreeID()

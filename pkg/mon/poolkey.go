@@ -14,9 +14,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A pool key encrypts the secrets that a gateway stores in a pool, so that clients with read-only caps cannot use them.
-// It is derived from the cluster key and also recorded in the auth database, so it can be recovered from either a
-// monitor's keyring or a backup. See decision 0015 for the design.
+// A pool key encrypts the secrets that a gateway stores in a pool, so that clients with read-only caps cannot use those
+// secrets. The key is derived from the cluster key and also recorded in the auth database, so it can be recovered from
+// either a monitor's keyring or a backup. See decision 0015 for the design.
 
 // poolKeysCommand is the command that returns the keys of a pool.
 const poolKeysCommand = "auth pool-keys"
@@ -105,7 +105,7 @@ func notePoolKeys(l *leader, a args, answer any) {
 	}
 }
 
-// recordPoolKey adds a key to the auth database.
+// recordPoolKey is an intent (a queued state change) that adds a pool key to the auth database.
 type recordPoolKey struct{ key poolKey }
 
 func (*recordPoolKey) absorb(*leader, intent) bool { return false }

@@ -18,9 +18,9 @@ func leaseDuration(p *osdmap.Pool) time.Duration {
 	return time.Duration(p.LeaseMS()) * time.Millisecond
 }
 
-// longestLease returns the longest read lease that fits within a heartbeat grace period. Such a lease has expired by
-// the time its holder is marked down, so the next primary does not have to wait (protocol 6.7). A longer lease is safe
-// but slows down failover.
+// longestLease returns the longest read lease that is appropriate for the given heartbeat grace period. Such a lease
+// expires before its holder is marked down, so the next primary does not have to wait for it (protocol 6.7). A longer
+// lease is safe but slows down failover.
 func longestLease(grace time.Duration) time.Duration {
 	return max(osdmap.MinReadLeaseMS*time.Millisecond, grace*2/5)
 }

@@ -7,9 +7,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// omapQuotaKey names a setting of the pseudo-daemon "pool.ID". Omap data counts against the pool's byte quota only if
-// this setting equals that quota. It stores the quota rather than a flag, because a monitor of an older release may
-// change the quota without updating the setting.
+// omapQuotaKey names a setting of the pseudo-daemon "pool.ID". Omap data counts against a pool's byte quota only if the
+// setting's value equals that quota. The setting holds a copy of the quota rather than a boolean, so that a mismatch
+// reveals when an older monitor has changed the quota without taking omap data into account.
 const omapQuotaKey = "quota_with_omap"
 
 // omapQuotas returns the value of omapQuotaKey for each pool that has one.

@@ -25,7 +25,7 @@ type Rebuilt struct {
 	Mons  []string     // member ids from the newest monitor list; see MemberID
 
 	Found    []Found        // one per source, in order
-	Missing  []osdmap.OSDID // OSDs in the map without a source
+	Missing  []osdmap.OSDID // OSDs that are in the map, but for which no source was provided
 	Settings int            // number of settings found; -1 if the OSDs' release does not store them
 
 	maps     osdHistory
@@ -41,7 +41,8 @@ type Found struct {
 	Problem string       `json:"problem,omitempty"` // why the source was wholly or partly ignored
 }
 
-// osdHistory is a series of maps: the oldest one, and the changes that lead to the newest.
+// osdHistory is a range of osdmap epochs, stored as the oldest full map plus the incremental changes up to the newest
+// map.
 type osdHistory struct {
 	base, newest *osdmap.Map
 	changes      [][]byte

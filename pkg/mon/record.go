@@ -15,11 +15,13 @@ import (
 
 // In a cluster with an auth database, the cluster log forms a hash chain. Each line has a hash, called its head, which
 // is the SHA-256 of the previous head and the line's JSON record. The record is encoded once, by the leader that
-// proposes it, so all monitors hash the same bytes even if they run different releases. A record repeats the head and
-// time of its predecessor, so that the first record of a file can be verified without the preceding file.
+// proposes it, so all monitors hash the same bytes even if they run different releases. Each record also includes the
+// head and timestamp of its predecessor, so that the first record of an archive file can be verified without the
+// preceding file.
 
-// Archive is an effect carrying new cluster log records, to be written to files that outlive the monitor's state. After
-// a restart it repeats the records that are still in the state. Monitors emit it only if Config.Archive is set.
+// Archive is an effect that asks the runtime to append new cluster log records to archive files, which retain them
+// after they are trimmed from the monitor's state. After a restart, the records that are still in the state are emitted
+// again. Monitors emit Archive only if Config.Archive is set.
 type Archive struct {
 	Records []Record
 }
@@ -48,8 +50,8 @@ func ParseRecord(line []byte) (Record, error) {
 	return Record{Seq: l.Seq, Time: l.TimeMS, Head: head, JSON: record}, nil
 }
 
-// Follows reports whether the record directly follows the record whose hash (head) is given by the before argument. For
-// a cluster's first record, that hash is empty.
+// Follows reports whether r is the next record in the hash chain, given the hash of the previous record. For a
+// cluster's first record, pass an empty hash.
 func (r *Record) Follows(before []byte) bool { return bytes.Equal(r.Head, chainHead(before, r.JSON)) }
 
 // recordOf encodes the hash chain record for l, whose sequence number and time must be set. before is the preceding

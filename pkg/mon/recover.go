@@ -54,8 +54,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	if next.auth != nil {
 		next.version += recoveryGap // OSDs may have seen newer ticket versions
 	}
-	// A backup's maps may be stale, in which case OSDs hold later epochs. The monitors detect this by comparing epochs,
-	// and advancing the epoch would hide it, so the epoch is left unchanged when a backup is the only source.
+	// If a backup is the only source, leave the epoch unchanged. The backup may be stale, and the monitors can detect
+	// that only by seeing that OSDs hold later epochs; advancing the epoch would hide it.
 	if r.Backup == nil || r.OSDs != nil {
 		if err := next.skipTo(above + recoveryGap); err != nil {
 			return nil, err

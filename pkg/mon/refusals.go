@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// refusals rate-limits log lines about rejected requests. In each period, an authenticated sender may cause a few lines
-// per rejection reason. All senders without a known key share one limit, because they can make up names and keys. If
-// requests were suppressed, a summary line gives their number and the next period is longer, so that a client that
-// retries forever cannot flood the log.
+// refusals rate-limits log lines about rejected requests. In each period, an authenticated sender is allowed a few
+// lines per rejection reason. All senders without a known key share one limit, because they could otherwise evade it by
+// making up names and keys. If any lines were suppressed, a summary line reports how many and the next period is
+// longer, so that a client that retries forever cannot flood the log.
 type refusals map[string]*refusal
 
 type refusal struct {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// osdReplace gives up the stores of OSDs that are down, so that empty stores can take over their ids and CRUSH
-// positions. Unlike osdDestroy, it does not wait until the replicas have been rebuilt elsewhere, which a small cluster
-// cannot do. It only requires that no object depends on the old stores.
+// osdReplace permanently abandons the stores of OSDs that are down, so that empty stores can take over their ids and
+// CRUSH positions. Unlike osdDestroy, it does not wait for the replicas to be rebuilt elsewhere, which may be
+// impossible in a small cluster. It only requires that no object exists solely on the old stores.
 func osdReplace(v *view, d *draft, a args) (outcome, error) {
 	risks := risksOfLoss(v.View)
 	findHolders(v.st, risks)
@@ -27,7 +27,7 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 		case !a.isTrue("yes"):
 			return "", fmt.Errorf("the store of %v would be given up permanently; to confirm, add --yes", id)
 		case v.Map.IsUp(id):
-			// the reported PG states still assume that the OSD is up
+			// This draft marks the OSD down, so the reported PG states still assume that it is up.
 			return "", wire.Busy.Errorf("%v has only just gone down", id)
 		case risk != nil && !o.Store.IsZero() && !a.isTrue("force"):
 			return "", risk.Code.Errorf("replacing %v could lose data: %s; keep its disk until that is resolved, or accept the loss with --force", id, risk.Text)
@@ -40,15 +40,17 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// pgRisk is a PG that may have objects only on OSDs that are down.
+// pgRisk describes a PG in which some objects may exist only on OSDs that are down.
 type pgRisk struct {
-	pg      osdmap.PGID
-	why     *wire.Error           // Busy if the PG is only peering, so that the client retries
-	clean   osdmap.Epoch          // the last epoch in which it is known to have been clean, or its pool's first epoch
-	holders map[osdmap.OSDID]bool // the OSDs that it has been mapped to since then; nil if they are unknown
+	pg  osdmap.PGID
+	why *wire.Error // Busy if the PG is only peering, so that the client retries
+	// last epoch in which the PG is known to have been clean; defaults to its pool's creation epoch
+	clean   osdmap.Epoch
+	holders map[osdmap.OSDID]bool // OSDs that the PG has been mapped to since it was last clean; nil if unknown
 }
 
-// riskFor explains why some object may exist only on an OSD, or returns nil if none does. It prefers a definite reason.
+// riskFor returns an error explaining why the given OSD may hold the only replica of some object, or nil if there is no
+// such risk. If several PGs are at risk, it prefers a non-retryable error to wire.Busy.
 func riskFor(risks []pgRisk, id osdmap.OSDID) (why *wire.Error) {
 	for _, r := range risks {
 		if r.holders == nil || r.holders[id] {
@@ -60,12 +62,14 @@ func riskFor(risks []pgRisk, id osdmap.OSDID) (why *wire.Error) {
 	return why
 }
 
-// maxHolderWork bounds the work of findHolders, which blocks the leader. Each map costs one unit per OSD and PG.
+// maxHolderWork bounds the work done by findHolders, because the leader is blocked while it runs. Replaying one map
+// costs one unit for each OSD plus one for each PG at risk.
 const maxHolderWork = 100_000
 
-// findHolders replays the maps to fill in each PG's holders. A clean PG has every object on its acting set, so no OSD
-// other than these can have anything that the PG needs. The OSDs that peering reports as blocking would not do, because
-// they cover only one past interval. The holders stay unknown if the maps have been trimmed or are too many.
+// findHolders replays the map history to set each risk's holders: the OSDs that the PG has been mapped to since it was
+// last clean. A clean PG has every object on its acting set, so only those OSDs can hold data that the PG needs. The
+// OSDs that peering reports as blocking are not sufficient, because they cover only one past interval. The holders
+// field stays nil if the required maps have been trimmed or would take too long to replay.
 func findHolders(st *State, risks []pgRisk) {
 	if len(risks) == 0 {
 		return
@@ -87,7 +91,8 @@ func findHolders(st *State, risks []pgRisk) {
 			case err != nil || !exists:
 				risks[i].holders = nil
 			default:
-				at := mapper.Map(&scratch, &pool, pool.PGOf(r.pg.Seed)) // its ancestor, if the PG has been split since
+				// PGOf yields the PG's ancestor in epochs before the PG was split off
+				at := mapper.Map(&scratch, &pool, pool.PGOf(r.pg.Seed))
 				for _, id := range slices.Concat(at.Up, at.Acting) {
 					r.holders[id] = true
 				}
@@ -99,7 +104,7 @@ func findHolders(st *State, risks []pgRisk) {
 	}
 }
 
-// risksOfLoss returns the PGs for which the OSDs that are up are not known to have every object.
+// risksOfLoss returns the PGs in which some objects may exist only on OSDs that are down.
 func risksOfLoss(v *soft.View) (risks []pgRisk) {
 	if why := v.WhyUnknown(); why != "" {
 		return []pgRisk{{why: wire.Busy.Errorf("%s", why)}}
@@ -126,8 +131,8 @@ func risksOfLoss(v *soft.View) (risks []pgRisk) {
 				why = "some of its remaining replicas are corrupt"
 			case has("recovering", "recovery_wait") && (p.Uncounted || v.OSD(p.Primary).Lacks != 0):
 				// An object is reported as unfound only after recovery has tried to fetch it, so a primary that is
-				// still missing objects is a risk too. Uncounted indicates such a primary, but some older releases do
-				// not set it, so a primary running an older release is also treated as a risk.
+				// still missing objects is also a risk. Such a primary sets Uncounted. Some older releases never set
+				// that flag, so a recovering primary that runs an older release is always treated as a risk.
 				why = "its primary has not recovered every object yet"
 			}
 			if why != "" {

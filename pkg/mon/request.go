@@ -230,8 +230,8 @@ func (c *Core) monitor(e wire.Entity) (core.Dest, bool) {
 	return core.Dest{}, false
 }
 
-// mons lists the monitors in the state, or in the cluster file if the state has none, plus any members of the
-// replicated log that are missing from that list.
+// mons lists the monitors in the replicated state or, if the state has none yet, in the cluster file. It also includes
+// any members of the replicated log that are missing from that list.
 func (c *Core) mons() []Mon {
 	known := c.st.mons
 	if len(known) == 0 {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// setPGTarget sets the target of pg_num or pgp_num. As in Ceph, pgp_num follows pg_num unless it was given a target of
-// its own.
+// setPGTarget sets a pool's target for pg_num or pgp_num. As in Ceph, pgp_num tracks pg_num unless it was set
+// explicitly.
 func setPGTarget(p *osdmap.Pool, key string, n uint32) error {
 	pgs, placed := p.TargetPGNum(), p.TargetPGPNum()
 	switch {
@@ -63,7 +63,7 @@ func (*resize) cancel(*leader, *wire.Error)         {} // the next tick tries ag
 
 func (*resize) plan(l *leader, d *draft) verdict {
 	if d.changed {
-		return later // the PG reports do not reflect the draft's map
+		return later // retry in a later draft, because the PG reports do not reflect this draft's map changes
 	}
 	v := l.view()
 	for _, pool := range resizingPools(v.Map) {

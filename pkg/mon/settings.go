@@ -155,7 +155,7 @@ func parseShare(s string) (osdmap.Ratio, error) {
 	return osdmap.Ratio(n), nil
 }
 
-// parseMillionths reads a decimal with at most six digits after the point.
+// parseMillionths parses a decimal number with at most six fractional digits, and returns its value in millionths.
 func parseMillionths(s string) (uint64, error) {
 	whole, part, _ := strings.Cut(s, ".")
 	if len(part) > 6 || len(whole) > 12 || whole == "" {
@@ -193,7 +193,7 @@ var defaults = func() map[string]string {
 	return all
 }()
 
-// global is the target that means all daemons.
+// global is the setting target that applies to all daemons.
 const global = "global"
 
 // duration returns the value of a Duration setting. Overrides for the given daemons or daemon types take precedence

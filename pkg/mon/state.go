@@ -132,7 +132,7 @@ func compareConfig(a, b configEdit) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Who, b.Who))
 }
 
-// editConfig returns the settings after the edits.
+// editConfig returns a copy of the settings with the edits applied.
 func (s *State) editConfig(edits []configEdit) []configEdit {
 	next := slices.Clone(s.config)
 	for _, e := range edits {

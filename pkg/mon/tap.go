@@ -7,8 +7,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tapCommand shows the messages that a monitor sends and receives. Each monitor serves it locally, even without a
-// leader. The "mon" argument selects the monitor, and any other monitor forwards the command there.
+// tapCommand is the name of the command that shows the messages a monitor sends and receives. Each monitor serves it
+// locally, even without a leader. The "mon" argument selects the monitor to tap; any other monitor that receives the
+// command forwards it to that one.
 const tapCommand = "tap"
 
 func (c *Core) tap(a asker, cmd *wire.Command) {

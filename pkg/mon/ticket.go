@@ -9,7 +9,7 @@ import (
 // ticketPeriod is the unit of ticket time.
 const ticketPeriod = 10 * time.Minute
 
-// ticket serves a ticket request after a barrier. The sender must have its entity's key or an unexpired login. A
+// ticket serves a ticket request after a read barrier. The sender must have its entity's key or an unexpired login. A
 // renewed login ticket keeps its expiry time but picks up the entity's current caps.
 func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 	st := l.c.st

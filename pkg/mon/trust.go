@@ -24,7 +24,7 @@ func (r *authRule) objection(token []wire.Claim) string {
 		}
 	}
 	// If the token has several audiences or was issued to another application, the rule must name the authorized party
-	// (azp). Otherwise that application could replay the token here.
+	// (azp). Otherwise another application that holds the token could replay it to log in to this cluster.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
 	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +
@@ -48,7 +48,8 @@ func unverified(token []wire.Claim, name string) string {
 	return ""
 }
 
-// selects reports whether the rule has a claim that distinguishes between an issuer's users.
+// selects reports whether the rule has a claim that narrows it to particular users, rather than admitting every user of
+// the issuer.
 func (r *authRule) selects() bool {
 	return slices.ContainsFunc(r.Claims, func(c wire.Setting) bool {
 		common := c.Name == "iss" || c.Name == "aud" || c.Name == "azp" || c.Name == "xms_edov"

@@ -15,7 +15,7 @@ import (
 type view struct {
 	*soft.View
 	st     *State
-	health func() status.Health // runs the checks, omitting what the sender may not see
+	health func() status.Health // runs the health checks, omitting details that the sender is not authorized to see
 
 	auth        *Auth           // this monitor's keys; nil if it has none
 	poolKeyMons map[string]bool // see leader.poolKeyMons
@@ -25,7 +25,7 @@ type view struct {
 
 // view returns the leader's current view of the cluster. Plans, health checks and queries all read it.
 func (l *leader) view() *soft.View {
-	v := l.newView() // view is small enough to be inlined, so v usually stays on the caller's stack
+	v := l.newView() // the view method is small enough to be inlined, so v usually stays on the caller's stack
 	return &v
 }
 

@@ -27,7 +27,7 @@ func (l *leader) watchHealth(v *soft.View) {
 	}
 }
 
-// logMessages adds lines to the cluster log, and changes nothing else.
+// logMessages is an intent (a queued state change) that only appends lines to the cluster log.
 type logMessages struct {
 	lines []wire.LogLine
 }

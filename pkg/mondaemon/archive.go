@@ -89,7 +89,7 @@ func sleep(d time.Duration, done <-chan struct{}) bool {
 	}
 }
 
-// flush writes the queued records that are not in the files yet. On error they are queued again.
+// flush writes the queued records that have not been archived yet. If the write fails, they are requeued.
 func (a *archive) flush() error {
 	a.mu.Lock()
 	records := a.waiting
@@ -154,7 +154,8 @@ func (a *archive) write(month string, records []mon.Record) error {
 	if err == nil && end == 0 {
 		err = durable.SyncDir(a.dir) // the file may be new
 	}
-	if err != nil { // a later fsync would not report the failure again, so the retry must rewrite the records
+	// truncate the file so that the retry rewrites the records; repeating only the fsync would falsely succeed
+	if err != nil {
 		return errors.Join(err, f.Truncate(end))
 	}
 	return nil

@@ -43,7 +43,8 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 			if _, err := os.Lstat(k.Cluster); err == nil && !k.Keep {
 				return fmt.Errorf("cluster file %s: %w", k.Cluster, fs.ErrExist)
 			}
-			// Write the keys first, so that a cluster file without keys always means that no keys were requested.
+			// Write the keys before the cluster file, so that an interruption cannot leave a cluster file without the
+			// keys that were requested.
 			if keys || k.auth == strict {
 				if err := k.write(cmd.OutOrStdout()); err != nil {
 					return err

@@ -32,7 +32,7 @@ type identity struct {
 	name     string
 	store    osdmap.UUID
 	replaces osdmap.UUID // the lost store's id, as listed in the cluster file; zero if there is none
-	joins    bool        // the monitor has yet to become a member
+	joins    bool        // the monitor has not joined the cluster yet
 
 	requires osdmap.Features // features required by the state that this monitor has applied
 }
@@ -41,9 +41,9 @@ const (
 	identityName = "monitor"
 	format       = "1"
 
-	// formatFeatures replaces the usual format value in the identity file once the cluster requires a feature; the file
-	// then also gets a "requires HEX" line. This keeps older releases from opening a log that they would misread. The
-	// value includes advice because those releases quote it in their error message.
+	// formatFeatures replaces the usual format value in the identity file once the cluster requires a feature, at which
+	// point a "requires HEX" line is added as well. This keeps older releases from opening a log that they would
+	// misread. The value includes upgrade advice because those releases quote it in their error message.
 	formatFeatures = "2 (needs a newer zeph-mon)"
 )
 

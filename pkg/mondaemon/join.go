@@ -85,8 +85,8 @@ func isElsewhere(m world.ClusterMon) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
-// create creates the data directory for run --mkfs. If the cluster file describes this monitor correctly, the monitor
-// may be a founding member of a new cluster; that is determined at startup. Any other monitor can only join an existing
+// create creates the data directory for "run --mkfs". If the cluster file describes this monitor correctly, the monitor
+// may become a founding member of a new cluster, which is decided at startup. Otherwise it can only join an existing
 // cluster.
 func (s *settings) create(ctx context.Context, log *slog.Logger) error {
 	file, err := s.ReadCluster()
@@ -162,7 +162,7 @@ func (s *settings) join(ctx context.Context, file *world.Cluster, me world.Clust
 		}
 	}
 
-	// If an earlier attempt was interrupted after it had created the log, the store id must stay the same.
+	// Generate a store id, but reuse the previous one if an interrupted attempt has already created the log.
 	me.Store = world.NewUUID()
 	_, err = os.Stat(filepath.Join(s.Data, "log.db"))
 	earlier, _ := s.joined()
@@ -184,8 +184,8 @@ func (s *settings) join(ctx context.Context, file *world.Cluster, me world.Clust
 	return identity{fsid: file.FSID, name: s.name, store: me.Store, joins: true}.write(s.Data)
 }
 
-// joined returns this monitor's entry in the monitor list that the join method saved in the data directory, and the
-// whole list. Both are nil if the directory was not created by join.
+// joined reads the monitor list that join saved in the data directory, and returns this monitor's entry and the whole
+// list. Both are nil if the directory was not created by join.
 func (s *settings) joined() (*world.ClusterMon, *world.Cluster) {
 	saved, err := world.ReadCluster(filepath.Join(s.Data, daemon.MonmapName))
 	if err != nil {

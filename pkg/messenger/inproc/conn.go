@@ -18,7 +18,8 @@ type conn struct {
 	local, remote string
 	in, out       *pipe
 
-	// carry each end's socket pattern during the handshake; buffered, so that sending never blocks
+	// ours and theirs carry this end's and the peer's socket pattern during the handshake. They are buffered, so that
+	// sending never blocks.
 	ours, theirs chan messenger.Pattern
 	closed       chan struct{} // closed when this end is closed
 	peerClosed   chan struct{} // closed when the other end is closed
@@ -87,7 +88,7 @@ func fits(a, b messenger.Pattern) bool {
 	return a == b+1
 }
 
-// Read reads what the peer wrote. It returns io.EOF when the peer has closed and everything was read.
+// Read reads data written by the peer. It returns io.EOF once the peer has closed and all data has been read.
 func (c *conn) Read(p []byte) (int, error) { return c.in.read(p) }
 
 // Writev writes as many bytes as fit in the pipe. It returns syscall.EPIPE if the peer has closed.
@@ -106,5 +107,5 @@ func (c *conn) Close() error {
 // Local returns this end's address: the listener's endpoint, plus a connection number if this end dialled.
 func (c *conn) Local() string { return c.local }
 
-// Remote returns the other end's Local.
+// Remote returns the address of the other end of the connection.
 func (c *conn) Remote() string { return c.remote }

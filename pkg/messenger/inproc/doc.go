@@ -7,7 +7,7 @@
 // Each Transport is a separate network: a listener on one Transport cannot be reached from another. An endpoint is
 // inproc://NAME. Listening on inproc:// or inproc://* chooses a free name.
 //
-// As with TCP, a full pipe blocks its writer, an empty one blocks its reader, and both ends learn when the
-// connection is closed. The handshake compares the patterns of the two ends, and sends no bytes. Goroutines
-// block only on channels, so the package works under testing/synctest.
+// As with TCP, a full pipe blocks its writer, an empty one blocks its reader, and both ends detect when the connection
+// is closed. The handshake compares the socket patterns of the two ends without sending any bytes. Goroutines block
+// only on channels, so the package works under testing/synctest.
 package inproc

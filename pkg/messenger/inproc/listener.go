@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// backlog is the number of connections that can wait to be accepted. Beyond it, Dial blocks.
+// backlog is the number of connections that can wait to be accepted. Dial blocks while the backlog is full.
 const backlog = 128
 
 type listener struct {

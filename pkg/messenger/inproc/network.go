@@ -19,7 +19,7 @@ type network struct {
 	dialled   int // number of connections so far, used to make their addresses unique
 }
 
-// New returns a network without listeners.
+// New returns a new in-process network that has no listeners yet.
 func New() messenger.Transport {
 	return &network{listeners: make(map[string]*listener)}
 }
@@ -27,7 +27,7 @@ func New() messenger.Transport {
 // Name returns the name that selects this transport in a configuration.
 func (n *network) Name() string { return "inproc" }
 
-// Listen opens an endpoint. If its name is taken, the error is syscall.EADDRINUSE.
+// Listen listens on an endpoint. It returns syscall.EADDRINUSE if the endpoint's name is already in use.
 func (n *network) Listen(endpoint string, p messenger.Pattern) (messenger.Listener, error) {
 	name, err := parse(endpoint)
 	if err != nil {
@@ -95,7 +95,7 @@ const (
 	maxName = 255
 )
 
-// parse returns the name in an endpoint, which may be empty.
+// parse extracts the listener name from an endpoint. The name may be empty.
 func parse(endpoint string) (string, error) {
 	name, ok := strings.CutPrefix(endpoint, scheme)
 	if !ok || len(name) > maxName {

@@ -39,7 +39,7 @@ func (p *pipe) read(b []byte) (int, error) {
 		return 0, nil
 	}
 	for {
-		// load before reading the ring, so that bytes written just before the close are not lost
+		// Load writerGone before reading the ring, so that bytes written just before the writer closed are not lost.
 		ended := p.writerGone.Load()
 		if p.readerGone.Load() {
 			return 0, net.ErrClosed
@@ -58,7 +58,8 @@ func (p *pipe) read(b []byte) (int, error) {
 // take reads from the oldest non-empty ring, discarding earlier rings that the writer has left.
 func (p *pipe) take(b []byte) int {
 	for {
-		// load before reading the ring: once next is set, the ring receives no more writes
+		// Load next before reading the ring. If next was already set, the ring receives no more writes, so it is safe
+		// to discard once it is empty.
 		next := p.reading.next.Load()
 		n := p.reading.take(b)
 		if n > 0 || next == nil {

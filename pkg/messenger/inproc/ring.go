@@ -2,8 +2,9 @@ package inproc
 
 import "sync/atomic"
 
-// ring is a buffer that one goroutine writes and another one reads. written and taken are running byte totals. Each
-// goroutine advances its total only after it has copied the bytes, so the other goroutine never sees a partial copy.
+// ring is a single-producer, single-consumer ring buffer. The written and taken fields count the total bytes written
+// and read. Each goroutine advances its counter only after it has copied the bytes, so the other goroutine never sees a
+// partial copy.
 type ring struct {
 	buf     []byte // its length is a power of two
 	written atomic.Uint64

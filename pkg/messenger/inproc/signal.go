@@ -2,8 +2,8 @@ package inproc
 
 import "sync/atomic"
 
-// signal lets a goroutine wait for a change that another goroutine makes. While no one is waiting, a wake costs only
-// one atomic load.
+// signal lets a goroutine wait for a change that another goroutine makes. If no goroutine is waiting, calling wake
+// costs only one atomic load.
 type signal struct {
 	waiting atomic.Bool
 	token   chan struct{}
@@ -11,9 +11,8 @@ type signal struct {
 
 func newSignal() signal { return signal{token: make(chan struct{}, 1)} }
 
-// wait blocks until wake is called, unless the still callback reports that there is no longer a need to wait. It may
-// return spuriously, so the caller must recheck its condition. A wake issued after the condition has changed is never
-// missed.
+// wait blocks until wake is called, or returns immediately if still() is false. It may return spuriously, so the caller
+// must recheck its condition. A wake issued after the condition has changed is never missed.
 func (s *signal) wait(still func() bool) {
 	s.waiting.Store(true)
 	if still() {

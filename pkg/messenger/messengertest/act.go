@@ -107,7 +107,8 @@ func (n *node) message(c *script.Command, event string, id int) (*messenger.Mess
 		content.event += fmt.Sprintf(" bulk=%d", c.Bulk)
 	}
 	m.Body = n.body(c, m.Type, content)
-	if c.Size > 0 { // the body encodes the bulk length, so compute both twice to reach the exact size
+	// iterate twice to reach the exact size, because the body's length depends on the bulk length that it encodes
+	if c.Size > 0 {
 		for range 2 {
 			content.bulk = max(0, c.Size-wire.HeaderSize-len(m.Body))
 			m.Body = n.body(c, m.Type, content)
@@ -157,7 +158,8 @@ func (n *node) addRefusal(c *script.Command, what, endpoint string, id int, err 
 	})
 }
 
-// peerName returns the script's name for the peer identity (entity and gid) that the incarnation run uses.
+// peerName returns the script's name for the identity (entity and gid) used by the incarnation named run, such as
+// "b@2".
 func (n *node) peerName(run string) string {
 	p, err := n.world.peer(run)
 	if err != nil {

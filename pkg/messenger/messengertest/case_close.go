@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// After Close, none of the messenger's goroutines remain, regardless of how it was used.
+// closeEndsGoroutines checks that Close leaves no goroutines running, regardless of how the messenger was used.
 func closeEndsGoroutines(t *testing.T, b Backend) {
 	round := func(t *testing.T) {
 		p := b.open(t, answerAll)
@@ -62,7 +62,7 @@ func closeWhileBusy(t *testing.T, b Backend) {
 	}
 }
 
-// useUntil uses the messengers until stop is closed. It limits the number of outstanding calls.
+// useUntil generates traffic on both messengers until stop is closed. It limits the number of outstanding calls.
 func (p *pair) useUntil(stop chan struct{}, open *atomic.Int64) {
 	for {
 		select {
@@ -124,7 +124,8 @@ func everyCallEndsOnce(t *testing.T, b Backend) {
 			for i := range each {
 				p.waitUp()
 				p.callOnce(&ends[thread*each+i], i)
-				// reset by call count: on a loaded machine, a timer could fire before each handshake completes
+				// Trigger resets by call count rather than with a timer: on a loaded machine, a timer could reset every
+				// session before its handshake completes.
 				if i%20 == thread {
 					p.link().Reset(nil)
 				}
@@ -177,7 +178,7 @@ func (p *pair) callOnce(ended *atomic.Int32, i int) {
 	done(p.link().Call(ctx, p.echo(20_000)))
 }
 
-// If one endpoint cannot be opened, the messenger opens none.
+// newListensAllOrNothing checks that if New fails to listen on one endpoint, it leaves no other endpoint open.
 func newListensAllOrNothing(t *testing.T, b Backend) {
 	tr := b.Transport(t)
 	cfg := b.config(t, tr, "osd.first", answerAll)

@@ -63,7 +63,7 @@ func messageIsRetainedSeveralTimes(t *testing.T, b Backend) {
 	eventually(t, "b holds nothing", func() bool { return p.b.Stats().Classes[wire.Data].Held == 0 })
 }
 
-// A request can be replied to only once, and a one-way message not at all.
+// requestIsAnsweredOnce checks that a second reply to a request is rejected, as is any reply to a one-way message.
 func requestIsAnsweredOnce(t *testing.T, b Backend) {
 	errs := make(chan error, 4)
 	var p *pair

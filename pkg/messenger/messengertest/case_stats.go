@@ -7,12 +7,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Each side's statistics show that it received exactly the bytes that the other sent, and that in the end no messages
-// are queued or unreleased.
+// statsAddUp checks that each side's received byte count equals the other side's sent byte count, and that no messages
+// remain queued or unreleased at the end.
 func statsAddUp(t *testing.T, b Backend) {
 	const calls = 200
 	var limits messenger.Limits
-	// small enough to trigger credit messages, which the statistics must exclude
+	// Use a window small enough to trigger credit messages, which the statistics must exclude.
 	limits.Class[wire.Data].Window = 64 << 10
 	p := b.openLimited(t, limits, answerAll)
 	for range calls {

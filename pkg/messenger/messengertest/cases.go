@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// runGo runs the cases that are not scripts, because they check memory, goroutines or statistics, or need several
-// goroutines.
+// runGo runs the test cases that are written in Go rather than as scripts, because they check memory, goroutines or
+// statistics, or need several goroutines.
 func (b Backend) runGo(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, Backend){
 		"released bulk is poisoned":            releasedBulkIsPoisoned,
@@ -92,7 +92,8 @@ func closeNow(t *testing.T, m *messenger.Messenger) {
 // link returns a's link to b.
 func (p *pair) link() *messenger.Link { return p.a.Link(p.toB, wire.Data) }
 
-// echo returns an Echo request with bulk bytes of payload. The test fails unless the request is freed exactly once.
+// echo returns an Echo request whose payload size in bytes is bulk. The test fails unless the request is freed exactly
+// once.
 func (p *pair) echo(bulk int) *messenger.Message {
 	m := &messenger.Message{Body: wire.AppendBody(nil, &wire.Echo{}), Bulk: make([]byte, bulk)}
 	m.Type = wire.TypeEcho

@@ -28,8 +28,8 @@ func (c *conn) Handshake(deadline time.Time) error {
 	return c.Conn.Handshake(deadline)
 }
 
-// Read checks for a stall after reading as well, because a process that is stopped during a read does not see the bytes
-// until it resumes.
+// Read blocks while the host is stalled. It checks both before and after reading, because a process that is suspended
+// during a read does not see the bytes until it resumes.
 func (c *conn) Read(p []byte) (int, error) {
 	if err := c.pass(nil); err != nil {
 		return 0, err

@@ -21,7 +21,8 @@ type content struct {
 // text returns the content in its wire format.
 func (c content) text() string { return fmt.Sprintf("%s|%v|%d", c.event, c.hold, c.bulk) }
 
-// pattern is the source of bulk data. Its length is prime, so that a mix-up of buffers or pages changes the data.
+// pattern is the source of test payloads. Its length is prime, so it never lines up with a buffer or page boundary, and
+// swapped buffers or pages show up as wrong data.
 var pattern = func() []byte {
 	b := make([]byte, 65521)
 	rand.NewChaCha8([32]byte{}).Read(b)

@@ -9,8 +9,8 @@
 //	script ── commands ──▶ world ──▶ node: a Messenger ──▶ host ──▶ the Transport under test
 //	       ◀── events ──── Log  ◀───        handler, peers   stalls, cuts, blocks, kills
 //
-// The messengers run on the wall clock, or in a synctest bubble (RunBubbles). In a bubble waiting takes no time,
-// scripts can check that nothing more happens, and a goroutine that does not exit fails the test.
+// The messengers run on the wall clock, or in a synctest bubble (RunBubbles). In a bubble, time is simulated, scripts
+// can assert that no further events occur, and a leaked goroutine fails the test.
 //
 // For each script, the test world also checks that every message is freed exactly once, that bulk data arrives intact
 // and does not change until it is released, and that a closed messenger reports no more events.

@@ -15,7 +15,7 @@ type host struct {
 
 	mu     sync.Mutex
 	killed bool
-	// keyed by endpoint name ("" means all); each channel is closed when its stall ends
+	// Active stalls, keyed by endpoint name ("" means all endpoints). Each channel is closed when its stall ends.
 	stalled map[string]chan struct{}
 }
 
@@ -111,7 +111,7 @@ func (l *listener) offer(c messenger.Conn) bool {
 	}
 }
 
-// Accept waits for a connection. While the host is stalled it accepts none.
+// Accept waits for a connection. It blocks while the host is stalled.
 func (l *listener) Accept() (messenger.Conn, error) {
 	for gate := l.gate(); gate != nil; gate = l.gate() {
 		select {

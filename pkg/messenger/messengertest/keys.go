@@ -14,8 +14,8 @@ type Keys int
 // The authentication modes.
 const (
 	NoKeys     Keys = iota
-	PlainKeys       // all peers authenticate, but only the control class is encrypted
-	SealedKeys      // all peers must authenticate, so all sessions are encrypted
+	PlainKeys       // all peers authenticate, but only control-class sessions are encrypted
+	SealedKeys      // listeners require authentication, which causes all sessions to be encrypted
 )
 
 // signer is the cluster key that signs tickets in all tests.

@@ -88,7 +88,7 @@ func (n *node) kill() error {
 	return n.stop()
 }
 
-// close closes the node's messenger.
+// close closes the node's messenger, if it is running.
 func (n *node) close() error {
 	if n.m == nil || n.state.Load() != running {
 		return nil
@@ -167,7 +167,7 @@ func (n *node) storeSession(key sessionKey, ev messenger.PeerEvent) {
 	}
 }
 
-// dialledBy reports whether a peer dialled the session.
+// dialledBy reports whether s was dialled by the named peer.
 func (n *node) dialledBy(peer string, s *messenger.Session) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -234,7 +234,7 @@ func (n *node) release() {
 	}
 }
 
-// ending returns the word by which scripts refer to the given error.
+// ending returns the name that scripts use for the given error.
 func ending(err error) string {
 	var failed *wire.Error
 	if errors.As(err, &failed) && !errors.Is(err, messenger.ErrReset) && !errors.Is(err, messenger.ErrDown) {

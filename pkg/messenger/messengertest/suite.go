@@ -30,7 +30,7 @@ type Backend struct {
 	Keys Keys
 }
 
-// Run tests whether a transport fulfils the contract. It runs all scripts and the cases written in Go.
+// Run tests that a transport conforms to the messenger.Transport contract. It runs all scripts and all Go test cases.
 func Run(t *testing.T, b Backend) {
 	t.Run("scripts", func(t *testing.T) {
 		RunScripts(t, func(t *testing.T, s *script.Script) { b.play(t, s, wall) })
@@ -38,8 +38,8 @@ func Run(t *testing.T, b Backend) {
 	b.runGo(t)
 }
 
-// RunBubbles runs the scripts in synctest bubbles. There, waiting takes no time, and a goroutine that does not exit
-// fails the test. It does not work for transports that use sockets.
+// RunBubbles runs the scripts in synctest bubbles, where time is simulated and a leaked goroutine fails the test. It
+// does not work for transports that use sockets.
 func RunBubbles(t *testing.T, b Backend) {
 	RunScripts(t, func(t *testing.T, s *script.Script) {
 		synctest.Test(t, func(t *testing.T) { b.play(t, s, bubble) })

@@ -102,7 +102,7 @@ func (w *world) Do(c *script.Command) error {
 	return nil
 }
 
-// node returns an incarnation that was started.
+// node looks up a previously started incarnation by name.
 func (w *world) node(run string) (*node, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

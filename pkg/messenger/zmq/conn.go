@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// conn is one connection.
+// conn implements messenger.Conn over a TCP or Unix socket.
 type conn struct {
 	net             net.Conn
 	pattern         messenger.Pattern

@@ -1,5 +1,5 @@
-// Package zmq provides connections that speak ZeroMQ, over TCP and Unix sockets. It implements messenger.Transport, and
-// is the only package that imports the zmq4 library.
+// Package zmq implements messenger.Transport with the ZeroMQ wire protocol (ZMTP) over TCP and Unix sockets. It is the
+// only package that imports the zmq4 library.
 //
 //	peer ── greeting ──▶ guard ── greeting ──▶ zmq4.Open      Handshake, with a deadline
 //	peer ── READY ─────▶ guard ── READY ─────▶ zmq4.Open

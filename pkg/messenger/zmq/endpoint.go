@@ -14,7 +14,7 @@ import (
 type address struct {
 	scheme  string // "tcp", "ipc" or "fd"
 	network string // "tcp4", "tcp6", "tcp" for a host name, or "unix"
-	addr    string // host:port, or a path; empty means choose a path
+	addr    string // host:port or a socket path; if empty, a path is chosen automatically
 	number  int    // the port for tcp, the descriptor for fd
 }
 
@@ -74,8 +74,8 @@ func notInName(r rune) bool {
 	return r != '-' && r != '.' && r != '_' && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
 }
 
-// parseIPC parses a path or an abstract name. The path must be absolute, so that the endpoint means the same thing in
-// every process.
+// parseIPC parses a Unix socket path or abstract socket name. A path must be absolute, so that the endpoint does not
+// depend on a process's working directory.
 func parseIPC(path string) (address, error) {
 	a := address{scheme: "ipc", network: "unix", addr: path}
 	switch {

@@ -7,8 +7,9 @@ import (
 )
 
 // minRetransmits is the number of consecutive TCP retransmission timeouts, with no new acknowledgement, after which
-// packets are considered lost. The first three timeouts fire 0.2, 0.6 and 1.4 s after the packet is sent. A link that
-// is merely slow does not reach this count, because its timeouts are longer and acknowledgements arrive between them.
+// packets are considered lost. The first timeout fires 0.2 s after the packet is sent, and the second after 0.6 s. A
+// link that is merely slow does not reach this count, because its timeouts are longer and acknowledgements arrive
+// between them.
 const minRetransmits = 2
 
 // Unacknowledged implements messenger.Gauge. It returns zero for sockets other than TCP.

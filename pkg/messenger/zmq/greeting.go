@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// A greeting has 64 bytes, in both directions (ZMTP 3.0 and 3.1):
+// Each side sends a 64-byte greeting with this layout (ZMTP 3.0 and 3.1):
 //
 //	offset  size  field
 //	     0     1  0xFF

@@ -18,7 +18,7 @@ type guard struct {
 	pattern messenger.Pattern // this side's socket type
 
 	stage   int
-	checked []byte // bytes that the library may read
+	checked []byte // validated bytes that the zmq4 library has yet to read
 	err     error  // why the handshake failed; nil if the guard found nothing wrong
 }
 

@@ -81,8 +81,8 @@ func makePrivate(path string) (os.FileInfo, error) {
 	return os.Lstat(path)
 }
 
-// answerTimeout is the timeout for connecting to a socket file. The kernel completes the connection, so a busy listener
-// does not cause a timeout.
+// answerTimeout is the timeout for the test connection that checks whether a socket file is stale. The kernel completes
+// the connection on the listener's behalf, so a busy listener does not cause a timeout.
 const answerTimeout = time.Second
 
 // removeStale removes a socket file on which no process is listening. It returns an error if the socket is in use or
@@ -110,7 +110,7 @@ func removeStale(path string) error {
 	return fmt.Errorf("%w: cannot tell whether a process is listening there: %w", syscall.EADDRINUSE, withoutAddress(err))
 }
 
-// remove removes the socket file, unless another file has taken its place.
+// remove deletes the socket file, unless it has since been replaced by another file.
 func (f *socketFile) remove() error {
 	if f == nil {
 		return nil

@@ -2,5 +2,5 @@
 
 package zmq
 
-// maxSocketPath is the longest path of a Unix socket in bytes.
+// maxSocketPath is the maximum length of a Unix socket path, in bytes.
 const maxSocketPath = 103

@@ -1,4 +1,4 @@
 package zmq
 
-// maxSocketPath is the longest path or abstract name of a Unix socket in bytes.
+// maxSocketPath is the maximum length of a Unix socket path or abstract name, in bytes.
 const maxSocketPath = 107

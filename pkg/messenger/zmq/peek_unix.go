@@ -35,7 +35,7 @@ func hasByte(c net.Conn) bool {
 	return err == nil && failed == nil
 }
 
-// peek looks for a byte without blocking. If there is none yet, the error is syscall.EAGAIN.
+// peek checks for unread data without blocking or consuming it. It returns syscall.EAGAIN if there is none yet.
 func peek(fd uintptr) error {
 	for {
 		var b [1]byte

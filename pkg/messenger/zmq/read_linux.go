@@ -13,8 +13,8 @@ import (
 // this polling was measured at half of the OSD's CPU time. The sockets are non-blocking, so small reads and writes can
 // safely bypass the runtime with RawSyscall.
 
-// maxRaw is the maximum number of bytes that a raw system call transfers. Copying them takes at most a few tens of
-// microseconds, during which the thread's other goroutines and the garbage collector have to wait.
+// maxRaw is the maximum number of bytes to transfer in one RawSyscall. Such a call cannot be preempted, so it delays
+// the thread's other goroutines and the garbage collector; this limit keeps the delay to a few tens of microseconds.
 const maxRaw = 128 << 10
 
 // reader reads from the socket. Only one goroutine may use it at a time.

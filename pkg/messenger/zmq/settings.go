@@ -13,10 +13,10 @@ import (
 
 // Settings configure the sockets. Zero fields take their defaults.
 type Settings struct {
-	// TCP keepalive: when a peer has been silent for KeepaliveIdle (default 10 s), the kernel sends a probe every
-	// KeepaliveInterval (5 s). After KeepaliveCount (3) probes without a response, it closes the connection. The kernel
-	// counts in seconds, so fractions are rounded up. Unix sockets do not need this, because the kernel knows when the
-	// other process exits.
+	// These fields configure TCP keepalive. After KeepaliveIdle (default 10 s) without traffic from the peer, the
+	// kernel sends a probe every KeepaliveInterval (default 5 s), and closes the connection after KeepaliveCount
+	// (default 3) unanswered probes. Durations are rounded up to whole seconds. Unix sockets need no keepalive, because
+	// the kernel closes them when the other process exits.
 	KeepaliveIdle     time.Duration
 	KeepaliveInterval time.Duration
 	KeepaliveCount    int
@@ -46,8 +46,8 @@ type Settings struct {
 	// lost packets: the kernel retransmits a SYN after 1 s and 3 s.
 	DialTimeout time.Duration
 
-	// Dial opens the TCP connections; if it is nil, net.Dialer is used. Programs can set it to dial from another
-	// network, or to measure or delay the traffic. Its context expires after DialTimeout.
+	// Dial opens TCP connections; if it is nil, net.Dialer is used. Callers can set it to dial from another network, or
+	// to measure or delay the traffic. The context passed to it expires after DialTimeout.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 

@@ -6,7 +6,7 @@ import (
 	"net"
 )
 
-// tune sets the options of a new connection.
+// tune applies the configured socket options to a new connection.
 func (s Settings) tune(nc net.Conn) error {
 	var errs []error
 	if tcp, ok := nc.(*net.TCPConn); ok {

@@ -8,7 +8,8 @@ import "net"
 // fit in the socket buffer.
 const chunk = 64 << 10
 
-// writer writes through package net, which cannot write without blocking, so it writes nothing unless wait is set.
+// writer is the portable fallback that writes through package net. It cannot write without blocking, so it writes
+// nothing unless the caller allows it to wait.
 type writer struct{ net net.Conn }
 
 func (w *writer) init(nc net.Conn) error {

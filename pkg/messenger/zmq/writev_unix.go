@@ -28,7 +28,8 @@ func (w *writer) init(nc net.Conn) error {
 	return err
 }
 
-// write tries to write. If wait is set, it returns only after at least one byte was written.
+// write writes as much of bufs as the socket accepts. If wait is set, it blocks until at least one byte has been
+// written.
 func (w *writer) write(bufs [][]byte, wait bool) (int, error) {
 	for len(bufs) > 0 && len(bufs[0]) == 0 {
 		bufs = bufs[1:]

@@ -12,8 +12,9 @@ import (
 	"zeph/pkg/units"
 )
 
-// fullCheck completes the health check c by listing the OSDs at the given fullness level. The how argument describes
-// that level in the message. OSDs passed in the also argument are listed even if their usage is below that level.
+// fullCheck fills in the health check c with the OSDs at the given fullness level. The how argument is the message's
+// wording for that level, such as "nearly full". The also argument lists extra OSDs to include even if their usage is
+// below that level.
 func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
@@ -47,8 +48,8 @@ func checkFull(v *soft.View) *status.Check {
 		Why: "writes that need space are rejected across the whole cluster until space is freed"})
 }
 
-// checkBackfillFull finds OSDs that are too full for backfill. It also lists the OSDs passed in blocking, on which a PG
-// is waiting for space, even if their usage is below the backfillfull ratio.
+// checkBackfillFull finds OSDs that are too full for backfill. The blocking argument lists OSDs that are holding up a
+// PG because they are short of space; they are included even if their usage is below the backfillfull ratio.
 func checkBackfillFull(v *soft.View, blocking []osdmap.OSDID) *status.Check {
 	return fullCheck(v, blocking, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
 		Why: "recovery and backfill to these OSDs are paused; once an OSD is full, all writes that need space are rejected"})
@@ -80,7 +81,7 @@ func checkWriteFull(v *soft.View) *status.Check {
 	}
 }
 
-// blockingOSDs returns the OSDs on which some PG is waiting for space, in ascending order.
+// blockingOSDs returns, in ascending order, the OSDs that are holding up a PG because they are short of space.
 func blockingOSDs(v *soft.View, pgs []pgWithState) []osdmap.OSDID {
 	var ids []osdmap.OSDID
 	for _, one := range pgs {

@@ -77,8 +77,9 @@ func checkSlowPings(v *soft.View) *status.Check {
 	return c
 }
 
-// describeLost describes lost heartbeats in words. A one-way partition soon shows up on both sides, because a ping and
-// its reply travel in opposite directions. If only one side reports a loss, its peer is hung or refusing connections.
+// describeLost returns human-readable descriptions of lost heartbeats. Even a one-way partition is soon reported by
+// both OSDs, because a ping and its reply travel in opposite directions. So if only one OSD reports a loss, its peer is
+// hung or refusing connections.
 func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 	var words []string
 	now := v.Now.Mono
@@ -91,7 +92,8 @@ func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 		}
 		i := slices.IndexFunc(list, func(o soft.LostHeartbeat) bool { return o.OSD == d.Peer && o.Peer == d.OSD && o.Reason != wire.Blocked })
 		switch {
-		case i >= 0 && d.OSD > d.Peer: // described together with the other direction
+		// both OSDs report the loss: skip this one, so that the pair is described only once
+		case i >= 0 && d.OSD > d.Peer:
 		case i >= 0 && list[i].Reason == d.Reason:
 			words = append(words, fmt.Sprintf("%v and %v cannot reach each other: %s", d.OSD, d.Peer, how))
 		case i >= 0:
@@ -124,7 +126,8 @@ func noContactText(v *soft.View, id osdmap.OSDID) string {
 	return fmt.Sprintf(", and the leader has not heard from it for %s", units.TenthsText(v.Now.Mono-v.LastContact(s)))
 }
 
-// HeartbeatWords describes every problem with the pings between daemons. The result is never nil.
+// HeartbeatWords returns a human-readable description of each heartbeat problem between daemons. The result is never
+// nil.
 func HeartbeatWords(v *soft.View) []string {
 	words := append([]string{}, describeLost(v, v.LostHeartbeats())...)
 	for _, c := range []*status.Check{checkSlowPings(v), checkMonNetsplit(v)} {

@@ -37,8 +37,8 @@ func loopbackAdvice(v *soft.View, match func(osdmap.OSDID, osdmap.Addr) bool) st
 	return "other machines cannot reach the loopback address of " + status.OSDNames(ids) + ": set " + setting + ", and restart"
 }
 
-// peersAdvice returns advice for OSDs that cannot reach each other. It suggests fixing loopback addresses if any OSD
-// advertises one, and falls back to the otherwise argument.
+// peersAdvice returns advice for OSDs that cannot reach each other. If any OSD advertises a loopback address, it
+// suggests fixing that; if not, it returns the default advice given in otherwise.
 func peersAdvice(v *soft.View, otherwise string) string {
 	return cmp.Or(loopbackAdvice(v, func(osdmap.OSDID, osdmap.Addr) bool { return true }), otherwise)
 }

@@ -60,12 +60,13 @@ type EndedMute struct {
 	Why string
 }
 
-// forgiveness is how long a muted problem must stay absent before its mute is removed. This keeps an intermittent
-// problem muted, and gives a new leader time to rediscover it.
+// forgiveness is how long a muted problem must remain cleared before its mute is removed. The delay keeps an
+// intermittent problem muted, and gives a new leader time to rediscover the problem.
 const forgiveness = 10 * time.Second
 
 // endMutes returns the mutes that have expired, or whose problem has cleared or become worse. A problem counts as worse
-// only if two consecutive once-per-second comparisons find it worse. Call endMutes only after all OSDs have reported.
+// only if it is worse in two consecutive checks, which run once a second. Call endMutes only after all OSDs have
+// reported.
 func (w *Watch) endMutes(now core.Time, mutes []Mute, faults map[string]status.Check) (ended []EndedMute) {
 	for _, m := range mutes {
 		c, found := faults[m.Code]

@@ -36,7 +36,7 @@ func checkDown(v *soft.View) *status.Check {
 		}
 	}
 	c.Detail = d.list()
-	// Prefer to give advice about an OSD that has failed over one that is down for maintenance.
+	// Base the advice on a failed OSD, if there is one, rather than on one that is down for maintenance.
 	first := &in[max(0, slices.IndexFunc(in, func(g status.Going) bool { return g.Maintenance == "" }))]
 	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
 	c.Next = []string{"zeph osd tree", downAdvice(v, first)}
@@ -56,8 +56,8 @@ func checkDown(v *soft.View) *status.Check {
 	return c
 }
 
-// downText describes an OSD that is down: for how long, why, and whether it will be marked out. The reason for not
-// marking it out is omitted if it was already given for one of the OSDs in earlier.
+// downText describes an OSD that is down: for how long, why, and whether it will be marked out. To avoid repetition, it
+// omits the reason for not marking the OSD out if a previously described OSD (listed in earlier) has the same reason.
 func downText(g *status.Going, earlier []status.Going) string {
 	text := fmt.Sprintf("%v (host %s) has been down for %s", g.OSD, cmp.Or(g.Host, "unknown"), units.SecondsText(g.Seconds))
 	if g.Why != "" {

@@ -118,7 +118,8 @@ func startDown(v *soft.View, why string) string {
 	return startOrResume(v, ids) + " the OSDs that are down" + why + ": " + status.OSDNames(ids)
 }
 
-// startOrResume returns the verb for bringing back OSDs that are down.
+// startOrResume returns the verb to use in advice about down OSDs: "resume or start" if any of them may be paused, and
+// "start" otherwise.
 func startOrResume(v *soft.View, ids []osdmap.OSDID) string {
 	if slices.ContainsFunc(ids, v.MayBePaused) {
 		return "resume or start"
@@ -142,7 +143,7 @@ func pgText(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, state string) (stri
 func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
 	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
-	advice := "" // for the first PG whose recovery is stalled
+	advice := "" // advice for the first PG whose recovery is stalled
 	var ruleCheck string
 	var d details
 	for _, one := range pgs {

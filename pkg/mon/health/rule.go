@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// Every PG that is not mapped as its pool's rule requires is reported by one of the two checks in this file. Neither
-// relies on PG states, because a pg_temp can keep such a PG active+clean on the OSDs that it had before.
+// The two checks in this file together report every PG whose mapping violates its pool's CRUSH rule. Neither relies on
+// PG states, because a pg_temp can keep such a PG active+clean on its previous OSDs.
 
 // ruleName returns the name of a pool's rule.
 func ruleName(m *osdmap.Map, pool *osdmap.Pool) string {
@@ -132,7 +132,8 @@ func misfitAdvice(v *soft.View, f *soft.Misfit) string {
 	return fmt.Sprintf("change the hierarchy, or use another rule: zeph pool set %s rule RULE", shellWord(f.Pool.Name))
 }
 
-// ruleCheckOf returns the code of the check that reports a PG's mapping, or "" if the mapping satisfies the rule.
+// ruleCheckOf returns the code of the health check that flags a PG's mapping as violating its CRUSH rule, or "" if the
+// mapping satisfies the rule.
 func ruleCheckOf(v *soft.View, pg osdmap.PGID) string {
 	if v.Mappings.HasTooFewDomains(pg.Pool) {
 		return "POOL_TOO_FEW_PLACES"

@@ -45,7 +45,7 @@ func (d *details) list() []string {
 	return d.lines
 }
 
-// countOf returns the length of a detail list before it was truncated.
+// countOf returns the original length of a detail list, including any lines summarized as "and N more".
 func countOf(list []string) int {
 	n, more := len(list), 0
 	if n > 0 {

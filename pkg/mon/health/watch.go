@@ -12,8 +12,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Watch tracks health from one second to the next. It detects when problems are raised and cleared, for the cluster
-// log, and when mutes expire. A problem seen only once is ignored. The zero value is ready to use.
+// Watch compares the cluster's health once a second. It detects when problems are raised or cleared, so that they can
+// be logged, and when mutes expire. A problem that appears in only one comparison is ignored. The zero value is ready
+// to use.
 type Watch struct {
 	started   bool                     // whether previous and logged have been initialized
 	previous  map[string]status.Check  // problems seen in the last comparison, by code
@@ -21,8 +22,8 @@ type Watch struct {
 	mutedGone map[string]time.Duration // when each muted problem cleared, by code
 }
 
-// Compare compares h with the health from the previous call, once all OSDs have reported. It returns cluster log lines
-// and the mutes to remove. Call it once a second.
+// Compare compares h with the health passed to the previous call, and returns the lines to add to the cluster log and
+// the mutes to remove. It does nothing until all OSDs have reported. Call it once a second.
 func (w *Watch) Compare(v *soft.View, h status.Health, mutes []Mute) ([]wire.LogLine, []EndedMute) {
 	if len(h.Waiting) > 0 {
 		return nil, nil
@@ -58,7 +59,7 @@ func loggedFaults(h soft.History) map[string]string {
 	return logged
 }
 
-// healthPrefix starts every line that a Watch logs.
+// healthPrefix is the prefix of every line that a Watch logs.
 const healthPrefix = "health: "
 
 // changes returns log lines for newly raised or cleared problems.

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// Status returns a summary of the cluster. auth says which peers must authenticate.
+// Status returns a summary of the cluster. The auth argument describes which peers must authenticate.
 func Status(v *soft.View, h status.Health, auth string) *status.Status {
 	m := v.Map
 	s := &status.Status{

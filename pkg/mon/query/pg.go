@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// PGFilter selects PGs. An empty field selects all.
+// PGFilter selects PGs. A field that is left empty matches every PG.
 type PGFilter struct {
 	Pool   string
 	OSDs   []osdmap.OSDID // selects PGs with one of these OSDs in their up or acting set
@@ -74,7 +74,7 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 	return s
 }
 
-// PGMap returns where an object of a pool is stored.
+// PGMap returns the PG and OSDs that an object in the given pool maps to.
 func PGMap(v *soft.View, pool *osdmap.Pool, o placement.Object) (*status.PGMap, error) {
 	m := v.Map
 	pg := o.PG(pool)

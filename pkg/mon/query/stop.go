@@ -98,8 +98,8 @@ func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
 	return &status.MonOkToStop{OK: why == "", Mon: name, Why: why}
 }
 
-// stopTurnLifetime is how long, after one monitor is told that it can safely stop, other monitors are told that they
-// cannot. It is long enough for the leader to notice that the first monitor has stopped.
+// stopTurnLifetime is how long one monitor's permission to stop prevents other monitors from getting the same
+// permission. It is long enough for the leader to notice that the first monitor has stopped.
 const stopTurnLifetime = 2 * soft.ContactLifetime
 
 // whyNeeded explains why a monitor should not stop now. It returns "" if all other monitors are responding and none of
@@ -112,7 +112,8 @@ func whyNeeded(v *soft.View, name string) string {
 		if m.Name == name || m.Name == v.Self.Name {
 			continue
 		}
-		// MonResponds is true for every monitor just after an election, so require an actual message.
+		// Check for a recent message instead of calling MonResponds, which assumes that every monitor is responding
+		// just after an election.
 		if s := v.Mons[m.Name]; s == nil || v.Now.After(s.LastContact+soft.ContactLifetime) {
 			return fmt.Sprintf("mon.%s is not responding", m.Name)
 		}

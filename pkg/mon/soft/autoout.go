@@ -20,8 +20,8 @@ type DownTime struct {
 	Counted time.Duration
 }
 
-// UntilOut returns the time left until an OSD is marked out automatically. If the OSD will not be marked out, the held
-// result gives the reason; it is "out" if the OSD is already out.
+// UntilOut returns the time left until an OSD is marked out automatically. If the OSD will not be marked out, the
+// second result (held) gives the reason, which is the string "out" if the OSD is already out.
 func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	m := v.Map
 	o, _ := m.OSD(id)

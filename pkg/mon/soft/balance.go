@@ -16,8 +16,9 @@ const (
 	AutoscaleOn   = "on"
 )
 
-// BalanceInput returns the cluster as the balancer sees it. An OSD's load is computed from the map and the sizes of the
-// PGs, so it includes data that has yet to arrive. Disk usage only limits how much data an OSD may receive.
+// BalanceInput returns the balancer's view of the cluster. An OSD's load is computed from the map and the PG sizes, so
+// it includes data that is still waiting to be backfilled to the OSD. Actual disk usage is used only to limit how much
+// data an OSD may receive.
 func (v *View) BalanceInput() balance.Input {
 	in := balance.Input{Table: v.Mappings.Table, Disks: make(map[osdmap.OSDID]balance.Disk)}
 	for id, o := range v.OSDs {

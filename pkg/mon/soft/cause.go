@@ -24,8 +24,8 @@ func (t *traffic) cause(h History, reported string) string {
 	return describeEpoch(h, epoch)
 }
 
-// noteCause caches the description of the map change that caused a data move when a primary first reports it, because
-// the change may be trimmed from the history before all the data has moved.
+// noteCause caches the description of the map change that triggered a data movement. It does so as soon as a primary
+// reports the movement, because the change may be trimmed from the history before the movement finishes.
 func (t *traffic) noteCause(h History, reported string) {
 	epoch, ok := causeEpoch(reported)
 	if _, known := t.causes[epoch]; !ok || known {

@@ -64,7 +64,9 @@ func (v *View) OSDCounts() status.OSDCounts {
 		r.Down = append(r.Down, g)
 	}
 	out := v.foreseeLimits(r.Down)
-	if len(out) == 0 { // if no OSD will be marked out automatically, assume that an operator marks the down OSDs out
+	// If no OSD is due to be marked out automatically, predict what would happen if an operator marked the down OSDs
+	// out.
+	if len(out) == 0 {
 		for _, g := range r.Down {
 			if g.In {
 				out = append(out, g.OSD)

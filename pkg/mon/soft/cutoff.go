@@ -23,14 +23,14 @@ type CutOff struct {
 }
 
 const (
-	cutOffFor  = 12 * time.Second // report lifetime; clients repeat every 5 s, so one report may be lost
+	cutOffFor  = 12 * time.Second // report lifetime; clients resend every 5 s, so this tolerates one lost report
 	maxCutOffs = 1000             // maximum number of stored reports; more are ignored
 )
 
 // CutOff stores a client's report.
 func (s *State) CutOff(m *osdmap.Map, now core.Time, by wire.GID, r *wire.CutOff) {
 	if !IsUp(m, r.OSD, r.GID) {
-		return // the client's map is stale; the epoch in the reply tells it so
+		return // the client's map is stale, which it will see from the epoch in the reply
 	}
 	s.CutOffs = slices.DeleteFunc(s.CutOffs, func(o CutOff) bool { return o.IsVoid(m, now) })
 	report := CutOff{By: by, OSD: r.OSD, GID: r.GID, Since: now.Mono - time.Duration(r.For)*time.Millisecond, At: now.Mono}
@@ -43,7 +43,7 @@ func (s *State) CutOff(m *osdmap.Map, now core.Time, by wire.GID, r *wire.CutOff
 	}
 }
 
-// IsVoid reports whether r is no longer valid.
+// IsVoid reports whether r has expired or refers to an OSD incarnation that is no longer up.
 func (r *CutOff) IsVoid(m *osdmap.Map, now core.Time) bool {
 	return now.After(r.At+cutOffFor) || !IsUp(m, r.OSD, r.GID)
 }

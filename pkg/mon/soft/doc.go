@@ -1,4 +1,5 @@
-// Package soft holds the monitor leader's soft state and the read-only view of the cluster that is built from it.
+// Package soft holds the monitor leader's soft state, meaning the in-memory state built from daemon reports, and the
+// read-only view of the cluster that is derived from it.
 //
 //	beacons, reports ──▶ State ──┐
 //	                             ├──▶ View ──▶ the leader's plans, health checks, queries
@@ -6,8 +7,9 @@
 //
 // Soft state is not replicated. It lasts for one term, and a new leader starts without it (protocol 15.5).
 //
-// A View is a plain value that needs no leader, core or clock. Its methods compute results that several callers need,
-// such as when an OSD will be marked out, so the leader acts on the same result that the operator sees.
+// A View is a plain value that does not depend on a running monitor or a clock. Its methods compute results that
+// several callers share, such as when an OSD will be marked out, so that the leader's decisions match what the operator
+// is shown.
 //
 // Times are monotonic (time.Duration) unless their type is osdmap.UnixMilli.
 //

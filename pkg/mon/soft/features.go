@@ -46,8 +46,9 @@ func (v *View) Daemons(m *osdmap.Map) []Peer {
 	return list
 }
 
-// OldClients returns the clients that are missing a client feature and that any daemon has served within the given
-// duration, sorted by name. The own argument lists the clients that the leader has served itself.
+// OldClients returns the recently active clients that do not support every client feature, sorted by name. A client
+// counts as recently active if any daemon has served it within the given duration. The own argument lists the clients
+// that the leader itself has served.
 func (v *View) OldClients(own []wire.OldClient, within time.Duration) []Peer {
 	var list []Peer
 	add := func(reports []wire.OldClient, at time.Duration) {

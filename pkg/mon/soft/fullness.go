@@ -39,8 +39,8 @@ func (v *View) Fullness(s *OSD) Fullness {
 	return NotFull
 }
 
-// TooFullFor returns the OSDs on which a PG's recovery or backfill is waiting for space. A primary running release 0.1
-// or 0.2 does not report these OSDs, so they are then inferred from the disk usage of the up set.
+// TooFullFor returns the OSDs that are too full for a PG's recovery or backfill to proceed. A primary running release
+// 0.1 or 0.2 does not report these OSDs, in which case they are inferred from the disk usage of the up set.
 func (v *View) TooFullFor(pg osdmap.PGID) []osdmap.OSDID {
 	p := v.PGs[pg]
 	switch {

@@ -7,10 +7,11 @@ import (
 
 // Mappings tracks each PG's mapping and the epoch in which its current interval started (protocol 4.1).
 type Mappings struct {
-	Table *placement.Table // for the newest map examined; nil before the first
+	Table *placement.Table // mappings for the newest map examined; nil until the first map is examined
 
-	firstEpoch    osdmap.Epoch                 // the first map that was examined
-	intervalStart map[osdmap.PGID]osdmap.Epoch // if the value is firstEpoch, the interval may have started earlier
+	firstEpoch osdmap.Epoch // the first map that was examined
+	// first epoch of each PG's current interval; if it equals firstEpoch, the interval may have started earlier
+	intervalStart map[osdmap.PGID]osdmap.Epoch
 
 	shortages shortages // cached for the map in Table
 }
@@ -55,7 +56,7 @@ func (p *Mappings) Advance(m *osdmap.Map) {
 				p.intervalStart[id] = m.Epoch()
 			}
 		}
-		for seed := was.PGNum; seed < pool.PGNum; seed++ { // children of a split
+		for seed := was.PGNum; seed < pool.PGNum; seed++ { // PGs newly created by a split
 			p.intervalStart[pool.PGOf(seed)] = m.Epoch()
 		}
 	}

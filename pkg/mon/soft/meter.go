@@ -26,7 +26,7 @@ func (m *meter) add(now time.Duration, n uint64) {
 	m.slots[m.last%meterSlots] += n
 }
 
-// advance clears the slots of the seconds that have passed.
+// advance moves the meter forward to the current second, clearing the slots that it reuses.
 func (m *meter) advance(now time.Duration) {
 	second := int64(now / time.Second)
 	for n := 0; m.last < second && n < meterSlots; n++ {
@@ -63,8 +63,9 @@ type average struct {
 }
 
 const (
-	averagePause = 3   // longest gap, in seconds, that is not a pause; OSDs report about once a second
-	averageSpan  = 600 // seconds of activity after which the accumulated history is halved in weight
+	averagePause = 3 // longest gap, in seconds, that is not a pause; OSDs report about once a second
+	// seconds of activity after which the totals are halved, so that recent activity carries more weight
+	averageSpan = 600
 
 	averageLeast = 16 << 10 // smaller amounts are ignored, because tiny recoveries are not limited by throughput
 )

@@ -29,8 +29,9 @@ const (
 	EditCrush                 // change the hierarchy or the rule
 )
 
-// badPGs returns the PGs of a pool that have too few OSDs, or OSDs that the rule does not permit. It looks at the
-// mappings before down OSDs are removed and pg_temp is applied, because either would hide the problem.
+// badPGs returns the PGs of a pool that have too few OSDs, or OSDs that the rule does not permit. It examines each
+// mapping as it is before down OSDs are filtered out and pg_temp is applied, because either step would hide the
+// problem.
 func badPGs(t *placement.Table, pool *osdmap.Pool, rule *placement.Constraints) []osdmap.PGID {
 	var bad []osdmap.PGID
 	for seed, at := range t.Pool(pool.ID) {
@@ -47,7 +48,7 @@ func isComplete(pool *osdmap.Pool, osds []osdmap.OSDID) bool {
 	return len(osds) >= int(pool.Size) && !slices.Contains(osds, osdmap.NoOSD)
 }
 
-// explainMisfit finds out why the first of a pool's bad PGs is not mapped as the rule requires.
+// explainMisfit diagnoses why the first PG in bad is not mapped as its pool's CRUSH rule requires.
 func explainMisfit(t *placement.Table, pool *osdmap.Pool, rule *placement.Constraints, bad []osdmap.PGID) Misfit {
 	m := t.Map()
 	f := Misfit{Pool: *pool, PGs: bad, Remedy: EditCrush}
@@ -91,7 +92,7 @@ func Drained(m *osdmap.Map, pool *osdmap.Pool) []osdmap.OSDID {
 	})
 }
 
-// areText returns OSDs as a subject with its verb, such as "osd.1 is" or "osd.1, osd.2 are".
+// areText formats a list of OSDs followed by "is" or "are", such as "osd.1 is" or "osd.1, osd.2 are".
 func areText(ids []osdmap.OSDID) string {
 	if len(ids) == 1 {
 		return ids[0].String() + " is"

@@ -37,8 +37,9 @@ func groupItem(m *crush.Map, name string) (crush.ItemID, bool) {
 	return item, err == nil
 }
 
-// NoOutOf returns the entry of names (the CRUSH items with a noout flag) that applies to an OSD: the first one that is
-// the OSD itself or one of its ancestor buckets. It returns "" if there is none.
+// NoOutOf returns the name of the CRUSH item whose noout flag applies to an OSD, or "" if there is none. The names
+// argument lists the items that have the flag, and the result is the first one that is the OSD itself or one of its
+// ancestor buckets.
 func NoOutOf(m *osdmap.Map, names []string, id osdmap.OSDID) string {
 	for _, name := range names {
 		if item, ok := groupItem(m.Crush(), name); ok && slices.Contains(m.Crush().DevicesBelow(item), crush.ItemID(id)) {

@@ -23,11 +23,11 @@ type OSD struct {
 	Lacks osdmap.Features // features that the leader supports and this OSD does not, as of its last beacon
 
 	Up          bool            // whether the OSD is up in the newest map
-	UpAt        time.Duration   // when it came up, as far as this leader knows
+	UpAt        time.Duration   // when this leader first saw the OSD as up
 	WhyDown     string          // why it went down
 	WhyNotOut   string          // why it will not be marked out automatically; empty if it will be
-	BootWaits   string          // why it is running but not asking to be marked up
-	BootWaitsAt time.Duration   // when it last sent BootWaits
+	BootWaits   string          // the OSD's reported reason for delaying its boot request
+	BootWaitsAt time.Duration   // when the OSD last reported BootWaits
 	Reason      wire.Reason     // reason in the failure reports; 0 if the OSD shut down or was marked down manually
 	Flaps       []time.Duration // times at which it came up after being wrongly marked down
 }
@@ -64,9 +64,10 @@ func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
 	}
 }
 
-// runChanged handles an OSD that went up or down. It drops what was known about the previous incarnation.
+// runChanged handles an OSD that went up or down. It discards the soft state of the previous incarnation.
 func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
-	// refused connections mean that the OSD really was down, so its return is not a flap
+	// Count a flap only if the OSD was marked down for being unresponsive. If it was refusing connections, it really
+	// was down.
 	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) {
 		s.Flaps = slices.DeleteFunc(s.Flaps, func(at time.Duration) bool { return now.After(at + flapWindow) })
 		s.Flaps = append(s.Flaps, now.Mono)

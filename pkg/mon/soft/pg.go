@@ -16,8 +16,8 @@ type PG struct {
 	GID     wire.GID      // the primary's incarnation
 	Since   time.Duration // when it entered its current state
 
-	// splitAt is the epoch of a PG split while the PG's counts are only estimates derived from that split, and 0
-	// otherwise. Reports from before this epoch describe the whole parent PG.
+	// splitAt is nonzero while the PG's counts are estimates derived from a PG split, and then holds the epoch of that
+	// split. Reports from before that epoch describe the whole parent PG.
 	splitAt osdmap.Epoch
 
 	switchover switchover
@@ -48,9 +48,8 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 	}
 }
 
-// keepCounts carries over the last known object counts until the new primary has its own. The new primary may even be
-// an empty OSD, in which case its counts are wrong until it recovers the objects or a pg_temp lets other OSDs serve the
-// PG.
+// keepCounts carries over a PG's last known object counts until its new primary reports reliable ones. The new primary
+// may be an empty OSD, whose counts are wrong until it recovers the objects or a pg_temp lets other OSDs serve the PG.
 func (p *PG) keepCounts(old *wire.PGStat, size int) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
@@ -62,7 +61,8 @@ func (p *PG) keepCounts(old *wire.PGStat, size int) {
 	if !serves {
 		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause
 	}
-	// The primary derives Degraded from its own object count, so it is too low whenever that count was replaced.
+	// The primary derives Degraded from its own object count. If that count was unreliable and was replaced above,
+	// Degraded is too low as well, so recompute it.
 	if (p.Uncounted || !serves) && status.HasState(p.State, "undersized") {
 		p.Degraded = max(p.Degraded, p.Objects*uint64(max(0, size-len(p.Acting))))
 	}
@@ -93,7 +93,8 @@ func (s *State) OldestNeeded(m *osdmap.Map) osdmap.Epoch {
 	return min(m.Epoch(), s.cleanEpochs.lowerBound)
 }
 
-// PGState returns a PG's state as its primary reported it, adjusted if the PG has moved since.
+// PGState returns a PG's state as reported by its primary. If the report is outdated because the primary is down or the
+// mapping has changed, it returns "peering" or a stale state instead.
 func (v *View) PGState(pg osdmap.PGID) string {
 	p := v.PGs[pg]
 	mapping, _ := v.Mappings.Table.PG(pg)

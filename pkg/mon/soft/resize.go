@@ -25,11 +25,11 @@ type Step struct {
 // split. One unit of work takes about a microsecond.
 const maxSplitWork = 20_000
 
-// splitWork estimates the cost of splitting a PG replica, in units of counting one object. A split counts every object
-// and rewrites the half of the recent request results that belongs to the child PG. Writing a result costs about four
-// units, so each stored result adds two units on average.
+// splitWork estimates the cost of splitting a PG replica, where one unit is the cost of counting one object. A split
+// counts every object, and rewrites the stored results of recent requests that belong to the child PG, which is about
+// half of them. Writing a result costs about four units, so each stored result adds two units on average.
 func splitWork(objects, writes uint64) uint64 {
-	const maxResults = 10_000 // protocol 9.1
+	const maxResults = 10_000 // maximum number of request results that a PG stores (protocol 9.1)
 	return objects + 2*min(writes, maxResults)
 }
 
@@ -75,7 +75,8 @@ func (v *View) isActive(pg osdmap.PGID) bool {
 	return status.HasState(state, "active") && !status.HasState(state, "stale")
 }
 
-// nextPGNum returns how far pg_num can rise in one step: at most to the next power of two, so that no PG splits twice.
+// nextPGNum returns the highest pg_num that the pool can reach in one step. It is at most the next power of two, so
+// that no PG splits twice in a step.
 //
 // Child PGs start on their parents' OSDs, so the step stops when one of those OSDs reaches mon_max_pg_per_osd.
 // Splitting resumes once raising pgp_num has spread the children out. If pgp_num has already caught up with pg_num, the
@@ -156,8 +157,8 @@ func (v *View) newcomers(want, have []osdmap.OSDID) uint64 {
 	return n
 }
 
-// nextPGPNum returns how far pgp_num can move towards goal while the bytes to be copied stay within the budget. If
-// nothing is being copied, it moves at least one PG, regardless of size.
+// nextPGPNum returns the value closest to goal that pgp_num can take without the bytes to be copied exceeding the
+// budget. If nothing is being copied, it remaps at least one PG, regardless of that PG's size.
 func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64) uint32 {
 	trial := *pool
 	var scratch placement.Scratch
@@ -224,7 +225,8 @@ func (s *State) noteResizes(m *osdmap.Map, now time.Duration) {
 }
 
 // splitPGs divides the statistics of each PG that has split between the parent and its children, as an estimate until
-// their primaries report. Otherwise the pool's usage would briefly be wrong and could exceed its quota.
+// their primaries report. Without the estimate, the pool's usage would briefly be wrong and could appear to exceed its
+// quota.
 func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 	parts := make(map[osdmap.PGID][]uint32)
 	for seed := was.PGNum; seed < pool.PGNum; seed++ {

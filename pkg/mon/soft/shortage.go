@@ -85,8 +85,8 @@ func (p *Mappings) HasTooFewDomains(pool osdmap.PoolID) bool {
 	return slices.ContainsFunc(p.ShortPools(), func(c ShortPool) bool { return c.Pool.ID == pool })
 }
 
-// hasNoPlaceWithout reports whether there are undersized PGs that CRUSH could not fill even if the given down OSDs were
-// marked out.
+// hasNoPlaceWithout reports whether some PGs are undersized and CRUSH could not find them additional OSDs even if the
+// given down OSDs were marked out. It caches the result of findNoPlace.
 func (p *Mappings) hasNoPlaceWithout(out []osdmap.OSDID) bool {
 	known := &p.shortages
 	if !known.hasNoPlace || !slices.Equal(known.out, out) {

@@ -18,8 +18,8 @@ func (v *View) SilentOSDs() []osdmap.OSDID {
 	return list
 }
 
-// WhySilentStayUp returns why silent OSDs are being left up, or "" if they can be marked down. The limit matches Ceph's
-// OSDMonitor::can_mark_down.
+// WhySilentStayUp explains why OSDs that have stopped sending beacons are not being marked down, or returns "" if they
+// can be. It applies the same minimum ratio of up OSDs as Ceph's OSDMonitor::can_mark_down.
 func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
 	all, up := uint64(0), uint64(0)
 	for _, o := range v.Map.OSDs() {

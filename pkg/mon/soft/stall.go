@@ -19,7 +19,7 @@ type Stall struct {
 // stallAfter is how long recovery may go without any progress before it is reported as stalled.
 const stallAfter = 30 * time.Second
 
-// Stall returns what keeps a PG's data from moving.
+// Stall returns the reason why a PG's recovery or backfill is not progressing, or the zero Stall if it is not stalled.
 func (v *View) Stall(pg osdmap.PGID) Stall {
 	p := v.PGs[pg]
 	if p == nil {
@@ -30,7 +30,8 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	flag := func(name string) Stall {
 		return Stall{"the flag " + name + " is set", "unset the flag to let the data move: zeph flag unset " + name}
 	}
-	// right after a map change, recovery may not have resumed yet, because the change may have just cleared a flag
+	// Cap the idle time at the age of the map: the last map change may have cleared a flag that blocked recovery, which
+	// then needs time to resume.
 	mapAge := time.Duration(v.Now.Wall-v.Map.Modified()) * time.Millisecond
 	switch idle := min(v.Now.Mono-max(v.traffic.progressAt, p.Since), mapAge); {
 	case hasAny(state, "recovery_toofull", "backfill_toofull"):
@@ -53,7 +54,7 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	return Stall{}
 }
 
-// SpaceStall returns the Stall for OSDs that have no space.
+// SpaceStall returns a Stall that describes recovery or backfill being blocked because the given OSDs are too full.
 func SpaceStall(ids []osdmap.OSDID) Stall {
 	if len(ids) == 0 {
 		return Stall{"an OSD is too full", "add OSDs or delete data"}

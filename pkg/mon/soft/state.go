@@ -50,7 +50,7 @@ func (s *State) Update(m *osdmap.Map, now core.Time) {
 }
 
 // Resume extends the deadlines of all OSDs and monitors after the leader has stalled, because their beacons and
-// withdrawn failure reports may still be queued in the leader's inbox.
+// withdrawals of failure reports may still be queued in the leader's inbox.
 func (s *State) Resume(now time.Duration) {
 	s.Since = now
 	for _, o := range s.OSDs {

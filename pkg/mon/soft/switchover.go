@@ -11,8 +11,9 @@ import (
 // switchoverGrace is how long a PG may peer after a planned change before it counts as unavailable (protocol 15.12).
 const switchoverGrace = 5 * time.Second
 
-// switchover tracks a PG from the last interval in which it served I/O with full redundancy until it serves I/O again.
-// The zero value means that there is no such interval, or that the PG has reported a problem since that interval.
+// switchover tracks a PG's transition from its last healthy interval, in which it served I/O with full redundancy,
+// until it serves I/O again. The zero value means that there is no such interval, or that the PG has reported a problem
+// since then.
 type switchover struct {
 	interval osdmap.Epoch   // first epoch of the last interval served with full redundancy
 	acting   []osdmap.OSDID // its acting set
@@ -20,7 +21,7 @@ type switchover struct {
 	since    time.Duration  // when the interval ended, or, if it has not ended, when it was first reported
 }
 
-// after returns the switchover updated with a new report of the PG.
+// after returns a copy of s that is updated with a new status report for the PG.
 func (s switchover) after(p *PG, now time.Duration) switchover {
 	switch {
 	case hasAny(p.State, "degraded", "undersized"):

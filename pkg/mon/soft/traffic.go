@@ -34,7 +34,7 @@ type ioMeters struct {
 	total                                    status.IOTotal
 }
 
-// growth returns how much a counter has grown, or 0 if it has restarted.
+// growth returns how much a counter has increased, or 0 if it has been reset.
 func growth(before, after uint64) uint64 { return max(before, after) - before }
 
 // add adds the client I/O between two reports of a PG.

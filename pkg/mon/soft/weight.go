@@ -27,8 +27,8 @@ type Resized struct {
 // 20%. A weight that never matched is assumed to be an operator's choice and is ignored
 // (docs/decisions/0025-weights-and-loopback.md).
 //
-// A store's capacity also falls when something else fills its file system, such as other OSDs. If all OSDs
-// have shrunk, their weights still spread the data properly, so they are not returned.
+// A store's capacity also shrinks when other data, such as that of other OSDs, fills its file system. If all OSDs have
+// shrunk, their relative weights still distribute data properly, so ResizedOSDs returns none of them.
 func (v *View) ResizedOSDs() []Resized {
 	const tolerance = 5
 	if len(v.Fitted) == 0 {

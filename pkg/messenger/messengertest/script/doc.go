@@ -9,8 +9,8 @@
 //	> kill b
 //	> a sees call 1 reset, reset b
 //
-// The notation is the same as in zeph/internal/script, except that commands have no output. Real messengers run
-// concurrently and their events have no fixed order, so a script instead states which events it waits for.
+// The notation is the same as in zeph/internal/script, except that commands have no expected output. Real messengers
+// run concurrently and their events have no fixed order, so a script instead states which events it waits for.
 //
 // A command consists of statements separated by semicolons. # starts a comment. Each message has an id, which is used
 // only once in a script. A range such as 1..500 stands for consecutive messages. The incarnations of node b are b@1,
@@ -49,7 +49,7 @@
 //	N publish IDS [TYPE]            publish hints
 //	N report M IDS                  send reports
 //
-// Statements that wait for something:
+// The following statements wait for an event or a condition:
 //
 //	N sees EVENT, EVENT and EVENT   events: those before a comma come first; "and" joins events in any order
 //	N holds COUNT                   N keeps this number of messages
@@ -60,7 +60,7 @@
 //	settle                          nothing more happens unless time passes; worlds on the wall clock skip this.
 //	                                Use it before a check that something has not happened
 //
-// The events:
+// A script can wait for the following events:
 //
 //	note 1, request 1, hint 1, report 1          N received a message; bulk=BYTES follows if it has bulk
 //	call 1 answered                              N received the reply; bulk=BYTES may follow

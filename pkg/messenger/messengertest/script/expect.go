@@ -20,7 +20,7 @@ type group []*chain
 // chain is a sequence of events.
 type chain struct {
 	events  []string
-	some    bool // expect only a subset of the events: at least one must be skipped, but the last must occur
+	some    bool // some messages must be dropped: at least one event must be missing, but the last event must occur
 	skipped int  // number of missing events so far
 }
 

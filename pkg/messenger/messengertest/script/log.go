@@ -30,7 +30,7 @@ const (
 	Reset                       // a session closed
 	Unreachable                 // dialling failed
 	Delivery                    // a message was received
-	Ending                      // the node's own messenger failed a call or rejected a message
+	Ending                      // a call failed locally, or the node's own messenger refused to send a message
 )
 
 // stream identifies an ordered sequence of events: one node's events for one peer and one endpoint.
@@ -50,7 +50,7 @@ type Log struct {
 	changed  chan struct{}
 }
 
-// seen is the state of one stream: the session that is open, and the events that no statement has consumed yet.
+// seen is the state of one stream: its currently open session, and the events that no statement has consumed yet.
 type seen struct {
 	up     uint64
 	events []Event
@@ -64,7 +64,7 @@ func NewLog() *Log {
 // Changed returns a channel that is signaled when there may be new events.
 func (l *Log) Changed() <-chan struct{} { return l.changed }
 
-// Add logs an event, and checks it.
+// Add logs an event and checks it against the rules that apply to every script.
 func (l *Log) Add(e Event) {
 	e.Endpoint = cmp.Or(e.Endpoint, e.Place)
 	l.mu.Lock()
@@ -93,7 +93,7 @@ func (l *Log) Errorf(format string, args ...any) {
 	l.wrong = append(l.wrong, fmt.Sprintf(format, args...))
 }
 
-// check checks the rules that apply to every script.
+// check verifies that an event obeys the rules that apply to every script.
 func (l *Log) check(s *seen, e Event) {
 	wrong := func(why string) { l.wrong = append(l.wrong, fmt.Sprintf("%s saw %s: %s", e.Node, e, why)) }
 	switch e.Kind {
@@ -152,7 +152,7 @@ func (e Event) String() string {
 	return word + " " + e.Peer + " " + e.Endpoint
 }
 
-// optional reports whether scripts need not expect the event.
+// optional reports whether a script may omit the event from its expectations.
 func (e Event) optional() bool { return e.Kind == Up || e.Kind == Unreachable }
 
 // take removes the next event from one of the node's streams, provided that accept returns true for that event.
@@ -187,7 +187,7 @@ func (l *Log) Err() error {
 	return fmt.Errorf("%s", strings.Join(l.wrong[:min(3, len(l.wrong))], "; "))
 }
 
-// end checks that the script expected every event. Any message received afterwards is an error.
+// end verifies that no events remain that the script did not expect. Any message received afterwards is an error.
 func (l *Log) end() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -56,8 +56,8 @@ func (p *parser) run(name string) (string, error) {
 	return node + "@" + number, nil
 }
 
-// identityOf returns the incarnation whose identity the named incarnation uses. That is the named incarnation itself,
-// unless it was started with the as= option.
+// identityOf returns the incarnation that name impersonates through the as= option. If that option was not used, it
+// returns the named incarnation itself.
 func (p *parser) identityOf(name string) (string, error) {
 	run, err := p.run(name)
 	if id := p.identity[run]; id != "" {

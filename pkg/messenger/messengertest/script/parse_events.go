@@ -69,7 +69,7 @@ func omitData(endpoint []string) []string {
 	return endpoint
 }
 
-// outcomes are the words that may follow each kind of event.
+// outcomes maps each kind of event to the words that may follow it in a script.
 var outcomes = map[string][]string{
 	"note":    {""},
 	"request": {""},

@@ -23,7 +23,7 @@ type World interface {
 
 // State is the part of a node's state that scripts can check.
 type State struct {
-	Kept           int // messages that the node keeps because of Hold
+	Kept           int // number of messages that the node has retained because of a Hold command
 	Held           int // bytes that the node has received and not released
 	Queued         int // bytes queued for sending
 	Calls          int // outstanding calls
@@ -36,6 +36,6 @@ type State struct {
 	Lost int
 }
 
-// Open returns a world that logs the events of its nodes. It returns false if the world does not support one of the
-// features in needs.
+// Open creates a World that records its nodes' events in log. It returns false if the World does not support every
+// feature in needs.
 type Open func(log *Log, needs []string) (World, bool)

@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Cluster is a cluster as its leader knows it. A test edits the fields, and then calls View.
+// Cluster is a test fixture that models a cluster as the monitor leader sees it. A test edits the fields and then calls
+// View.
 //
 // A new Cluster is healthy. It has monitors a (the leader), b and c, and osd.0 to osd.3 on hosts h0 to h3. Each disk
 // holds 100 GiB, of which 10 GiB are used. Pool "data" has size 3, min_size 2, and two PGs, each with 10 objects of
@@ -24,13 +25,13 @@ type Cluster struct {
 
 	Now       core.Time
 	Map       *osdmap.Map
-	Settings  soft.Settings // the defaults
+	Settings  soft.Settings // initialized to the default settings
 	Autoscale map[osdmap.PoolID]string
 	Fitted    map[osdmap.OSDID]crush.Weight
 	State     *soft.State
 	Log       []wire.LogLine // cluster log, oldest line first
 
-	// The reports that the daemons send. Deleting a daemon's entry silences it.
+	// The reports that the daemons send. Delete a daemon's entry to simulate a daemon that has stopped reporting.
 	Beacons map[osdmap.OSDID]*wire.Beacon
 	PGs     []wire.PGStat           // indexed by seed; each is reported by its acting primary
 	Follows map[string]*wire.Follow // follower reports; Clock holds an offset from the leader's clock
