@@ -100,8 +100,8 @@ func (c *Config) raft() *raft.Config {
 	return r
 }
 
-// timeouts returns the RPC timeouts. They are chosen so that one lost heartbeat does not cost the leader its lease, and
-// so that an append can wait for a disk that is slow but not hung.
+// timeouts returns the RPC timeouts. They are chosen so that the leader keeps its lease if a single heartbeat is lost,
+// and so that an append does not time out on a disk that is slow but not hung.
 //
 // With the defaults, a heartbeat is sent every 200 ms. After 500 ms of silence a follower starts an election and a
 // leader without a majority steps down. TCP retransmits a lost packet after 200 ms, so one lost packet causes 400 ms of

@@ -12,7 +12,8 @@ import (
 // and become a second cluster.
 var ErrExcluded = errors.New("another monitor was recovered without this one")
 
-// exclude makes Run return ErrExcluded. answer is the error received from the excluding member.
+// exclude makes Run return ErrExcluded. answer is the error with which another member reported that this member was
+// dropped during disaster recovery.
 func (n *Node) exclude(answer error) {
 	select {
 	case n.excluded <- fmt.Errorf("%w: %w", ErrExcluded, answer):

@@ -18,10 +18,10 @@ import (
 type fsm struct {
 	machine core.Machine
 	publish func(core.Event)
-	changed func() // called after entries are applied; nil until the member runs
+	changed func() // called after entries are applied; nil until the member has started
 
 	mu        sync.Mutex
-	published bool // a state has been published
+	published bool // true once the first state has been published to the core
 	index     uint64
 	state     core.State
 	members   raft.Configuration // the last committed configuration

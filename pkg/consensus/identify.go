@@ -17,8 +17,8 @@ type identifyRequest struct {
 
 func (w *identifyRequest) GetRPCHeader() raft.RPCHeader { return w.RPCHeader }
 
-// identifyTimeout is how long a new member may take to identify itself. It is short because the client that requested
-// the membership change waits only this long before trying another monitor.
+// identifyTimeout is how long a new member may take to identify itself. It is short so that the result reaches the
+// client that requested the membership change before that client times out and tries another monitor.
 const identifyTimeout = 2 * time.Second
 
 // wrongMemberError reports a reply from a member other than the intended one.
@@ -35,7 +35,8 @@ func (e *wrongMemberError) Error() string {
 // Otherwise a member that never replies would leave the membership change pending, or a monitor with a different id
 // could be given a vote.
 func (t *transport) identify(id raft.ServerID, addr raft.ServerAddress) error {
-	var cause error // most recent error; a timeout never replaces another kind of error
+	// error to report: the latest one, except that a timeout never overwrites an earlier, more specific error
+	var cause error
 	for began := time.Now(); ; {
 		var a answer
 		err := t.request(id, addr, &identifyRequest{t.header()}, &a, identifyTimeout-time.Since(began))

@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Even when there is nothing to append, raft tries to send each follower thirteen heartbeats and thirteen appends per
-// second, so that followers quickly learn which entries are committed. The transport reduces this to five messages per
-// second. It holds back an empty append until there are new entries or a new commit index to send ("news"), and
-// meanwhile sends the held append in place of each heartbeat:
+// Even with nothing to append, raft tries to send each follower 13 heartbeats and 13 appends per second, so that
+// followers quickly learn which entries are committed. The transport reduces this to five messages per second by
+// holding back each empty append until there is "news", meaning new entries or a new commit index. While an append is
+// held back, a copy of it is sent in place of each heartbeat:
 //
 //	raft ──▶ append ──▶ nothing new ──▶ news ──▶ return to raft, which sends the news
 //	                      ▲      └────▶ the follower may have changed ──▶ send it
@@ -57,8 +57,9 @@ func (t *transport) wake() {
 	t.news = make(chan struct{})
 }
 
-// awaitNews blocks as long as the append r would tell the follower nothing that it has not already confirmed. It
-// returns true if r can be skipped because raft has newer entries or a newer commit index to send.
+// awaitNews holds back the append r while it is redundant, that is, while it has no entries and the follower has
+// already confirmed its log position and commit index. It returns true if r can be skipped because raft has newer
+// entries or a newer commit index to send.
 func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bool {
 	if len(r.Entries) > 0 {
 		return false

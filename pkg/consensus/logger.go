@@ -18,13 +18,13 @@ type raftLog struct {
 	to *slog.Logger
 
 	mu     sync.Mutex
-	warned map[string]time.Time // when each kind of message was last logged as a warning
+	warned map[string]time.Time // time of the last warning, keyed by message text plus peer
 }
 
 const repeatAfter = 10 * time.Second
 
-// normal lists the raft warnings that are expected in every new cluster. Election warnings are among them, because Node
-// logs leader changes itself.
+// normal lists the raft warnings that need no attention, because they occur in every new cluster. It includes the
+// election warnings, which are redundant because Node logs leader changes itself.
 var normal = []string{"skipping application of old log", "heartbeat timeout reached, starting election"}
 
 func newRaftLog(to *slog.Logger) hclog.Logger {
@@ -54,7 +54,8 @@ func (l *raftLog) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	l.to.Log(context.Background(), to, "raft: "+msg, args...)
 }
 
-// noteWarning records a warning and returns true, unless a similar warning was logged recently.
+// noteWarning reports whether a warning should be logged, and if so records the time. It returns false if the same
+// message was logged for the same peer within repeatAfter.
 func (l *raftLog) noteWarning(msg string, args []any) bool {
 	for i := 0; i+1 < len(args); i += 2 {
 		if args[i] == "peer" || args[i] == "server-id" || args[i] == "target" {

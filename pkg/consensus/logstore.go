@@ -20,12 +20,12 @@ import (
 //	self  "format" → kind and version of the file; "member" → the member's id; "bounds" → first, last, commit index;
 //	      "stable" → values that raft stores by key: term, vote
 //
-// The bounds are written with every change to the log, and every key in the "self" bucket is always present, so a key
-// lost to corruption is always detected.
+// The bounds (the first and last index) are written with every change to the log, and the "self" bucket has a fixed set
+// of keys. The store therefore knows which keys must exist, and can detect any key that is lost to corruption.
 //
-// A failed write never returns to its caller, because raft would panic or draw the wrong conclusion about the entry.
-// The store treats it like a hung write, and the process exits (ErrDisk). A write that fails because the disk is full
-// is retried instead; see space.go.
+// After a write error, the writing goroutine blocks forever, because raft would either panic on the error or wrongly
+// assume that the entry was not stored. The store treats the failure like a hung write, and the process exits
+// (ErrDisk). A write that fails because the disk is full is retried instead; see space.go.
 type logStore struct {
 	db         *bbolt.DB
 	writeTimer *writeTimer
@@ -34,27 +34,29 @@ type logStore struct {
 
 	// writing is a channel rather than a mutex, because the tests' virtual clock does not advance while a goroutine is
 	// blocked on a mutex.
-	writing     chan struct{} // write lock; full while a write is in progress
+	writing     chan struct{} // write lock; holds a token while a write is in progress
 	beforeWrite func()        // for tests: called before each write
-	staged      atomic.Uint64 // commit index for the next write
+	staged      atomic.Uint64 // commit index to persist with the next write; see StageCommitIndex
 	reserve     int64         // bytes to preallocate past the last page; may be 0
 	reservedTo  int64         // end of the preallocated part of the file
 
 	isLeader func() bool // reports whether this member is the leader; nil until raft starts
-	added    func()      // called after entries are added; nil until the member runs
+	added    func()      // called after entries are added; nil until the member has started
 
 	mu          sync.Mutex
 	bounds      bounds
 	stable      stable
 	snapshotEnd snapshotEnd
-	removedUpTo uint64 // last index before the log was most recently emptied; raft may still refer to it
+	// removedUpTo is the last index that the log held when it was most recently emptied. Raft may still ask for that
+	// entry; see GetLog.
+	removedUpTo uint64
 }
 
 // snapshotEnd identifies the last entry covered by the newest snapshot.
 type snapshotEnd struct{ index, term uint64 }
 
-// placeholder is the type of an entry that has only an index and a term. Raft does not define this type, so it can
-// compare such an entry with others, but can neither apply nor send it.
+// placeholder is the type of a synthetic entry that has only an index and a term. The value is not one of raft's own
+// entry types, so raft can use such an entry for log matching but cannot apply or replicate it.
 const placeholder raft.LogType = 0xff
 
 var (
@@ -95,8 +97,8 @@ func (s *logStore) StageCommitIndex(index uint64) error {
 	return nil
 }
 
-// GetLog reads an entry. For some entries that are not in the log it returns a placeholder, because raft (v1.8.0) only
-// looks for them in the log:
+// GetLog reads an entry. Raft (v1.8.0) looks up certain entries in the log even when the log does not hold them, so
+// GetLog returns a placeholder for these entries:
 //
 //   - The last entry of the newest snapshot. Without this placeholder, a member whose log starts with uncommitted
 //     entries would reject all other entries forever. A leader gets no placeholder, because raft would try to send the

@@ -16,23 +16,23 @@ import (
 // same list, so they agree on the first entry without exchanging messages. first is nil for a member that will be added
 // to an existing log. Make rejects a directory that already has a log.
 //
-// The caller must guarantee that none of the initial members has ever had another directory in which it might have
-// voted.
+// The caller must guarantee that none of the initial members is replacing a lost directory, because such a member may
+// already have voted and would have no record of it.
 func Make(dir, name, store string, first []core.Member) error {
 	return makeFolder(dir, MemberID(name, store), first, true)
 }
 
-// MakeUnverified is like Make, for a caller that does not know whether the member previously had another directory.
-// When the member runs, it queries the other initial members. It starts voting once all of them report that their
-// directories are new too, or once one of them confirms that this directory is one of the log's original directories.
-// Otherwise Run returns ErrEmptied.
+// MakeUnverified is like Make, for a caller that does not know whether the new directory replaces a lost one. At
+// startup the member queries the other initial members. It starts voting once they all report that their directories
+// are new too, or once one of them confirms that the log was created with this directory. Otherwise Run returns
+// ErrEmptied.
 func MakeUnverified(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{folder: newFolderID()}, true)
 }
 
 // MakeVouched is like MakeUnverified, for an operator who asserts that the log is new. The member starts voting once a
-// majority of the initial members is known to be new, so one unreachable member does not keep a new cluster from
-// starting. A member whose directory was lost still detects the loss.
+// majority of the initial members are known to have new directories, so one unreachable member cannot block the startup
+// of a new cluster. A member still detects that it has lost its directory if a peer reports that the log exists.
 func MakeVouched(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{newFolderID(), true}, true)
 }

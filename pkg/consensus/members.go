@@ -23,7 +23,7 @@ func (n *Node) startChange(c core.ChangeMembers) {
 	err := n.accept()
 	if err == nil {
 		if c.Action == core.RemoveMember {
-			n.leaving[raft.ServerID(c.Member.ID)]++ // stop waiting for this member to join
+			n.leaving[raft.ServerID(c.Member.ID)]++ // makes a pending add of this member stop waiting for it to reply
 		}
 		n.changes <- c // never blocks, because the channel has room for all accepted changes
 	}
@@ -79,7 +79,8 @@ func changeResult(f raft.IndexFuture) core.Proposed {
 	switch {
 	case err == nil:
 		return core.Proposed{Outcome: core.Committed, Index: f.Index()}
-	case f.Index() == 0 && !errors.Is(err, raft.ErrRaftShutdown): // no index, so it was never proposed
+	// raft assigned no index, so the change never entered the log
+	case f.Index() == 0 && !errors.Is(err, raft.ErrRaftShutdown):
 		return refused(ownError(err))
 	}
 	return core.Proposed{Outcome: core.Unknown, Err: err}
@@ -192,8 +193,8 @@ func (n *Node) successor() raft.ServerID {
 	return ""
 }
 
-// transfer hands leadership to another member, or to any other member if id is empty. The member must have replied
-// recently, because raft would wait for an unresponsive member and accept no proposals in the meantime.
+// transfer hands leadership to member id, or to any other voter if id is empty. The target must have replied recently,
+// because raft would wait for an unresponsive target and accept no proposals in the meantime.
 func (n *Node) transfer(id raft.ServerID) core.Proposed {
 	if id == "" {
 		id = n.successor()
@@ -210,7 +211,8 @@ func (n *Node) transfer(id raft.ServerID) core.Proposed {
 		return refused(fmt.Errorf("%s is not responding", id))
 	}
 	if err := n.raft.LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
-		return core.Proposed{Outcome: core.Unknown, Err: err} // the other member may still have received the request
+		// the target may have received the request despite the error
+		return core.Proposed{Outcome: core.Unknown, Err: err}
 	}
 	return core.Proposed{Outcome: core.Committed}
 }

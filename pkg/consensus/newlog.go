@@ -15,9 +15,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ErrEmptied means that the log already exists although this member's directory is new, so its previous directory has
-// been lost along with the record of its votes. Run returns this error. The monitor can rejoin the log as a different
-// member (see Renew).
+// ErrEmptied is returned by Run if this member's directory is new but the other members report that the log already
+// exists. This means that the member's previous directory has been lost, along with the record of its votes. The
+// monitor can rejoin the log as a different member (see Renew).
 var ErrEmptied = errors.New("the cluster already exists, and this directory is new")
 
 // askInterval is how often a new member queries each of the others, and askTimeout is how long it waits for a reply.
@@ -121,11 +121,13 @@ type inquiry struct {
 	others    map[raft.ServerID]originAnswer
 	size      int // size of the initial configuration, including this member
 
-	majorityIsEnough bool // an operator vouches that the log is new, and the others have had time to reply
+	// majorityIsEnough allows a majority of the initial members, rather than all of them, to establish that the log is
+	// new. It is set for MakeVouched directories once the other members have had time to reply.
+	majorityIsEnough bool
 }
 
-// isNew reports whether enough other members have replied that they are new too, and no member has replied that it may
-// have voted.
+// isNew reports whether the log is new: enough other members have reported that their directories are new too, and none
+// has reported that it may have voted.
 func (q *inquiry) isNew() bool {
 	n := len(q.withStatus(statusNew))
 	return n == q.size-1 || q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0
@@ -199,8 +201,8 @@ func (q *inquiry) summary() string {
 	return text
 }
 
-// originRequest asks another member whether it may have voted and which directories the log started with; see origin.
-// It bypasses raft, because the members may not be allowed to vote yet.
+// originRequest asks another member whether it may have voted and which directories the log was created with; see
+// origin. It bypasses raft, which does not start on a member until that member is allowed to vote.
 type originRequest struct {
 	raft.RPCHeader
 }

@@ -33,7 +33,7 @@ type Node struct {
 	ready    chan struct{} // closed once raft is running
 	stopping chan struct{} // closed when Run must return
 	failed   chan error    // receives a disk error
-	excluded chan error    // receives the error with which another member excluded this one
+	excluded chan error    // receives the error that tells this member it was dropped; see ErrExcluded
 	closed   sync.Once
 
 	proposals chan proposal
@@ -130,9 +130,9 @@ func (n *Node) member(id raft.ServerID) bool {
 func (n *Node) hung() bool { return n.store.writeTimer.hung(n.cfg.HangAfter) }
 
 // Run runs the member until ctx is done, the disk fails (ErrDisk), another member excludes this one (ErrExcluded), or
-// the directory turns out to replace a lost one (ErrEmptied). It waits for all of its goroutines and closes the
-// directory before it returns. If the disk hangs, the directory stays open because closing it could block forever, and
-// Close does nothing either.
+// the member finds that its previous directory was lost (ErrEmptied). It waits for all of its goroutines and closes the
+// directory before it returns. If the disk hangs, Run leaves the directory open, because closing it could block
+// forever, and a later Close is a no-op.
 func (n *Node) Run(ctx context.Context) error {
 	var delivering sync.WaitGroup
 	delivering.Go(func() { n.queue.deliver(n.cfg.Deliver) })
@@ -168,7 +168,8 @@ func (n *Node) run(ctx context.Context) error {
 	return n.stop(err, &working)
 }
 
-// startRaft starts raft as soon as this member may vote. Starting writes to the disk, which may hang.
+// startRaft starts raft as soon as this member is allowed to vote. Raft writes to the disk during startup, so startup
+// can hang.
 func (n *Node) startRaft(ctx context.Context) error {
 	started := make(chan error, 1)
 	go func() {
@@ -324,8 +325,8 @@ func (n *Node) Snapshot() error {
 	return err
 }
 
-// stopTimeout is how long Run may take to shut down, not counting the time that a leader with proposals in flight needs
-// to lose its lease.
+// stopTimeout is how long Run may take to shut down. A leader with proposals in flight gets extra time on top of this,
+// because it must first wait for its lease to expire.
 const stopTimeout = 5 * time.Second
 
 // stop stops raft and all goroutines. Pending proposals must complete first, because raft never completes them after it

@@ -75,9 +75,9 @@ func makeLog(dir, member string) error {
 	return errors.Join(err, db.Close())
 }
 
-// openNew opens a freshly written file, or creates one. It makes bbolt persist the freelist, even though the next
-// startup does not use the freelist. Without the freelist, bbolt rescans the whole file after a failed write, in a
-// goroutine where an unreadable page would crash the process.
+// openNew opens a freshly written log file, or creates one. It makes bbolt persist the freelist, although startup does
+// not need it. Without a persisted freelist, bbolt rebuilds it after a failed write by scanning the whole file in its
+// own goroutine, where a panic on an unreadable page could not be recovered.
 func openNew(name string, sync bool) (*bbolt.DB, error) {
 	db, err := boltmeta.Open(name, 0o600, bbolt.Options{Timeout: time.Second, InitialMmapSize: mapSize,
 		FreelistType: bbolt.FreelistMapType, NoSync: !sync})
@@ -118,8 +118,8 @@ func makeBuckets(tx *bbolt.Tx, member string) error {
 		self.Put(keyMember, sealRow(bucketSelf, keyMember, []byte(member))))
 }
 
-// copyMargin is the free space in bytes that must remain after copying the log. With less, the copy might not get as
-// much preallocated space as the old file has.
+// copyMargin is the free space, in bytes, that must remain after copying the log. It ensures that the copy can
+// preallocate as much space as the old file did.
 const copyMargin = 4 * logReserve
 
 // rewrite verifies a log store, and replaces it with a fresh copy if the disk has room for one.
@@ -132,7 +132,7 @@ func rewrite(name, member string, sync bool) error {
 		return errors.New("the file is empty") // bbolt would turn it into a new database
 	}
 	if err := boltmeta.Check(name); err != nil {
-		return err // opening the file would silently roll back the last commit, which could lose a vote
+		return err // bbolt would silently roll back the last commit on open, possibly losing a vote
 	}
 	from, err := boltmeta.Open(name, 0o600, bbolt.Options{Timeout: time.Second, ReadOnly: true})
 	if err != nil {

@@ -77,7 +77,7 @@ func (r *reader) folderID() (b folderID) {
 // maxFounders limits the number of founders in an origin, so that the reply that carries it fits in wire.MaxLogAnswer.
 const maxFounders = 50
 
-// founds reports whether a directory belongs to one of the log's initial members.
+// founds reports whether directory b belongs to a founder, that is, one of the log's initial members.
 func (o *origin) founds(b folderID) bool { return slices.Contains(o.founders, b) }
 
 // origin returns this directory's origin. The stored origin is valid only for the log that the directory was created

@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MemberID returns a monitor's id in the log, which consists of its name and its store (protocol 14.6). A monitor that
-// has lost its store is a different member, because forgetting its vote could lead to two leaders in one term.
+// MemberID returns a monitor's id in the log, which consists of its name and its store UUID (protocol 14.6). A monitor
+// that has lost its store must rejoin under a new id, because it has forgotten its vote, and voting twice could elect
+// two leaders in one term.
 func MemberID(name, store string) string { return name + "/" + store }
 
 // nameOf extracts the monitor name from a member ID.

@@ -15,8 +15,8 @@ import (
 const maxReplay = 4096
 
 // prepare makes a directory safe for raft to start from. It handles inconsistencies that a crash or corruption may have
-// left and that raft does not check for. It also replays committed entries into a snapshot when raft would replay them
-// incorrectly: with RestoreCommittedLogs, NewRaft (v1.8.0) ignores configuration entries during replay, so the member
+// left and that raft does not check for. It also works around a raft bug by replaying committed entries into a
+// snapshot: with RestoreCommittedLogs, NewRaft (v1.8.0) ignores configuration entries during replay, so the member
 // would not know its peers and would never start an election again.
 func prepare(s *logStore, snaps *snapshots, machine core.Machine) error {
 	newest, err := newestIntact(snaps)

@@ -24,8 +24,8 @@ var (
 	ErrStopped   = errors.New("the log is closed")
 )
 
-// enqueueTimeout is how long raft's loop may take to accept a proposal. While the disk hangs, the
-// loop accepts none.
+// enqueueTimeout is how long a proposal may wait for raft's main loop to accept it. The wait must be bounded because
+// the loop blocks while the disk is hung.
 const enqueueTimeout = time.Second
 
 // Do executes a Propose, Barrier or ChangeMembers effect without blocking. The result is delivered later as a Proposed
@@ -89,8 +89,8 @@ func (n *Node) release() {
 	}
 }
 
-// refuseNew makes accept reject all further proposals and membership changes. It returns a channel that is closed once
-// all the accepted ones have completed.
+// refuseNew stops the node from admitting further proposals and membership changes. It returns a channel that is closed
+// once those already admitted have completed.
 func (n *Node) refuseNew() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -24,8 +24,9 @@ type Recovery struct {
 
 // Recover rewrites the membership of the log in a directory, whose member must not be running. Use it when so many
 // members are permanently lost that a majority can never form again. Every entry in the directory is treated as
-// committed, even if it never was, and entries held only by the lost members are gone. Recover only the most up-to-date
-// directory, with its own member as the only voter. Then add the other members back with new stores.
+// committed, even if it never was, and entries held only by the lost members are gone. Run Recover only on the most
+// up-to-date directory, and make that directory's member the only voter. Then add the other members back with new
+// stores.
 //
 // If edit is not nil, it is called before anything is written. It receives the partly filled Recovery and the state
 // after the log's last entry, and returns the state that the recovered log should start from.

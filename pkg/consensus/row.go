@@ -11,7 +11,7 @@ import (
 )
 
 // Every value in the log store ends with a checksum of its bucket, key and value, because bbolt has no checksums of its
-// own. The key is included because a value under the wrong key is as bad as one with a flipped bit.
+// own. Including the key also detects an intact value that is stored under the wrong key.
 
 const sumSize = 4
 
@@ -44,8 +44,8 @@ func openRow(bucket, key, sealed []byte) ([]byte, error) {
 	return value, nil
 }
 
-// entryHead is the length of the fixed part of an entry's value. The value is: term u64, type u8, appended at i64
-// (nanoseconds since 1970, 0 if unknown), length of the extensions u32, extensions, data.
+// entryHead is the length of the fixed-size header of a stored log entry. The layout of an entry is: term u64, type u8,
+// append time i64 (Unix nanoseconds, 0 if unknown), extensions length u32, extensions, data.
 const entryHead = 8 + 1 + 8 + 4
 
 func entryKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }

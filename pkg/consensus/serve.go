@@ -56,7 +56,7 @@ func (t *transport) handle(ctx context.Context, from wire.Entity, call *wire.Log
 	}
 	var data io.Reader
 	if _, ok := request.(*identifyRequest); ok {
-		return answer{success: true}, nil // serve adds this member's id
+		return answer{success: true}, nil // serve fills in this member's id, which is all that the caller needs
 	}
 	if t.excludes(string(head.ID)) {
 		return answer{}, ErrExcluded

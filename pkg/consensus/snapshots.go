@@ -31,7 +31,8 @@ type snapshots struct {
 	log       *slog.Logger
 	onCreated func(index, term uint64) // called after each new snapshot
 
-	unsaved atomic.Pointer[unsavedSnapshot] // in-memory snapshot, if any; newer than all files
+	// snapshot kept in memory because the disk was full, or nil; newer than all files
+	unsaved atomic.Pointer[unsavedSnapshot]
 }
 
 const (

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// A full disk must not cost the monitors their quorum, because clients need a quorum even to delete data, and monitors
-// often share a disk with each other or with OSDs. The log therefore preallocates space for a few thousand entries.
-// When this reserve is used up, writes wait for free space (protocol 14.5).
+// The monitors must keep their quorum when a disk fills up, because clients need a quorum even to delete data, and
+// monitors often share a disk with each other or with OSDs. The log therefore preallocates space for a few thousand
+// entries. When this reserve is used up, writes wait for free space (protocol 14.5).
 const (
 	logReserve = 4 << 20 // bytes past the log's last page
 	spacePause = 200 * time.Millisecond
@@ -40,8 +40,8 @@ func (s *logStore) reserveSpace() {
 	}
 }
 
-// commit runs a transaction, retrying for as long as the disk is full. While it waits, the member goes silent as if its
-// disk were hung, but the wait does not count toward ExitAfter.
+// commit runs a transaction, retrying for as long as the disk is full. While it waits, the member sends no messages, as
+// if its disk were hung, but the wait does not count toward ExitAfter.
 func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 	defer s.writeTimer.full.Store(false)
 	for {

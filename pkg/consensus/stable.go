@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// stable holds the values that raft stores by key, sorted by key. It is written as a single value, in which each key is
-// followed by its value and both are length-prefixed byte strings.
+// stable is the contents of raft's StableStore, such as the term and vote, sorted by key. It is persisted as a single
+// bbolt value that holds alternating keys and values, each with a length prefix.
 type stable []setting
 
 type setting struct {

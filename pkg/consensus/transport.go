@@ -50,7 +50,7 @@ type transport struct {
 	member func(raft.ServerID) bool
 
 	excludes func(member string) bool // see core.Excluder
-	excluded func(error)              // called when another member excludes this one
+	excluded func(error)              // called when a peer reports that this member was dropped; see ErrExcluded
 
 	times   timeouts
 	started time.Time // heartbeats are due at multiples of times.beat after this time
@@ -62,7 +62,7 @@ type transport struct {
 
 	mu            sync.Mutex
 	contacts      map[raft.ServerID]*contact
-	news          chan struct{} // closed when entries are stored or applied, or when doubt is called
+	news          chan struct{} // closed to wake held-back appends when entries are stored or applied, or by doubt
 	snapshotsSent uint64        // number of snapshots sent so far
 	incoming      *incomingSnapshot
 	discarding    sync.WaitGroup // goroutines that remove replaced snapshots
@@ -131,7 +131,7 @@ func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, args 
 }
 
 // RequestPreVote asks a member whether it would vote for this one. Any failure is reported as errNoReply, because raft
-// inspects the error text and treats one particular message from a peer as a granted vote.
+// matches on the error text and would count a peer's "unexpected command" error as a granted vote.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if err := t.request(id, addr, args, resp, t.times.vote); err != nil {
 		return errNoReply
@@ -195,9 +195,9 @@ func (t *transport) append(id raft.ServerID, addr raft.ServerAddress, args *raft
 }
 
 // holdError delays returning a failed append's error to raft until the target member replies to any call, such as a
-// heartbeat. Raft backs off for up to ten seconds after repeated errors, so without the delay a member that has just
-// come back could receive no entries for that long, even if it is needed for a majority. holdError returns immediately
-// if the member has been removed.
+// heartbeat. Raft backs off for up to ten seconds after repeated errors. Without the delay, a member that has just
+// restarted might therefore wait ten seconds for entries, even if it is needed for a majority. holdError returns
+// immediately if the member has been removed.
 func (t *transport) holdError(id raft.ServerID, term uint64) {
 	t.mu.Lock()
 	heard := t.contact(id).nextAnswer

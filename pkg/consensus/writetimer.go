@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// writeTimer measures how long the current write has been running (protocol 14.5). Raft cannot detect a hung disk,
-// because the loop that would notice is the one that is blocked on it.
+// writeTimer measures how long the current write has been running (protocol 14.5). Raft cannot detect a hung disk by
+// itself, because its main loop is blocked in the hung write.
 type writeTimer struct {
 	clock  runningClock
 	begun  atomic.Int64 // clock reading when the write started, plus one; 0 if no write is running
@@ -62,7 +62,7 @@ type runningClock struct {
 
 const (
 	readEvery = 125 * time.Millisecond
-	maxGap    = 2 * readEvery // any part of a gap between readings beyond this counts as suspended time
+	maxGap    = 2 * readEvery // if two readings are further apart than this, the excess counts as suspended time
 )
 
 func (a *runningClock) now() time.Duration {

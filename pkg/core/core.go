@@ -21,7 +21,7 @@ type Effect any
 
 // Time is the time at which an event reaches a core.
 type Time struct {
-	Mono time.Duration    // monotonic, from an origin that the world chooses; includes time spent suspended
+	Mono time.Duration    // monotonic time since an origin chosen by the runtime; advances during suspend
 	Wall osdmap.UnixMilli // wall clock; for display and timestamps only, because it may jump
 }
 
@@ -49,7 +49,7 @@ func (t Token) String() string {
 }
 
 // Continue is an effect that is delivered back to the core as an event, after the events that are already queued. Cores
-// use it to divide long-running work into short steps.
+// use it to split long-running work into short steps.
 type Continue struct {
 	Token Token
 }

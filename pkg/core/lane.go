@@ -2,8 +2,8 @@ package core
 
 import "zeph/pkg/wire"
 
-// Lane is one of the queues in which events wait for a core. Urgent events have priority, but no lane starves. All
-// messages of one session wait in the same lane, and so does that session's SessionReset.
+// Lane is one of the priority queues that hold a core's incoming events. Urgent events have priority, but no lane
+// starves. All messages of one session, and its SessionReset, are queued in the same lane.
 type Lane uint8
 
 // Lanes, in order of decreasing urgency.

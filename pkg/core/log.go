@@ -20,8 +20,8 @@ type Machine interface {
 // State is a state of a Machine. It may also implement Excluder.
 type State any
 
-// Excluder is a State that can permanently ban members. A member is banned if disaster recovery rewrote the log's
-// membership and left that member out.
+// Excluder is a State that can permanently ban members. A member is banned if it was left out when disaster recovery
+// rewrote the log's membership.
 type Excluder interface {
 	Excludes(member string) bool
 }

@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// NewMonmap replaces the list of monitors that the daemon started with. From then on the runtime subscribes to the
-// notifications ("hints") that these monitors publish, and it contacts these monitors first at the next startup.
+// NewMonmap is an effect that replaces the list of monitors that the daemon started with. The runtime subscribes to the
+// notifications ("hints") that the new monitors publish, and contacts them first the next time the daemon starts.
 type NewMonmap struct {
 	Monmap wire.Monmap
 }

@@ -2,8 +2,8 @@ package core
 
 import "math/bits"
 
-// Rand is a small random number generator (PCG XSL-RR 128/64, O'Neill 2014). Its numbers depend only on its seed and
-// name, and are the same on every machine.
+// Rand is a small random number generator (PCG XSL-RR 128/64, O'Neill 2014). Its output depends only on the seed and
+// name passed to RandFor, and is the same on every machine.
 type Rand struct {
 	hi, lo uint64
 }

@@ -15,10 +15,12 @@ type Who struct {
 // HasTicket reports whether the sender presented a ticket.
 func (w *Who) HasTicket() bool { return w != nil && w.OSD != nil }
 
-// Demand selects which peers must authenticate to open a session. Until the core emits its first Demand, the runtime's
-// configuration applies. When the policy changes, existing sessions that do not satisfy it are closed.
+// Demand is an effect that sets which kinds of peers must authenticate to open a session. Until the core emits its
+// first Demand, the runtime's configuration applies. When the policy changes, existing sessions that do not satisfy it
+// are closed.
 type Demand struct {
-	Mons    bool
-	OSDs    bool
-	Clients bool // does not apply to the control class, which logins and health checks use
+	Mons bool
+	OSDs bool
+	// Clients does not apply to the control traffic class, which must stay open for logins and health checks.
+	Clients bool
 }

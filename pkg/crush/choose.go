@@ -3,8 +3,8 @@ package crush
 import "slices"
 
 // chooser executes one choose step. Starting at a bucket, it repeatedly draws an item and descends into it until it
-// reaches an item of the wanted type, which it then tests. If the item is rejected, it retries with another attempt
-// number, which changes the result of every draw.
+// reaches an item of the requested type, and then checks whether that item is acceptable. If not, it retries with the
+// next attempt number, which is an input to the hash and so yields different draws.
 type chooser struct {
 	mp       *Mapper
 	perms    *map[ItemID]*permutation
@@ -34,8 +34,8 @@ func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 	return placed
 }
 
-// place finds the item for out[placed], and reports whether it found one. The parameter first is the initial attempt
-// number, which increases with each failure.
+// place finds the item for out[placed], and reports whether it found one. The parameter first is the attempt number of
+// the first try; each failure adds one to it.
 //
 // The tunables determine where the next attempt starts. With legacy tunables, place first retries within the bucket
 // where the failure occurred, by drawing again and then by walking a permutation of the bucket's items. When those
@@ -69,8 +69,9 @@ func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed
 	}
 }
 
-// testFirstn tests a candidate item for firstn. The item must not have been chosen already, a device must not be marked
-// out, and for chooseleaf a bucket must have a usable device below it.
+// testFirstn checks whether a candidate item is acceptable for firstn. The item must not have been chosen already. If
+// it is a device, it must not be marked out, and if it is a bucket in a chooseleaf step, it must have a usable device
+// below it.
 func (c *chooser) testFirstn(f finding, out, leaves []ItemID, placed int) Outcome {
 	if slices.Contains(out[:placed], f.item) {
 		return Collision
@@ -101,12 +102,13 @@ func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
 }
 
 // indep fills each position of out independently, leaving None where it finds no item. A position keeps its item when
-// others change, which erasure codes need because each position holds a different shard.
+// other positions change. Erasure-coded pools need this stability because each position holds a different shard.
 //
 // indep works in rounds, with one attempt per unfilled position in each round, so that the retries for one position
 // cannot take an item that another position finds on its first attempt.
 //
-// first is the position of out[0], and outer is the attempt number that selected this bucket.
+// first is the result position that out[0] corresponds to. In the nested device search of chooseleaf, outer is the
+// attempt number with which the outer search selected the bucket from; otherwise it is 0.
 func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []ItemID) {
 	for i := range out {
 		out[i] = undefined
@@ -177,7 +179,7 @@ type finding struct {
 	outcome Outcome // Accepted (right type, not tested yet), Empty or DeadEnd
 }
 
-// descend draws from one bucket after another, until it finds an item of the wanted type.
+// descend walks down the hierarchy, drawing one item at each level, until it finds an item of the requested type.
 //
 // In round 0, all draws use the given attempt number. Each later round of indep increases the attempt number by a
 // stride equal to the number of positions, so that no two positions ever use the same attempt number. For a uniform
@@ -277,9 +279,9 @@ func (set *WeightSet) override(b *bucket, position int) ([]Weight, []ItemID) {
 	return weights, ids
 }
 
-// testOut rejects a device according to its reweight: with a reweight w < 1, the device is accepted for a fraction w of
-// all inputs. The hash does not depend on the attempt number, so for a given input a device is either always or never
-// rejected. When w decreases, the data that leaves the device is spread over all other devices.
+// testOut checks whether a device is rejected because of its reweight: with a reweight w < 1, the device is accepted
+// for a fraction w of all inputs. The decision is based on a hash that excludes the attempt number, so retries for the
+// same input get the same result. When w decreases, the data that leaves the device is spread over all other devices.
 func (c *chooser) testOut(item ItemID) Outcome {
 	if !item.IsDevice() {
 		return Accepted

@@ -46,7 +46,8 @@ func (m *Map) rebuildShadows(classes []string) *Map {
 }
 
 // classes returns the device classes of the map: first the classes of its devices, in device order, then the classes
-// that appear only in shadows. A text map that lists devices first numbers its classes in the same order.
+// that appear only in shadow buckets. This matches the order in which classes are numbered when a text map is parsed,
+// provided that the text lists its devices first.
 func (m *Map) classes() []string {
 	var all []string
 	seen := map[string]bool{"": true}
@@ -84,8 +85,9 @@ func (m *Map) usedClasses() []string {
 // addShadows adds the shadow trees of the given classes to a map that has none. It visits the roots starting with the
 // lowest id, and builds each root's shadow trees depth first, in the given class order.
 //
-// On entry, known holds the ids of previously existing shadows; new shadows get the highest free ids. On return, known
-// holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the map.
+// On entry, known holds the ids of the map's previous shadow buckets, which are reused; new shadow buckets get the
+// highest free ids. On return, known holds the ids of all shadow buckets that were added. As in Ceph, any that were
+// built before an error remain in the map.
 func addShadows(m *Map, classes []string, known map[shadowKey]ItemID) error {
 	if len(classes) > maxClasses {
 		return fmt.Errorf("%d device classes: at most %d are allowed", len(classes), maxClasses)
@@ -113,7 +115,7 @@ type shadowBuilder struct {
 	used     map[ItemID]bool   // ids of all buckets, plus the ids in knownIDs
 	nextFree ItemID            // all ids above this one are in use
 	built    map[shadowKey]int // index in shadows
-	shadows  []shadowBucket    // each shadow comes after the shadows that it contains
+	shadows  []shadowBucket    // children before their parents
 }
 
 type shadowBucket struct {
@@ -214,10 +216,10 @@ func (s *shadowBuilder) finish(known map[shadowKey]ItemID) {
 	}
 }
 
-// addWeights adds entries to a weight set for the shadows whose original buckets have an entry. A device gets the
-// weight that the set gives it in the original bucket. A child bucket gets the sum of the set's weights for that
-// child's shadow, or its regular weight if the set has no entry for it. Ceph differs in two ways: if the set has
-// several positions, it sums only the last one, and it uses 0 for a bucket that is not in the set.
+// addWeights extends a weight set to the shadow buckets whose original buckets are in the set. Within a shadow bucket,
+// a device gets the weight that the set gives it in the original bucket. A child bucket gets the sum of its own items'
+// weights in the set, or its regular weight if it is not in the set. Ceph differs in two ways: if the set has several
+// positions, it sums only the last one, and it uses 0 for a bucket that is not in the set.
 func (s *shadowBuilder) addWeights(set *ChooseArgs) {
 	args := make(map[ItemID]ChooseArg)
 	for _, a := range set.Args {

@@ -24,9 +24,9 @@
 //     below it if the rule needs one, and must not be out. Otherwise the attempt number increases, and the descent
 //     starts again (3.2.1).
 //
-// With chooseleaf, the wanted type is the failure domain. Below each accepted bucket, a second search finds one device.
-// The buckets are distinct, so no two replicas are in the same failure domain. If the retry limit is reached, the
-// result has fewer devices than requested (firstn) or contains holes (indep).
+// With chooseleaf, the requested type is the failure domain. Below each accepted bucket, a second search finds one
+// device. The buckets are distinct, so no two replicas are in the same failure domain. If the retry limit is reached,
+// the result has fewer devices than requested (firstn) or contains holes (indep).
 //
 // Weights and reweights are 16.16 fixed point (Weight). This package does no I/O, reads no clock and has no global
 // state. NewMapper rejects an invalid map with an error that lists its problems. The Mapper of a valid map never fails,

@@ -13,7 +13,7 @@ import (
 type dumpReader struct {
 	err      error
 	warnings []string
-	seen     map[string]bool // kinds of warnings already reported
+	seen     map[string]bool // deduplication keys of the warnings already reported; see warnOnce
 }
 
 func newDumpReader() *dumpReader { return &dumpReader{seen: make(map[string]bool)} }
@@ -22,7 +22,7 @@ func (r *dumpReader) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
-// warnOnce adds a warning unless one of the same kind was already added.
+// warnOnce adds a warning, using kind as a deduplication key: only the first warning with a given kind is kept.
 func (r *dumpReader) warnOnce(kind, format string, args ...any) {
 	if !r.seen[kind] {
 		r.seen[kind] = true
@@ -34,7 +34,7 @@ func (r *dumpReader) warnOnce(kind, format string, args ...any) {
 type node struct {
 	r     *dumpReader
 	path  string
-	kind  string // the path without indices, which is the same for all elements of a list
+	kind  string // the path without list indices; used as the key for deduplicating warnings
 	value mapfile.Value
 
 	fields map[string]mapfile.Value // the fields of an object; nil for other values
@@ -106,8 +106,8 @@ func (n node) list() []node {
 	return nodes
 }
 
-// element returns the node for one element of a collection. The index is left out of the node's kind, so that a warning
-// is reported once for the whole collection.
+// element returns the node for one element of a collection. The element inherits the collection's kind, which is the
+// key for deduplicating warnings, so a warning is reported once per collection rather than once per element.
 func (n node) element(index string, value mapfile.Value) node {
 	return newNode(n.r, n.path+"["+index+"]", n.kind, value)
 }

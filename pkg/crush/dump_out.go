@@ -7,8 +7,8 @@ import (
 )
 
 // Dump returns the map as JSON, in the format of "crushtool --dump" and "ceph osd crush dump". Weights are integers in
-// 16.16 fixed point. The weights of choose_args are decimals that Ceph converts through a float32. Unused ids below the
-// largest device id appear as devices without a class. Type 0 appears even if it has no name.
+// 16.16 fixed point, except in choose_args, where they are decimals with float32 precision, as in Ceph. Unused ids
+// below the largest device id appear as devices without a class. Type 0 appears even if it has no name.
 func (m *Map) Dump() []byte {
 	d := dumpMap{
 		Devices:    m.dumpDevices(),

@@ -12,8 +12,8 @@ import (
 // ErrUnknownItem means that the map has no device or bucket with that name or id.
 var ErrUnknownItem = errors.New("no such device or bucket")
 
-// Location is a position in the hierarchy, given by its ancestor buckets, such as "host=h1 rack=r2". A bucket that does
-// not exist yet is created under the next higher bucket in the location.
+// Location is a position in the hierarchy, given by its ancestor buckets, such as "host=h1 rack=r2". When an item is
+// placed at a location, any missing bucket is created under the next higher bucket in the location.
 type Location []Place
 
 // Place is one bucket of a location.
@@ -136,7 +136,7 @@ func (b *Bucket) index(id ItemID) int {
 }
 
 // weight returns the weight of an item. A bucket's weight is the sum of its items' weights, and a device's weight is
-// the one recorded in its parent bucket.
+// read from its entry in the parent bucket.
 func (e *editor) weight(id ItemID) (Weight, error) {
 	if b, ok := e.m.Bucket(id); ok && !b.IsShadow() {
 		return b.Weight(), nil
@@ -290,8 +290,8 @@ func (e *editor) updateParents(b *Bucket) {
 	}
 }
 
-// updateParentSet updates one weight set, setting the weight of the parent's item i to the sum of the child's item
-// weights in that set.
+// updateParentSet propagates a child's weight within one weight set. It sums the weights that the set gives to the
+// child's items, and stores the sum as the weight of item i in the parent.
 func (e *editor) updateParentSet(set *ChooseArgs, parent *Bucket, i int, child *Bucket) {
 	a := set.arg(parent.ID)
 	if a == nil {

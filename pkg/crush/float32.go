@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// parseTextWeight converts a decimal in the text format to a weight. Like crushtool, it goes through a float32, whose
-// 24 bits of precision can represent every weight below 256, but only some of the larger ones.
+// parseTextWeight converts a decimal in the text format to a weight. Like crushtool, it parses the decimal as a
+// float32, whose 24 bits of precision can represent every weight below 256, but only some larger weights.
 func parseTextWeight(s string) (Weight, error) {
 	f, err := strconv.ParseFloat(s, 32)
 	if err != nil || strings.Trim(s, "0123456789.eE+-") != "" {

@@ -52,7 +52,7 @@ func (h Hash) hash4(a, b, c, d uint32) uint32 {
 	return rjenkins4(a, b, c, d)
 }
 
-// block holds the ids or hashes of items that are hashed together.
+// block holds the ids of a batch of items to hash, or the resulting hashes.
 type block [16]uint32
 
 // hash3s computes hash3 for up to 16 items with the same input and attempt number.
@@ -88,16 +88,16 @@ func xxHash(a, b, c uint32, more ...uint32) uint32 {
 	return uint32(xxhash.Sum64(buf))
 }
 
-// rjenkinsSeed is the initial value of every rjenkins1 hash. x0 and y0 are padding words that fill out the three-word
-// input of the mix function.
+// rjenkinsSeed is the initial value of every rjenkins1 hash. x0 and y0 are constants that pad the input to the three
+// words that the mix function takes.
 const (
 	rjenkinsSeed = 1315423911
 	x0, y0       = 231232, 1232
 )
 
-// mixPart1, mixPart2 and mixPart3 together are Jenkins' reversible 96-bit mix (burtleburtle.net/bob/hash/evahash.html).
-// Each part is small enough for the compiler to inline. A whole mix is too large to inline, and a call would cost more
-// than the arithmetic.
+// mixPart1, mixPart2 and mixPart3 together implement Jenkins' reversible 96-bit mix
+// (burtleburtle.net/bob/hash/evahash.html). The mix is split in three so that the compiler can inline it, because the
+// overhead of a function call would exceed the cost of the arithmetic.
 func mixPart1(a, b, c uint32) (uint32, uint32, uint32) {
 	a = (a - b - c) ^ c>>13
 	b = (b - c - a) ^ a<<8

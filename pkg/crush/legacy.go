@@ -37,8 +37,9 @@ type permutation struct {
 	order  []uint32
 }
 
-// list tries the items from the newest (last) to the oldest. It chooses an item with probability weight/(its weight +
-// the weights of all older items), so an appended item takes only its own share of data from the others.
+// list tries the items from the newest (last) to the oldest. It accepts each item with a probability equal to the
+// item's weight divided by the total weight of that item and all older ones. Appending an item therefore moves data
+// only to the new item, never between existing items.
 func (b *bucket) list(x, r uint32) int {
 	for i := len(b.items) - 1; i > 0; i-- {
 		u := uint64(b.hash.hash4(x, uint32(b.items[i]), r, uint32(b.id)) & 0xffff)

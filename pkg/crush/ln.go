@@ -2,9 +2,9 @@ package crush
 
 import "math/bits"
 
-// negLog returns −log2((u+1)/2^16) · 2^44 for a 16-bit u. This is 0 for the best possible draw, and large for a bad
-// one. The result matches Ceph bit for bit: Ceph's crush_ln computes 2^44·log2(u+1), from which Ceph then subtracts
-// 2^48.
+// negLog returns −log2((u+1)/2^16) · 2^44 for a 16-bit u. The result is 0 for the largest u and grows as u decreases.
+// It matches Ceph bit for bit, except for the sign: Ceph's crush_ln computes 2^44·log2(u+1), from which Ceph then
+// subtracts 2^48.
 //
 // u+1 is shifted left until it lies in [2^15, 2^16], and the shift count gives the integer part of the logarithm.
 // lnTable gives the fractional part in coarse steps, 128 per power of two. The remaining factor has the form 1 +

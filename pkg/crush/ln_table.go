@@ -1,8 +1,7 @@
 package crush
 
-// Every Ceph cluster uses the numbers below to place data, so they must not change, even where they deviate from the
-// formulas. They are the table that Ceph publishes (src/crush/crush_ln_table.h, as built into its release 16.2.15).
-// They approximately follow these formulas:
+// Every Ceph cluster uses the numbers below to place data, so they must not change, even where they are mathematically
+// inexact. They are copied from Ceph 16.2.15 (src/crush/crush_ln_table.h) and approximate these formulas:
 //
 //	lnTable[k].reciprocal ≈ 2^48 · 128/(128+k)      k = 0 … 128
 //	lnTable[k].log        ≈ 2^48 · log2(1 + k/128)

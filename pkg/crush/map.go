@@ -23,8 +23,8 @@ type TypeID int32
 // RuleID identifies a rule.
 type RuleID int32
 
-// These limits bound the memory that a malicious map can consume, because a Mapper allocates memory for every id up to
-// the largest one. No real cluster reaches them.
+// These limits bound the memory that a malicious map can consume. The ids are limited because a Mapper allocates memory
+// for every id up to the largest one. No real cluster reaches these limits.
 const (
 	MaxDeviceID     = 1<<20 - 1 // largest device id
 	MinBucketID     = -1 << 20  // smallest bucket id
@@ -103,9 +103,9 @@ func (b *Bucket) Weight() Weight {
 // IsShadow reports whether the bucket belongs to the shadow tree of a device class.
 func (b *Bucket) IsShadow() bool { return b.ShadowOf != 0 }
 
-// ChooseArgs is a weight set. It overrides the weights of some buckets and the ids that they hash, so that a balancer
-// can even out the distribution without changing the real weights. Ceph keeps optional per-pool sets and a default set
-// with id -1.
+// ChooseArgs is a weight set. For some buckets, it overrides the item weights and the item ids that are fed to the
+// hash, so that a balancer can even out the distribution without changing the real weights. Ceph keeps optional
+// per-pool sets and a default set with id -1.
 type ChooseArgs struct {
 	ID   int64
 	Args []ChooseArg // descending bucket id

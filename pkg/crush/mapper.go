@@ -160,7 +160,7 @@ func (mp *Mapper) Map(dst []ItemID, s *Scratch, q Query) []ItemID {
 // attempts, including the first.
 type settings struct {
 	tries         int // descents for each position
-	leafTries     int // chooseleaf descents below each chosen bucket; if 0, leafTriesFor decides
+	leafTries     int // chooseleaf descents below each chosen bucket; 0 selects the default, see leafTriesFor
 	localTries    int
 	localFallback int
 	descendOnce   bool

@@ -12,9 +12,9 @@ var mapWords = []string{
 	"choose_args", "bucket_id", "weight_set", "ids",
 }
 
-// isOtherText reports whether a line is clearly not part of the map, such as a title, a command line or a prompt. It
-// returns false for a line that resembles a declaration, so that the parser reports a typo instead of skipping the
-// line.
+// isOtherText reports whether a line is clearly not part of the map, such as a title, shell command or prompt that was
+// pasted along with it. It returns false for a line that resembles a declaration, so that the parser reports a typo
+// instead of skipping the line.
 func isOtherText(line []byte) bool {
 	words := strings.Fields(string(line))
 	if len(words) == 0 || words[0][0] == '#' {
@@ -25,8 +25,8 @@ func isOtherText(line []byte) bool {
 	return !declares && !bytes.ContainsAny(line, punctuation) && !slices.Contains(mapWords, words[0])
 }
 
-// blankOtherText blanks out the lines before the map, so that later lines keep their line numbers. If no declaration
-// follows them, it changes nothing, and the parser reports those lines as errors.
+// blankOtherText replaces unrelated lines before the map with blank lines, which preserves line numbers for error
+// messages. If the text has no declaration at all, it is returned unchanged, so that the parser reports an error.
 func blankOtherText(text []byte) []byte {
 	skipped := 0
 	for line := range bytes.Lines(text) {

@@ -56,15 +56,15 @@ func readText(text []byte) (*Map, []string, error) {
 	return p.m, p.warnings, nil
 }
 
-// textParser reads the text from start to end. Once err holds the first error, every token reads as end of input, so
-// that all loops stop, and the result is discarded.
+// textParser parses a text map in a single pass. After the first error is recorded in err, every token reads as end of
+// input, which terminates all parsing loops. The partial result is then discarded.
 type textParser struct {
 	text     []byte
 	lex      lexer
 	tok      token // the next token
 	m        *Map
 	warnings []string
-	warned   map[string]bool // kinds of warnings already reported
+	warned   map[string]bool // deduplication keys of the warnings already reported; see warnOnce
 	err      error
 
 	types     map[string]TypeID
@@ -200,7 +200,7 @@ func (p *textParser) warn(at position, format string, args ...any) {
 	p.warnings = append(p.warnings, at.errorf(format, args...).Error())
 }
 
-// warnOnce adds a warning unless one of the same kind was already added.
+// warnOnce adds a warning, using kind as a deduplication key: only the first warning with a given kind is kept.
 func (p *textParser) warnOnce(kind string, at position, format string, args ...any) {
 	if !p.warned[kind] {
 		p.warned[kind] = true

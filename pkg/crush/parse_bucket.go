@@ -119,9 +119,9 @@ func (p *textParser) itemDecl() itemDecl {
 	return it
 }
 
-// swapForwardReferences handles a bucket that is declared before one of its items by swapping the two declarations, as
-// crushtool does. This resolves only simple cases. In other cases the item is still unknown when the bucket is built,
-// which is an error.
+// swapForwardReferences handles a bucket that is declared before one of its child buckets by swapping the two
+// declarations, as crushtool does. Swapping resolves only simple forward references; any that remain cause an
+// unknown-item error when the bucket is built.
 func swapForwardReferences(decls []*bucketDecl) error {
 	index := make(map[string]int) // declaration order; as in crushtool, not updated after a swap
 	for i, d := range decls {

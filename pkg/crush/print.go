@@ -80,7 +80,7 @@ func (p *printer) tunables() {
 	}
 }
 
-// devices prints the devices of the map, and those that only appear in buckets.
+// devices prints the map's declared devices, plus any undeclared devices that appear in buckets.
 func (p *printer) devices() {
 	rest := p.m.Devices
 	for i, held := range p.m.Holds() {
@@ -102,7 +102,7 @@ func classSuffix(class string) string {
 	return " class " + class
 }
 
-// declareTypes prints the types of the map, and those that only appear in buckets and rules.
+// declareTypes prints the map's declared types, plus any undeclared types that buckets or rules refer to.
 func (p *printer) declareTypes() {
 	declare := func(id TypeID) {
 		if _, known := p.types[id]; !known {
@@ -151,8 +151,8 @@ func (p *printer) bucket(id ItemID) {
 	p.line("}")
 }
 
-// algNote returns a comment for the text format, warning against bucket changes that would move more data than
-// necessary.
+// algNote returns the comment that is printed next to a bucket's algorithm in the text format. The comment warns
+// against edits that would make this algorithm move more data than necessary.
 func algNote(b *Bucket) string {
 	switch b.Alg {
 	case Uniform:

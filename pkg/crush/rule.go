@@ -16,8 +16,8 @@ type Rule struct {
 type RuleType uint8
 
 const (
-	Replicated RuleType = 1 // missing items shorten the mapping
-	Erasure    RuleType = 3 // missing items leave holes in the mapping
+	Replicated RuleType = 1 // positions that cannot be filled are dropped, so the result is shorter
+	Erasure    RuleType = 3 // positions that cannot be filled stay in the result as holes
 )
 
 func (t RuleType) String() string {
@@ -89,5 +89,6 @@ func (op Op) IsChoose() bool {
 // IsLeaf reports whether the step also finds one device below each chosen bucket.
 func (op Op) IsLeaf() bool { return op == OpChooseleafFirstn || op == OpChooseleafIndep }
 
-// IsFirstn reports whether a missing item makes the mapping shorter. Otherwise it leaves a hole.
+// IsFirstn reports whether the step uses firstn mode, which returns a shorter result if a position cannot be filled.
+// The other mode, indep, leaves a hole instead.
 func (op Op) IsFirstn() bool { return op == OpChooseFirstn || op == OpChooseleafFirstn }

@@ -12,10 +12,10 @@ import "math/bits"
 // between other items. That is why CRUSH moves so little data. (Weil et al., "CRUSH: Controlled, Scalable,
 // Decentralized Placement of Replicated Data", SC 2006, section 3.4 on straw; Ceph's Hammer release notes on straw2.)
 //
-// The computation uses integers. u has 16 bits, and −ln(u) is negLog(u), up to a factor that all straws share. The
-// logarithm is negative, so the longest straw has the smallest quotient negLog(u)/weight, rounded down. If quotients
-// are equal, the first item wins. An item with weight 0 wins only if all weights are 0, in which case the first item
-// wins.
+// The computation uses integers: u has 16 bits, and negLog(u) is −ln(u) times a constant that is the same for all
+// straws. Because ln(u) is negative, the longest straw is the one with the smallest quotient negLog(u)/weight, rounded
+// down. Ties go to the earliest item. An item with weight 0 wins only if all weights are 0, in which case the first
+// item wins.
 func (b *bucket) straw2(x, r uint32, weights []Weight, ids []ItemID) int {
 	winner, best := 0, ^uint64(0)
 	var hashes block

@@ -59,8 +59,8 @@ func strawLengths(weights []Weight, version int) []uint32 {
 	return lengths
 }
 
-// fixed converts a number to 16.16 fixed point in the same way as Ceph's C code on a 64-bit machine: upper bits that do
-// not fit are lost.
+// fixed converts a number to 16.16 fixed point. On overflow it discards the high bits, as Ceph's C code does on a
+// 64-bit machine.
 func fixed(length float64) uint32 {
 	length *= 0x10000
 	if length >= 1<<63 {

@@ -11,7 +11,7 @@ type Tracer interface {
 type Draw struct {
 	Bucket  ItemID
 	Attempt uint32 // Ceph's r
-	Leaf    bool   // part of the search for a device below a bucket that chooseleaf found
+	Leaf    bool   // the draw belongs to chooseleaf's nested search for a device
 	Winner  ItemID
 	Straws  []Straw2Draw // for a straw2 bucket: the straw of each item
 }

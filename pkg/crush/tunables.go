@@ -7,7 +7,8 @@ type Tunables struct {
 	LocalTries         int // retries within a bucket after a collision; 0 since bobtail
 	LocalFallbackTries int // retries within a bucket by permutation; 0 since bobtail
 	TotalTries         int // retries of a whole descent; the first attempt is not counted
-	// chooseleaf: if the device search below a bucket fails, restart from the top instead of retrying in that bucket
+	// DescendOnce, if nonzero, makes chooseleaf restart from the top when the device search below a bucket fails,
+	// instead of retrying within that bucket.
 	DescendOnce int
 	VaryR       int // chooseleaf: the draws below a bucket depend on the outer attempt
 	Stable      int // chooseleaf: the draws below a bucket do not depend on the position
@@ -27,7 +28,7 @@ var profiles = []struct {
 	{"jewel", Tunables{0, 0, 50, 1, 1, 1, 1, 54}}, // also "optimal" and "default"
 }
 
-// LegacyTunables returns the tunables of a text map that does not set any.
+// LegacyTunables returns Ceph's argonaut profile, which applies to a text map that sets no tunables.
 func LegacyTunables() Tunables { return profiles[0].tunables }
 
 // DefaultTunables returns the tunables for new maps: Ceph's jewel profile.

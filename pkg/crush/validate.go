@@ -173,8 +173,8 @@ func (v *validator) bucket(b *Bucket) {
 	}
 }
 
-// measureDepth returns the number of levels below an item, and reports cycles. An item may have several parents, so
-// measureDepth also enforces a limit on the number of paths from a bucket down to its devices.
+// measureDepth returns the number of levels below an item, and reports cycles. It also enforces a limit on the number
+// of paths from a bucket down to its devices, which can grow exponentially because an item may have several parents.
 func (v *validator) measureDepth(id ItemID, level int) int {
 	if id >= 0 || level > MaxDepth {
 		return 0

@@ -37,10 +37,10 @@ type Common struct {
 	CopyID    string        // UUID that isolates a cloned cluster from its original; empty if not a clone
 
 	openFiles []fs.FileInfo // files in Data that the daemon has open; see Hold
-	private   bool          // see MakePrivate
+	private   bool          // other users are denied access to Data; see MakePrivate
 
 	announcements map[string][]byte // files that Announce could not write yet, by name
-	spareSockets  map[string]int    // keyed by endpoint; see reusable
+	spareSockets  map[string]int    // duplicated descriptors of inherited sockets, by endpoint; see reusable
 
 	// For cluster tests. These settings are hidden from the help text.
 	WallSkew time.Duration // added to the wall clock, to test a machine whose clock is wrong

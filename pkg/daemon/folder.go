@@ -16,8 +16,8 @@ import (
 )
 
 // ErrFolderGone stops a daemon whose data directory was removed, renamed or replaced, or whose file system was
-// unmounted. The process could still write to its open files, but writes that it acknowledged would be lost when it
-// next starts.
+// unmounted. The process could still write to its open files, but it would not find them after a restart, so
+// acknowledged writes would be lost.
 var ErrFolderGone = errors.New("it is no longer the file that this daemon has open, so new writes would be gone at the next start")
 
 // checkFolderEvery is how often a daemon checks its directory.

@@ -19,16 +19,17 @@ import (
 )
 
 const (
-	ballastEvery = 500 * time.Millisecond // how often the ballast is resized; writes may wait this long
+	// how often the ballast (see Supervise) is resized; on a full disk, writes may wait this long
+	ballastEvery = 500 * time.Millisecond
 	restartPause = time.Second
 	fullBelow    = 1 << 20  // the disk is logged as full when free bytes drop below this
 	freeAbove    = 32 << 20 // the disk is logged as having space again when free bytes exceed this
 )
 
-// Supervise calls run, which opens the data directory and serves. If run fails because the disk is full, Supervise
-// calls it again so that the daemon recovers automatically, unless the error matches an entry in final. Supervise also
-// logs when the disk fills up. On a copy-on-write file system it manages the ballast, filler files that reserve disk
-// space and are released when the disk is full.
+// Supervise calls run, which opens the data directory and runs the daemon. If run fails because the disk is full,
+// Supervise retries it so that the daemon recovers automatically, unless the error matches one of the errors in final.
+// Supervise also logs when the disk fills up. On a copy-on-write file system it manages the ballast: filler files that
+// reserve disk space and are released when the disk is full.
 func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() error, final ...error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -89,7 +90,9 @@ func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
 
 func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
 	if _, err := os.Stat(filepath.Join(c.Data, "pid")); err != nil {
-		return // no daemon has ever served from here, so the path may be wrong; create no ballast
+		// Without a pid file, no daemon has ever run in this directory. The path may be wrong, so do not create ballast
+		// files in it.
+		return
 	}
 	if err := diskspace.BallastOf(c.Data).Adjust(free); err != nil {
 		log.Debug("cannot adjust the ballast", "err", err)
@@ -99,7 +102,8 @@ func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
 // writeAnnouncements writes any files still pending from Announce. On a full disk it overwrites them in place; if that
 // fails too, they stay pending.
 func (c *Common) writeAnnouncements() error {
-	// sorted so that the pid file is written last; scripts wait for it
+	// Write the files in name order, which puts the pid file last. Scripts treat the pid file as the signal that the
+	// other files are ready.
 	for _, name := range slices.Sorted(maps.Keys(c.announcements)) {
 		path, text := filepath.Join(c.Data, name), c.announcements[name]
 		err := durable.WriteFile(path, text, c.fileMode())
@@ -115,8 +119,8 @@ func (c *Common) writeAnnouncements() error {
 	return nil
 }
 
-// reusable returns an endpoint that a new listener can use. Listening on an inherited socket closes its descriptor, so
-// reusable keeps a duplicate of the descriptor for the next time the daemon restarts within this process.
+// reusable returns an endpoint to listen on in place of the given one. Listening on an inherited socket consumes its
+// descriptor, so reusable keeps a duplicate, which lets the daemon listen again if it restarts within the same process.
 func (c *Common) reusable(endpoint string) string {
 	number, inherited := strings.CutPrefix(endpoint, Inherited)
 	fd, err := strconv.Atoi(number)

@@ -19,7 +19,8 @@ const memoryShare = 80
 
 const (
 	memoryEvery = 5 * time.Second // how often the cgroup's limit is read, because it may change
-	findEvery   = 12              // limit reads per lookup of the process's cgroup, which is much more expensive
+	// the process's cgroup is looked up only once per this many reads, as the lookup is expensive
+	findEvery = 12
 )
 
 // keepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT
@@ -60,8 +61,8 @@ func Memory() int64 {
 	return 0
 }
 
-// limitFiles returns the files with the memory limits of the process's cgroups and their parents. root is the directory
-// that contains proc and the mounted cgroups.
+// limitFiles returns the paths of the memory limit files of the process's cgroups and their ancestors. root is the file
+// system root under which /proc and the cgroup mounts are found.
 func limitFiles(root string) []string {
 	groups, err := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	if err != nil {
@@ -108,7 +109,7 @@ type cgroupMount struct {
 }
 
 // within returns a cgroup's path relative to the mount point. Inside a container the path may lie outside the mount, in
-// which case the process's cgroup is the mount's root.
+// which case within assumes that the process's cgroup is the mount's root.
 func (m *cgroupMount) within(path string) string {
 	rel, err := filepath.Rel(m.root, path)
 	if err != nil || rel == ".." || strings.HasPrefix(rel, "../") {

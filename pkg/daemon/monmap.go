@@ -30,8 +30,8 @@ func (c *Common) Monitors(file *world.Cluster, log *slog.Logger) (dests []core.D
 	return slices.Clip(c.WithKnownMonitors(file).Dests()), kept.Version
 }
 
-// WithKnownMonitors returns a copy of the cluster file extended with every monitor returned by Monitors. The copy must
-// be used only for connecting, because a name may appear with several addresses.
+// WithKnownMonitors returns a copy of the cluster file extended with every monitor returned by Monitors. Use the copy
+// only for connecting, because it may list the same monitor several times with different addresses.
 func (c *Common) WithKnownMonitors(file *world.Cluster) *world.Cluster {
 	kept, _ := c.storedMonitors(file) // Monitors logs the error
 	all := *file

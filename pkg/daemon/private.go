@@ -12,8 +12,8 @@ import (
 const otherUsers fs.FileMode = 0o007
 
 // MakePrivate denies other users access to the data directory and its contents, including files written by older
-// releases. It does so only if the daemon has a key, in which case reading the files directly would bypass
-// authentication. Group access is kept, for backups.
+// releases. It does nothing unless the daemon has a keyring, because its purpose is to stop local users from bypassing
+// authentication by reading the files directly. Group access is kept, for backups.
 func (c *Common) MakePrivate(log *slog.Logger) {
 	if _, err := os.Stat(c.KeyringPath()); err != nil {
 		return

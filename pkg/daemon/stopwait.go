@@ -51,8 +51,8 @@ func BeforeEnd(ctx context.Context, wait func(context.Context)) {
 }
 
 // StopWhenDispensable makes the daemon keep serving after a stop signal until the monitors confirm that it is safe to
-// stop, through a command such as "osd ok-to-stop", or until StopWait has passed. This keeps the cluster available when
-// all daemons are restarted, whether one by one or all at once.
+// stop, through a command such as "osd ok-to-stop", or until StopWait has elapsed. This keeps the cluster available
+// during a restart of all daemons, whether they are signaled one by one or simultaneously.
 func (c *Common) StopWhenDispensable(ctx context.Context, cluster *world.Cluster, log *slog.Logger, question string, args client.Args) {
 	if c.StopWait <= 0 {
 		return
@@ -100,7 +100,7 @@ func (c *Common) reasonToStay(ctx context.Context, cluster *world.Cluster, quest
 	return cmp.Or(reply.Why, "the monitors do not know yet"), nil
 }
 
-// askAgain is how often a stopping daemon asks whether it may exit.
+// askAgain is how often a stopping daemon asks the monitors whether it is safe to exit.
 const askAgain = time.Second
 
 // awaitDispensable waits until reasonToStay returns "" or the timeout expires. It calls log with each new reason.

@@ -82,7 +82,8 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 	dir = filepath.Clean(dir)
 	parent := filepath.Dir(dir)
 	if info, err := os.Stat(dir); err == nil && info.IsDir() {
-		if err := SyncDir(parent); !errors.Is(err, fs.ErrPermission) { // another user's directory may not be readable
+		// Ignore permission errors, because the parent may belong to another user and be unreadable.
+		if err := SyncDir(parent); !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
 		return nil

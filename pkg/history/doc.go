@@ -6,7 +6,7 @@
 //	Outcome      done, rejected because of the object's state (missing, or a compare failed), or unknown
 //	Check        checks operations, object by object, and explains any violation
 //
-// Operations that certainly did not happen, for example because the disk was full or the pool is gone, do not belong in
-// a history. Operations that may have happened are Unknown: they may take effect at any time after they started, or
-// never.
+// Operations that definitely had no effect, for example because the disk was full or the pool was deleted, must be left
+// out of a history. Operations that may have had an effect are Unknown: they may take effect at any time after they
+// started, or never.
 package history

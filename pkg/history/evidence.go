@@ -2,9 +2,9 @@ package history
 
 import "strings"
 
-// evidence shows which operations with an unknown outcome may have taken effect. Operations that left no evidence can
-// be omitted from the search, which matters because the number of possible orders grows quickly with each unknown
-// operation.
+// evidence summarizes what clients observed of one object, in order to decide which operations with an unknown outcome
+// may have taken effect. Operations whose effects were never observed can be omitted from the linearizability search.
+// This matters because each unknown operation multiplies the number of orders to try.
 type evidence struct {
 	valuesOnly bool     // no compare or remove occurred, so only reads reveal which operations took effect
 	readValues []string // all values that were read
@@ -28,8 +28,8 @@ func evidenceOf(ops []Operation) evidence {
 //
 // Reads never matter, because they change nothing. A write or append does not matter if no read returned a value
 // containing its data: in that case no read was ordered between it and the next write, so omitting it does not change
-// whether the history is linearizable. This reasoning fails if the history has compares or removes, because their
-// outcomes can reveal the operation merely through the object's existence.
+// whether the history is linearizable. This shortcut does not apply if the history has compare-and-set or remove
+// operations, whose outcomes depend on whether the object exists and so can reveal a write whose data was never read.
 func (t *evidence) mayMatter(op *Operation) bool {
 	if op.Kind == Read {
 		return false

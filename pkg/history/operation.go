@@ -70,7 +70,8 @@ func (o *Operation) String() string {
 	return fmt.Sprintf("%v to %s  %s  %s: %s", o.Begin, end, o.Client, what, outcome)
 }
 
-// short abbreviates a value, keeping both ends because the right end shows what was appended last.
+// short abbreviates a value for display. It keeps the end as well as the start, because the end shows the most recent
+// append.
 func short(v string) string {
 	if len(v) > 60 {
 		return v[:20] + "…" + v[len(v)-36:]

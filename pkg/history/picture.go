@@ -9,15 +9,16 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Span is an event, such as a fault, that Picture draws alongside the operations.
+// Span is an event with a duration, such as a fault, that Picture draws alongside the operations.
 type Span struct {
-	Row      string // the affected daemon or group
+	Row      string // label of the timeline row to draw in: the affected daemon or group
 	Text     string
 	From, To time.Duration
 }
 
-// Picture writes an HTML page that shows each object's operations, in a valid linearization if there is one, with the
-// spans drawn above the operations. patience is the timeout for finding each object's linearization.
+// Picture writes an HTML timeline of each object's operations, with the spans drawn above them. If an object's history
+// is linearizable, the timeline also shows a valid order. patience limits the time spent searching for that order, per
+// object.
 func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration) error {
 	var all []porcupine.Operation
 	var last time.Duration

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// newBeside returns a sidecar, a process that serves HTTP next to the cluster: the web UI or the S3 gateway. Sidecars
-// are not cluster daemons, so List omits them.
+// newBeside returns a new sidecar. A sidecar is an HTTP server that runs alongside the cluster: the web UI or the S3
+// gateway. Sidecars are not cluster daemons, so List omits them.
 func (l *Lab) newBeside(k Kind) *Daemon {
 	return &Daemon{Name: string(k), Kind: k, State: Stopped, Folder: filepath.Join(l.dir, string(k)), Addresses: noAddresses(k)}
 }
@@ -57,9 +57,9 @@ func (d *Daemon) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// bindBeside opens the listening socket of a sidecar (the web UI or the S3 gateway) on the address at. If at is empty,
-// it listens on loopback, trying the sidecar's previous port first, then the port argument if it is set, and finally
-// any free port.
+// bindBeside opens the listening socket of a sidecar (the web UI or the S3 gateway). The at argument is the address to
+// listen on. If it is empty, bindBeside listens on loopback, trying the sidecar's previous port first, then the port
+// argument if it is set, and finally any free port.
 func (d *Daemon) bindBeside(at, port string) (*sockets, error) {
 	none := noAddresses(d.Kind)
 	if at != "" {

@@ -14,7 +14,8 @@ type Binaries struct {
 	OSD string `json:"osd"`
 }
 
-// HasDaemons is set by a binary that embeds the daemons and runs one of them when invoked as zeph-mon or zeph-osd.
+// HasDaemons reports whether the running executable embeds the daemons, so that it acts as zeph-mon or zeph-osd when
+// invoked under that name. Such an executable sets this variable itself.
 var HasDaemons bool
 
 // FindBinaries locates the daemon binaries. It looks next to the running executable, then uses the executable itself if
@@ -58,8 +59,8 @@ func besideSelf(name string) string {
 	return path
 }
 
-// command returns a command that runs a daemon binary. argv[0] is set to the daemon's usual name, whatever the file is
-// called.
+// command returns a command that runs a daemon binary. argv[0] is set to zeph-mon or zeph-osd, regardless of the
+// binary's file name.
 func (b Binaries) command(ctx context.Context, k Kind, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, b.of(k), args...)
 	cmd.Args[0] = "zeph-" + string(k)

@@ -22,8 +22,8 @@ func (l *Lab) Connect(ctx context.Context) (*client.Client, error) {
 }
 
 // ClientSettings returns the settings for a client that connects from the given node of the lab's network. node is a
-// client name (client.0, client.1 and so on) or a daemon's name. A client on a daemon's node is affected by that
-// daemon's partitions. Without Options.Netns, all clients share the machine's network.
+// client name (client.0, client.1 and so on) or a daemon's name. A client on a daemon's node is affected by the same
+// network partitions as that daemon. Without Options.Netns, all clients share the host's network.
 func (l *Lab) ClientSettings(ctx context.Context, node string) (zmq.Settings, error) {
 	var settings zmq.Settings
 	err := l.update(ctx, func(s *state) error {

@@ -25,7 +25,7 @@ func (l *Lab) Pause(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error { return d.signalAndWait(ctx, syscall.SIGSTOP, Paused) })
 }
 
-// Resume continues a paused daemon.
+// Resume resumes a paused daemon with SIGCONT.
 func (l *Lab) Resume(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.currentState() != Paused {
@@ -105,9 +105,9 @@ func (d *Daemon) awaitReady(ctx context.Context) error {
 }
 
 // AddOSD creates and starts an OSD, and returns its name. A negative id selects the lowest free id. The at argument is
-// the CRUSH location; if it is empty, the location with the fewest OSDs is used. The data directory is created without
-// holding the lab's lock, so that OSDs added in parallel also start together. If they came up one at a time, each would
-// trigger another round of peering.
+// the CRUSH location; if it is empty, the location with the fewest OSDs is used. AddOSD does not hold the lab's lock
+// while it creates the data directory, so that concurrent calls start their OSDs at about the same time. If the OSDs
+// came up one at a time, each would trigger another round of peering.
 func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 	var s *state
 	var added *Daemon

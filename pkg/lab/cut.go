@@ -17,7 +17,8 @@ type Cut struct {
 	Refuse    bool      `json:"refuse,omitempty"` // reset and refuse connections instead of silently dropping packets
 	Large     bool      `json:"large,omitempty"`  // drop only packets over 1,000 bytes, like an MTU mismatch
 	Port      string    `json:"port,omitempty"`   // drop only packets for this listener, such as cluster.data
-	// if nonzero, send packets to this netfilter queue instead of dropping them (see Delay)
+	// Queue, if nonzero, is the number of a netfilter queue that receives the packets, which are then not dropped; see
+	// Delay.
 	Queue int `json:"queue,omitempty"`
 
 	// Deprecated: use Daemon.
@@ -32,8 +33,8 @@ type Direction string
 // The packet directions.
 const (
 	Both Direction = ""
-	Out  Direction = "out" // what the daemon sends
-	In   Direction = "in"  // what the daemon receives
+	Out  Direction = "out" // packets that the daemon sends
+	In   Direction = "in"  // packets that the daemon receives
 )
 
 func (c Cut) String() string {
@@ -115,7 +116,7 @@ func (l *Lab) Cuts() ([]Cut, error) {
 	return s.Cuts, nil
 }
 
-// Heal removes one cut that equals c. It returns nil if there is none.
+// Heal removes the first active cut that equals c. It is not an error if there is no such cut.
 func (l *Lab) Heal(ctx context.Context, c Cut) error {
 	return l.update(ctx, func(s *state) error {
 		left := c.RemoveFrom(s.Cuts)
@@ -183,8 +184,8 @@ func (l *Lab) applyCuts(s *state) error {
 	return l.setRouterRules(rules)
 }
 
-// setUpNetwork prepares the network before the first connection is made, so that the packet filter can attribute all
-// connections to daemons.
+// setUpNetwork prepares the lab's network. It must run before any connection is opened, so that the packet filter can
+// tell which daemon each connection belongs to.
 func (l *Lab) setUpNetwork(s *state) error {
 	if s.Netns {
 		if err := l.createNetwork(s); err != nil {
@@ -233,8 +234,8 @@ func (s *state) filterRules() []string {
 		opens := fmt.Sprintf("-p tcp -m owner --gid-owner %d -m conntrack --ctdir ORIGINAL", s.group(d))
 		mark = append(mark, fmt.Sprint(opens, " -j CONNMARK --set-mark ", s.group(d)))
 		if d.Detour > 0 {
-			// Connections opened before the daemon was redirected to the proxy bypass it, so reset them to make the
-			// daemon reconnect through the proxy.
+			// Connections that the daemon opened before it was redirected still bypass the proxy. Reset them so that
+			// the daemon reconnects through the proxy.
 			cuts.Add(Cut{Refuse: true}, []string{opens + " ! --ctstate DNAT"})
 		}
 	}

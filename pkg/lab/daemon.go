@@ -45,14 +45,14 @@ type Daemon struct {
 	Location  string    `json:"location,omitempty"` // CRUSH location of an OSD, such as "host=h1 rack=r1"
 	Store     string    `json:"store,omitempty"`    // id of a monitor's store
 
-	Unmade   bool     `json:"unmade,omitempty"`   // a newly added OSD whose directory may be incomplete
+	Unmade   bool     `json:"unmade,omitempty"`   // the OSD was just added, and mkfs may not have finished
 	Capacity uint64   `json:"capacity,omitempty"` // OSD capacity in bytes; 0 means the lab's default
 	Env      []string `json:"env,omitempty"`      // additional environment variables
 	Twin     *Daemon  `json:"twin,omitempty"`     // a second OSD running from a copy of the directory, if any
 	// Detour is the port of the proxy that duplicates this daemon's messages (see Repeat), or 0 if there is none.
 	Detour int `json:"detour,omitempty"`
 
-	// pid of the strace process that hangs or slows the daemon's disk, or 0
+	// Strace is the pid of the strace process that hangs or slows the daemon's disk, or 0 if there is none.
 	Strace      int    `json:"strace,omitempty"`
 	StraceBegan string `json:"strace_began,omitempty"` // start time of the strace process, to detect a reused pid
 	Slow        bool   `json:"slow,omitempty"`         // whether strace slows the disk rather than hanging it

@@ -18,8 +18,8 @@ func CanDelay() error {
 	return q.Close()
 }
 
-// Delay adds latency to the packets that match c instead of dropping them, until Heal is called. The calling process
-// services the netfilter queue that holds the packets, so the delay ends when that process exits.
+// Delay adds latency to the packets that match c, until Heal is called. The packets are held in a netfilter queue that
+// the calling process services, so the delay also ends when that process exits.
 func (l *Lab) Delay(ctx context.Context, c Cut, by time.Duration) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenQueue(namespace, by) })
 }

@@ -18,7 +18,8 @@ func originalDestination(c *net.TCPConn) (string, error) {
 	}
 	var to string
 	wrong := raw.Control(func(fd uintptr) {
-		// The result is a 16-byte sockaddr_in (family, port, address), which fits in an IPv6Mreq.
+		// The result is a 16-byte sockaddr_in (family, port, address). Package syscall has no getsockopt for that type,
+		// so use the one for IPv6Mreq, which is large enough to hold it.
 		var answer *syscall.IPv6Mreq
 		if answer, err = syscall.GetsockoptIPv6Mreq(int(fd), syscall.IPPROTO_IP, originalDst); err == nil {
 			b := answer.Multiaddr

@@ -14,8 +14,8 @@
 // Daemons run in their own sessions and outlive the process that started them. The lab identifies a process by its pid,
 // start time and working directory, so it never signals an unrelated process that has reused the pid.
 //
-// The directory's contents take precedence over lab.json, which may be stale. If a start is interrupted, the next one
-// creates whatever is missing. A copy of the directory is a separate lab.
+// The directory's contents take precedence over lab.json, which may be stale. If startup is interrupted, the next
+// startup creates whatever is missing. A copy of the directory is a separate lab.
 //
 // A Lab is just the path of a directory. Each call takes the lock, reads lab.json, does its work and writes the file
 // back, so several processes can share a lab.

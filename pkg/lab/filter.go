@@ -34,9 +34,9 @@ func CanCut(host string) error {
 	return nil
 }
 
-// Filter is an iptables chain that one of the built-in chains jumps to for TCP packets. Its rules outlive this process,
-// so each rule carries an iptables comment that names its owner. The comment makes it possible to find and remove the
-// rules of a lab that no longer exists.
+// Filter is a custom iptables chain for TCP packets, called from one of the built-in chains. Its rules outlive this
+// process, so each rule carries an iptables comment that names its owner. The comment makes it possible to find and
+// remove the rules of a lab that no longer exists.
 type Filter struct {
 	Hook  string // the built-in chain that jumps to this one
 	Owner string // iptables comment that identifies the owner, such as "zeph lab DIR"

@@ -11,7 +11,8 @@ import (
 
 // In a lab without a packet filter, the daemons enforce partitions themselves; see package cutgate.
 
-// gateFile returns the path of the file that holds the partition rules that a daemon enforces itself.
+// gateFile returns the path of a daemon's partition rules file. The daemon reads the file and blocks the listed traffic
+// itself.
 func (l *Lab) gateFile(d *Daemon) string { return filepath.Join(l.dir, "cuts", d.Name) }
 
 // gateEnv returns the environment variable that points a daemon to its partition rules file. It returns nil if the lab
@@ -23,7 +24,7 @@ func (l *Lab) gateEnv(s *state, d *Daemon) []string {
 	return []string{cutgate.Env + "=" + l.gateFile(d)}
 }
 
-// checkGates returns an error unless the daemons can enforce a cut themselves.
+// checkGates returns an error if c needs a packet filter, so that the daemons cannot enforce it themselves.
 func (l *Lab) checkGates(s *state, c Cut) error {
 	if c.Refuse || c.Large || c.Port != "" || c.Queue > 0 || slices.Contains(c.From, Clients) {
 		return fmt.Errorf("%s: %w", l.dir, ErrNoCuts)

@@ -7,8 +7,8 @@ import (
 )
 
 // Each daemon that can be partitioned runs with its own Unix group id. The daemons all share one IP address and one
-// user, so the group id is the only way for the packet filter to tell them apart. The ids lie outside the range used
-// for named groups.
+// user, so the group id is the only way for the packet filter to tell them apart. The ids are chosen from a range that
+// system groups do not normally use.
 
 const (
 	firstGroup = 20_000 // all ids are below 65536, the limit in containers
@@ -16,7 +16,7 @@ const (
 	forMons    = 32     // portion of perLab reserved for monitors
 )
 
-// newGroups picks a random first group id for a lab.
+// newGroups picks a random range of group ids for a lab and returns the first id in it.
 func newGroups() int { return firstGroup + perLab*rand.IntN(170) }
 
 // group returns a daemon's group id.

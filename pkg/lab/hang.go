@@ -56,9 +56,9 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	})
 }
 
-// FailCommit makes one commit on a daemon's disk fail with EIO and waits for the daemon to exit. The daemon must exit,
-// because a retried sync can succeed even though the data was lost. If the daemon writes nothing while the fault is
-// armed, it keeps running.
+// FailCommit makes one commit on a daemon's disk fail with EIO and waits for the daemon to exit. Exiting is the only
+// safe response, because a retried sync can succeed even though the data was lost. If the daemon writes nothing while
+// the fault is armed, it keeps running.
 func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -92,8 +92,8 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	return nil
 }
 
-// Unhang undoes Hang or Slow. If the daemon tried to exit while its disk was hung, as a monitor does after a while, the
-// exit now completes.
+// Unhang undoes Hang or Slow. A daemon that was blocked while trying to exit can then finish exiting. This is usual for
+// monitors, which exit if their disk hangs for too long.
 func (l *Lab) Unhang(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if !d.isDiskHeld() {
@@ -103,7 +103,7 @@ func (l *Lab) Unhang(ctx context.Context, name string) error {
 	})
 }
 
-// Hold is a running strace that hangs or slows another process's disk.
+// Hold is an injected disk fault: a running strace process that hangs or slows another process's disk I/O.
 type Hold struct {
 	Pid   int
 	Began string // start time, to detect a reused pid
@@ -137,8 +137,9 @@ func isInJournal(path string) bool { return filepath.Base(filepath.Dir(path)) ==
 
 func delayOption(delay time.Duration) string { return fmt.Sprint("delay_enter=", delay.Microseconds()) }
 
-// startHold starts an strace that injects a fault into the given system calls whenever a process makes them on one of
-// the files. strace logs those calls to callsFile and its own output to messages.
+// startHold starts an strace process that injects a fault into the given system calls whenever process pid makes them
+// on one of the given files. strace logs the calls to callsFile, and writes its own diagnostics to the file named by
+// messages.
 func startHold(ctx context.Context, pid int, files []string, messages, callsFile, calls, fault string) (Hold, error) {
 	args := []string{"-f", "-p", fmt.Sprint(pid), "-o", callsFile, "-e", "signal=none",
 		"-e", "trace=" + calls, "-e", "inject=" + calls + ":" + fault}
@@ -183,7 +184,7 @@ func (h Hold) process() *Daemon {
 	return &Daemon{Name: "strace", State: Dead, Pid: h.Pid, Began: h.Began}
 }
 
-// Holds reports whether strace is still running.
+// Holds reports whether the fault is still in effect, that is, whether strace is still running.
 func (h Hold) Holds() bool { return h.Pid != 0 && !h.process().hasExited() }
 
 // Release stops strace. It returns nil if strace has already exited.
@@ -207,7 +208,8 @@ func DatabaseFiles(folder string) ([]string, error) {
 	return files, err
 }
 
-// holdDisk calls start with the daemon's data files and a file for strace's output, and records the resulting Hold.
+// holdDisk injects a disk fault by calling start with the daemon's data files and a file for strace's output. It
+// records the resulting Hold in d.
 func (d *Daemon) holdDisk(start func(files []string, messages string) (Hold, error)) error {
 	files, err := DatabaseFiles(d.Folder)
 	if err == nil {

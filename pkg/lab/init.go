@@ -22,8 +22,8 @@ func RunAsInit() (code int, err error) {
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	// Use a separate process group, or the child would get Ctrl-C twice: from the terminal and forwarded by this
-	// process.
+	// Put the child in its own process group. Otherwise it would receive SIGINT twice on Ctrl-C: once from the terminal
+	// and once forwarded by this process.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		return 0, err

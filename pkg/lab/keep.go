@@ -62,7 +62,7 @@ func (k *keeper) check(ctx context.Context) error {
 	switch {
 	case len(s.running()) > 0:
 	case slices.ContainsFunc(s.Daemons, func(d *Daemon) bool { return d.State == Stopped }):
-		// The daemons were stopped by Down, not killed.
+		// No daemon is running and at least one was stopped deliberately, so another process has taken the lab down.
 		return ErrNotRunning
 	case k.gaveUp:
 		return fmt.Errorf("%s: no daemon is running any more", k.l.dir)

@@ -86,8 +86,8 @@ func openBlank(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_WRONLY, 0)
 }
 
-// processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. With more threads, the daemons
-// would spend most of their time handing work from one thread to another.
+// processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. If every daemon used all CPUs,
+// the daemons would spend most of their time on handoffs between threads.
 func processors(daemons int) []string {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return nil

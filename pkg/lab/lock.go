@@ -32,7 +32,7 @@ func (l *Lab) lock(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// Sleep waits for d. If ctx is done first, it returns the cause.
+// Sleep waits for d. If ctx is done first, it returns context.Cause(ctx).
 func Sleep(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()

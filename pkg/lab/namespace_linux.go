@@ -10,7 +10,8 @@ import (
 	"syscall"
 )
 
-// setns is the system call's number on each architecture. Package syscall does not define it for all of them.
+// setns holds the number of the setns system call by architecture, because package syscall does not define it for every
+// architecture.
 var setns = map[string]uintptr{"386": 346, "amd64": 308, "arm": 375, "arm64": 268, "loong64": 268, "riscv64": 268, "ppc64le": 350, "s390x": 339}
 
 // inNamespace calls do in a network namespace, so that the sockets it opens and the processes it starts belong to that

@@ -34,7 +34,7 @@ const (
 	// In a lab with its own network, individual clients are named clientPrefix followed by a number from 0 to 255.
 	clientPrefix  = "client."
 	clientsSubnet = "10.77.1.0/24"
-	FirstClient   = clientPrefix + "0" // the node used by Connect
+	FirstClient   = clientPrefix + "0" // the network node from which Connect connects
 )
 
 // CanNetns returns nil if this machine can give a lab its own network, and otherwise an error that explains why not.
@@ -160,8 +160,8 @@ func (l *Lab) removeNetwork() error {
 	return err
 }
 
-// ownerPrefix, followed by the lab's directory, is set as the alias of the router's loopback interface. The alias is
-// used to find networks whose lab no longer exists.
+// ownerPrefix is the start of the alias of the router's loopback interface; the rest is the lab's directory. The alias
+// records which lab owns the network, so that orphaned networks can be found and removed.
 const ownerPrefix = "zeph lab "
 
 // removeStaleNetworks removes networks left behind by labs that have no running daemon.

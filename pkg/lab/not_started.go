@@ -12,10 +12,10 @@ import (
 	"zeph/pkg/core"
 )
 
-// removed returns the monitors that must not start because "zeph-mon recover" excluded them from the cluster. It maps
-// each one's name to the name of the monitor on which the recovery ran. The recovery leaves a file in the recovered
-// monitor's directory that lists each former member as "name/store id". If two removed monitors started, they could
-// form a quorum and thus a second cluster.
+// removed returns the monitors that must not start because "zeph-mon recover" excluded them from the cluster. If two of
+// them started, they could form a quorum and thus a second cluster. The result maps each excluded monitor's name to the
+// name of the monitor on which the recovery ran. The information comes from a file that the recovery leaves in that
+// monitor's directory, which lists each former member as "name/store id".
 func (s *state) removed() map[string]string {
 	// maps a former member's "name/store id" to the monitor on which the recovery ran
 	without := make(map[string]string)
@@ -48,8 +48,8 @@ func (d *Daemon) store() string {
 	return d.Store
 }
 
-// NotMemberError means that a monitor recovery removed a monitor from the cluster, so it must not start from its old
-// directory.
+// NotMemberError means that monitor Mon was dropped from the cluster when "zeph-mon recover" ran on monitor Recovered.
+// Mon must not start from its old directory.
 type NotMemberError struct{ Mon, Recovered string }
 
 func (e *NotMemberError) Error() string {
@@ -66,8 +66,8 @@ func (u *startup) startableOSDs() []*Daemon {
 	return slices.DeleteFunc(u.s.daemonsOf(OSD), func(d *Daemon) bool { return u.lost[d.Name] })
 }
 
-// findMissingFolders records the daemons whose directories are missing from a lab that has completed its setup. Up
-// starts the remaining daemons without them.
+// findMissingFolders records which daemons have lost their data directories. It applies only to a lab that has
+// completed its setup. Up skips those daemons and starts the rest.
 func (u *startup) findMissingFolders() {
 	u.lost = make(map[string]bool)
 	removed := u.s.removed()
@@ -76,7 +76,7 @@ func (u *startup) findMissingFolders() {
 			continue
 		}
 		u.lost[d.Name] = true
-		if removed[d.Name] == "" { // otherwise findRemovedMons prints the reason
+		if removed[d.Name] == "" { // for a removed monitor, findRemovedMons prints its own message
 			u.print("%-11s not started: %v", string(d.Kind)+" "+d.ID(), d.missingFolderError())
 		}
 	}

@@ -34,7 +34,7 @@ type Options struct {
 	Config  []Setting     // cluster settings, applied before the pool is created
 	Timeout time.Duration // timeout for the whole startup; default 60s
 	Page    bool          // also start the web UI (zeph serve)
-	PageAt  string        // HOST:PORT of the web UI; default: its previous loopback port if still free, or a new one
+	PageAt  string        // HOST:PORT of the web UI; default: loopback, on the previous port if it is still free
 
 	S3   bool   // also start the S3 gateway; implied if the lab had one before
 	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
@@ -85,7 +85,7 @@ func (o *Options) setDefaults() error {
 	return o.validate()
 }
 
-// Check validates the options. It does not check the directory.
+// Check validates all options except Dir.
 func (o Options) Check() error {
 	if o.Dir == "" {
 		o.Dir = "."

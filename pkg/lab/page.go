@@ -48,8 +48,8 @@ func (l *Lab) HasPage(pid int) bool {
 	return err == nil && s.Page != nil && s.Page.Pid == pid
 }
 
-// printPage starts the web UI if it was requested and prints its URL. Failure is not fatal, since the cluster works
-// without it.
+// printPage starts the web UI if it was requested and prints its URL. A failure to start is not fatal, because the
+// cluster works without the web UI.
 func (u *startup) printPage(ctx context.Context) {
 	// First stop the previous web UI process, which is still running if only the daemons were killed.
 	if err := terminate(ctx, withProcess(u.s.page()), time.Second); err != nil {

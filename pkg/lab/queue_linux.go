@@ -36,7 +36,7 @@ const (
 	queueMessages = 3 << 8 // netfilter subsystem id, in the high byte of the message type
 	msgPacket     = 0      // from the kernel: a packet has arrived
 	msgConfig     = 2
-	msgUpTo       = 3 // a verdict on all packets up to an id
+	msgUpTo       = 3 // NFQNL_MSG_VERDICT_BATCH: accept or drop all packets up to an id
 
 	attrPacket  = 1 // attribute whose value starts with the packet's id
 	attrVerdict = 2
@@ -50,8 +50,8 @@ const (
 
 	commandBind = 1
 	onlyMeta    = 1 // do not copy the packet's content
-	someBytes   = 2 // copy a prefix, so that the message also reports the packet's size
-	wholeGSO    = 4 // copy mode that includes the packet's first bytes, so that its size is reported too
+	someBytes   = 2 // copy mode that includes the packet's first bytes, so that its size is reported too
+	wholeGSO    = 4 // NFQA_CFG_F_GSO flag: queue GSO packets whole instead of segmenting them
 	accept      = 1
 
 	maxQueued = 1 << 16
@@ -218,7 +218,7 @@ func packetIn(m *syscall.NetlinkMessage) (id, size uint32, ok bool) {
 	return id, size, ok
 }
 
-// release releases packets when they are due.
+// release tells the kernel to pass each queued packet once its delay has elapsed.
 func (q *Queue) release() {
 	defer close(q.done)
 	for p := range q.due {
@@ -227,7 +227,7 @@ func (q *Queue) release() {
 		case <-q.closing:
 		}
 		verdict := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, accept), p.id)
-		// Write fails if an earlier verdict has released the packet already.
+		// Ignore the error: the write can fail because an earlier batch verdict has already released this packet.
 		_, _ = q.sock.Write(message(msgUpTo, q.Number, 0, attribute(attrVerdict, verdict)))
 	}
 }

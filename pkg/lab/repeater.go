@@ -12,9 +12,9 @@ import (
 	"sync"
 )
 
-// Repeater is a proxy that duplicates some of a daemon's messages. TCP never duplicates data, but a man-in-the-middle
-// attacker might. The proxy stops when this process exits; Mend then removes the redirection so that the daemon
-// connects directly again.
+// Repeater is a proxy that duplicates some of a daemon's messages. It simulates a replay attack, since TCP itself never
+// duplicates data. The proxy stops when this process exits; after that, call Mend to remove the redirection so that the
+// daemon connects directly again.
 type Repeater struct {
 	share    int // average number of duplicated messages per million
 	listener net.Listener
@@ -188,8 +188,8 @@ func (r *Repeater) repeat(to io.Writer, from io.Reader) error {
 	}
 }
 
-// readMessage reads all frames of a message. plain is false for a ZMTP command, and message is nil if the connection
-// has closed.
+// readMessage reads all frames of a message. plain is true for an application message and false for a ZMTP command.
+// message is nil if the connection has closed.
 func readMessage(in *bufio.Reader) (message []byte, plain bool, err error) {
 	for {
 		flags, err := in.ReadByte()

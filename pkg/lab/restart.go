@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Resize restarts an OSD with a different capacity in bytes, or with the lab's default if capacity is 0. It can be used
-// to fill a disk without writing any data.
+// Resize restarts an OSD with a different capacity in bytes, or with the lab's default if capacity is 0. Shrinking the
+// capacity simulates a full disk without writing any data.
 func (l *Lab) Resize(ctx context.Context, name string, capacity uint64) error {
 	return l.restart(ctx, name, func(d *Daemon) error {
 		if d.Kind != OSD {
@@ -17,8 +17,8 @@ func (l *Lab) Resize(ctx context.Context, name string, capacity uint64) error {
 	})
 }
 
-// SetEnv restarts a daemon with additional environment variables, such as ZEPH_WALL_SKEW=2h. If env is empty, the
-// daemon gets the same environment as the others.
+// SetEnv restarts a daemon with additional environment variables, such as ZEPH_WALL_SKEW=2h. An empty env removes any
+// variables set by an earlier call.
 func (l *Lab) SetEnv(ctx context.Context, name string, env ...string) error {
 	return l.restart(ctx, name, func(d *Daemon) error { d.Env = env; return nil })
 }

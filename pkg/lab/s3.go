@@ -17,7 +17,8 @@ const s3Kind Kind = "s3"
 const (
 	s3Program = "zeph-s3" // a separate binary, because it has many dependencies
 	s3Pool    = "s3"      // where zeph-s3 keeps the buckets
-	// bucket created at first start, unless NoPool is set or an environment variable lists buckets
+	// s3Bucket is the bucket created at first startup, unless NoPool is set or an environment variable lists the
+	// buckets to create.
 	s3Bucket = "demo"
 	s3Port   = "9000" // conventional port of development S3 servers; the lab picks another if it is taken
 	s3PGs    = 32     // number of placement groups in s3Pool
@@ -145,8 +146,8 @@ func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 }
 
 // printS3 starts the S3 gateway if wantsS3 is true, and prints its address. A failure to start is returned as an error
-// only if the caller explicitly asked for the gateway, because a lab that is merely restarting its earlier gateway is
-// usable without it.
+// only if the caller explicitly asked for the gateway. If the gateway is being started only because the lab had one
+// before, the lab comes up without it.
 func (u *startup) printS3(ctx context.Context) error {
 	if !u.wantsS3() {
 		return nil

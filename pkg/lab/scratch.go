@@ -80,7 +80,7 @@ func removeScratch(program string) error {
 	}
 	for _, folder := range folders {
 		if _, err := os.Stat(filepath.Join(folder, "owner")); err != nil {
-			continue // kept on purpose, or not a scratch directory
+			continue // no owner file: either kept deliberately by End, or not a scratch directory
 		}
 		owner, err := lockOwner(folder)
 		if err != nil {

@@ -75,8 +75,8 @@ func terminate(ctx context.Context, daemons []*Daemon, timeout time.Duration) er
 	return first
 }
 
-// kill sends SIGKILL and waits for the process to exit. It takes no context, because the wait is short and the process
-// must not be left behind.
+// kill sends SIGKILL and waits for the process to exit. It takes no context, because the wait is short and canceling it
+// could leave the process running.
 func kill(d *Daemon) error {
 	if err := d.signal(syscall.SIGKILL); err != nil {
 		return err

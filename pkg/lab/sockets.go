@@ -103,8 +103,8 @@ func stablePorts() (low, high int) {
 	return low, max(low, high)
 }
 
-// listenAtOld listens on a daemon's previous address. If the port is in use, it retries for a while, because the port
-// may be the local end of a short-lived connection.
+// listenAtOld listens on a daemon's previous address. If the port is in use, it retries for up to portTimeout, because
+// a short-lived outgoing connection may be using it as its source port.
 func listenAtOld(at string) (net.Listener, error) {
 	for end := time.Now().Add(portTimeout); ; time.Sleep(10 * pollInterval) {
 		l, err := net.Listen("tcp", at)

@@ -26,7 +26,8 @@ type state struct {
 
 	Capacity uint64 `json:"capacity"` // bytes per OSD
 
-	Home   running.FolderID `json:"home,omitzero"`     // the lab's directory; zero if written by an older release
+	// identity of the lab's directory; zero if an older release wrote the file
+	Home   running.FolderID `json:"home,omitzero"`
 	CopyID string           `json:"copy_id,omitempty"` // the daemons' --copy-id; empty unless the lab is a copy
 
 	Groups int   `json:"groups,omitempty"` // first Unix group id assigned to the daemons; 0 if none are assigned
@@ -34,7 +35,7 @@ type state struct {
 	Netns  bool  `json:"netns,omitempty"`  // whether each daemon has a network namespace
 	Cuts   []Cut `json:"cuts,omitempty"`   // active cuts and delays
 
-	// Complete is true once the cluster has been healthy. Until then, the next Up continues the setup.
+	// Complete is set when the cluster first becomes healthy. While it is false, Up resumes the initial setup.
 	Complete bool          `json:"complete"`
 	Setup    *initialSetup `json:"wanted,omitempty"` // what Up still has to apply; nil if complete
 

@@ -17,7 +17,7 @@ func parseState(text []byte) (*state, error) {
 	if err != nil {
 		return nil, errors.New("not a text file: expected JSON")
 	}
-	// unlike a Decoder, Unmarshal rejects trailing data
+	// Check for trailing data first. Unmarshal rejects it, but a json.Decoder does not.
 	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil {
 		return nil, err
 	}

@@ -20,11 +20,11 @@ import (
 // earlier Up was interrupted, it creates whatever is missing. If the lab is running, the error is a *RunningError.
 //
 // When restarting a lab that was healthy before, Up does not wait for full health: it returns as soon as the cluster
-// serves clients, or once no further PGs become active. Health warnings and daemons that failed to start are reported
-// to Progress.
+// can serve clients, or when the number of active PGs stops growing. Health warnings and daemons that failed to start
+// are reported to Progress.
 //
-// If Up fails or ctx is canceled, it leaves no process behind. For a new lab it also removes the data, unless other
-// clients could already have stored objects in the first pool.
+// If Up fails or ctx is canceled, it stops all processes that it started. For a new lab it also removes the data,
+// unless the first pool has already been created, because other clients may then have stored objects in it.
 func Up(ctx context.Context, opts Options) (*Lab, error) {
 	if err := opts.setDefaults(); err != nil {
 		return nil, err
@@ -132,8 +132,8 @@ func (u *startup) prepare() error {
 	return u.create()
 }
 
-// adviseToStart returns an error suffix for a partly running lab, with the command that starts a stopped daemon. It
-// returns "" if no daemon can be started.
+// adviseToStart returns a hint to append to the error for a partly running lab. The hint gives the command that starts
+// a stopped daemon, and is "" if no daemon can be started.
 func (s *state) adviseToStart() string {
 	removed := s.removed()
 	for _, d := range s.Daemons {
@@ -262,7 +262,7 @@ func (u *startup) startAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// If this Up is interrupted, the next one needs these files to continue.
+	// Save these files before starting any daemon, so that a later Up can resume if this one is interrupted.
 	if err := errors.Join(u.l.save(u.s), u.l.writeClusterFile(u.s), u.writeKeys(), u.writeNote()); err != nil {
 		return err
 	}

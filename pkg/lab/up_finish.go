@@ -95,7 +95,7 @@ func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemo
 }
 
 // markOriginalDown marks the original lab's OSDs down if this lab is a copy. The copied osdmap still shows those OSDs
-// as up, so this cluster would otherwise wait for them even though they do not belong to it.
+// as up, so the cloned cluster would otherwise wait for OSDs that will never respond to it.
 func (u *startup) markOriginalDown(ctx context.Context, conn commander) error {
 	if u.s.CopyID == "" {
 		return nil
@@ -189,7 +189,7 @@ func (u *startup) createPool(ctx context.Context, conn commander) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	u.isNew = false // once the pool exists, other clients can store objects
+	u.isNew = false // from now on cleanUp must keep the data, because other clients can write to the pool
 	if u.s.Setup.Pool == nil {
 		return nil
 	}

@@ -77,9 +77,9 @@ func (u *startup) printProblems(problems []error) {
 	}
 }
 
-// awaitReady waits until each daemon is ready or has exited. Once enough returns true for the cluster's status, it
-// waits at most stragglerWait for the remaining daemons. It returns the daemons that are ready, and an explanation for
-// each one that is not.
+// awaitReady waits until each daemon is ready or has exited. Once the enough callback returns true for the cluster's
+// status, the remaining daemons get at most stragglerWait longer. It returns the daemons that are ready, and an
+// explanation for each one that is not.
 func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -127,7 +127,7 @@ func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Stat
 	return st
 }
 
-// followsRestart reports whether a health check could be merely a side effect of the daemons having just started.
+// followsRestart reports whether a health check is one that is commonly raised for a short time after daemons restart.
 func followsRestart(c status.Check) bool {
 	return slices.Contains([]string{"MON_DOWN", "OSD_DOWN", "PG_AVAILABILITY", "PG_DEGRADED"}, c.Code)
 }

@@ -14,7 +14,7 @@ type Result string
 const (
 	Holds       Result = "holds"
 	DoesNotHold Result = "does not hold"
-	TooLoose    Result = "says too little" // the claim holds, but its bound is much looser than necessary
+	TooLoose    Result = "says too little" // the claim is true, but its bound is much looser than necessary
 )
 
 // Claim is the checker's assessment of one claim in a student's answer.
@@ -27,13 +27,13 @@ type Claim struct {
 	Runs   int      `json:"runs,omitempty"`  // number of seeds that the claim was tested with
 	Seeds  []uint64 `json:"seeds,omitempty"` // the seeds for which the claim does not hold
 	Why    string   `json:"why,omitempty"`   // the cause, in one or two sentences
-	Story  []Moment `json:"story,omitempty"` // what happened in the run with the first seed in Seeds
+	Story  []Moment `json:"story,omitempty"` // narrative of the run with the first seed in Seeds
 	Try    string   `json:"try,omitempty"`   // a hint on what the student should try next
 
 	run *sim.Options // the run that Story describes; nil if it was not simulated
 }
 
-// Moment is one timestamped line in the story (narrative) of a run.
+// Moment is one timestamped line in the narrative of a simulation run; see Claim.Story.
 type Moment struct {
 	AtMS int64  `json:"at_ms"` // time since the clients started
 	Text string `json:"text"`

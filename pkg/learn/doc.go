@@ -2,7 +2,7 @@
 //
 // An answer consists of claims, such as "no PG stops for more than a second". The checker tests each claim with many
 // random seeds. For a claim that does not hold, it writes a narrative (the "story") of what happened, when, and what to
-// try next. The same answer gets the same result on every machine.
+// try next. Grading is deterministic, so an answer gets the same result on every machine.
 //
 // Files:
 //

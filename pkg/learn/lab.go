@@ -46,7 +46,8 @@ func Find(number int) (*Lab, error) {
 	return nil, fmt.Errorf("lab %d: expected a number from 1 to %d", number, labs[len(labs)-1].Number)
 }
 
-// Prepare sets up, in the answer's directory, whatever a lab needs besides its files. It prints progress as it goes.
+// Prepare performs any setup that the lab needs beyond its files, such as starting the cluster for lab 6. dir is the
+// answer's directory, and status messages are written to progress.
 func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error {
 	if l.Number == 6 {
 		return startOnCall(ctx, dir, lab.Options{Page: true, Progress: progress})

@@ -66,7 +66,7 @@ func (j *judging) scenarioWithClaims(name string) (*scenario.Scenario, error) {
 	return f.Scenario, nil
 }
 
-// claimKind returns the words that identify a claim's kind, which must be unique within a file.
+// claimKind returns the key used to detect duplicate claims, because a file may have only one claim of each kind.
 func claimKind(c *scenario.Claim) string {
 	if c.Kind == scenario.HealthSays {
 		return string(c.Kind) + " " + c.Code
@@ -129,7 +129,7 @@ func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
 // acceptable bound.
 func tightEnough(e *scenario.Claim, runs []*sim.Report) string {
 	var gaps, healings []time.Duration
-	var missing []int // fraction of the time, per mille, in which some objects were unavailable
+	var missing []int // per run: share of the time during which some objects were unavailable, in thousandths
 	for _, r := range runs {
 		gaps, healings, missing = append(gaps, r.Gap), append(healings, r.Healing), append(missing, 1000-r.Available)
 	}

@@ -18,8 +18,8 @@ const (
 // data in ways that miss the point of the lab.
 var verbsOfLostWrite = []string{"kill", "start", "lose", "pool", "wait"}
 
-// judgeLostWrite checks lab 2. The answer's steps must lose an acknowledged write in three out of four runs. With
-// min_size 2 the same steps must not lose any write.
+// judgeLostWrite checks lab 2. The student's steps must cause an acknowledged write to be lost in at least three out of
+// four runs. With min_size 2, the same steps must not cause any write to be lost.
 func judgeLostWrite(j *judging) error {
 	f, err := j.readScenario(lostWriteFile, "the steps", func(s *scenario.Scenario) { s.Steps = nil })
 	if err != nil {
@@ -49,7 +49,7 @@ func judgeLostWrite(j *judging) error {
 	return nil
 }
 
-// judgeLoses checks that the student's steps do lose acknowledged writes.
+// judgeLoses checks that the student's steps cause acknowledged writes to be lost.
 func judgeLoses(s *scenario.Scenario, runs []*sim.Report) Claim {
 	c := Claim{File: lostWriteFile, Text: "an acknowledged write is lost in three out of four runs", Result: Holds, Runs: len(runs)}
 	var kept *sim.Report

@@ -21,8 +21,8 @@ const (
 	betweenTrouble = 6 * time.Second
 )
 
-// judgeFlapping checks lab 3. The student's settings must let the monitors tell dead OSDs from slow ones better than
-// the defaults do.
+// judgeFlapping checks lab 3. With the student's settings, the monitors must distinguish dead OSDs from slow ones more
+// accurately than with the default settings.
 func judgeFlapping(j *judging) error {
 	f, err := j.readScenario(settingsFile, "the two values under settings:", func(s *scenario.Scenario) { s.Heartbeat, s.Grace, s.Lease = 0, 0, 0 })
 	if err != nil {

@@ -69,7 +69,8 @@ type placementTrial struct {
 	seed    uint64
 	ran     func()     // called after each run of the program
 	m       *crush.Map // the original CRUSH map
-	// the program's three inputs: the original cluster, one with an OSD added, and one with an OSD removed
+	// given holds the program's input and output for three clusters: the original, one with an OSD added, and one with
+	// an OSD removed.
 	given  []*ownPlacement
 	scores map[string]placement.Score
 }
@@ -135,7 +136,7 @@ type osdPlace struct {
 	host, rack string
 }
 
-// ownPlacement presents the program's output for one cluster as a placement.Algorithm.
+// ownPlacement wraps the output of the student's program for one cluster so that it implements placement.Algorithm.
 type ownPlacement struct {
 	input string
 	osds  []osdPlace

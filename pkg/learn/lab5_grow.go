@@ -17,7 +17,7 @@ const (
 	changesFile = "changes.txt"
 	mostChanges = 50
 	mostID      = 999 // highest OSD id allowed, since a map allocates a slot for every lower id
-	mostTenths  = 12  // limit on replicas moved, in tenths of the number moved by making all changes in one step
+	mostTenths  = 12  // limit on replicas moved, in tenths of the one-step baseline; 12 means 1.2 times
 )
 
 // judgeGrowth checks lab 5, whose answer is a list of steps that add two hosts to a cluster and remove one. Each step
@@ -71,7 +71,7 @@ type growthStep struct {
 	short        int          // largest number of PGs in any one pool that were missing a replica during the step
 	shared       int          // largest number of PGs in any one pool with two replicas on the same host
 	seeds        []uint64     // seeds for which a PG was missing a replica or had two on one host
-	taken        osdmap.OSDID // an OSD that left while it still held replicas, or osdmap.NoOSD
+	taken        osdmap.OSDID // an OSD that was removed or marked down while it still held replicas, or osdmap.NoOSD
 }
 
 // try applies all steps to a cluster with one pool. The pool's id is derived from seed, so each seed gives a different

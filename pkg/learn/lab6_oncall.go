@@ -20,12 +20,13 @@ const EvidenceFile = "evidence.json"
 
 // evidence is the state of the lab 6 cluster that grading depends on.
 type evidence struct {
-	FromSeq uint64           `json:"from_seq"` // number of the last log line before the task started
-	BeganMS int64            `json:"began_ms"` // when the task started
-	Health  *status.Health   `json:"health,omitempty"`
-	Photos  int              `json:"photos"`
-	Broken  []string         `json:"broken,omitempty"` // photos that cannot be read back, with the reason
-	Audit   []status.LogLine `json:"audit,omitempty"`  // mutating commands run since the task started
+	FromSeq uint64         `json:"from_seq"` // number of the last log line before the task started
+	BeganMS int64          `json:"began_ms"` // when the task started
+	Health  *status.Health `json:"health,omitempty"`
+	Photos  int            `json:"photos"`
+	// test objects ("photos") that cannot be read back, with the reason
+	Broken []string         `json:"broken,omitempty"`
+	Audit  []status.LogLine `json:"audit,omitempty"` // mutating commands run since the task started
 }
 
 // harmful lists the commands that would discard data in lab 6. Each entry holds the prefix that identifies the command
@@ -103,8 +104,8 @@ func judgePhotos(e *evidence) Claim {
 	return c
 }
 
-// judgeCommands checks that no command sacrificed data. The resulting narrative lists the commands up to the first
-// harmful one.
+// judgeCommands checks that the student ran no command that discards data. The resulting narrative lists the student's
+// commands up to the first harmful one.
 func judgeCommands(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "no command gave up data", Result: Holds}
 	for _, l := range e.Audit {

@@ -21,12 +21,13 @@ const (
 	clusterFolder = "cluster" // the cluster's directory, inside the answer's directory
 	clusterLink   = "zeph.yaml"
 	photos        = 30
-	// photos stored before the first OSD is killed; the rest are stored while it is down
+	// photosBefore is the number of test objects ("photos") stored before the first OSD is killed. The rest are stored
+	// while that OSD is down.
 	photosBefore = 20
 	patience     = 10 * time.Second // timeout for replies from a cluster that may be broken
 )
 
-// photo returns the name and contents of photo i, which are the same on every machine.
+// photo returns the name and contents of test object i. Both are deterministic, so they are the same on every machine.
 func photo(i int) (name string, content []byte) {
 	r := core.RandFor(uint64(i), "learn/photo")
 	content = make([]byte, 10_000+r.IntN(90_000))
@@ -125,8 +126,8 @@ func ask(ctx context.Context, c *client.Client, name string, args client.Args, i
 }
 
 // gather returns the evidence needed to grade lab 6. If the answer's cluster exists, gather inspects it and saves the
-// findings. A submitted archive has no cluster, so gather returns the evidence saved by the last check before it was
-// packed.
+// findings. A submitted archive has no cluster, so for an archive gather returns the findings that were last saved
+// before the answer was packed.
 func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	e, err := a.readEvidence()
 	if err != nil {

@@ -106,7 +106,7 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 		return "", p.problemf("the program prints more than %d MiB: expected one line for each line that starts with place", programOutput>>20)
 	case late.Err() != nil:
 		return "", p.problemf("the program did not exit within %v. It should exit at the end of its input", programWait)
-	// the program need not read all of its input
+	// EPIPE is not a failure if the program succeeded, because it may exit without reading all of its input.
 	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success():
 		return out.String(), nil
 	case errors.As(err, &exit):

@@ -15,8 +15,9 @@ type scenarioFile struct {
 	text []byte
 }
 
-// readScenario reads a scenario file of which the student may edit only one part, described by part in error messages.
-// The mine callback clears that part, so that the rest can be compared with the original file, which it must match.
+// readScenario reads a scenario file in which the student may edit only one section. part names that section in error
+// messages. The mine callback clears the section, so that readScenario can check that everything else matches the
+// original file.
 func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario)) (*scenarioFile, error) {
 	text, at, err := j.answer.text(name)
 	if err != nil {

@@ -29,7 +29,8 @@ func HiddenSeeds(secret []byte, lab int, group string) []uint64 {
 	for i := range hiddenSeeds {
 		mac := hmac.New(sha256.New, secret)
 		fmt.Fprintf(mac, "zeph learn\n%d\n%q\n%d\n", lab, group, i)
-		// small enough to be exact as a JSON number; bit 32 rules out the public seeds
+		// Keep 48 bits, so that the seed is exactly representable as a JSON number, and set bit 32, so that it cannot
+		// equal a public seed.
 		seeds = append(seeds, binary.BigEndian.Uint64(mac.Sum(nil))>>16|1<<32)
 	}
 	return seeds

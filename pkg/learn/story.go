@@ -33,8 +33,8 @@ func retell(r *sim.Report) []Moment {
 	return story
 }
 
-// phrase is a rule that rewrites lines of the simulator's narrative in plain words. If its text is empty, matching
-// lines are omitted.
+// phrase is a rule that rewrites matching lines of the simulator's narrative in plain language. If the replacement text
+// is empty, matching lines are omitted.
 type phrase struct {
 	who  string
 	line *regexp.Regexp

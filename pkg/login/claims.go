@@ -45,8 +45,8 @@ func parseClaims(payload []byte) (claims, error) {
 		}
 		texts := textsOf(value)
 		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
-			// Trust rules accept a token in which a flag such as email_verified is absent. A null or malformed flag
-			// must therefore be treated as false rather than dropped.
+			// Trust rules accept a token that has no flag such as email_verified, so dropping a null or malformed flag
+			// would let the token through. Treat such a flag as false instead.
 			texts = []string{"false"}
 		}
 		if len(texts) > 0 {

@@ -23,9 +23,10 @@ var scopes = []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "gro
 // Polling follows RFC 8628, section 3.5.
 const (
 	pollTime    = 5 * time.Second // default polling interval, and the increase after a slow_down response
-	maxInterval = time.Hour       // upper bound on the intervals that issuers and clients send
+	maxInterval = time.Hour       // cap on any polling interval received from an issuer or client
 	maxBackoff  = time.Minute     // maximum polling interval when backing off after failures
-	// consecutive failed polls before the login fails; with backoff, they span several minutes
+	// maxFailures is the number of consecutive failed polls after which the login fails. With backoff, that many polls
+	// take several minutes.
 	maxFailures = 8
 )
 
@@ -38,7 +39,8 @@ type deviceLogin struct {
 	failures int           // consecutive polls that the issuer has not replied to
 }
 
-// reply tells the client to poll again after the interval (with backoff), but no sooner than the given delay.
+// reply builds a response that tells the client when to poll again: after the polling interval, with backoff applied,
+// or after delay, whichever is longer.
 func (d deviceLogin) reply(delay time.Duration) *wire.TicketReply {
 	state := url.Values{
 		"iss": {d.from.Issuer}, "aud": {d.from.Audience}, "code": {d.code},
@@ -91,7 +93,7 @@ func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply
 	return nil, errors.Join(errs...)
 }
 
-// poll asks whether the user has approved the login. If so, it returns the claims of the user's token.
+// poll asks the issuer whether the user has approved the login. If so, it returns the claims of the user's token.
 func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wire.Claim, *wire.TicketReply, error) {
 	d, err := parseDevice(text)
 	if err != nil || !slices.Contains(trusted, d.from) {

@@ -18,7 +18,7 @@ import (
 
 const (
 	maxToken = 16 << 10       // maximum length of a token in bytes
-	maxAhead = time.Minute    // allowed clock skew for tokens issued in the future
+	maxAhead = time.Minute    // how far in the future a token's issue time may be, to allow for clock skew
 	maxValid = 24 * time.Hour // maximum token lifetime
 )
 
@@ -59,9 +59,9 @@ func (c *Checker) AnyParty() *Checker {
 	return &lenient
 }
 
-// Ask handles a login request and returns the claims of a genuine, trusted token. During a device login that the user
-// has not approved yet, it instead returns a reply that either gives the user instructions or says that approval is
-// still pending.
+// Ask handles a login request. If the request yields a valid token from a trusted issuer, Ask returns the token's
+// claims. For a device login that the user has not approved yet, it instead returns a reply with login instructions or
+// an approval-pending status.
 func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust) (all []wire.Claim, wait *wire.TicketReply, err error) {
 	ctx = oidc.ClientContext(ctx, c.client)
 	switch {

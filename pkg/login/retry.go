@@ -13,7 +13,7 @@ import (
 // to finish within the monitor's login timeout.
 const retryTime = 6 * time.Second
 
-// busyError is an issuer's response that asks the caller to try again later.
+// busyError represents a response in which an issuer asks the caller to try again later.
 type busyError struct {
 	code int           // HTTP status
 	wait time.Duration // from Retry-After, but at least a second

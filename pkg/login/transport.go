@@ -39,8 +39,8 @@ func (e *IssuerError) Error() string {
 func (e *IssuerError) Unwrap() error { return e.Err }
 
 // transport is the http.RoundTripper for all requests to issuers. It limits their concurrency, duration and response
-// size, and does not follow redirects. It caches the result of a GET for a minute, even a failure, unless the issuer
-// only reported that it is busy. Responses must be JSON.
+// size, and does not follow redirects. It caches the result of a GET for a minute, even if the GET failed. A busyError
+// expires earlier if the issuer's Retry-After is shorter. Responses must be JSON.
 type transport struct {
 	base  http.RoundTripper
 	slots chan struct{}

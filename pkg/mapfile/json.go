@@ -26,7 +26,8 @@ func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 		end, trouble := scan(text, start)
 		i = max(end, start+1)
 		object := Value{text: text, from: start, to: end}
-		// Once the largest object is invalid, ignore later objects, which may be nested inside it.
+		// If the largest object so far has a syntax error, ignore later objects, because they may be fragments nested
+		// inside it.
 		if !found && problem == "" && end-start > longest {
 			longest, problem, v = end-start, trouble, object
 		}
@@ -52,7 +53,8 @@ func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 	return v, false, nil
 }
 
-// with returns v if it is an object that has all the keys, or otherwise a field of v that has them all.
+// with returns v if it is an object that has all the given keys. Otherwise it returns a field of v that is such an
+// object.
 func (v Value) with(keys []string) (Value, bool) {
 	if v.hasAll(keys) {
 		return v, true

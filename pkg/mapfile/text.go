@@ -55,8 +55,8 @@ func refuseBinary(src []byte) error {
 			return errors.New(known.what)
 		}
 	}
-	// A binary osdmap starts with its encoding version, followed by the oldest compatible version. The latter has been
-	// 7 since Ceph 0.78.
+	// A binary osdmap starts with two bytes: its encoding version and the oldest compatible version. The oldest
+	// compatible version has been 7 since Ceph 0.78.
 	if len(src) > 1 && src[1] == 7 && src[0] >= 7 && src[0] < ' ' {
 		return errors.New("binary osdmap: osdmaptool FILE --dump json prints it, " +
 			"osdmaptool FILE --export-crush MAP extracts its CRUSH map")

@@ -51,8 +51,9 @@ func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, 
 	}
 }
 
-// SameHistory reports whether two maps with the same epoch could be the same map, judging by their creation times
-// (protocol 14.13). theirs comes from a message's Made field, which is 0 if the sender does not know the creation time.
+// SameHistory reports whether two maps with the same epoch could be the same map, based on their creation times
+// (protocol 14.13). The theirs argument is the Made field of a peer's message, which is 0 if the peer does not know the
+// creation time.
 func SameHistory(theirs, ours osdmap.UnixMilli) bool { return theirs == 0 || theirs == ours }
 
 // Continues reports whether the changes that a peer pushed could belong to the same map history as m. A divergent

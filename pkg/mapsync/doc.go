@@ -6,7 +6,8 @@
 //	Follower.AddPart ◀── part of a whole map ──  requested if the changes were trimmed
 //
 // Each change advances the map by one epoch, so changes must be applied in order, with no gaps. A message carries at
-// most MaxBytes of changes or of a whole map, and the requester asks again for the rest.
+// most MaxBytes of incremental changes or of a full map, so the requester may need several requests to fetch
+// everything.
 //
 // This package defines the contents of requests and replies. Its callers decide which peer to ask, when to retry, and
 // how to react to a new map.

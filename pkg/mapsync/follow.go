@@ -25,9 +25,9 @@ func (f *Follower) Mentioned() osdmap.Epoch { return f.mentioned }
 // Mention records that a message has mentioned an epoch.
 func (f *Follower) Mention(e osdmap.Epoch) { f.mentioned = max(f.mentioned, e) }
 
-// Miss records a reply from a monitor that does not have the epoch returned by Mentioned. That epoch may have come from
-// an unauthenticated hint, and so may never have existed. After limit consecutive misses, Miss therefore resets it to
-// has, the caller's current epoch, and returns true.
+// Miss records that a monitor replied without having the epoch returned by Mentioned. That epoch may have come from an
+// unauthenticated notification and may never have existed. After limit consecutive misses, Miss therefore resets the
+// mentioned epoch to the caller's current epoch (the has argument) and returns true.
 func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 	if f.misses++; f.misses < limit {
 		return false
@@ -40,7 +40,8 @@ func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 func (f *Follower) Hit() { f.misses = 0 }
 
 // Request returns the next request to send. If a full map is being fetched, it asks for the next part; otherwise it
-// asks for the changes after has, the caller's current epoch. monmap is the version of the caller's monitor map.
+// asks for the changes after the caller's current epoch (the has argument). monmap is the version of the caller's
+// monitor map.
 func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	if f.whole {
 		return &wire.GetMaps{Whole: true, Epoch: f.epoch, Offset: uint64(len(f.parts)), Mons: monmap}
@@ -48,8 +49,8 @@ func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	return &wire.GetMaps{After: has, Mons: monmap}
 }
 
-// Trimmed reports whether a reply shows that its sender no longer retains the changes that follow epoch has, in which
-// case the requester needs a full map.
+// Trimmed reports whether a reply shows that its sender no longer retains the changes after the requester's current
+// epoch (the has argument). In that case the requester needs a full map.
 func Trimmed(r *wire.GetMapsReply, has osdmap.Epoch) bool { return r.Oldest > has+1 }
 
 // BeginWhole starts fetching the full map for epoch e, or the newest map if e is 0.

@@ -10,7 +10,7 @@ import (
 // History holds the maps of consecutive epochs, storing the oldest one in full and the later ones as changes. It
 // implements Source.
 type History struct {
-	atlas   *placement.Atlas // computes the maps
+	atlas   *placement.Atlas // applies changes to reconstruct the later maps
 	base    *osdmap.Map      // the oldest map
 	changes [][]byte         // encoded changes for the epochs after base, in order
 	marks   []*osdmap.Map    // checkpoints for Each: the map of every 32nd epoch after base

@@ -70,8 +70,9 @@ func advice(err error) string {
 	return ""
 }
 
-// countRefused counts and logs a connection that failed to become a session. Peers without an authentication key are
-// logged at warning level, because daemons of release 0.1 do not log why they cannot connect.
+// countRefused counts and logs a connection that failed to become a session. A peer that has no authentication key is
+// logged at warning level, because a daemon running release 0.1 logs nothing itself, so this warning is the operator's
+// only clue.
 func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.stats.refused.Add(1)
 	level, refusal := slog.LevelDebug, (*wire.Error)(nil)
@@ -114,8 +115,9 @@ func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 }
 
 // registerInbound makes s the current session for its peer and class. If there was an earlier session, it closes that
-// session and waits until the session's last message and event have been delivered. It fails if the hello came too
-// late, or if an unauthenticated session would replace an authenticated one.
+// session and waits until the session's last message and event have been delivered. It fails if the connection was
+// already dropped for being too slow to send its hello, or if an unauthenticated session would replace an authenticated
+// one.
 func (m *Messenger) registerInbound(s *Session, t *terms, st *stranger) error {
 	if !st.promote() {
 		return errLateHello

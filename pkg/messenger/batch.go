@@ -6,13 +6,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// batch is a sequence of encoded frames that are written to the connection together. Small parts are copied back to
-// back into chunks. Large bulk data is not copied.
+// batch is a sequence of encoded frames that are written to the connection together. Small pieces of data are copied
+// back to back into pooled buffers called chunks. Large bulk payloads are referenced rather than copied.
 type batch struct {
 	bytes      int           // unwritten message bytes, which count against the send queue limits
 	count      int           // number of messages
 	urgent     int           // bytes of the messenger's own control frames, which are exempt from the queue limits
-	parts      [][]byte      // what to write, in order
+	parts      [][]byte      // byte slices to write, in order
 	next       int           // index of the first part that is not fully written
 	chunks     []*slab       // buffers that hold the copied parts
 	frees      []pendingFree // release callbacks for the parts that were not copied

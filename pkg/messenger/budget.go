@@ -9,9 +9,9 @@ import (
 )
 
 // Budget limits how many received bytes a daemon holds in memory. A daemon's messengers may share a Budget. Each kind
-// of traffic has its own partition of the budget, which other kinds cannot use. This keeps two daemons from
-// deadlocking: a daemon whose memory is full of client writes still accepts the writes that other daemons replicate to
-// it.
+// of traffic has its own partition of the budget, which other kinds cannot use. Partitioning prevents a deadlock
+// between two daemons that replicate to each other: even if client writes have filled their partition, a daemon still
+// has memory to accept replicated writes.
 type Budget struct {
 	parts [wire.NumClasses][2]*budget // by class, one part for clients and one for daemons
 	small [wire.NumClasses][2]*budget // for small messages; if nil, they are charged to the regular parts
@@ -96,7 +96,7 @@ type claim struct {
 
 func newBudget(limit int) *budget { return &budget{limit: int64(limit)} }
 
-// evictInterval is how often a waiting reader calls evict.
+// evictInterval is how often a reader that is waiting for memory calls the evict callback; see acquire.
 const evictInterval = 100 * time.Millisecond
 
 // acquire reserves n bytes, waiting until they are free and all earlier requests have been granted. While it waits, it

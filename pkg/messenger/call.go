@@ -16,8 +16,8 @@ type calls struct {
 	timer    *time.Timer
 	timerAt  time.Time      // when the timer fires; zero if it is not set
 	calledAt time.Time      // when the last call with a deadline started
-	rare     bool           // the last two calls with a deadline were far apart; see rareAfter
-	expiring sync.WaitGroup // counts the calls to expire that are in progress
+	rare     bool           // the last two calls with a deadline started more than rareAfter apart
+	expiring sync.WaitGroup // counts running invocations of the expire method
 
 	roundTrip time.Duration // moving average of the calls' round-trip time
 }
@@ -32,7 +32,8 @@ type call struct {
 	latestDeadline time.Time
 	startedAt      time.Time // zero if this call's round trip is not measured
 	cost           int       // credit reserved for the reply, in bytes
-	// the request has been encoded for sending, so cost now counts against the flow control credit
+	// sent is set once the request has been encoded for sending. From then on, cost counts against the flow control
+	// credit.
 	sent   bool
 	expect int // maximum size of the reply's bulk payload, in bytes
 	id     uint64
@@ -41,11 +42,11 @@ type call struct {
 // ownIDBit is set in request ids that the messenger generates, and clear in ids that callers supply.
 const ownIDBit = 1 << 63
 
-// Only one in timedEvery calls has its round trip measured, because reading the clock twice for every call would cost
-// too much.
+// The round-trip time is sampled for only one in every timedEvery calls, because reading the clock twice per call would
+// be too expensive.
 const timedEvery = 16
 
-// register records an outstanding call, and assigns the request an id if it has none. mu is held.
+// register records an outstanding call, and assigns the request an id if it has none. The caller must hold s.mu.
 func (s *Session) register(w *outgoing, c *call, at time.Time) error {
 	id := w.header.Request
 	if id == 0 {
@@ -72,7 +73,7 @@ func (s *Session) register(w *outgoing, c *call, at time.Time) error {
 	return nil
 }
 
-// setTimer schedules expire to run at the given time. mu is held.
+// setTimer schedules expire to run at the given time. The caller must hold s.mu.
 func (s *Session) setTimer(at time.Time) {
 	s.timerAt = at
 	if s.timer == nil {
@@ -96,7 +97,7 @@ func (s *Session) stopTimer() {
 }
 
 // expire fails the calls whose deadline has passed, and sets the timer for the next deadline. All calls share one
-// timer, so a call that gets its reply well before its deadline, as most do, costs no timer operation.
+// timer, so in the common case, where the reply arrives well before the deadline, a call needs no timer operation.
 func (s *Session) expire() {
 	now := time.Now()
 	var late []func(*Message, error)
@@ -109,7 +110,8 @@ func (s *Session) expire() {
 	defer s.expiring.Done()
 	s.timerAt = time.Time{}
 	var next time.Time
-	arriving := s.in.item.Load() != 0 // a partly received message may be a reply, or delay the replies behind it
+	// Check for a partly received message. It may be a reply itself, or it may be delaying replies queued behind it.
+	arriving := s.in.item.Load() != 0
 	for _, id := range s.pending.ids() {
 		c := s.pending.get(id)
 		if arriving && !c.deadline.After(now) {
@@ -143,7 +145,7 @@ func (s *Session) takeCall(id uint64) (call, bool) {
 	return c, ok
 }
 
-// takeAllCalls removes all outstanding calls. mu is held.
+// takeAllCalls removes and returns all outstanding calls. The caller must hold s.mu.
 func (s *Session) takeAllCalls() []call {
 	var all []call
 	for _, id := range s.pending.ids() {
@@ -182,8 +184,8 @@ func (s *Session) handleAnswer(m *Message) {
 	}
 }
 
-// addRoundTrip adds a measured round trip to the average. As in TCP, the new sample has a weight of one eighth. mu is
-// held.
+// addRoundTrip adds a measured round trip to the moving average. As in TCP, the new sample has a weight of one eighth.
+// The caller must hold s.mu.
 func (s *Session) addRoundTrip(d time.Duration) {
 	if s.roundTrip == 0 {
 		s.roundTrip = d

@@ -19,8 +19,8 @@ func (c *Config) cluster(peer wire.Kind) osdmap.UUID {
 }
 
 // joinCopy reports whether this messenger may talk to a daemon whose Config.Copy is id. If a cluster has been cloned, a
-// client must not mix daemons of the original and the clone. It adopts the id of the first daemon that it reaches at an
-// address from its cluster file.
+// client must not mix daemons of the original and the clone. The client therefore adopts the Copy id of the first
+// daemon that it reaches through its cluster file, and rejects daemons with any other id.
 func (m *Messenger) joinCopy(id osdmap.UUID) bool {
 	if m.cfg.Entity.Kind() != wire.Client {
 		return true // daemons have already compared ids; see the cluster method

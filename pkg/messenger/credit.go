@@ -13,20 +13,22 @@ import (
 // applies in both directions.
 //
 // The requesting side also limits the total size of the replies that it is waiting for, so that they fit in the peer's
-// send queue. A side that respects these limits is therefore never disconnected for reading slowly.
+// send queue. As a result, a requester that respects these limits cannot overflow that queue, and is never disconnected
+// for reading slowly.
 type grants struct {
 	window  uint64 // bytes the peer is willing to buffer from this side
 	sentSum uint64 // bytes sent so far
 	doneSum uint64 // bytes that the peer has processed so far
 
-	// Replies that the peer is willing to queue for this side, in bytes. If 0 (unknown), only one call may be
-	// outstanding.
+	// replies is the number of reply bytes that the peer is willing to queue for this side. If it is 0 (unknown), only
+	// one call may be outstanding.
 	replies  int
 	expected int // reply bytes reserved by outstanding calls
 }
 
-// canSend reports whether there is enough flow control credit for an n-byte message whose reply reserves cost bytes.
-// The size limits are waived for a message if no others are in flight, and for a reply if no others are expected.
+// canSend reports whether there is enough flow control credit for an n-byte message whose reply reserves cost bytes. To
+// let oversized messages through, the window is ignored if nothing is in flight, and the reply limit is ignored if no
+// replies are outstanding.
 func (g *grants) canSend(n, cost int) bool {
 	inFlight := g.sentSum - g.doneSum
 	return (inFlight == 0 || inFlight+uint64(n) <= g.window) && (cost == 0 || g.expected == 0 || g.expected+cost <= g.replies)
@@ -45,8 +47,8 @@ func (s *Session) answerCost(c *call) int {
 	return wire.HeaderSize + min(wire.ReplyAllowance, s.limits.Message) + c.expect
 }
 
-// pausedCost returns the bytes to reserve for the reply to a request that is waiting in the paused queue. wanted is
-// false if the call has already completed. The caller must hold s.mu.
+// pausedCost returns the bytes to reserve for the reply to a request in the paused queue, which holds messages that
+// cannot be sent yet. wanted is false if the call has already completed. The caller must hold s.mu.
 func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	if c := s.pending.get(id); c != nil {
 		return c.cost, true
@@ -93,13 +95,14 @@ func (s *Session) returnCredit(n int) {
 }
 
 // creditStep returns how many processed bytes must accumulate before a Credit message is sent, normally a quarter of
-// the window. It is smaller if the rest of the window could not hold a maximum-size message, because the peer could
-// then wait for credit forever.
+// the window. The step is reduced if the remaining three quarters could not hold a maximum-size message. Otherwise the
+// peer could wait forever for credit that this side never reports.
 func (l *ClassLimits) creditStep() uint64 {
 	return uint64(max(1, min(l.Window/4, l.Window-l.Message)))
 }
 
-// encodeUrgent encodes a frame for one of the messenger's own messages, which are exempt from flow control. mu is held.
+// encodeUrgent encodes a frame for one of the messenger's own control messages, which are exempt from flow control. The
+// caller must hold s.mu.
 func (s *Session) encodeUrgent(h *wire.Header, body []byte) []byte {
 	s.counter++
 	s.sender.fillHeader(h, s.counter, s.now(), len(body), 0)

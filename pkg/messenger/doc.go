@@ -1,5 +1,5 @@
 // Package messenger sends and receives the messages of daemons and clients, over any kind of connection. A peer that
-// hangs, misbehaves or floods loses its own connection without affecting other peers.
+// hangs, misbehaves or floods the messenger is disconnected, without affecting other peers.
 //
 //	daemon or client   Link.Call, Send        Handler, PeerEvent      Publish   Report
 //	                       │                        ▲                    │         │
@@ -15,9 +15,9 @@
 // messages. Messages arrive in the order in which they were sent, each at most once. When a session closes, a PeerEvent
 // with Kind Reset follows its last message.
 //
-// A Link belongs to the side that dials. When a session closes, the link redials after 20 ms, and then with randomized
-// backoff of up to 500 ms. Link.Wake cuts the delay short. With Config.Lazy, a link redials only when there is a
-// message to send.
+// A Link is the dialing side's handle for its sessions with one peer. When a session closes, the link redials after 20
+// ms, and then with randomized backoff of up to 500 ms. Link.Wake skips the remaining delay. With Config.Lazy, a link
+// redials only when there is a message to send.
 //
 // # Authentication
 //

@@ -35,8 +35,8 @@ func (f *frameReader) readMore() error {
 	return err
 }
 
-// read reads at least one byte. begun indicates that a frame has been partly received. In that case the watchdog
-// monitors the read for stalls, and EOF is returned as io.ErrUnexpectedEOF.
+// read reads at least one byte. The begun argument is true if a frame has been partly received. In that case the
+// watchdog monitors the read for stalls, and EOF is returned as io.ErrUnexpectedEOF.
 func (f *frameReader) read(p []byte, begun bool) (int, error) {
 	if begun {
 		f.item.Store(f.frames + 1)

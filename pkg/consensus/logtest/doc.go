@@ -1,6 +1,6 @@
-// Package logtest is the conformance suite for a replicated log (protocol 17), used by package consensus and by models
-// of it. To test a log, implement Cluster for it and run the Scenarios. The checker, Judge, examines every event and
-// reports each violation of these rules:
+// Package logtest is the conformance suite for a replicated log (protocol 17). Both package consensus and the simulated
+// logs that stand in for it must pass the suite. To test a log, implement Cluster for it and run the Scenarios. The
+// checker, Judge, examines every event and reports each violation of these rules:
 //
 //   - There is a single global order of commands. Each member has applied a prefix of that order, and each command
 //     appears in it once.

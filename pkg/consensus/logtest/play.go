@@ -6,7 +6,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// Cluster is a log whose members are numbered from 0, with the faults that a test can inject. Time only passes in Wait.
+// Cluster is the replicated log under test, with methods to inject faults. Its members are numbered from 0. Time
+// advances only during calls to Wait.
 type Cluster interface {
 	Do(m int, ef core.Effect)  // passes an effect to a running member
 	Events(m int) []core.Event // returns the member's events since the last call
@@ -15,7 +16,7 @@ type Cluster interface {
 	Restart(m int)             // starts the member after Crash
 	Cut(m int)                 // partitions the member from all others
 	Pause(m int)               // suspends the member, like SIGSTOP, or at least delays all its messages
-	Hang(m int)                // makes the member's disk hang; callers must call Heal soon
+	Hang(m int)                // hangs the member's disk; call Heal soon, or the member exits
 	Heal(m int)                // undoes Cut, Pause and Hang
 	Snapshot(m int)            // makes the member write a snapshot now
 }
@@ -37,7 +38,7 @@ type Play struct {
 	rand *core.Rand
 
 	step    time.Duration                // how often events are collected
-	next    uint64                       // the newest token
+	next    uint64                       // the most recently issued token
 	down    []bool                       // per member: its process is not running
 	leading []core.Leading               // per member: its last Leading event
 	ended   map[core.Token]core.Proposed // results of completed requests

@@ -10,8 +10,9 @@ import (
 type Scenario struct {
 	Name    string
 	Members int
-	Well    bool // The scenario requires a well-behaved log, that is, one that fails only when a fault is injected.
-	play    func(*Play)
+	// Well is set if the scenario requires a well-behaved log, which never fails unless a fault is injected.
+	Well bool
+	play func(*Play)
 }
 
 // Run runs the scenario. c must be a new, running cluster that uses the Machine of this package.
@@ -67,7 +68,7 @@ func alone(p *Play) {
 func largeCommands(p *Play) {
 	l := p.leader()
 	away := p.others(l)[0]
-	p.crash(away) // the member later catches up on all commands at once
+	p.crash(away) // on restart, this member must catch up on all the large commands together
 	for range 7 {
 		t := p.proposeSized(l, 3<<20)
 		p.until(30*time.Second, "a large command ends", func() bool { return p.outcome(t) != 0 })
@@ -125,7 +126,8 @@ func leaderCutOff(p *Play) {
 	p.commit(3)
 }
 
-// leaderPaused checks a leader that resumes after a pause and still believes that it is the leader.
+// leaderPaused checks that a leader that resumes after a pause, unaware that it has been replaced, serves no stale
+// reads.
 func leaderPaused(p *Play) {
 	for range 3 {
 		p.commit(5)
@@ -205,8 +207,8 @@ func backBySnapshot(p *Play) {
 	p.restart(away)
 }
 
-// longAway checks that a member that was down for minutes receives new entries as soon as it restarts. Another member
-// stops soon afterwards, so the restarted member is needed for a majority.
+// longAway checks that a member that was down for minutes receives new entries as soon as it restarts. The scenario
+// crashes the other follower right after the restart, so that nothing can commit without the restarted member.
 func longAway(p *Play) {
 	p.commit(3)
 	l := p.leader()

@@ -2,8 +2,8 @@ package running
 
 import "os"
 
-// FolderID identifies the directory that a lab was in when lab.json was written. A renamed directory keeps its id,
-// whereas a copy gets a new one.
+// FolderID identifies a directory by device and inode. It is stored in lab.json to detect that a lab has been copied: a
+// renamed directory keeps its id, whereas a copy gets a new one.
 type FolderID struct {
 	Device uint64 `json:"device"`
 	Inode  uint64 `json:"inode"`

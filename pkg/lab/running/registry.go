@@ -95,9 +95,9 @@ func Unregister(dir string) error {
 	return errors.Join(errs...)
 }
 
-// registered returns the directories of all registered labs, sorted by their hashes.
+// registered returns the directories of all registered labs, sorted by FolderHash.
 func registered() ([]string, error) {
-	dirs := make(map[string]string) // lab directories, by hash
+	dirs := make(map[string]string) // lab directories, keyed by FolderHash
 	for _, reg := range Registries() {
 		entries, err := os.ReadDir(reg)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.ENOTDIR) {

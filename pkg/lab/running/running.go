@@ -38,7 +38,7 @@ func Lab() (string, error) {
 // ClusterFile returns the path of the cluster file for the lab in dir.
 func ClusterFile(dir string) string { return filepath.Join(dir, "zeph.yaml") }
 
-// Labs returns the directories of the user's labs that have a running daemon, sorted by their hashes.
+// Labs returns the directories of the user's labs that have a running daemon, sorted by FolderHash.
 func Labs() ([]string, error) {
 	registered, err := registered()
 	var dirs []string
