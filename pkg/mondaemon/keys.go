@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// The values of --auth, which match the settings auth_cluster_required and auth_service_required.
+// The values that --auth accepts. The settings auth_cluster_required and auth_service_required use the same values.
 const (
 	lax    = "none"
 	strict = "cephx"

@@ -46,7 +46,7 @@ new store, and zeph mon add then makes it a member.`,
 	return cmd
 }
 
-// makeFunc is consensus.Make, MakeUnverified or MakeVouched.
+// makeFunc creates a monitor's Raft log. It is one of consensus.Make, MakeUnverified and MakeVouched.
 type makeFunc func(dir, name, store string, first []core.Member) error
 
 func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
@@ -91,7 +91,7 @@ func makeLog(dir string, id identity, first []core.Member, make makeFunc) error 
 	return err
 }
 
-// firstMembers returns the members that vote in a new cluster.
+// firstMembers returns the initial voting members of a new cluster's Raft log.
 func firstMembers(c *world.Cluster) ([]core.Member, error) {
 	var members []core.Member
 	var errs []error

@@ -70,7 +70,7 @@ Without --yes, the command only reports what it would do.`,
 type recovery struct {
 	settings
 	fromOSDs, yes bool
-	backup        string // path of a file from zeph mon backup; may be empty
+	backup        string // path of a backup written by "zeph mon backup"; empty if none was given
 	output        string
 }
 
@@ -149,8 +149,8 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 	return report.write(out, r.output)
 }
 
-// othersStopped returns an error if another monitor is still running, because that monitor would carry on separately
-// from the recovered one.
+// othersStopped returns an error if another monitor is still running, because it would keep serving independently of
+// the recovered monitor (split brain).
 func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -172,8 +172,8 @@ func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) er
 	return errors.Join(errs...)
 }
 
-// readBackup reads the state in the backup. The monitor must not have a data directory, because the directory could
-// hold a newer state.
+// readBackup reads the monitor state from the backup file. It fails if the monitor still has a data directory, because
+// that directory could hold newer state than the backup.
 func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil {
 		return nil, fmt.Errorf("directory %s exists, and may have a newer state than the backup: recover it without --backup, or move it away", r.Data)
@@ -185,7 +185,7 @@ func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	return mon.ReadBackup(text, cluster.FSID)
 }
 
-// readOSDs reads what the OSDs store about the cluster. Unreadable OSDs are reported and skipped.
+// readOSDs reads the cluster state stored on the OSDs. Unreadable OSDs are reported and skipped.
 func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths []string) (*mon.Rebuilt, error) {
 	var sources []mon.Source
 	for _, path := range paths {
@@ -195,9 +195,9 @@ func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths [
 	return mon.Rebuild(cluster.FSID, sources)
 }
 
-// identity returns the data directory's identity. If the state comes from OSDs or a backup, it creates the directory if
-// necessary. The new directory may reuse the store id from the cluster file even though the Raft votes cast under that
-// id are lost, because recovery permanently excludes every member that knows about those votes.
+// identity returns the data directory's identity. When recovering from OSDs or a backup, it creates the directory if
+// necessary. The new directory reuses the store id from the cluster file, although the Raft votes cast under that id
+// are lost. This is safe because recovery permanently removes every member that could have seen those votes.
 func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identity, error) {
 	id, err := readIdentity(r.Data)
 	if err == nil {
@@ -238,8 +238,8 @@ func others(found *consensus.Recovery, cluster *world.Cluster, plan *mon.Recover
 	return slices.DeleteFunc(slices.Compact(all), func(id string) bool { return id == me })
 }
 
-// removedName is a file in a recovered monitor's directory that lists the former members, one name/store per line.
-// Tools that start monitors read it to find out which monitors must not run.
+// removedName is the name of a file in a recovered monitor's directory that lists the former members, one "name/store"
+// id per line. Tools that start monitors read it to find out which monitors must not run.
 const removedName = "removed"
 
 // noteRemoved adds ids to the "removed" file. It runs before the recovery takes effect.

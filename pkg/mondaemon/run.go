@@ -61,7 +61,8 @@ address, which the directory then remembers. If the cluster has keys, put zeph.m
 }
 
 // run runs the monitor until ctx is done or an error occurs, and calls the serves callback once the monitor is ready.
-// If the data directory turns out to replace a lost one, the monitor rejoins the cluster with a new identity.
+// If the monitor discovers that it had an earlier data directory that was lost, it rejoins the cluster with a new
+// identity.
 func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Writer) error {
 	ready := sync.OnceFunc(func() {
 		fmt.Fprintf(stdout, "ready mon.%s\n", s.name)
@@ -82,15 +83,15 @@ func (s *settings) run(ctx context.Context, serves func(), stdout, stderr io.Wri
 }
 
 const (
-	// how long a monitor with a new data directory waits to learn whether it replaces a lost one
+	// how long a monitor with a new data directory waits to learn whether it had an earlier directory that was lost
 	verifyWait = 500 * time.Millisecond
 	// how long a replacement monitor waits to become a member before it reports ready anyway
 	rejoinWait = 10 * time.Second
 )
 
-// readyUnlessJoining calls ready for a monitor that is listening. If the monitor is not a member yet, the call is
-// delayed until it has joined, so that an operator who replaces the monitors one by one does not stop the next one too
-// early.
+// readyUnlessJoining calls the ready callback for a monitor that has started listening. If the monitor is not a cluster
+// member yet, the call is delayed until it has joined, so that an operator who replaces the monitors one by one does
+// not stop the next one too early.
 func (s *settings) readyUnlessJoining(id identity, ready func(), ended <-chan struct{}) {
 	var wait time.Duration
 	switch {
@@ -147,7 +148,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	ended := make(chan struct{})
 	defer close(ended)
 	background.Go(func() { lines.run(ended) })
-	// accept any authorized party (the azp claim), because the trust rules check it later
+	// Accept tokens issued to any OIDC client (the azp claim), because the trust rules check that claim later.
 	checker := login.New().AnyParty()
 	checking, stopChecking := context.WithCancel(ctx)
 	defer stopChecking()
@@ -213,7 +214,7 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 				if a, ok := ev.(core.Applied); ok {
 					cache(a.State.(*mon.State).Monmap())
 					err := file.update(func(id *identity) { id.requires |= a.State.(*mon.State).Requires() })
-					if err != nil { // retried when the next entry is applied
+					if err != nil { // not fatal: the update is retried when the next log entry is applied
 						ways.Logger.Warn("cannot record the features that the cluster requires", "err", err)
 					}
 				}

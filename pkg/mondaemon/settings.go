@@ -57,8 +57,8 @@ func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	}
 	me, saved := s.joined()
 	if id, err := readIdentity(s.Data); me != nil && err == nil && id.store == me.Store {
-		// Still joining: use the saved monitor list, because the Raft log has none yet and the cluster file may be
-		// outdated.
+		// While the monitor is still joining, use the monitor list saved in its data directory, because the Raft log
+		// has no list yet and the cluster file may be outdated.
 		if id.joins {
 			cluster.Mons = saved.Mons
 		} else if listed, ok := cluster.Mon(s.name); !ok {

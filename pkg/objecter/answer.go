@@ -83,7 +83,7 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	op.loggedOut = failed.Code == wire.LogInAgain
 	outcome := failed.Code.Outcome()
 	if failed.Code == wire.Expired || failed.Code == wire.Forgotten && op.kind == write {
-		outcome = wire.Retry // the error applies only to this attempt, not to earlier ones
+		outcome = wire.Retry // retry, because an earlier attempt may have succeeded despite this error
 	}
 	if outcome != wire.Ambiguous {
 		op.openSends--
@@ -107,7 +107,7 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	}
 }
 
-// continued turns a page of a PG listing into a page of a pool listing. If the page is the last one in its PG's hash
+// continued converts a page of a PG listing into a page of a pool listing. If the page is the last one in its PG's hash
 // range, the cursor is advanced to the start of the next PG (protocol 13.5).
 func continued(page wire.ListReply, span store.Span) *wire.ListReply {
 	if _, end := span.Bounds(); !page.More && end.Pool == span.PG.Pool {
@@ -186,7 +186,7 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 	case op.kind.forMons():
 		if op.openSends == 0 {
 			o.lastID++
-			// use a new request id, because the monitors would resend their previous reply to the old one
+			// Use a new request id, because the monitors would treat the old id as a duplicate and repeat their reply.
 			op.id = o.lastID
 		}
 		o.chooseMon(op)
@@ -204,7 +204,7 @@ func (o *Objecter) unanswered(op *op, err error) {
 	if core.NotSent(err) {
 		op.openSends--
 	} else {
-		op.loggedOut = false // the client has received a new ticket
+		op.loggedOut = false // the request was sent, so the client must have obtained a new ticket
 	}
 	if errors.Is(err, core.ErrTooLarge) {
 		o.finish(op, Done{Err: err})

@@ -7,9 +7,9 @@ type budget struct {
 	queued     int   // number of operations in queue that have not completed
 }
 
-// admit charges an operation to the budget, or queues it if not enough is left, and reports whether it may be sent. The
-// operation stays charged while any of its calls is in flight, so it can be resent to another OSD without queueing
-// again.
+// admit charges an operation to the in-flight budget, or queues it if the budget is exhausted, and reports whether it
+// may be sent. The operation stays charged while any of its calls is in flight, so it can be resent to another OSD
+// without queueing again.
 func (o *Objecter) admit(op *op) bool {
 	b := &o.budget
 	switch {

@@ -36,7 +36,7 @@ const (
 	pingWait    = time.Second     // ping timeout
 	reportAfter = 3 * time.Second // how long pings must be lost before the OSD is reported
 	reportEvery = 5 * time.Second
-	maxPaths    = 64 // maximum number of OSDs that are pinged at once
+	maxPaths    = 64 // maximum number of OSDs that are pinged concurrently
 	dataOfOSDs  = "public.data"
 )
 

@@ -25,14 +25,14 @@
 // result can have. The floor is chosen at the first attempt, and chosen again if every attempt so far is known to have
 // had no effect.
 //
-// The error in Done says exactly what is known about the outcome:
+// The error in Done tells the caller exactly what is known about the outcome:
 //
 //	Err is nil         the write is durable on all acting replicas
 //	Err is ErrUnknown  it may have happened, or may still happen
 //	any other error    it has not happened, and will not
 //
-// A rejection completes an operation only if it is the reply to the latest attempt. A former primary may have rejected
-// an earlier attempt even though the current primary executed the latest one.
+// A rejection completes an operation only if it is the reply to the latest attempt. Rejections of earlier attempts are
+// not final, because they may come from a former primary while the current primary has executed the latest attempt.
 //
 // Concurrent operations are unordered, even on the same object. If the order matters, wait for Done before starting the
 // next operation, or put the steps in one Write.

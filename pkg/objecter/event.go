@@ -74,7 +74,7 @@ type ListPool struct {
 	Max       uint32      // maximum number of objects in the page; 0: as many as fit
 	Timeout   time.Duration
 
-	Omap bool // report the size of each omap
+	Omap bool // also return the size of each object's omap
 }
 
 // MonCommand sends a command to the monitors.
@@ -106,7 +106,7 @@ type LookUp struct {
 type GetMap struct {
 	Token   core.Token
 	AtLeast osdmap.Epoch
-	Fresh   bool // require a map at least as new as the one that a monitor had when the operation started
+	Fresh   bool // require a map no older than a monitor's map at the time the operation started
 	Timeout time.Duration
 }
 
@@ -139,7 +139,7 @@ type Done struct {
 	PG    osdmap.PGID  // PG of the object, if it was determined
 	Epoch osdmap.Epoch // epoch of the client's map
 	Took  wire.Micros  // for a traced operation, the time from its last attempt to the reply
-	Sends int          // number of attempts; the caller may reuse the Write's Bulk buffer only if this is 1
+	Sends int          // number of attempts; the caller may reuse Write.Bulk only if there was exactly one
 }
 
 // Waiting reports that an operation is blocked and cannot be sent yet. An empty Why means that the operation is no

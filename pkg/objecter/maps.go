@@ -23,14 +23,14 @@ type maps struct {
 	mappings map[osdmap.PGID]placement.Mapping // cache of PG mappings in m
 
 	follower mapsync.Follower // tracks the newest known epoch and assembles full maps
-	leader   string           // the leader monitor, according to the most recent map hint
+	leader   string           // name of the leader monitor, taken from the latest new-map notification (wire.MapHint)
 	hintedAt time.Duration    // when the most recent map hint arrived
 	answered wire.Entity      // the monitor that executed the last command; zero if none
 	monmap   uint64           // monmap version; 0 while the configured list is in use
 	newerOSD core.Dest        // an OSD that has a newer map than m
 
 	mon         int    // index of the monitor to ask
-	call        uint64 // number of the call in flight; 0 if none
+	call        uint64 // id of the map request in flight; 0 if none
 	askedAt     time.Duration
 	processing  bool                  // a reply is being processed, so the next request must wait
 	askedMon    bool                  // the call in flight is to a monitor, not an OSD
@@ -46,9 +46,9 @@ type maps struct {
 // maxPart is the maximum payload of one control-class reply (JSON or part of a full map), in bytes.
 const maxPart = wire.MaxControlFrame - 16<<10
 
-// mapTimeout is how long a monitor may take to reply before another one is asked. After the first timeout, subsequent
-// requests use longMapTimeout, because if several monitors are slow they are overloaded, and more requests would make
-// that worse.
+// mapTimeout is how long the client waits for a monitor's reply before it asks another monitor. After the first timeout
+// it uses longMapTimeout instead, because several slow monitors indicate overload, which frequent retries would make
+// worse.
 const mapTimeout, longMapTimeout = 2 * time.Second, 8 * time.Second
 
 // epoch returns the epoch of the client's map, or 0 if it has none.
@@ -59,7 +59,7 @@ func (o *Objecter) epoch() osdmap.Epoch {
 	return o.maps.m.Epoch()
 }
 
-// learnEpoch records that an epoch exists, and requests its map.
+// learnEpoch records that the cluster has reached epoch e, and requests newer maps if the client is behind.
 func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 	o.maps.follower.Mention(e)
 	if o.maps.follower.Mentioned() > o.epoch() {
@@ -68,8 +68,9 @@ func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 }
 
 // preferMon directs the next map request to the monitor that has just executed a command, because that monitor is
-// responsive and has the resulting map, which all later operations need. Map hints do not redirect requests in this
-// way: the leader's hint always arrives first, so every client would end up fetching maps from the leader.
+// responsive and has the resulting map, which all later operations need. The sender of a new-map notification (a hint)
+// is deliberately not preferred: the leader's hint always arrives first, so every client would end up fetching maps
+// from the leader.
 func (ms *maps) preferMon(o *Objecter, mon wire.Entity) {
 	ms.answered = mon
 	if i := slices.IndexFunc(o.cfg.Mons, func(m core.Dest) bool { return m.Entity == mon }); i >= 0 && ms.call == 0 {
@@ -165,8 +166,9 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	}
 }
 
-// missed records that a monitor does not have the newest epoch that the client has heard of. If no monitor has that
-// epoch after several rounds of requests, the client forgets it and operations stop waiting for it.
+// missed records that a monitor does not have the newest epoch that the client has seen in a message. If no monitor has
+// that epoch after several rounds of requests, the client assumes that it does not exist, and operations stop waiting
+// for it.
 func (o *Objecter) missed() {
 	if !o.maps.follower.Miss(o.epoch(), missedRounds*len(o.cfg.Mons)) {
 		return
@@ -287,8 +289,8 @@ func (o *Objecter) install(m *osdmap.Map) error {
 	return nil
 }
 
-// review rechecks every operation against the current map, because its PG may be in a new interval or its wait may be
-// over.
+// review rechecks every operation against the current map, because the operation's PG may have entered a new interval,
+// or the operation may no longer be blocked.
 func (o *Objecter) review() {
 	for op := o.ops.first; op != nil; {
 		next := op.next
@@ -356,9 +358,9 @@ func (ms *maps) commandMon(o *Objecter) int {
 	return ms.mon
 }
 
-// describeSearch returns status text that says either that the client is asking the monitors for maps, or why no
-// monitor is responding. The user sees a new line whenever the text changes, so to keep it stable, the text does not
-// name the monitor being asked and includes only one monitor's error.
+// describeSearch returns status text for the client's attempts to fetch maps: either that it is asking the monitors, or
+// why none of them is responding. Every change to the text prints a new status line, so the text is kept stable: it
+// does not name the monitor being asked, and includes only one monitor's error.
 func (ms *maps) describeSearch(o *Objecter) string {
 	if ms.failures < len(o.cfg.Mons) {
 		return "asking the monitors"

@@ -72,9 +72,9 @@ type Objecter struct {
 	budget   budget
 	paths    paths
 
-	// madeEpoch is the newest epoch produced by one of this client's commands. Operations that start after the command
-	// use that map or a newer one, because in an older map a pool name may still refer to a different pool. (Ceph's
-	// Objecter::handle_pool_op_reply waits for the map instead.)
+	// madeEpoch is the newest osdmap epoch produced by one of this client's commands. Later operations use that map or
+	// a newer one, because in an older map a pool name may still refer to a different pool. (Ceph instead delays the
+	// command's completion until the map arrives; see Objecter::handle_pool_op_reply.)
 	madeEpoch osdmap.Epoch
 
 	// newestVersions holds the newest version seen in a reply from each PG. It determines a write's floor, which is the
@@ -129,7 +129,7 @@ func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 	case core.Stop:
 		o.stop()
 	case core.SessionReset, core.Unreachable:
-		// Nothing to do: each affected call fails with its own event, and the map shows which OSDs are down.
+		// Nothing to do: each affected call gets its own failure event, and the osdmap shows which OSDs are down.
 	default:
 		panic(fmt.Sprintf("objecter: Step: unknown event %T", ev))
 	}
@@ -165,7 +165,7 @@ func (o *Objecter) stop() {
 	o.emit(core.Exit{})
 }
 
-// fired handles everything that is due: deadlines, retries, map requests and pings.
+// fired handles a timer event by processing all deadlines, retries, map requests and pings that are due.
 func (o *Objecter) fired() {
 	if o.now.After(o.armed) {
 		o.armed = never

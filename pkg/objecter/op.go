@@ -47,7 +47,7 @@ type op struct {
 	lastCall    uint64       // call number of the last attempt
 	sentTo      core.Dest
 	mon         int         // index of the monitor for a command's next attempt; -1 if not chosen yet
-	leaderThen  string      // the leader monitor at the time the mon field was set
+	leaderThen  string      // name of the leader when op.mon was chosen; used to detect a leader change
 	calledPeers []core.Peer // OSD or monitor incarnations with an attempt in flight
 	openSends   int         // attempts that may have been executed: unanswered, or with an ambiguous reply
 	// the peer that received all attempts counted in openSends; zero if they went to several peers
@@ -173,8 +173,8 @@ func (op *op) check() error {
 
 // expect returns the maximum size of a read's reply, in bytes.
 func expect(steps []wire.Step) int {
-	// Size estimates: value covers one attribute, one omap value or all attributes, and page covers one page of an
-	// omap.
+	// Estimated reply sizes in bytes. "value" is the estimate for one xattr, one omap value or a list of all xattrs,
+	// and "page" is the estimate for one page of an omap listing.
 	const value, page = 64 << 10, 1 << 20
 	n := 0
 	for _, s := range steps {
@@ -194,8 +194,8 @@ func expect(steps []wire.Step) int {
 	return min(n, wire.MaxDataFrame-wire.HeaderSize-wire.ReplyAllowance)
 }
 
-// grows reports whether a write may need additional space. Writes that do not are sent even if the cluster is full,
-// because they can free space.
+// grows reports whether a write may need additional space. A write that needs none is sent even if the cluster is full,
+// because it may free space.
 func (op *op) grows() bool {
 	removes := slices.ContainsFunc(op.steps, func(s wire.Step) bool { return s.Op == wire.StepRemove })
 	return slices.ContainsFunc(op.steps, func(s wire.Step) bool {
@@ -278,7 +278,7 @@ func (l *opList) add(op *op) {
 	l.len++
 }
 
-// remove unlinks an operation. Its next field stays valid, so it is safe to call while iterating.
+// remove unlinks an operation. It leaves op.next intact, so remove is safe to call while iterating over the list.
 func (l *opList) remove(op *op) {
 	if op.prev != nil {
 		op.prev.next = op.next

@@ -115,7 +115,7 @@ func (o *Objecter) routeToOSD(id osdmap.OSDID) route {
 }
 
 // findPool returns an operation's pool. The caller must have called resolve. If the pool is not in the map, findPool
-// returns a route instead: one that waits if a newer map may contain the pool, or one that holds an error otherwise.
+// returns a route instead, which makes the operation wait if a newer map may contain the pool, and fail otherwise.
 func (o *Objecter) findPool(op *op) (*osdmap.Pool, *route) {
 	if op.needEpoch > o.epoch() {
 		return nil, ptr(waiting("osdmap e%d is needed, the client has e%d: %s", op.needEpoch, o.epoch(), o.maps.describeSearch(o)))

@@ -16,7 +16,7 @@ type call struct {
 	n  uint64
 	to core.Dest
 
-	span store.Span // for ListPool: the PG's span at the time the request was sent
+	span store.Span // for ListPool: the PG's hash range at the time the request was sent
 }
 
 // attempt sends an operation if the current map allows it. Otherwise the operation fails or waits.
@@ -65,7 +65,7 @@ func (o *Objecter) attemptMon(op *op) {
 	}
 }
 
-// answerFromMap completes an operation that needs only the map.
+// answerFromMap completes an operation that can be served from the client's osdmap, without contacting a daemon.
 func (o *Objecter) answerFromMap(op *op) {
 	if op.kind == lookUp && o.maps.m != nil {
 		pool, r := o.findPool(op)
@@ -168,8 +168,9 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	return wire.Control, wire.TypeCommand, op.body
 }
 
-// margin is the maximum amount by which the deadline sent to the OSD precedes the client's own deadline. The OSD
-// therefore times out first, and its reply, which explains the delay, arrives while the client is still waiting.
+// margin is the maximum time by which a request's deadline on the OSD is set earlier than the client's own deadline.
+// This makes the OSD time out first, so that its reply, which explains the delay, arrives while the client is still
+// waiting.
 const margin = 250 * time.Millisecond
 
 func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Millisecond)) }

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The table shows which senders may send each type of message. A sender is authenticated if it has presented a ticket,
-// which carries its OSD caps.
+// The table below shows which senders may send each type of message. A sender is authenticated if it has presented a
+// ticket, which carries its OSD caps.
 //
 //	message                              allowed without a ticket          an authenticated sender needs
 //	read, list; write                    unless clients must authenticate  r; w, and r if a step compares
@@ -72,7 +72,7 @@ func (g *gate) checkSender(m *core.Received) *wire.Error {
 	case !m.Who.HasTicket() && !k.demands(kind):
 		return nil
 	case isOSD && m.Who.HasTicket() && g.present(id, m.From.GID):
-		return nil // an OSD's sessions may outlive its ticket; if its key is revoked, the monitors mark it down
+		return nil // an OSD that is up may keep using an expired ticket; revoking its key marks it down
 	case k.awaited:
 		return wire.Busy.Errorf("%v has just started and is waiting for a monitor to tell it which keys are valid", g.cfg.ID)
 	case !m.Who.HasTicket():
@@ -143,7 +143,7 @@ func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	switch cmd.Name {
 	case "osd stats", "config show":
 		return ""
-	case "osd ops": // requires read access to every pool, because the output names objects in all of them
+	case "osd ops": // requires read access to every pool, because the output can name objects in any pool
 		for pool := range g.cur.Map().Pools() {
 			if !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 				return "read all of pool " + pool.Name

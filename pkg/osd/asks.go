@@ -49,7 +49,7 @@ func (q *asks) askUpThru() {
 	ask := &wire.UpThru{OSD: q.cfg.ID, GID: q.gid, Want: u.asked}
 	q.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
 		if u.want <= u.asked {
-			// drop requests that the one just sent covers; a PG asks again if the next osdmap does not raise up_thru
+			// The completed request covered every PG's need. A PG asks again if the next osdmap does not raise up_thru.
 			u.want = 0
 		}
 		u.asked = 0

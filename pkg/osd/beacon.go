@@ -11,8 +11,8 @@ import (
 )
 
 // beacons periodically sends this OSD's state and its PGs' statistics to the leader monitor. The leader keeps the
-// statistics only in memory, so after a leader change the OSD must resend them for every PG. A beacon's Complete flag
-// tells the leader that it now has statistics for all of these PGs.
+// statistics only in memory, so after a leader change the OSD must resend them for every PG, which may take several
+// beacons. A beacon's Complete flag tells the leader that no more are outstanding.
 type beacons struct {
 	*env
 	mons     *monitors
@@ -31,7 +31,7 @@ type beacons struct {
 	busy bool          // a beacon is in flight
 	term uint64        // Raft term of the last leader that replied; 0 if none has
 	sent map[osdmap.PGID]sentStat
-	turn int // index in pgSet.order where the next beacon's round-robin of PGs starts
+	turn int // index in pgSet.order at which the next beacon resumes its round-robin reporting
 }
 
 // sentStat holds a PG's statistics as last acknowledged by a leader.
@@ -62,7 +62,7 @@ func (b *beacons) fall() {
 // forget discards the last-sent statistics of a removed PG.
 func (b *beacons) forget(id osdmap.PGID) { delete(b.sent, id) }
 
-// hurry sends the next beacon early, after a change that users will want to see promptly.
+// hurry moves the next beacon forward, so that users promptly see an important change in the cluster status.
 func (b *beacons) hurry() { b.next = min(b.next, max(b.now.Mono, b.last+250*time.Millisecond)) }
 
 // due returns the time at which the next beacon should be sent.

@@ -30,7 +30,7 @@ type heartbeats struct {
 	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
 	cutOff bool             // traffic to most peers is being lost; see isCutOff
 	fell   bool             // the OSD has been marked down while running
-	turn   int              // index in peers where the next beacon's round-robin of peers starts
+	turn   int              // index in peers at which the next beacon resumes its round-robin reporting
 }
 
 // peer is an incarnation of another OSD that this one pings (protocol 15). All times are on the local clock.
@@ -60,7 +60,7 @@ type peer struct {
 	paths [wire.NumClasses]path // indexed by connection class; the heartbeat class's entry is unused
 
 	// These fields are used while this OSD is waiting to boot again; see askReach.
-	reaches  bool          // the peer has reached this OSD's ports
+	reaches  bool          // the peer has confirmed that it can connect to this OSD's ports
 	asked    bool          // a port probe request is in flight
 	askAgain time.Duration // earliest time of the next probe request
 }
@@ -68,7 +68,7 @@ type peer struct {
 // fault describes why a peer is unhealthy. The zero value means that it is healthy.
 type fault struct {
 	reason wire.Reason
-	class  wire.Class    // the blocked class, if the reason is wire.Blocked
+	class  wire.Class    // the connection class that is blocked, if the reason is wire.Blocked
 	since  time.Duration // when the fault started
 }
 
@@ -110,7 +110,7 @@ func (h *heartbeats) tick() {
 	h.pingDue()
 }
 
-// due returns when tick next has work to do, or 0 if it has work on every tick.
+// due returns the time at which tick must next be called, or 0 if it must be called on every timer tick.
 func (h *heartbeats) due() time.Duration {
 	due := h.gather
 	for _, p := range h.peers {
@@ -119,7 +119,7 @@ func (h *heartbeats) due() time.Duration {
 	return due
 }
 
-// peerDue returns when tick must next ping or report a peer, or 0 if it must check on every tick.
+// peerDue returns when a peer must next be pinged or reported, or 0 if it must be checked on every timer tick.
 func (h *heartbeats) peerDue(p *peer) time.Duration {
 	if p.reported != 0 || p.refused != 0 {
 		return 0
@@ -273,8 +273,8 @@ func (h *heartbeats) setGraces(list []wire.PeerGrace) {
 	slices.SortFunc(h.graces, func(a, b wire.PeerGrace) int { return cmp.Compare(a.OSD, b.OSD) })
 }
 
-// grace returns how long a peer may stay silent. The period grows with the peer's usual latency, and the leader extends
-// it for OSDs that flap (protocol 15.7).
+// grace returns how long a peer may go without replying before it is reported as failed. The period grows with the
+// peer's typical latency, and the leader extends it for OSDs that flap (protocol 15.7).
 func (h *heartbeats) grace(p *peer) time.Duration {
 	g := h.set.HeartbeatGrace
 	if i, ok := slices.BinarySearchFunc(h.graces, p.id, func(g wire.PeerGrace, id osdmap.OSDID) int { return cmp.Compare(g.OSD, id) }); ok {

@@ -20,9 +20,9 @@ import (
 // An OSD whose store was moved or copied stays in the joining phase until its earlier incarnation can no longer be
 // serving from the original store (see the moved type).
 //
-// An OSD persists each gid (incarnation id) before using it. It remembers the last of its gids that appeared in an
-// osdmap, and every gid that it has picked since. The leader monitor uses this list to distinguish a restarted store
-// from a copy of that store (protocol 1.3).
+// An OSD persists each gid (incarnation id) before using it. It keeps a list that holds its most recent gid to appear
+// in an osdmap, and every gid that it has generated since. The leader monitor uses this list to distinguish a restarted
+// store from a copy of that store (protocol 1.3).
 
 // lifecycle takes the OSD through its phases, from joining to graceful shutdown.
 type lifecycle struct {
@@ -68,8 +68,8 @@ func (l *lifecycle) tick() {
 	}
 }
 
-// announce tells the monitors that a new OSD is about to boot, so that OSDs which start together can come up in one
-// epoch (protocol 14.7). Losing the message is harmless.
+// announce tells the monitors that a new OSD is about to boot, so that OSDs that start together can be marked up in the
+// same epoch (protocol 14.7). Losing the message is harmless.
 func (l *lifecycle) announce() {
 	ask := &wire.Boot{OSD: l.cfg.ID, GID: l.gid, Store: l.super.Store, Waits: "it has just started"}
 	l.mons.ask(wire.TypeBoot, ask, time.Second, func(core.Answered) {})
@@ -163,11 +163,11 @@ type transition uint8
 const (
 	unchanged  transition = iota
 	markedUp              // the OSD was marked up and has entered the up phase
-	markedDown            // the incarnation is over; the caller must call fall
+	markedDown            // this incarnation was marked down; the caller must call the fall method
 )
 
-// noteOwnState reacts to this OSD's entry in a new osdmap: it may have been marked up or down, and old gids may no
-// longer be needed.
+// noteOwnState checks this OSD's entry in a new osdmap. It detects whether the OSD has been marked up or down, and
+// discards old gids (incarnation ids) that are no longer needed.
 func (l *lifecycle) noteOwnState(m *osdmap.Map) transition {
 	o, known := m.OSD(l.cfg.ID)
 	is := known && o.Up && l.gid != 0 && wire.GID(o.GID) == l.gid

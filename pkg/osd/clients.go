@@ -68,9 +68,9 @@ func (c *Core) pgSettings() pg.Settings {
 	return s
 }
 
-// passBusy tells every PG whether this OSD has client activity. Even PGs without clients need to know, because their
-// recovery slows down the clients of other PGs (protocol 10.4). Idle PGs are updated directly instead of through an
-// event.
+// passBusy tells every PG whether this OSD is serving client I/O. Even PGs without clients need this, because their
+// recovery competes with the client I/O of other PGs (protocol 10.4). Idle PGs are updated directly instead of through
+// an event.
 func (c *Core) passBusy() {
 	for _, s := range slices.Clone(c.pgs.order) {
 		idle := s.epoch == c.epoch() && s.pg.SetBusy(c.now, c.ops.busy)

@@ -20,7 +20,7 @@ type commands struct {
 	numbers  func() Numbers                   // returns the reply to "osd stats"
 	toPG     func(osdmap.PGID, core.Received) // passes a command to the PG that executes it
 
-	exported []byte // the reply to "export maps", which is fetched in parts
+	exported []byte // cached reply to "export maps", which the client fetches in parts
 }
 
 // run executes an operator's command. Commands about a PG are only handled by its primary, except for "pg query", which

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// commits measures the store's commit latency. It does so with small probe writes, which identifiers in this file call
-// "proofs".
+// commits measures the store's commit latency by submitting small probe writes. In this file's identifiers, "proof"
+// means a probe write.
 type commits struct {
 	*env
 	last  time.Duration // when any transaction last became durable
@@ -20,11 +20,13 @@ type commits struct {
 }
 
 const (
-	proofAfter  = 500 * time.Millisecond // delay between the last write and a probe
-	proofEvery  = time.Second            // probe interval while the store has other writes
-	proofRest   = 2 * time.Second        // probe interval while the store is idle
-	keptCommits = 9                      // latency samples kept; with 9, typical() detects a slowdown within 7 probes
-	crowded     = 2 << 20                // with this many bytes queued, a probe measures queueing delay and is ignored
+	proofAfter = 500 * time.Millisecond // delay between the last write and a probe
+	proofEvery = time.Second            // probe interval while the store has other writes
+	proofRest  = 2 * time.Second        // probe interval while the store is idle
+	// number of latency samples kept; enough for typical to detect a slowdown within 7 probes
+	keptCommits = 9
+	// a probe is ignored if this many bytes are queued, because it would measure queueing delay
+	crowded = 2 << 20
 )
 
 var proofKey = store.Key{Name: "proof"}

@@ -30,22 +30,23 @@ type Config struct {
 	// selects the default. Older monitors ignore this field and use Weight.
 	ZeroWeight bool
 
-	// Moved is set if the store has been copied or moved to another directory or machine since the OSD was last up. The
-	// earlier incarnation may then still be serving from the original store. The core emits core.Ready only once that
-	// incarnation is known to have stopped serving.
+	// Moved is set if the store has been copied or moved to another directory or machine since the OSD was last up. In
+	// that case, the earlier incarnation may still be serving from the original store, so the core emits core.Ready
+	// only once that incarnation is known to have stopped serving.
 	Moved bool
 
-	// HasKey is set if the OSD can authenticate to its peers. It then serves only authenticated peers until a monitor
-	// tells it which kinds of peer must authenticate.
+	// HasKey is set if the OSD has a key with which to authenticate to its peers. Such an OSD requires every peer to
+	// authenticate, until a monitor tells it which kinds of peer are actually required to.
 	HasKey bool
 
 	Settings Settings // used until the monitors send their settings
 
 	Started []ShownSetting // the process's startup settings, shown to operators
 
-	Rare core.Rare // records the rare cases that a simulation reaches; may be nil
+	Rare core.Rare // records which rare code paths a simulation has covered; may be nil
 
-	// Atlas caches computed maps and may be shared by OSDs on the same goroutine. If it is nil, a new one is created.
+	// Atlas caches decoded osdmaps and their PG mappings, and may be shared by OSDs on the same goroutine. If it is
+	// nil, the OSD creates its own.
 	Atlas *placement.Atlas
 
 	// Deprecated: use MonmapVersion.

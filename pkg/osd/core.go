@@ -11,9 +11,8 @@ import (
 type Core struct {
 	*env
 
-	// These fields hold the OSD's components, called parts in the package comment. To avoid cycles, a part holds
-	// pointers only to parts listed before it. It can call Core or a later part only through a callback that New
-	// provides.
+	// These fields hold the OSD's components. To avoid dependency cycles, a component holds pointers only to components
+	// listed before it. It can call Core or a later component only through a callback that New provides.
 	mons         *monitors
 	pgs          *pgSet
 	maps         *maps
@@ -37,7 +36,7 @@ type Core struct {
 	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 
 	rest    rest
-	ticking bool // tickSome has yielded before ticking all PGs and will resume
+	ticking bool // tickSome yielded partway through the PGs and will resume after the queued events
 }
 
 // New returns the core of an OSD. The configuration must be valid.

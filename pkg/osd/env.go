@@ -17,17 +17,18 @@ import (
 type env struct {
 	cfg   Config
 	now   core.Time        // time of the current event
-	set   Settings         // changed by clusterSettings
+	set   Settings         // current settings; updated by the clusterSettings component
 	phase phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
 	gid   wire.GID         // this incarnation's id, used in messages once core.Rename is emitted; changed by lifecycle
-	cur   *placement.Table // the current osdmap, nil until the store is read; changed by maps
-	super superblock       // its epochs are changed by maps, and its gids by lifecycle
+	cur   *placement.Table // the current osdmap, nil until the store is read; set by the maps component
+	super superblock       // the maps component updates its epochs, and the lifecycle component its gids
 	stats store.Stats      // latest statistics from the store
 	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
 
 	out []core.Effect // the effects of the current step
 
-	// These fields match the results of the OSD's own effects (as opposed to a PG's) to their callbacks, by token.
+	// These fields map tokens to the callbacks that await the results of the OSD's own calls and I/O. PGs track their
+	// tokens separately.
 	tokens   uint64 // last token issued
 	answers  map[core.Token]func(core.Answered)
 	durables map[core.Token]func(error)
@@ -100,9 +101,9 @@ func (e *env) present(id osdmap.OSDID, gid wire.GID) bool {
 	return ok && o.Up && wire.GID(o.GID) == gid
 }
 
-// nextDue returns when periodic work is next due. OSDs with odd ids are offset from OSDs with even ids, so an OSD's
-// peers ping it at two different times in each interval and detect its failure sooner. Using more than two offsets
-// would wake idle OSD processes more often.
+// nextDue returns when periodic work is next due. The schedule of OSDs with odd ids is offset from the schedule of OSDs
+// with even ids, so an OSD's peers ping it at two different times in each interval and detect its failure sooner. Using
+// more than two offsets would wake idle OSD processes more often.
 func (e *env) nextDue(every time.Duration) time.Duration {
 	shift := e.shift(every)
 	return core.Time{Mono: e.now.Mono - shift}.Next(every) + shift
@@ -181,7 +182,7 @@ func (e *env) submit(t *store.Txn, then func()) {
 	e.emit(core.Submit{Token: tok, Txn: t})
 }
 
-// read calls the do function with a reader for the store, and passes its result to the then callback.
+// read asynchronously calls do with a reader for the store, and passes the result to the callback named "then".
 func (e *env) read(do func(store.Reader) any, then func(any)) {
 	t := e.token()
 	e.reads[t] = then

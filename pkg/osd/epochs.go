@@ -45,9 +45,9 @@ func (c *Core) enter(before, t *placement.Table) {
 	}
 }
 
-// fall handles the OSD being marked down while it is running. First, each PG processes the new epochs and so enters an
-// interval in which this OSD is not a member. Then the PGs are given the next incarnation's gid, and the OSD's other
-// components discard the old incarnation's state.
+// fall handles the case where the OSD is marked down while it is running. First, each PG processes the new epochs and
+// so enters an interval in which this OSD is not a member. Then the PGs are given the next incarnation's gid, and the
+// OSD's other components discard the old incarnation's state.
 func (c *Core) fall() {
 	c.catchUpAll()
 	c.waiting.dropAll()

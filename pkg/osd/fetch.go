@@ -27,8 +27,8 @@ type fetcher struct {
 	asked    bool          // a monitor has reported its newest epoch since the OSD entered the joining phase
 	outdated outdated
 
-	takeNewest bool // the request for the oldest full map was rejected, so fetch the newest
-	refused    bool // the OSD has logged that it was rejected for lack of a valid key
+	takeNewest bool // the request for the oldest full map was rejected, so fetch the newest full map instead
+	refused    bool // an authentication failure has already been logged
 }
 
 // maxMisses limits how long the OSD tries to fetch an epoch that it has seen in a message. After this many consecutive
@@ -41,7 +41,7 @@ const (
 	pollEvery    = 500 * time.Millisecond // polling interval for osdmaps while the OSD is not up
 )
 
-// isBehind reports whether a peer has mentioned an epoch that has not been received yet.
+// isBehind reports whether a peer's message has carried an epoch whose osdmap this OSD has not received yet.
 func (f *fetcher) isBehind() bool { return f.maps.newest().Epoch() < f.follower.Mentioned() }
 
 // isCurrent reports whether a monitor has confirmed that this OSD is using the newest osdmap.
@@ -52,7 +52,7 @@ func (f *fetcher) isCurrent() bool {
 // needsTicks reports whether the fetcher has work at every tick.
 func (f *fetcher) needsTicks() bool { return f.outdated.since != 0 || f.isBehind() }
 
-// fall makes isCurrent false until a monitor replies again. It is called when the OSD is marked down.
+// fall is called when the OSD is marked down. It makes isCurrent return false until a monitor replies again.
 func (f *fetcher) fall() { f.asked = false }
 
 // noteEpoch records that a peer has the osdmap of epoch e, and fetches any maps that are missing locally. The from
@@ -84,9 +84,9 @@ func (f *fetcher) noteDone(a core.Answered) {
 	}
 }
 
-// hinted handles a monitor's hint that there is a newer osdmap or monmap.
+// hinted handles a monitor's notification that there is a newer osdmap or monmap.
 func (f *fetcher) hinted(b *wire.MapHint) {
-	if b.Epoch >= f.epoch() { // ignore the leader named in an outdated hint, whose sender is lagging or has stale state
+	if b.Epoch >= f.epoch() { // ignore the leader named in an outdated hint, because its sender may be stale
 		f.mons.prefer(b.Leader)
 	}
 	f.again = 0

@@ -9,24 +9,25 @@ import (
 	"zeph/pkg/wire"
 )
 
-// falls records the times at which this OSD was marked down while it was still running. Each such event is called a
-// "fall". If the cause persists, peers report the OSD again as soon as it boots, and each of these flaps costs two
-// epochs and two rounds of peering for all of its PGs. After a fall, the OSD therefore boots only once enough peers
-// reply to its pings (like Ceph's _is_healthy). After repeated falls it also backs off (a Ceph OSD exits after five
-// falls in ten minutes).
+// falls records the times at which this OSD was marked down while it was still running (a "fall"). If the cause
+// persists, peers report the OSD again as soon as it boots, and each such flap costs two epochs and two rounds of
+// peering for all of its PGs. To limit flapping, an OSD that was marked down boots again only once enough peers reply
+// to its pings (like Ceph's _is_healthy), and backs off if it is marked down repeatedly. (A Ceph OSD instead exits
+// after being marked down five times in ten minutes.)
 type falls struct {
-	at   []time.Duration // times of the falls within fallWindow, oldest first
-	sent time.Duration   // when the OSD last told the monitors that it is waiting to boot; reset to 0 by each fall
-	why  string          // the logged reason for waiting after this fall; empty if none yet
+	at []time.Duration // times of the falls within fallWindow, oldest first
+	// when the OSD last told the monitors that it is waiting to boot; reset to 0 when it is marked down
+	sent time.Duration
+	why  string // last logged reason for waiting to boot; empty if none since the OSD was marked down
 }
 
 const (
 	fallWindow = 10 * time.Minute
-	freeFalls  = 2                // number of falls allowed within fallWindow before backoff starts
+	freeFalls  = 2                // times the OSD may be marked down within fallWindow before backoff starts
 	maxDelay   = 30 * time.Second // maximum backoff after repeated falls
-	// unreachedWait limits how long the OSD waits for peers to reply before it boots again, the first time it is marked
-	// down. Without a limit it could wait forever, because every OSD that the osdmap shows as up may in fact have
-	// exited.
+	// unreachedWait is the initial limit on how long an OSD that was marked down waits for peers to reply before it
+	// boots anyway. Without a limit it could wait forever, because every OSD that the osdmap shows as up may in fact
+	// have exited.
 	unreachedWait = time.Minute
 	maxDoublings  = 4               // unreachedWait doubles each time the OSD is marked down, up to this many times
 	waitsEvery    = 2 * time.Second // how often to tell the monitors that the OSD is waiting
@@ -42,8 +43,8 @@ func (f *falls) add(now time.Duration) {
 // last returns when the OSD was last marked down.
 func (f *falls) last() time.Duration { return f.at[len(f.at)-1] }
 
-// delay returns how long the OSD backs off before it boots again: one second after it is marked down for the third time
-// within fallWindow, and twice as long after each further time.
+// delay returns how long the OSD backs off before it boots again. The backoff is one second after the OSD is marked
+// down for the third time within fallWindow, and doubles each time after that.
 func (f *falls) delay() time.Duration {
 	n := len(f.at) - freeFalls
 	if n <= 0 {
@@ -52,7 +53,7 @@ func (f *falls) delay() time.Duration {
 	return min(time.Second<<min(n-1, 10), maxDelay)
 }
 
-// maxWait returns how long after it was last marked down the OSD keeps waiting for enough peers to reply.
+// maxWait returns how long the OSD waits for enough peers to reply, measured from when it was last marked down.
 func (f *falls) maxWait() time.Duration { return unreachedWait << min(len(f.at)-1, maxDoublings) }
 
 // reportWait logs why the OSD is waiting to boot again, and sends the reason to the monitors.

@@ -51,8 +51,8 @@ func (c *Core) Each(yield func(osdmap.PGID, *pg.PG)) {
 // Given returns the number of events that the local PGs have handled. A PG only changes when it handles an event.
 func (c *Core) Given() uint64 { return c.pgs.given }
 
-// EachSince calls yield, in order, for each PG that has handled an event since an earlier call to Given. The given
-// argument is the value that call returned.
+// EachSince calls yield, in order, for each PG that has handled an event since an earlier call to Given. Pass the
+// result of that call as the first argument.
 func (c *Core) EachSince(given uint64, yield func(osdmap.PGID, *pg.PG)) {
 	for _, s := range c.pgs.order {
 		if s.given > given {

@@ -11,7 +11,7 @@ type keys struct {
 	inUse   bool        // the cluster has an auth database; assumed at startup if this OSD has a key
 	awaited bool        // this OSD has a key and has not heard from a monitor yet
 	demand  core.Demand // which senders must authenticate
-	time    uint32      // current ticket time; see wire.TicketLife
+	time    uint32      // the monitors' logical clock for ticket expiry; see wire.TicketLife
 	version uint64      // version of the auth database
 	changed map[string]keyChange
 }
@@ -19,7 +19,7 @@ type keys struct {
 // keyChange records the most recent change to an entity's key or caps.
 type keyChange struct {
 	version uint64 // tickets with a lower version are no longer valid
-	told    uint32 // ticket time at which this OSD learned of the change
+	told    uint32 // value of keys.time when this OSD learned of the change
 }
 
 // newKeys returns the initial state. An OSD that has a key requires every sender to authenticate until it receives the
@@ -43,7 +43,7 @@ func (k *keys) demands(kind wire.Kind) bool {
 func (k *keys) check(who *core.Who) *wire.Error {
 	t := &who.Claims
 	switch {
-	case t.Version == 0: // the ticket was issued with the cluster key
+	case t.Version == 0: // tickets issued with the cluster key never expire and cannot be revoked
 		return nil
 	case t.Until != 0 && t.Until <= k.time:
 		return wire.LogInAgain.Errorf("the ticket of %s has expired", t.Entity)
@@ -61,7 +61,8 @@ func (g *gate) learnKeys(n *wire.AuthNews) {
 		g.emit(demand)
 	}
 	k.awaited, k.inUse, k.demand = false, n.Version != 0, demand
-	// The monitors were restored from an older state, so make the next beacon request all key changes.
+	// A lower version means that the monitors were restored from an older state. Reset the local version, so that the
+	// next beacon requests all key changes.
 	if n.Version < k.version {
 		k.version, k.time, k.changed = 0, n.Time, nil
 		return

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leases batches the lease requests and acknowledgements that PGs emit in one step into one message per recipient
-// (protocol 6.1). These messages also report how full the local store is.
+// leases batches the lease requests and acknowledgements that PGs emit during a step, sending a single message to each
+// recipient (protocol 6.1). These messages also report how full the local store is.
 type leases struct {
 	*env
 	beats *heartbeats // provides the list of peers

@@ -40,8 +40,8 @@ func (ms *maps) newest() *osdmap.Map { return ms.tip.Map() }
 // oldest returns the epoch of the oldest stored map.
 func (ms *maps) oldest() osdmap.Epoch { return ms.hist.Base().Epoch() }
 
-// restore loads the osdmaps that were read from the store and activates the newest one. slowest is the newest epoch
-// that every local PG has processed.
+// restore loads the osdmaps that were read from the store and activates the newest one. The slowest argument is the
+// epoch of the local PG that is furthest behind.
 func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 	hist, err := w.decode(ms.cfg.Atlas, ms.super.FSID)
 	if err != nil {
@@ -173,7 +173,7 @@ func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error
 	var failed error
 	var s placement.Scratch
 	walk := ms.hist.Each
-	if from == to { // the usual case: the pool is new
+	if from == to { // the pools were created in this epoch (the usual case), so no older maps apply
 		walk = func(osdmap.Epoch, func(*osdmap.Map) bool) error { return nil }
 	}
 	err := walk(from, func(m *osdmap.Map) bool {

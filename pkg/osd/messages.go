@@ -23,7 +23,8 @@ func (c *Core) received(m core.Received) {
 		c.fail(m.Request, wire.Closing.Errorf("osd.%d is %v", int32(c.cfg.ID), c.phase))
 		return
 	}
-	if hint, ok := m.Body.(*wire.MapHint); ok { // hints are not trusted; they only trigger a query to the monitors
+	// a hint needs no authentication, because it only triggers a query to the monitors
+	if hint, ok := m.Body.(*wire.MapHint); ok {
 		c.fetch.hinted(hint)
 		return
 	}
@@ -62,7 +63,7 @@ func (c *Core) deliverHeld(m core.Received) {
 	}
 }
 
-// deliver dispatches a message. The local osdmap must be as new as the sender's.
+// deliver dispatches a message. The local osdmap must be at least as new as the sender's.
 func (c *Core) deliver(m core.Received) {
 	c.server.inform(m.From, m.Epoch)
 	if id, ok := osdOf(m.From.Entity); ok {

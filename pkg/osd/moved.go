@@ -12,9 +12,9 @@ import (
 )
 
 // moved is the state of an OSD that boots from a moved or copied store (Config.Moved). Normally, holding the store's
-// lock proves that the earlier incarnation has exited (protocol 6.5). But a copy has its own lock, so the earlier
-// incarnation may still be serving from the original. What the OSD does before booting depends on that incarnation's
-// state in the osdmap:
+// lock proves that the earlier incarnation has exited (protocol 6.5). A copy has its own lock, however, so the earlier
+// incarnation may still be serving from the original. Before booting, the OSD therefore fences that incarnation, in a
+// way that depends on its state in the osdmap:
 //
 //	up                        wait until it is marked down, and give up after a while
 //	down                      tell all OSDs, so that they grant it no lease; wait for its last lease to expire
@@ -29,10 +29,10 @@ type moved struct {
 
 	run   wire.GID      // gid of the earlier incarnation
 	up    bool          // the osdmap shows the earlier incarnation as up
-	since time.Duration // when the up field last changed; 0 if it has not been set
+	since time.Duration // when the earlier incarnation's gid or up state last changed; 0 if not recorded yet
 	lease time.Duration // longest pool lease in any osdmap since the store was last used
 
-	informed  []wire.GID    // gids of the OSDs that know the earlier incarnation is down
+	informed  []wire.GID    // gids of the OSDs that have confirmed that the earlier incarnation is down
 	confirmed time.Duration // when an OSD last confirmed that it sees the earlier incarnation as down
 	asked     time.Duration // when the other OSDs or the monitors were last notified; 0 if never
 }
@@ -105,9 +105,9 @@ func (w *moved) mayServeElsewhere() bool {
 	return !w.now.After(max(w.since, w.confirmed) + w.lease + w.lease/8)
 }
 
-// waitUntilDown waits for an incarnation that the osdmap shows as up to be marked down, and makes this OSD exit if that
-// takes longer than elsewhereFor. It also notifies the leader, which can mark the earlier incarnation down if no OSD is
-// left to report it.
+// waitUntilDown waits for the earlier incarnation to be marked down in the osdmap, and makes this OSD exit if that
+// takes longer than elsewhereFor. It also notifies the leader monitor, which can mark the earlier incarnation down even
+// if no other OSD is left to report its failure.
 func (w *moved) waitUntilDown(o *osdmap.OSD) {
 	at := "at no address"
 	for _, a := range o.Addrs {
@@ -174,8 +174,8 @@ func (w *moved) informOthers(o *osdmap.OSD) {
 }
 
 // runs returns the gids to send in a Boot request. The leader uses them to verify that the store is not a copy
-// (protocol 1.3). For a moved store, the list contains only the gids of the earlier incarnation and the current one, so
-// the leader rejects the request if an OSD has been restarted from the original store in the meantime.
+// (protocol 1.3). For a moved store, the list contains only the gids of the earlier and current incarnations. If an OSD
+// has since been restarted from the original store, its gid is not in the list, so the leader rejects the request.
 func (l *lifecycle) runs() []wire.GID {
 	switch w := l.moved; {
 	case w == nil:

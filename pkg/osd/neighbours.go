@@ -86,8 +86,8 @@ func others(id osdmap.OSDID, list ...osdmap.OSDID) []osdmap.OSDID {
 	return slices.DeleteFunc(slices.Compact(list), func(o osdmap.OSDID) bool { return o == id })
 }
 
-// ringOf groups the up OSDs by host. The OSD with the given id is included even if it is down, and mine is the index of
-// its group, or -1.
+// ringOf groups the OSDs that are up by host. The OSD with the given id is included even if it is down. The result
+// named mine is the index of that OSD's group, or -1 if it has none.
 func ringOf(m *osdmap.Map, id osdmap.OSDID) (ring [][]osdmap.OSDID, mine int) {
 	hosts := hostsOf(m.Crush())
 	at := map[crush.ItemID]int{}

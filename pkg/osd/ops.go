@@ -36,7 +36,7 @@ type ops struct {
 
 	// These fields are refreshed once a second by ops.update.
 	look time.Duration // when the next update is due
-	seen uint64        // value of done at the last update
+	seen uint64        // number of completed client operations (ops.done) at the last update
 	busy bool          // clients were active between the last two updates
 	slow uint32        // number of slow operations
 }

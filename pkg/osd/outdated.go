@@ -10,14 +10,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// outdated tracks monitors whose newest osdmap is older than this OSD's, or whose osdmap for some epoch differs from
-// this OSD's. That happens when the monitors' directories are restored from a backup, or rebuilt without the newest
-// osdmaps. The OSD keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
+// outdated tracks monitors whose osdmap history is behind this OSD's or has diverged from it. That happens when the
+// monitors' directories are restored from a backup, or rebuilt without the newest osdmaps. The OSD keeps its osdmaps
+// and waits, so that an operator can rebuild the monitors from them.
 type outdated struct {
 	// since is when an outdated monitor first replied. It is 0 if the latest monitor reply was consistent with the
 	// local maps.
 	since  time.Duration
-	other  bool          // the last outdated monitor's map differs from this OSD's for some epoch
+	other  bool          // the last outdated monitor's osdmap history has diverged from this OSD's
 	why    string        // describes how the last outdated monitor's osdmaps are wrong
 	sent   time.Duration // when the monitors were last told that the OSD is waiting; 0 if never
 	logged bool          // reportOutdated has logged the problem
@@ -27,8 +27,8 @@ type outdated struct {
 // has just started or was partitioned needs some time to catch up.
 const outdatedAfter = 2 * time.Second
 
-// follows reports whether a monitor's reply shows that the monitor has the same osdmap history as this OSD and is not
-// behind it. ours is the timestamp of the newest local osdmap at the time the request was sent.
+// follows reports whether a reply shows that the monitor has the same osdmap history as this OSD and is not behind it.
+// The ours argument is the timestamp of the newest local osdmap at the time the request was sent.
 func (f *fetcher) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
 	return r.Newest >= f.maps.newest().Epoch() && mapsync.SameHistory(r.Made, ours)
 }

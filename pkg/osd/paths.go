@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// path is the state of one connection class to a peer. Pings on the heartbeat class show that the peer is running, but
-// not that data gets through, because each class has its own port and a firewall may block it. So the OSD also pings on
-// every class that it uses (protocol 15.9).
+// path is the state of one of the connections to a peer; there is one connection per traffic class. Pings on the
+// heartbeat class show that the peer is running, but not that data gets through, because each class has its own port,
+// which a firewall may block. The OSD therefore also pings on every class that it uses (protocol 15.9).
 type path struct {
 	used  time.Duration // when this OSD last used the class; 0 if never
 	next  time.Duration // when to send the next ping
@@ -23,7 +23,7 @@ type path struct {
 const (
 	pathUsed  = 10 * time.Second // a class counts as in use for this long after the last message
 	pathEvery = 4                // heartbeat intervals between pings on a working path
-	pathRest  = 8                // replaces pathEvery for the control class when no other class is in use
+	pathRest  = 8                // heartbeat intervals between control-class pings when no other class is in use
 	maxUnread = 10 * time.Second // how long a peer may leave messages unread because of low memory or a slow disk
 )
 

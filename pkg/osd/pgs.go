@@ -19,8 +19,8 @@ func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 	}
 }
 
-// give passes an event to a PG after feeding it every epoch that it has not processed yet, so a PG never handles an
-// event with an older osdmap than the OSD's.
+// give passes an event to a PG. It first feeds the PG every epoch that the PG has not processed yet, so that the event
+// is never handled with an older osdmap than the OSD's.
 func (c *Core) give(s *localPG, ev any) {
 	c.catchUp(s)
 	c.feed(s, ev)
@@ -56,10 +56,10 @@ func view(t *placement.Table, id osdmap.PGID) pg.View {
 	return pg.View{Map: t.Map(), Mapping: m}
 }
 
-// slice is the number of PGs to process before yielding to other events.
+// slice is the batch size for per-PG work: the number of PGs to process before yielding to other events.
 const slice = 128
 
-// catchUpSome calls catchUp for some of the PGs that are behind, and defers the rest.
+// catchUpSome brings one batch of lagging PGs up to the current epoch, and defers the remaining PGs to a later step.
 func (c *Core) catchUpSome() {
 	n := 0
 	for _, s := range c.pgs.order {
@@ -77,8 +77,8 @@ func (c *Core) catchUpSome() {
 	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 
-// catchUpAll calls catchUp for all PGs. It is used when the OSD is marked down, because no PG may then remain in an old
-// interval.
+// catchUpAll brings all PGs up to the current epoch. It is used when the OSD is marked down, because no PG may remain
+// in an old interval after that.
 func (c *Core) catchUpAll() {
 	for _, s := range c.pgs.order {
 		c.catchUp(s)

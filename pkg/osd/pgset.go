@@ -15,7 +15,7 @@ type localPG struct {
 	epoch osdmap.Epoch // last epoch that the PG has processed
 
 	stats  wire.PGStat // cached result of stat
-	statOf uint64      // the PG's step count when stats was computed
+	statOf uint64      // value of pg.Steps when stats was computed; used to detect a stale cache
 	given  uint64      // value of pgSet.given when the PG last handled an event
 }
 

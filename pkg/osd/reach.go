@@ -62,7 +62,7 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	case !ok || t.phase != up:
 		t.fail(m.Request, wire.NoHandler.Errorf("%v probes ports only for OSDs, and only while it is up itself", t.cfg.ID))
 		return
-	case t.cur.Map().IsUp(id): // a probe would reach the incarnation that the osdmap shows as up, not the sender
+	case t.cur.Map().IsUp(id): // a probe would go to the incarnation that is up in the osdmap, not to the requester
 		t.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, t.epoch()))
 		return
 	case t.reaching >= maxReaches:
@@ -91,9 +91,9 @@ func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) 
 		func(a core.Answered) { then(a.Err) })
 }
 
-const neededShare = 3 // at least 1/neededShare of the peers must reply
+const neededShare = 3 // the OSD boots again only if at least 1/neededShare of its peers are reachable
 
-// whyUnreached returns why this OSD cannot reach enough peers to boot again, or "" if it can reach enough.
+// whyUnreached returns "" if this OSD can reach enough peers to boot again, and otherwise a description of the problem.
 func (h *heartbeats) whyUnreached() string {
 	var silent, unreached []osdmap.OSDID
 	for _, p := range h.peers {

@@ -9,7 +9,7 @@ import (
 
 // rest lets an idle OSD skip ticks, which would otherwise keep waking the process. A tick is skipped only if it would
 // have nothing to do. The time of the next tick is recomputed from the OSD's state after each event, so event handlers
-// never need to request a tick and cannot forget to. Skipping ticks never delays a failure report.
+// never have to request a tick explicitly. Skipping ticks never delays a failure report.
 type rest struct {
 	tick   time.Duration // when the next tick is due
 	given  uint64        // value of pgSet.given after the last tick
@@ -46,7 +46,7 @@ func (c *Core) ticked() {
 // endRest moves the next tick earlier if the current event has created work.
 func (c *Core) endRest() {
 	if c.rest.tick <= c.now.Next(tickEvery) {
-		return // no tick is being skipped
+		return // the next tick is already scheduled as early as possible
 	}
 	if next := c.nextTick(); next < c.rest.tick {
 		c.setTick(next)

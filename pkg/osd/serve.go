@@ -38,8 +38,8 @@ func (s *mapServer) answer(to core.Request, ask *wire.GetMaps) {
 	s.reply(to, r, part)
 }
 
-// inform sends a peer with an older osdmap the changes that it is missing, sending each change at most once (protocol
-// 3.3).
+// inform sends a peer the incremental changes that it is missing if its osdmap is older than this OSD's. Each change is
+// sent to a peer at most once (protocol 3.3).
 func (s *mapServer) inform(who core.Peer, has osdmap.Epoch) {
 	if has == 0 || has >= s.epoch() {
 		return

@@ -72,7 +72,8 @@ func (s Settings) filled() Settings {
 	s.PG.DeepScrub = cmp.Or(s.PG.DeepScrub, 7*24*time.Hour)
 	s.RecoveryBytes = cmp.Or(s.RecoveryBytes, 64<<20)
 	s.RecoveryOps = cmp.Or(s.RecoveryOps, 500)
-	s.PG.RecoveryBytes = int(min(s.RecoveryBytes/s.MaxBackfills+1, 1<<30)) // split among MaxBackfills PGs
+	// divide the OSD's rate among the PGs that can recover concurrently
+	s.PG.RecoveryBytes = int(min(s.RecoveryBytes/s.MaxBackfills+1, 1<<30))
 	s.PG.RecoveryRate = int(min(s.RecoveryOps/s.MaxBackfills+1, 1<<30))
 	return s
 }

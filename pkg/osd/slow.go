@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// This file describes in-progress requests for operators. Nothing is recorded while a request executes. Instead, the PG
-// determines on demand what the request is waiting for: when an operator asks, or when a beacon has to report the
-// request as slow.
+// This file builds the descriptions of in-progress requests that operators see. Nothing is recorded while a request
+// executes. Instead, the PG works out what the request is waiting for on demand, when an operator asks or when a beacon
+// has to report the request as slow.
 
 // targetOf returns the object targeted by a request from another OSD, or nil if there is none.
 func targetOf(body any) *wire.Target {

@@ -14,9 +14,9 @@ import (
 // reshape splits the PGs whose span (hash range) covers more than one PG in the given osdmap. Before it is split, each
 // PG processes every osdmap up to, but not including, the given one.
 //
-// Unlike catchUp, splitting cannot be deferred until the PG's next event. Until the split, this OSD has no replica of
-// the child PG, so it would either wrongly tell the child's primary that it has none of the child's objects, or create
-// an empty replica (protocol 21.1).
+// Unlike processing an epoch (see catchUp), splitting cannot be deferred until the PG's next event. Until the split,
+// this OSD has no replica of the child PG, so it would either wrongly tell the child's primary that it has none of the
+// child's objects, or create an empty replica (protocol 21.1).
 func (c *Core) reshape(t *placement.Table) {
 	epoch := t.Map().Epoch()
 	for i := 0; i < len(c.pgs.order); i++ { // children are inserted after their parent, so the loop visits them too
@@ -35,9 +35,9 @@ func isTooWide(span store.Span, m *osdmap.Map) bool {
 	return ok && span.PG.Seed < pool.PGNum && span.Bits < osdmap.SpanBits(span.PG.Seed, pool.PGNum)
 }
 
-// splitCorrupt splits the stored span of a corrupt PG until it matches the current osdmap, and returns the resulting
-// PGs, which are all corrupt. The split leaves them without an info record, so they still count as corrupt if the OSD
-// crashes before recreating them.
+// splitCorrupt splits a corrupt PG's stored hash range until it matches the current osdmap, and returns the resulting
+// PGs, which are all corrupt. The split writes no PG info record for them, so they are still recognized as corrupt if
+// the OSD crashes before recreating them.
 func (c *Core) splitCorrupt(span store.Span) []osdmap.PGID {
 	if !isTooWide(span, c.cur.Map()) {
 		return []osdmap.PGID{span.PG}

@@ -28,8 +28,8 @@ type superblock struct {
 	ID     osdmap.OSDID `cbor:"2,keyasint"`
 	Store  osdmap.UUID  `cbor:"3,keyasint"`           // identifies the store
 	GIDs   []wire.GID   `cbor:"4,keyasint,omitempty"` // last gid seen in an osdmap, and all gids picked since
-	Base   osdmap.Epoch `cbor:"5,keyasint,omitzero"`  // epoch of the full map
-	Newest osdmap.Epoch `cbor:"6,keyasint,omitzero"`  // epoch of the last change
+	Base   osdmap.Epoch `cbor:"5,keyasint,omitzero"`  // epoch of the oldest stored osdmap, which is stored in full
+	Newest osdmap.Epoch `cbor:"6,keyasint,omitzero"`  // epoch of the newest stored osdmap
 
 	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // client features that the newest osdmap requires
 }

@@ -30,8 +30,8 @@ func (c *Core) fired(ev core.Fired) {
 	}
 }
 
-// tick does all periodic work that is due. It derives what is due from the state and not from earlier events, so work
-// continues even if an event is lost.
+// tick does all periodic work that is due. It determines what is due from the current state rather than from earlier
+// events, so the OSD makes progress even if an event is lost.
 func (c *Core) tick() {
 	if c.cur == nil || c.phase == stopping {
 		return

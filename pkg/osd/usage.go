@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// usage counts client operations and rejections until a beacon has reported them. It counts nothing while the cluster
-// has no auth database.
+// usage accumulates counts of client operations and rejections until a beacon reports them. Nothing is counted if the
+// cluster has no auth database.
 type usage struct {
 	uses     tally[use]
 	refusals tally[denial]

@@ -42,7 +42,8 @@ func (w *waiting) hold(m core.Received) { w.holdSince(held{m, w.now.Mono}) }
 func (w *waiting) holdSince(m held) {
 	size := len(m.Bulk) + 512
 	share := 1
-	// Clients may fill only half of the queue. A client can claim any epoch, and could otherwise crowd out OSDs.
+	// Clients may fill only half of the queue. Otherwise a client could crowd out messages from OSDs by claiming to
+	// have a future epoch.
 	if m.From.Entity.Kind() == wire.Client {
 		share = 2
 	}

@@ -55,7 +55,7 @@ as the CRUSH location, from /etc/default/zeph.`,
 	return cmd
 }
 
-// run prepares all OSDs and then starts them together, so that data moves only once.
+// run prepares all OSDs and then starts them together, so that the cluster rebalances only once.
 func (a *adder) run(ctx context.Context, dirs []string, stdout, stderr io.Writer) error {
 	if _, err := exec.LookPath("systemctl"); err != nil && !a.noStart {
 		return errors.New("add: this host has no systemctl; to get an id and run an OSD without systemd: zeph-osd run --mkfs --data DIR")
@@ -117,8 +117,8 @@ func (a *adder) prepare(ctx context.Context, dir string, stderr io.Writer) (disk
 }
 
 // dropIn is a systemd drop-in that gives the unit the real path of an OSD's directory. The unit runs chown on that
-// directory as root, so it must not follow the osd.ID symbolic link: the OSD's user owns the link and could point it
-// anywhere.
+// directory as root, so it must not follow the osd.ID symbolic link, which the unprivileged account that runs the OSD
+// owns and could point anywhere.
 const dropIn = `# Written by zeph-osd add.
 [Unit]
 RequiresMountsFor=%[1]s
@@ -149,7 +149,7 @@ func (a *adder) writeDropIn(id osdmap.OSDID, dir string) error {
 func unitName(id osdmap.OSDID) string { return fmt.Sprintf("zeph-osd@%d", int32(id)) }
 
 // checkUnused returns an error if dir, which has no store, is already linked to an OSD or holds unrelated files. The
-// check is needed because the OSD's user is about to become the owner of everything in dir.
+// check is needed because everything in dir is about to be chowned to the account that runs the OSD.
 func (a *adder) checkUnused(dir string) error {
 	links, _ := filepath.Glob(filepath.Join(a.linkDir, "osd.*")) // Glob fails only for a malformed pattern
 	for _, path := range links {

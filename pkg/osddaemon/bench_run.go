@@ -34,7 +34,7 @@ type benchRow struct {
 	Submitters int     `json:"submitters"` // concurrent writes
 	Writes     int     `json:"writes"`
 	PerSecond  float64 `json:"writes_per_second"`
-	Ratio      float64 `json:"ratio"` // write rate relative to the raw disk's rate, measured just before
+	Ratio      float64 `json:"ratio"` // write rate relative to the raw disk's rate, which is measured just beforehand
 	CPU        float64 `json:"cpu_us_per_write"`
 	P50        float64 `json:"p50_us"`
 	P99        float64 `json:"p99_us"`
@@ -63,7 +63,7 @@ func wholePlan(seconds float64) benchPlan {
 type bench struct {
 	ctx    context.Context
 	dir    string        // the benchmark's temporary directory
-	each   time.Duration // time per result row
+	each   time.Duration // how long each measurement runs
 	raw    *blockio.File
 	at     int64           // offset of the next write to raw
 	took   []time.Duration // latency of each write to raw
@@ -189,8 +189,9 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	return err
 }
 
-// measureWrites measures the write rate of the raw disk and then of the store. It issues no more store writes than the
-// limit in most, and returns the number issued. The object function maps a write's sequence number to an object number.
+// measureWrites measures the write rate of the raw disk and then of the store, and returns the number of store writes
+// issued. The most argument limits that number, and the object callback maps a write's sequence number to an object
+// number.
 func (b *bench) measureWrites(what string, w *benchWriter, submitters, most int, object func(n uint64) uint64) (uint64, error) {
 	raw, err := b.measureRaw()
 	if err != nil {

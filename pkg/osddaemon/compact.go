@@ -52,7 +52,8 @@ A running OSD returns most unused space by itself, but keeps a reserve.`,
 				return withStopAdvice(err)
 			}
 			return print(cmd.OutOrStdout(), f.output, &c, func(w io.Writer) {
-				freed := "nothing" // the directory can even grow, because converting an old-format store adds a journal
+				// compaction may free nothing, or even use more space if it adds a journal to an old-format store
+				freed := "nothing"
 				if c.After < c.Before {
 					freed = units.SizeText(c.Before - c.After)
 				}

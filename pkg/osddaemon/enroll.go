@@ -39,7 +39,7 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 	if err != nil {
 		return err
 	}
-	var giveUp time.Time // when to stop waiting for the cluster to enable keys; zero until it reports having none
+	var giveUp time.Time // deadline for the cluster to enable authentication; zero until it reports that it has no keys
 	for {
 		known, err := register(ctx, cluster, key)
 		switch {
@@ -73,15 +73,15 @@ type registerFunc func(context.Context, *world.Cluster, auth.Key) (known bool, e
 // enrollPause is the time between attempts to register a key.
 const enrollPause = time.Second
 
-// enrollWait is how long an OSD waits for a cluster that has no keys yet to enable them. The enrolling client connects
-// only to monitors that have the cluster key. If such a monitor reports that there are no keys, the cluster must be in
-// the middle of enabling them, and will finish once its last monitor has restarted.
+// enrollWait is how long an OSD waits for a cluster to finish enabling authentication keys. The enrolling client
+// connects only to monitors that have the cluster key. If such a monitor reports that there are no keys, the cluster
+// must be in the middle of enabling them, and will finish once its last monitor has restarted.
 const enrollWait = 10 * time.Second
 
 // drawnKey returns the key in DATA/keyring.new, generating one and writing the file if necessary.
 func (s *settings) drawnKey(cluster *world.Cluster) (auth.Key, error) {
 	file, name := s.KeyringPath()+durable.Suffix, osdmap.OSDID(s.id).String()
-	// on error, the file is missing or incomplete, so a new key is generated
+	// If the read fails, the file is missing or incomplete, so fall through and generate a new key.
 	if ring, err := auth.ReadKeyring(file); err == nil {
 		if e, ok := ring.Entry(name); ok && !e.Key.IsZero() && len(e.Cluster) > 0 {
 			return e.Key, nil

@@ -45,9 +45,9 @@ func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 	return err
 }
 
-// reservationName is the file that holds a new store's UUID from the time the OSD requests an id until the store is
-// created. The monitors return the same id for the same UUID, so an interrupted attempt does not leave an unused id
-// behind.
+// reservationName is the name of the file that holds a new store's UUID from the time the OSD requests an id until the
+// store is created. The monitors always return the same id for the same UUID, so retrying an interrupted attempt does
+// not leak an id.
 const reservationName = "store.new"
 
 // create creates the store, with an id from the monitors if --id was not given.
@@ -56,7 +56,8 @@ func (s *settings) create(ctx context.Context, stderr io.Writer) (disk.Identity,
 		return s.mkfs()
 	}
 	if had, err := disk.ReadSuper(s.Data); err == nil {
-		s.id = int32(had.OSD) // mkfs completes or rejects the existing store
+		// a store exists, so reuse its id; mkfs then finishes initializing the store or rejects it
+		s.id = int32(had.OSD)
 		return s.mkfs()
 	}
 	if err := s.chooseID(ctx, stderr); err != nil {

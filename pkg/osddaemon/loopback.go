@@ -34,7 +34,7 @@ const (
 // lookupWait limits each name lookup, so that a broken resolver does not delay the start for long.
 const lookupWait = 2 * time.Second
 
-// distanceOf returns the distance of an endpoint. own holds this machine's addresses.
+// distanceOf classifies an endpoint as loopback, local or remote. The own argument lists this machine's addresses.
 func distanceOf(ctx context.Context, endpoint string, own []net.Addr) distance {
 	if strings.HasPrefix(endpoint, "ipc://") {
 		return loopback
@@ -50,7 +50,7 @@ func distanceOf(ctx context.Context, endpoint string, own []net.Addr) distance {
 	if err != nil {
 		return unresolved
 	}
-	// Connecting to a wildcard address reaches the caller's own machine.
+	// Treat wildcard addresses as loopback, because connecting to one reaches the caller's own machine.
 	ips = slices.DeleteFunc(ips, func(ip net.IP) bool { return ip.IsLoopback() || ip.IsUnspecified() })
 	if len(ips) == 0 {
 		return loopback
@@ -92,8 +92,8 @@ func (s *settings) checkLoopback(ctx context.Context, addrs []osdmap.Addr, other
 			}
 			text := fmt.Sprintf("this OSD's %s address %s is on loopback, which other machines cannot reach, but %v is at %s: %s",
 				mine.Name, hostOf(mine.Addr), other.Entity, hostOf(a.Addr), s.loopbackAdvice(mine.Name))
-			// A remote monitor does not rule out a loopback cluster address: only OSDs use the cluster network, and
-			// they may all be on this machine.
+			// A loopback address on the cluster network is acceptable even if a monitor is remote, because only OSDs
+			// use that network and they may all be on this machine.
 			if far == otherMachine && isNew && (isPublic(mine) || other.Entity.Kind() == wire.OSD) {
 				return "", daemon.Usage(errors.New(text))
 			}

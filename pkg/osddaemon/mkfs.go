@@ -75,7 +75,8 @@ func begin(st store.Store, id disk.Identity) (bool, error) {
 	return true, submit(st, osd.Mkfs(id.FSID, id.OSD, id.Store))
 }
 
-// unfinished returns an existing store's identity if it matches the one that mkfs was asked to create.
+// unfinished returns the identity of an existing store, such as one left by an interrupted mkfs, provided that it
+// matches the identity that was requested.
 func (s *settings) unfinished(fsid osdmap.UUID, exists error) (disk.Identity, error) {
 	id, err := disk.ReadSuper(s.Data)
 	if err != nil {

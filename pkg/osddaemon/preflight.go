@@ -36,7 +36,7 @@ func (s *settings) preflight(ctx context.Context) error {
 	defer cancel()
 	c, err := s.connect(limited, cluster)
 	if err != nil {
-		return ctx.Err() // skip the checks: the monitors may not be up yet, and will run them when the OSD boots
+		return ctx.Err() // skip the checks if the monitors are unreachable; they repeat them when the OSD boots
 	}
 	defer c.Close()
 	return s.checkWithCluster(limited, c)
@@ -56,8 +56,8 @@ func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error
 			return fmt.Errorf("--id %d: %w", s.id, err)
 		}
 	}
-	// If this id already had a store, do not create another, which the monitors would reject. The directory may be
-	// empty only because the OSD's disk is not mounted.
+	// If the osdmap already records a store for this id, do not create another, because the monitors would reject it.
+	// The directory may be empty merely because the OSD's disk is not mounted.
 	if o, _ := m.OSD(osdmap.OSDID(s.id)); !o.Store.IsZero() && o.LostAt <= o.UpFrom {
 		return fmt.Errorf("%s has no store, but osd.%d had one: if its disk is not mounted, mount it; if this disk replaces it: zeph osd replace %[2]d --yes; to add an OSD instead, omit --id",
 			s.Data, s.id)

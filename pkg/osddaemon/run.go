@@ -166,8 +166,8 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 }
 
 // messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. The
-// budget is only a third of that limit, because the Go runtime lets as much garbage accumulate as there is live data.
-// It is capped at 256 MiB, because more buffering does not improve any disk's throughput. If the limit is unknown,
+// budget is only a third of that limit, because Go's garbage collector lets the heap grow to twice the live data. It is
+// capped at 256 MiB, because more buffering does not improve any disk's throughput. If the limit is unknown,
 // messageMemory returns 0, which selects the default.
 func messageMemory(memory int64) int64 {
 	if memory == 0 {

@@ -40,7 +40,7 @@ type settings struct {
 	location                string
 	weight, capacity, class string
 
-	store      osdmap.UUID        // the store that the id was reserved for; zero if --id was given
+	store      osdmap.UUID        // UUID of the store for which the OSD id was reserved; zero if --id was given
 	overridden []string           // warnings about settings overridden by other settings
 	started    []osd.ShownSetting // all settings and their origins, for operators
 }
@@ -121,7 +121,8 @@ func (s *settings) size() (uint64, error) {
 func (s *settings) crushWeight(size uint64) uint32 {
 	if s.weight != "" {
 		w, _ := crush.ParseWeight(s.weight) // already validated by complete
-		return uint32(max(w, 1))            // at least 1: a monitor that does not support ZeroWeight treats 0 as unset
+		// Return at least 1, because a monitor that does not support ZeroWeight treats a weight of 0 as unset.
+		return uint32(max(w, 1))
 	}
 	const unit = 1 << 40 / uint64(crush.One)
 	return uint32(min(max(size/unit, 1), 1<<32-1))
@@ -152,7 +153,7 @@ func hostname() string {
 	return host
 }
 
-// endpoint returns a listener's default endpoint: any free port on the public or cluster host.
+// endpoint returns a listener's default endpoint: any free port on the OSD's public or cluster address.
 func (s *settings) endpoint(name string) string {
 	host := s.publicAddr
 	if strings.HasPrefix(name, "cluster.") {

@@ -37,7 +37,8 @@ func statsCommand() *cobra.Command {
 	return cmd
 }
 
-// bucketNames describes the buckets of the index; see docs/reference/store-format.md.
+// bucketNames maps the name of each key-value bucket in the store's index to a description; see
+// docs/reference/store-format.md.
 var bucketNames = map[string]string{
 	"S": "the store itself", "O": "objects", "B": "locations of additional blocks", "M": "omap entries", "G": "PGs",
 	"L": "PG log entries", "R": "PG metadata entries", "D": "format 1: data", "C": "format 1: data checksums",

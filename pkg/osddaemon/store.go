@@ -17,12 +17,12 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// storeCommand returns the commands for the store of a stopped OSD.
+// storeCommand returns the "store" command, whose subcommands operate on the store of a stopped OSD.
 func storeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "store",
 		Short: "Inspect, check or compact a stopped OSD's store",
-		Args:  cobra.ArbitraryArgs, // so that unknown commands reach OneOf
+		Args:  cobra.ArbitraryArgs, // let OneOf, rather than cobra, report unknown subcommands
 		RunE:  daemon.OneOf,
 	}
 	cmd.AddCommand(inspectCommand(), fsckCommand(), statsCommand(), compactCommand(), acceptLossCommand())
@@ -123,11 +123,11 @@ func print(w io.Writer, output string, result any, text func(w io.Writer)) error
 func columns(w io.Writer, write func(w io.Writer)) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	write(t)
-	_ = t.Flush() // ignore the error, because the underlying writer keeps it and reports it later
+	_ = t.Flush() // safe to ignore: the underlying writer's error is sticky and is reported later
 }
 
-// interrupted replaces a cancellation with the error "interrupted", because the context's own error does not say what
-// happened.
+// interrupted replaces context.Canceled with the error "interrupted", which is clearer to users than "context
+// canceled".
 func interrupted(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return errors.New("interrupted")

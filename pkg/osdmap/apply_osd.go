@@ -131,7 +131,7 @@ func (c *OSDChange) check(old *OSD, epoch Epoch) error {
 	return c.checkDown(old)
 }
 
-// checkDown validates changes that require the OSD to be up beforehand or down afterwards.
+// checkDown validates the parts of a change that require the OSD to be up before the change, or down after it.
 func (c *OSDChange) checkDown(old *OSD) error {
 	if c.Down && !old.Up {
 		return invalid("down: the osd is not up")

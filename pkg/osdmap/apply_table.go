@@ -29,8 +29,8 @@ func (m *Map) applyTables(c *Change) (err error) {
 	return nil
 }
 
-// applyEdits returns a table with the edits applied. An empty value removes an entry, and check is called for all other
-// values. The edits are checked in PG order, so that every process returns the same error.
+// applyEdits returns a table with the edits applied. An empty value removes an entry, and every other value is
+// validated by the check callback. The edits are validated in PG order, so that every process returns the same error.
 func applyEdits[V any](m *Map, c *Change, t pgTable[V], edits map[PGID]V, empty func(V) bool, check func(*Pool, V) error) (pgTable[V], error) {
 	rows := tableOf(edits)
 	for i := range rows {
@@ -76,8 +76,8 @@ func cloneLists[T any](edits map[PGID][]T) map[PGID][]T {
 	return own
 }
 
-// checkMapping checks that a mapping consists of distinct, existing OSDs and is no longer than the pool's size. In
-// erasure pools it may have holes.
+// checkMapping checks that a mapping consists of distinct, existing OSDs and is no longer than the pool's size. In an
+// erasure-coded pool, the mapping may have empty positions (NoOSD).
 func (m *Map) checkMapping(p *Pool, osds []OSDID) error {
 	if !slices.ContainsFunc(osds, func(id OSDID) bool { return id != NoOSD }) {
 		return invalid("the mapping has no osd")
@@ -125,8 +125,8 @@ func (m *Map) checkPrimary(_ *Pool, id OSDID) error {
 	return nil
 }
 
-// checkUpmapPrimary validates an entry of pg_upmap_primaries. Erasure pools cannot have such entries, because moving an
-// OSD to the front of the mapping would swap two shards.
+// checkUpmapPrimary validates an entry of pg_upmap_primaries. Erasure-coded pools cannot have such entries, because
+// moving an OSD to the front of the mapping would change which shard each OSD holds.
 func (m *Map) checkUpmapPrimary(p *Pool, id OSDID) error {
 	switch {
 	case m.requires&FeatureUpmapPrimaries == 0:

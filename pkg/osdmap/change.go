@@ -35,9 +35,9 @@ type Change struct {
 }
 
 // OSDChange describes what happens to one OSD in one epoch. A single Change cannot mark an OSD both down and up,
-// because the order of those events is known only from their epochs (down_at and up_from).
+// because the map records only the epochs of those events (down_at and up_from), so their order would be ambiguous.
 type OSDChange struct {
-	Create  bool `cbor:"1,keyasint,omitzero"` // the OSD is created, down and out
+	Create  bool `cbor:"1,keyasint,omitzero"` // creates the OSD, initially down and out
 	Remove  bool `cbor:"2,keyasint,omitzero"` // the OSD is removed; it must be down
 	Destroy bool `cbor:"3,keyasint,omitzero"` // the OSD's store is gone; its id is kept for a new store
 	Lost    bool `cbor:"4,keyasint,omitzero"` // the OSD's data is declared lost, so PGs stop waiting for it

@@ -10,7 +10,7 @@
 //	  │ Change            osd.3 out, pg_temp of 1.7f
 //	epoch 3     Map
 //
-// A Map is immutable, so any number of goroutines may read it for as long as they like. The monitors agree on one
+// A Map is immutable, so it is safe for concurrent use and may be retained indefinitely. The monitors agree on one
 // Change for each epoch. All other processes apply the same Changes in the same order, so their maps are byte-for-byte
 // identical.
 //
@@ -28,8 +28,9 @@
 //	          pg_temp, primary_temp (while data moves)
 //	cluster   fsid, flags (noout, pause, …), full ratios, required client features
 //
-// Up and in are independent. CRUSH still chooses an OSD that is down, so its data stays where it is for a while. CRUSH
-// does not choose an OSD that is out, so its data moves.
+// An OSD's up/down state is independent of its in/out state. CRUSH still chooses an OSD that is down, so marking an OSD
+// down does not move its data. CRUSH does not choose an OSD that is out, so marking it out moves its data to other
+// OSDs.
 //
 // A gid identifies an incarnation of an OSD (one run of the daemon), and a uuid identifies its store. Incarnations are
 // distinguished by up_from, so a Change cannot mark an OSD both down and up. If an OSD boots while the map still shows
@@ -43,9 +44,9 @@
 //
 // # Encoding
 //
-// Encode writes a four-letter magic, a version and CBOR. The fields are in mapWire and changeWire. Each value has
-// exactly one encoding, and DecodeMap and DecodeChange reject all others. Both functions are safe to call on any input,
-// and return a valid value, ErrMalformed or ErrVersion.
+// Encode writes a four-byte magic string, a version and a CBOR body, whose fields are defined by mapWire and
+// changeWire. Each value has exactly one valid encoding, and DecodeMap and DecodeChange reject any other. Both
+// functions are safe to call on arbitrary input, and return a valid value, ErrMalformed or ErrVersion.
 //
 // Unlike in Ceph, an encoded Change never contains a whole map. There are no snapshots, cache tiers, blocklists,
 // stretch mode or per-OSD flags.

@@ -79,7 +79,7 @@ func (r *dumpReader) cluster(o *dumpObject) *Map {
 	return m
 }
 
-// cephFields reads the fields whose format differs from Zeph's JSON.
+// cephFields reads the fields of a Ceph dump whose format differs from Zeph's JSON.
 func (r *dumpReader) cephFields(o *dumpObject, m *Map) {
 	m.created, _ = parseTime(o.tryText("created"))
 	m.modified, _ = parseTime(o.tryText("modified"))
@@ -125,7 +125,7 @@ func (r *dumpReader) checkCompatible(o *dumpObject) {
 
 // clusterFlags reads the flags that Zeph also supports. None of them affects placement.
 func clusterFlags(o *dumpObject) Flags {
-	// Ceph omits these two flags from the "flags" string, so read them from the bitmask.
+	// Ceph omits nearfull and full from the "flags" string, so read them from the bitmask.
 	flags := Flags(o.tryInteger("flags_num", 1<<62)) & (FlagNearFull | FlagFull)
 	for _, name := range strings.Split(o.tryText("flags"), ",") {
 		f, _ := ParseFlag(name)

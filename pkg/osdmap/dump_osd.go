@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// oldWeights returns the weight that each OSD had before it was marked out automatically. A Map keeps nothing else from
-// osd_xinfo, which records past OSD failures.
+// oldWeights reads from osd_xinfo the weight that each OSD had before it was marked out automatically. The rest of
+// osd_xinfo, which records past OSD failures, is ignored.
 func oldWeights(o *dumpObject) map[OSDID]crush.Weight {
 	weights := make(map[OSDID]crush.Weight)
 	xinfo, _ := o.fields["osd_xinfo"].List()
@@ -40,8 +40,8 @@ func (r *dumpReader) osds(o *dumpObject, m *Map, idKey string, read func(*dumpOb
 	}
 }
 
-// readOSD reads one OSD. The gid is left unset, because Ceph's maps have no gids and the nonce in an address is not
-// unique.
+// readOSD reads one OSD from a Ceph dump. The gid (incarnation id) is left unset, because Ceph's maps have no gids, and
+// the closest equivalent, the address nonce, is not unique.
 func (e *dumpObject) readOSD(oldWeights map[OSDID]crush.Weight) *OSD {
 	osd := &OSD{
 		Up:              e.integer("up", 0, 1) == 1,
@@ -80,7 +80,7 @@ func (e *dumpObject) readAddrs() []Addr {
 		}
 	}
 	for _, kind := range []string{"public", "cluster", "heartbeat_back", "heartbeat_front"} {
-		if !e.has(kind + "_addrs") { // before Ceph 14
+		if !e.has(kind + "_addrs") { // releases before Ceph 14 print a single address instead of a list
 			host, _, _ := strings.Cut(e.tryText(kind+"_addr"), "/")
 			add(kind, host)
 			continue

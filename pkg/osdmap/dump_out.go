@@ -20,10 +20,11 @@ func (m *Map) Dump() []byte {
 		Epoch: m.epoch, FSID: m.fsid.String(), Created: m.created.Timestamp(), Modified: m.modified.Timestamp(),
 		LastUpChange: noTime, LastInChange: noTime,
 		Flags: m.flags.String(), FlagsNum: m.flags, FlagsSet: splitNames(m.flags.String()),
-		CrushVersion: m.epoch, // a Map does not record the epoch of its CRUSH map
+		CrushVersion: m.epoch, // use the current epoch, because a Map does not record when its CRUSH map changed
 		Full:         m.ratios.Full.number(), BackfillFull: m.ratios.BackfillFull.number(), NearFull: m.ratios.NearFull.number(),
 		PoolMax: m.poolMax, MaxOSD: m.maxOSD,
-		// Zeph's mappings match what Luminous clients compute, and the keys match what Ceph 16 prints.
+		// Report Luminous for clients, because Zeph computes the same mappings as they do, and Pacific (Ceph 16) for
+		// OSDs, because the dump has that release's keys.
 		RequireMinClient: "luminous", MinClient: "luminous", RequireOSD: "pacific",
 		Pools: []dumpPool{}, OSDs: []dumpOSD{}, XInfo: []dumpXInfo{},
 		Upmap: []dumpMapping{}, UpmapItems: []dumpItems{}, PGTemp: []dumpMapping{}, PrimaryTemp: []any{},
@@ -133,7 +134,7 @@ type dumpItem struct {
 	To   OSDID `json:"to"`
 }
 
-// dumpXInfo is Ceph's record of an OSD's past failures. A Map keeps only the old weight.
+// dumpXInfo is Ceph's record of an OSD's past failures. Of its fields, a Map stores only the old weight.
 type dumpXInfo struct {
 	ID          OSDID        `json:"osd"`
 	DownStamp   string       `json:"down_stamp"`
@@ -226,7 +227,7 @@ func bit(set bool) int {
 // number returns the ratio as a JSON number.
 func (r Ratio) number() json.Number { return json.Number(r.String()) }
 
-// weightNumber returns a weight as a JSON number. Six digits after the point are enough to read it back exactly.
+// weightNumber returns a weight as a JSON number. Six decimal places are enough for the weight to round-trip exactly.
 func weightNumber(w crush.Weight) json.Number {
 	return Ratio((uint64(w)*uint64(Whole) + uint64(crush.One)/2) / uint64(crush.One)).number()
 }

@@ -53,13 +53,13 @@ func (e *dumpObject) readPool() Pool {
 		LastChange: e.tryEpoch("last_change"),
 	}
 	rule := "crush_rule"
-	if !e.has(rule) && e.has("crush_ruleset") { // before Ceph 12
+	if !e.has(rule) && e.has("crush_ruleset") { // releases before Ceph 12 call the field crush_ruleset
 		rule = "crush_ruleset"
 	}
 	p.Rule = crush.RuleID(e.integer(rule, 0, crush.MaxRuleID))
 	p.Quota.MaxBytes = uint64(e.tryInteger("quota_max_bytes", 1<<63-1))
 	p.Quota.MaxObjects = uint64(e.tryInteger("quota_max_objects", 1<<63-1))
-	p.Flags &^= p.Flags.unknown() // safe to drop, because only hashpspool affects placement
+	p.Flags &^= p.Flags.unknown() // unknown flags are safe to drop, because only hashpspool affects placement
 	applications, _ := e.fields["application_metadata"].Object()
 	for name := range applications {
 		if p.Application == "" || name < p.Application {
@@ -69,8 +69,8 @@ func (e *dumpObject) readPool() Pool {
 	return p
 }
 
-// makeNamesUnique appends the pool id to any pool name that is empty or duplicated. People often redact names before
-// sharing a map.
+// makeNamesUnique appends the pool id to any pool name that is empty or duplicated. Such names are common, because
+// people often redact pool names before sharing a map.
 func (r *dumpReader) makeNamesUnique(pools []Pool) {
 	seen := make(map[string]bool)
 	renamed := 0
@@ -88,8 +88,8 @@ func (r *dumpReader) makeNamesUnique(pools []Pool) {
 }
 
 // reorderShards puts each pg_temp mapping in shard order. If a pool has shards that cannot be primary, Ceph 20 lists
-// those shards last, and its clients use the first listed OSD that is up as the primary. Reordering could change the
-// primary, so that OSD is recorded as a primary_temp.
+// those shards last, and its clients use the first listed OSD that is up as the primary. Because reordering could
+// change which OSD comes first, the original primary is preserved as a primary_temp.
 func (r *dumpReader) reorderShards(m *Map, temps map[PGID][]OSDID, primaries map[PGID]OSDID) {
 	for pg, osds := range temps {
 		never, p := r.nonPrimaryShards[pg.Pool], m.pool(pg.Pool)

@@ -59,8 +59,8 @@ func parseOffset(s string) (minutes int, ok bool) {
 // before1970 is the number of days from 0000-03-01 to 1970-01-01.
 const before1970 = 719468
 
-// daysSince1970 returns the number of days from 1970-01-01 to a date. It counts years from March, so that a leap day is
-// the last day of its year. From March on, every five months add up to 153 days.
+// daysSince1970 returns the number of days from 1970-01-01 to a date. It treats March as the first month, so that a
+// leap day is the last day of its year. In that calendar, month lengths repeat in a five-month cycle of 153 days.
 func daysSince1970(year, month, day int) int {
 	if month -= 3; month < 0 {
 		month += 12

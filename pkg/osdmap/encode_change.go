@@ -15,7 +15,7 @@ type changeWire struct {
 	Crush  []byte `cbor:"4,keyasint,omitempty"` // encoded by package crush
 	MaxOSD *int32 `cbor:"5,keyasint,omitempty"`
 
-	Pools        []Pool              `cbor:"6,keyasint,omitempty"` // ascending id
+	Pools        []Pool              `cbor:"6,keyasint,omitempty"` // sorted by id
 	RemovedPools []PoolID            `cbor:"7,keyasint,omitempty"` // ascending
 	OSDs         map[OSDID]OSDChange `cbor:"8,keyasint,omitempty"`
 
@@ -29,7 +29,7 @@ type changeWire struct {
 	Ratios     *Ratios `cbor:"15,keyasint,omitempty"`
 
 	Require      Features       `cbor:"16,keyasint,omitzero"`
-	UpmapPrimary pgTable[OSDID] `cbor:"17,keyasint,omitempty"` // ascending PG
+	UpmapPrimary pgTable[OSDID] `cbor:"17,keyasint,omitempty"` // sorted by PG
 }
 
 // Encode returns the encoding of the Change. It does not check whether a map would accept the Change.

@@ -17,10 +17,10 @@ type mapWire struct {
 
 	MaxOSD    int32     `cbor:"7,keyasint,omitzero"`
 	AddrNames []string  `cbor:"8,keyasint,omitempty"` // the distinct lists of address names; see packAddrs
-	OSDs      []osdWire `cbor:"9,keyasint,omitempty"` // ascending id
+	OSDs      []osdWire `cbor:"9,keyasint,omitempty"` // sorted by id
 
 	PoolMax PoolID `cbor:"10,keyasint,omitzero"`
-	Pools   []Pool `cbor:"11,keyasint,omitempty"` // ascending id
+	Pools   []Pool `cbor:"11,keyasint,omitempty"` // sorted by id
 	Crush   []byte `cbor:"12,keyasint,omitempty"` // encoded by package crush
 
 	Upmap       pgTable[[]OSDID]     `cbor:"13,keyasint,omitempty"` // all PG tables are sorted by PG
@@ -29,7 +29,7 @@ type mapWire struct {
 	PrimaryTemp pgTable[OSDID]       `cbor:"16,keyasint,omitempty"`
 
 	Requires     Features       `cbor:"17,keyasint,omitzero"`
-	UpmapPrimary pgTable[OSDID] `cbor:"18,keyasint,omitempty"` // ascending PG
+	UpmapPrimary pgTable[OSDID] `cbor:"18,keyasint,omitempty"` // sorted by PG
 }
 
 // osdWire is the CBOR form of an OSD.
@@ -59,7 +59,7 @@ func (m *Map) Encode() ([]byte, error) {
 		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
 		UpmapPrimary: m.upmapPrimary,
 	}
-	lists := make(map[string]uint32) // maps a list of address names to its index in w.AddrNames
+	lists := make(map[string]uint32) // for each distinct list of address names, its index in w.AddrNames
 	for id, o := range m.OSDs() {
 		w.OSDs = append(w.OSDs, w.packOSD(id, &o, lists))
 	}

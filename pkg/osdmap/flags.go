@@ -12,8 +12,8 @@ type Flags uint32
 const (
 	FlagNearFull    Flags = 1 << 0
 	FlagFull        Flags = 1 << 1
-	FlagPauseRead   Flags = 1 << 2 // clients hold back reads until the flag is cleared
-	FlagPauseWrite  Flags = 1 << 3 // clients hold back writes until the flag is cleared
+	FlagPauseRead   Flags = 1 << 2 // clients block reads until the flag is cleared
+	FlagPauseWrite  Flags = 1 << 3 // clients block writes until the flag is cleared
 	FlagNoUp        Flags = 1 << 5 // the monitors do not mark OSDs up
 	FlagNoDown      Flags = 1 << 6 // the monitors do not mark OSDs down
 	FlagNoOut       Flags = 1 << 7 // the monitors do not mark OSDs out
@@ -32,10 +32,10 @@ var flagNames = bitNames{
 	9: "nobackfill", 10: "norecover", 11: "noscrub", 12: "nodeep-scrub", 14: "norebalance",
 }
 
-// String returns Ceph's names of the flags, separated by commas.
+// String returns the flags' Ceph names, separated by commas.
 func (f Flags) String() string { return flagNames.list(uint64(f)) }
 
-// FlagNames returns Ceph's names of all flags.
+// FlagNames returns the Ceph names of all flags.
 func FlagNames() []string { return strings.Split(Flags(flagNames.known()).String(), ",") }
 
 // unknown returns the bits that have no name.
@@ -72,7 +72,7 @@ var poolFlagNames = bitNames{
 	8: "noscrub", 9: "nodeep-scrub", 10: "full_quota", 11: "nearfull", 12: "backfillfull",
 }
 
-// String returns Ceph's names of the flags, separated by commas.
+// String returns the flags' Ceph names, separated by commas.
 func (f PoolFlags) String() string { return poolFlagNames.list(uint64(f)) }
 
 // unknown returns the bits that have no name.

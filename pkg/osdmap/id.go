@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Epoch is the number of a map. Epoch 0 is the empty map before the first Change.
+// Epoch is the version number of a map. Epoch 0 is the empty map before the first Change.
 type Epoch uint32
 
 // OSDID identifies an OSD. The OSD's device in the CRUSH map has the same number.
@@ -26,8 +26,8 @@ func (id OSDID) String() string {
 	return "osd." + strconv.Itoa(int(id))
 }
 
-// PoolID identifies a pool. Ids start at 1 and are never reused. (Clusters that are older than Ceph 10 may still have a
-// pool 0.)
+// PoolID identifies a pool. Ids start at 1 and are never reused. (Dumps of clusters created before Ceph 10 may still
+// have a pool 0.)
 type PoolID int64
 
 // PGID identifies a placement group by its pool and its number in the pool.

@@ -22,10 +22,10 @@ type Map struct {
 	requires Features
 
 	maxOSD int32
-	osds   []*OSD // by id; nil if the OSD does not exist; at most maxOSD entries
+	osds   []*OSD // indexed by id; nil if the OSD does not exist; at most maxOSD entries
 
 	poolMax PoolID // highest id that was ever used
-	pools   []Pool // ascending id
+	pools   []Pool // sorted by id
 	crush   *crush.Map
 
 	upmap       pgTable[[]OSDID]
@@ -135,7 +135,7 @@ func (m *Map) PrimaryAffinity(id OSDID) crush.Weight {
 	return crush.One
 }
 
-// PoolMax returns the highest pool id that was ever used. New pools get higher ones.
+// PoolMax returns the highest pool id ever assigned. New pools get higher ids.
 func (m *Map) PoolMax() PoolID { return m.poolMax }
 
 func findPool(pools []Pool, id PoolID) (int, bool) {
@@ -185,11 +185,11 @@ func (m *Map) Upmap(pg PGID) ([]OSDID, bool) { return m.upmap.get(pg) }
 // UpmapItems returns the individual OSD replacements for the PG, in the order in which they apply to CRUSH's choice.
 func (m *Map) UpmapItems(pg PGID) ([]UpmapItem, bool) { return m.upmapItems.get(pg) }
 
-// UpmapPrimary returns the OSD that moves to the front of the PG's mapping after the upmaps have been applied
-// (pg_upmap_primaries).
+// UpmapPrimary returns the OSD that pg_upmap_primaries selects as the PG's primary. That OSD is moved to the front of
+// the mapping after the upmaps have been applied.
 func (m *Map) UpmapPrimary(pg PGID) (OSDID, bool) { return m.upmapPrimary.get(pg) }
 
-// PGTemp returns the OSDs that temporarily serve the PG until its up set has the data.
+// PGTemp returns the OSDs that temporarily serve the PG until the OSDs in its up set have been backfilled.
 func (m *Map) PGTemp(pg PGID) ([]OSDID, bool) { return m.pgTemp.get(pg) }
 
 // PrimaryTemp returns the PG's temporary primary, which serves until the regular primary can take over.

@@ -36,7 +36,7 @@ type Pool struct {
 	PGPNumTarget uint32 `cbor:"17,keyasint,omitzero"`
 }
 
-// The default value and limits of ReadLeaseMS. OSDs check their leases ten times a second, so a lease shorter than the
+// The default and the limits for ReadLeaseMS. OSDs check their leases ten times a second, so a lease shorter than the
 // minimum could not be renewed in time. OSDs never grant a lease longer than the maximum.
 const (
 	DefaultReadLeaseMS = 800
@@ -48,11 +48,11 @@ const (
 // an interval, so leases from a past interval must be evaluated with that interval's value.
 func (p *Pool) LeaseMS() uint32 { return cmp.Or(p.ReadLeaseMS, DefaultReadLeaseMS) }
 
-// CanShift reports whether the remaining OSDs in a mapping shift to fill the gap left by a missing one. In erasure
-// pools each position holds a different shard, so a missing OSD leaves a hole instead.
+// CanShift reports whether the remaining OSDs in a mapping shift to fill the gap left by a missing OSD. In
+// erasure-coded pools each position holds a different shard, so a missing OSD leaves a hole instead.
 func (p *Pool) CanShift() bool { return p.Type == Replicated }
 
-// PoolType is how a pool protects its objects. The values are the same as in Ceph.
+// PoolType is a pool's redundancy scheme: replication or erasure coding. The values are the same as in Ceph.
 type PoolType uint8
 
 const (

@@ -15,8 +15,8 @@ func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
 // Resizing reports whether pg_num or pgp_num has yet to reach its target.
 func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
 
-// PGOf returns the PG that an object hash maps to. A PG's seed, taken as a hash, maps to that PG, so passing the seed
-// of a PG that a future split will create returns its current ancestor.
+// PGOf returns the PG that an object hash maps to. A PG's seed is itself a hash that maps to that PG. Passing the seed
+// of a PG that does not exist yet therefore returns the ancestor from which that PG will be split.
 func (p *Pool) PGOf(hash uint32) PGID {
 	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
 	if hash&mask >= p.PGNum {
@@ -76,16 +76,16 @@ func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmapPrimary = withChildren(previous, m, m.upmapPrimary, c.UpmapPrimary)
 }
 
-// withChildren returns t, a table of the after map, extended with the entries that new PGs inherit from their
-// ancestors. PGs listed in edited inherit nothing.
+// withChildren returns t extended with the entries that new PGs inherit from their ancestors. The table t must belong
+// to the newer map, after. PGs that have an entry in edited inherit nothing.
 func withChildren[V any](before, after *Map, t pgTable[V], edited map[PGID]V) pgTable[V] {
 	children := inherited(before, after, t)
 	maps.DeleteFunc(children, func(pg PGID, _ V) bool { _, ok := edited[pg]; return ok })
 	return t.with(tableOf(children), func(V) bool { return false })
 }
 
-// inherited returns the entries that new PGs inherit. It maps each PG that was created by a split between before and
-// after to its ancestor's entry in t, if the ancestor has one.
+// inherited returns the entries that new PGs inherit. For each PG that a split created between the two maps, the result
+// holds its ancestor's entry in t, if the ancestor has one.
 func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
 	if len(t) == 0 {
 		return nil
@@ -106,8 +106,8 @@ func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
 	return children
 }
 
-// diffInherited adds an explicit removal to edits for each new PG whose ancestor has an entry in t but which has no
-// entry itself. Otherwise Apply would make the new PG inherit the ancestor's entry.
+// diffInherited adds an explicit removal to edits for each new PG that has no entry in t although its ancestor does.
+// Otherwise Apply would make the new PG inherit the ancestor's entry.
 func diffInherited[V any](edits map[PGID]V, before, after *Map, t pgTable[V], none V) {
 	for pg := range inherited(before, after, t) {
 		if _, ok := t.get(pg); !ok {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Code that reads a map allocates memory for every OSD id and PG, so these limits bound the memory that a malicious map
-// can consume. No real cluster reaches them.
+// Size limits for a map. Code that reads a map allocates memory for every OSD id and PG, so these limits bound the
+// memory that a malicious map can consume. No real cluster reaches them.
 const (
 	MaxOSDs     = crush.MaxDeviceID + 1
 	MaxPGs      = 1 << 20 // across all pools
@@ -123,8 +123,8 @@ func (v *validator) pools() {
 	}
 }
 
-// check returns an error if the PGs of the pool cannot be placed. If the CRUSH map is not nil, the pool's rule must be
-// in it.
+// check returns an error if the pool is invalid, so that its PGs cannot be mapped to OSDs. If c is not nil, it must
+// contain the pool's CRUSH rule.
 func (p *Pool) check(c *crush.Map) error {
 	switch {
 	case p.Name == "" || !isText(p.Name) || !isText(p.Application):

@@ -38,8 +38,8 @@ func (d *Difference) of(things string) string {
 }
 
 // Compare returns the differences between two maps of a cluster, ordered by importance to operators. The epochs need
-// not be consecutive. Because it compares states, it misses changes that were made and undone between the two epochs,
-// although it does detect that an OSD went down and came back.
+// not be consecutive. Compare looks only at the two maps, so it misses changes that were made and undone in between,
+// although it does detect that an OSD went down and came back up.
 func Compare(before, after *Map) []Difference {
 	w := &words{before: before, after: after}
 	w.osds()
@@ -94,8 +94,8 @@ func Summarize(all []Difference) []string {
 	return lines
 }
 
-// manyThings is the maximum number of items listed in one sentence, and manyPGs is the maximum number of PGs that get a
-// sentence of their own.
+// Limits for Summarize: manyThings is the maximum number of items listed in one sentence, and manyPGs is the maximum
+// number of PGs that are described individually.
 const manyThings, manyPGs = 8, 4
 
 // words collects the differences between two maps.

@@ -73,7 +73,7 @@ func positionsOf(m *crush.Map) map[crush.ItemID]position {
 	return all
 }
 
-// sortedItems returns the buckets, oldest first, and then the devices.
+// sortedItems returns the bucket ids in creation order, followed by the device ids.
 func sortedItems(all map[crush.ItemID]position) []crush.ItemID {
 	return slices.SortedFunc(maps.Keys(all), func(a, b crush.ItemID) int {
 		if a.IsBucket() && b.IsBucket() {

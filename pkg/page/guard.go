@@ -9,8 +9,8 @@ import (
 )
 
 // Guard wraps h and rejects requests whose Host header is not this server's own name or address. This prevents DNS
-// rebinding, in which a website points its own name at this machine so that its scripts can read the web UI's data.
-// local indicates that the server listens only on loopback.
+// rebinding, in which a malicious website resolves its domain name to this machine so that its scripts can read the web
+// UI's data. Set local if the server listens only on loopback.
 func Guard(local bool, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isOwn(r.Host, local) {

@@ -22,12 +22,13 @@ func Files() fs.FS {
 
 // About tells the web UI what it is showing. It is served as about.json.
 type About struct {
-	Kind   Kind              `json:"kind"`
-	Name   string            `json:"name,omitempty"`   // cluster name, for display
-	Engine string            `json:"engine,omitempty"` // simulator only: worker (WebAssembly) or http (POST sim/NAME)
+	Kind Kind   `json:"kind"`
+	Name string `json:"name,omitempty"` // cluster name, for display
+	// simulator only: where it runs, either "worker" (WebAssembly) or "http" (POST sim/NAME)
+	Engine string            `json:"engine,omitempty"`
 	Token  string            `json:"token,omitempty"`  // sent in the Zeph-Token header of POST api/do
 	Verbs  []string          `json:"verbs,omitempty"`  // allowed actions, such as kill; empty if read-only
-	Cannot map[string]string `json:"cannot,omitempty"` // why a verb is unavailable, such as needing root
+	Cannot map[string]string `json:"cannot,omitempty"` // for each unavailable action, the reason, such as needing root
 
 	// MaxUpload is the size in bytes of the largest file that can be uploaded through the web UI. If it is 0, the web
 	// UI has no access to objects.
@@ -35,7 +36,7 @@ type About struct {
 
 	// The following fields are set only for recordings.
 	OpenMS int64    `json:"open_ms,omitempty"` // time of the frame to show initially; 0 for the first frame
-	Title  string   `json:"title,omitempty"`   // headline of the text beside the map
+	Title  string   `json:"title,omitempty"`   // heading of the caption shown beside the cluster map
 	Text   []string `json:"text,omitempty"`    // sentences shown below Title
 }
 

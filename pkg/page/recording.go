@@ -66,7 +66,7 @@ func recordingPolicy(style, script string) string {
 	return "default-src 'none'; img-src data:; base-uri 'none'; form-action 'none'; style-src " + hash(style) + "; script-src " + hash(script)
 }
 
-// parts returns index.html, the style, and all modules as one script.
+// parts returns index.html, the stylesheet, and all JavaScript modules bundled into one script.
 func parts(files fs.FS) (html, style, script string, err error) {
 	h, err := fs.ReadFile(files, "index.html")
 	if err != nil {

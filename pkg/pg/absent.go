@@ -13,8 +13,8 @@ func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	pg.m = view.Map
 	switch b := r.Body.(type) {
 	case *wire.PGQuery:
-		// Having no replica does not prove that this OSD never had one: the store may have lost the transaction that
-		// created the PG.
+		// Having no replica does not prove that this OSD never had one, because the store may have lost the transaction
+		// that created the PG. The Unconfirmed flag tells the primary whether that is possible.
 		info := wire.PGInfo{Unconfirmed: pg.own.isUnconfirmed()}
 		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{Info: info, None: true})
 	case *wire.PGPull:

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// activate makes the local replica and its peers members of the interval. Each member merges the authoritative log and
-// sets its last_epoch_started (info.les) to this interval, both in a single transaction (5.4, 5.6).
+// activate activates the local replica and its peers for this interval. In a single transaction, each of these members
+// merges the authoritative log and sets its last_epoch_started (info.les) to this interval (5.4, 5.6).
 func (p *peering) activate() {
 	var t store.Txn
 	if !p.own.merge(&t, &p.auth.log) {
@@ -46,10 +46,10 @@ func (p *peering) beginFirstLease() wire.PGLease {
 	return p.lease.newRound()
 }
 
-// prepareActivation makes a peer a member and builds the message that activates it. If the authoritative log contains
-// the member's last entry, the message carries all later entries. Otherwise it carries the whole log, so that the
-// member can find the last common entry. A member is backfilled from scratch if the logs do not overlap, or if it was
-// left out of the acting set because it is behind (5.13).
+// prepareActivation makes a peer a member of the interval and builds the message that activates it. If the
+// authoritative log contains the peer's last entry, the message carries all later entries. Otherwise it carries the
+// whole log, so that the peer can find the last common entry. The peer is backfilled from scratch if the logs do not
+// overlap, or if it was left out of the acting set because it is behind (5.13).
 func (p *peering) prepareActivation(q *peer) {
 	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target}
 	last := q.info.LastUpdate
@@ -64,7 +64,8 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Dups = slices.Clone(p.own.results.trimmed)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
-		// The member will have this info once activated. It determines how much of each write the member applies.
+		// Record the info that the peer will have once activated. Its backfill cursor determines whether the peer
+		// applies a write in full or only logs it.
 		q.info = &info
 	case p.own.log.has(last):
 		a.Since = last

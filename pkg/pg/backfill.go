@@ -17,13 +17,13 @@ import (
 //	        next keys   writes to   sides       delete     when the target has
 //	                    the batch               objects    stored the batch
 //
-// Writes to objects in the batch are blocked from the draining step onward.
+// From the draining step until the batch completes, writes to the batch's objects are blocked.
 type backfill struct {
 	*host
 	own      *localCopy
 	group    *group
 	clients  traffic
-	recovery *recovery // runs transfers; owns the reservations and rate limiter
+	recovery *recovery // performs the object transfers, and owns the reservations and the rate limiter
 
 	batches map[osdmap.OSDID]*batch // keyed by target; created when its backfill starts
 }
@@ -90,7 +90,8 @@ func (f *backfill) locks(k store.Key) bool {
 		if b := f.batches[q.id]; b != nil && b.locks(k) {
 			return true
 		}
-		// Until the target has acknowledged its activation, the primary cannot tell whether it is missing the object.
+		// Block the write until the target has acknowledged its activation, because until then the primary does not
+		// know whether the target is missing the object.
 		if !q.activated && !isBeyondCursor(q.info, k) {
 			return true
 		}
@@ -291,7 +292,7 @@ func (f *backfill) compareBatch(b *batch) {
 }
 
 // pushBatch starts transfers and, once the target has stored every object, advances the cursor. It does not wait for
-// the recovery budget, because the batch is blocking writes.
+// the recovery rate limiter, because client writes to the batch's objects are blocked until the batch completes.
 func (f *backfill) pushBatch(b *batch) {
 	rec := f.recovery
 	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < 2*f.settings.RecoveryOps {
@@ -330,8 +331,8 @@ func (f *backfill) abandonBatch(b *batch) {
 	f.clients.runAll()
 }
 
-// handleCursorAck completes a batch and reports whether the acknowledgement was expected. From now on the target
-// applies all writes to the objects in that batch.
+// handleCursorAck completes a batch and reports whether the acknowledgement was expected. Once a batch is complete, the
+// target applies all writes to the objects in it.
 func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool {
 	b := f.batches[from]
 	if b == nil || b.step != moving || b.number != a.Batch {

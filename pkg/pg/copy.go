@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// localCopy is this OSD's replica of the PG, excluding object data. Its methods update the fields and add the same
-// change to a transaction, so the fields reflect what has been submitted to the store. A crash can roll back
-// transactions that are not yet durable, so replies that depend on them must wait (5.2).
+// localCopy is this OSD's replica of the PG, excluding object data. Its methods update the in-memory fields and add the
+// same change to a transaction, so the fields reflect what has been submitted to the store. A crash can roll back
+// submitted transactions, so a reply that depends on a transaction must wait until it is durable (5.2).
 type localCopy struct {
 	*host
 	info         wire.PGInfo
@@ -24,14 +24,14 @@ type localCopy struct {
 	stats        store.PGStats // object and byte counts, as last read from the store
 	statsRead    time.Duration // when stats were last requested
 	statsWritten uint64        // counts.writeBytes when stats were last requested
-	statsTxns    uint64        // host.txns as of the last transaction that stats is known to include
+	statsTxns    uint64        // value of host.txns after the last transaction known to be reflected in stats
 }
 
 // load initializes the replica from its stored image.
 func (c *localCopy) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
 	c.narrow(pglog{tail: img.Info.LogTail, entries: img.Log}, img.Dups, img.Missing)
-	c.info.LastUpdate = c.log.head() // a write appends a log entry without rewriting the stored info
+	c.info.LastUpdate = c.log.head() // the stored LastUpdate may be stale, because writes update only the log
 }
 
 // describe returns this replica's info in the form that is sent to peers.
@@ -47,7 +47,8 @@ func (c *localCopy) describe() wire.PGInfo {
 
 // putInfo writes the replica's info as part of transaction t.
 func (c *localCopy) putInfo(t *store.Txn) {
-	c.info.Epoch = max(c.info.Epoch, c.Epoch()) // a PG may split before it has any map, if its maps were trimmed
+	// keep the stored epoch if a split happens before the PG has a map (its maps were trimmed)
+	c.info.Epoch = max(c.info.Epoch, c.Epoch())
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
 
@@ -71,8 +72,8 @@ func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 	c.info.Past = slices.DeleteFunc(past, func(iv wire.PGInterval) bool { return iv.Last < c.info.Cleared })
 }
 
-// wasActive reports whether a replica whose last_epoch_started is les took part in the newest interval known to have
-// been active (5.4).
+// wasActive reports whether a replica took part in the newest interval that is known to have been active (5.4). It
+// compares the replica's own last_epoch_started (les) with the newest one in the PG's history (historyLES).
 func wasActive(les, historyLES osdmap.Epoch) bool { return les > 0 && les >= historyLES }
 
 // span returns the range of keys that belong to the PG.
@@ -102,7 +103,8 @@ type extent uint8
 const (
 	fullWrite extent = iota // log entry and object
 	logOnly                 // only the log entry, because backfill has not reached the object
-	// log entry only, and the object is marked missing, because the replica does not have its prior version
+	// only the log entry; the object is marked missing because the replica does not have the version that the write
+	// modifies
 	logAndMissing
 )
 

@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In a pool of size 1, nothing can repair an object whose record is corrupt. Listings include the object and reads of
-// it fail. A write that starts by removing it succeeds, so that the name can be reused (8.6).
+// In a pool of size 1, an object whose metadata record is corrupt cannot be repaired. The object still appears in
+// listings, but reads of it fail. A write whose first step removes the object succeeds, so that the name can be reused
+// (8.6).
 
 // isCorruptRecord reports whether err means that an object's record is corrupt, so that nothing is known about the
 // object.
@@ -21,8 +22,8 @@ func isCorruptRecord(err error) bool {
 }
 
 // startsWithRemoval reports whether the steps start by removing the object, and so do not depend on its content. The
-// removal may be preceded by a comparison with the zero version, which no intact object has; this lets a client remove
-// an object only if it is corrupt.
+// removal may be preceded by a check that the object's version is zero. No intact object has that version, so the check
+// lets a client remove an object only if it is corrupt.
 func startsWithRemoval(steps []wire.Step) bool {
 	if len(steps) > 0 && steps[0].Op == wire.StepIsVersion && steps[0].Version.IsZero() {
 		steps = steps[1:]
@@ -36,7 +37,7 @@ func findMisplaced(r store.Reader, span store.Span, pool *osdmap.Pool, k store.K
 	from, to := span.Bounds()
 	for more := true; more; {
 		var items []store.Item
-		// An error is ignored: the records are then not removed, so the object still appears in listings.
+		// Ignore errors. At worst the records are not removed, and the object still appears in listings.
 		items, more, _ = r.List(from, to, 0)
 		for _, it := range items {
 			if it.Damaged && it.Key != k && originalKey(it.Key, pool) == k {

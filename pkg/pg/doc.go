@@ -20,7 +20,8 @@
 //
 // # Parts
 //
-// PG follows the OSD maps and dispatches events to its role in the current interval. Each role is made of parts:
+// The PG type processes each osdmap, and dispatches events to the role that this OSD has in the current interval. Each
+// role consists of components, called parts:
 //
 //	PG ─┬─ primary ─┬─ peering    chooses the authoritative log and the acting set
 //	    │           ├─ lease      the right to serve reads

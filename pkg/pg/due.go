@@ -10,8 +10,8 @@ import (
 // Due returns the earliest time at which the PG needs a tick. It lets the OSD skip idle PGs, which are usually the
 // majority.
 //
-// The result is derived from the current state alone, so an event handler cannot forget to request a tick (6.6). While
-// the PG is waiting for a reply, it needs every tick.
+// The result is derived from the current state alone, so event handlers never have to request a tick explicitly (6.6).
+// While the PG is waiting for a reply, it must be ticked on every timer tick.
 func (pg *PG) Due() time.Duration {
 	if pg.cachedDue.step != pg.steps {
 		pg.cachedDue = dueCache{pg.steps, pg.computeDue()}

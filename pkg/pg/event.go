@@ -69,8 +69,8 @@ type NewGID struct {
 // A PG also emits these effects from package core: Send, Call, Reply, Fail, Drop, Submit, Read, SetTimer, Log and Exit.
 // Their tokens and keys identify this PG, and they carry the PG's epoch, which is also the OSD's.
 
-// WantUpThru requests a new map that records this OSD as up in Epoch (4.3). The PG repeats the effect until such a map
-// arrives. The OSD sends the monitor a single request for all PGs, with the highest epoch.
+// WantUpThru asks the monitors to raise this OSD's up_thru to Epoch (4.3). The PG repeats the effect until a map with
+// that up_thru arrives. The OSD combines the requests of all PGs into one, using the highest epoch.
 type WantUpThru struct {
 	PG    osdmap.PGID
 	Epoch osdmap.Epoch
@@ -96,7 +96,7 @@ type SendLease struct {
 type RequestReservation struct {
 	PG     osdmap.PGID
 	Remote bool // set if the primary is another OSD, which sends data to this one
-	Scrub  bool // scrub reservations are counted separately (12.3)
+	Scrub  bool // requests a scrub reservation, which has its own limit (12.3)
 	Urgent bool // the PG is degraded, so it takes priority over PGs that are only rebalancing
 }
 

@@ -35,20 +35,21 @@ type peer struct {
 	target         bool
 	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent
-	activated      bool             // the peer has stored its activation
+	activated      bool             // the peer has acknowledged that its activation is durable
 	extended       bool             // the peer can apply extended writes; see isExtended
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored
 	finishing      bool             // the backfill target has stored its last batch
 
-	// The following fields are modified only by the writer.
+	// The following fields are modified only by the primary's write path (the writer type).
 	lastSent      wire.PGVersion // newest sub-write sent in the current sendRound
 	sendRound     uint64         // incremented to resend sub-writes; failures from older rounds are ignored
 	stalled       bool           // a sub-write failed, and the next tick resends it
 	unackedGrowth uint64         // bytes by which unacknowledged writes may grow the store
 
-	// The following fields are owned by history.
+	// The following fields are used only by the history type, which distributes last_epoch_started and last_epoch_clean
+	// to the members.
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
 	historySent  time.Duration     // when the history was last sent
 }
@@ -59,8 +60,9 @@ func (p *peer) isMember() bool { return p.activation != nil }
 // needsBackfill reports whether the peer is an activated backfill target that is still incomplete.
 func (p *peer) needsBackfill() bool { return p.target && p.activated && p.info.Incomplete }
 
-// mustAck reports whether clients wait for this member to store their writes. That includes a target whose backfill is
-// finishing or finished, because it may join the acting set at any moment (7.5, H61).
+// mustAck reports whether a write must be stored by this member before it is acknowledged to the client. This includes
+// a backfill target whose backfill is finishing or finished, because it may join the acting set at any moment (7.5,
+// H61).
 func (p *peer) mustAck() bool { return !p.target || p.finishing || !p.info.Incomplete }
 
 // degraded returns the number of objects for which the peer may be missing an acknowledged write.
@@ -165,7 +167,7 @@ func (g *group) newNumber() uint64 {
 	return g.lastNumber
 }
 
-// historyChanged makes the PG's history due to be sent to all members immediately, without waiting for the resend
+// historyChanged schedules the PG's history to be sent to all members immediately, without waiting for the resend
 // timer.
 func (g *group) historyChanged() {
 	for _, q := range g.members() {

@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// history persists two milestones of the PG and sends them to the members: last_epoch_started (history.les) once the PG
-// is active, and last_epoch_clean once it is clean. Once all acting members have stored these milestones, past
-// intervals are cleared and strays are removed (11.2).
+// history persists two epochs of the PG and sends them to the members: last_epoch_started (history.les) once the PG is
+// active, and last_epoch_clean once it is clean. When all acting members have stored these epochs, the past intervals
+// are cleared and stray replicas are removed (11.2).
 type history struct {
 	*host
 	own   *localCopy
@@ -77,7 +77,7 @@ func (hi *history) save() {
 // handleAck records the history that a member has stored.
 func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 	if q := hi.group.peerOf(id); q != nil {
-		if q.historyAcked != *a { // skip the resend delay, since newer history may be pending
+		if q.historyAcked != *a { // the member made progress, so send any newer history without delay
 			q.historySent = never
 		}
 		q.historyAcked = *a

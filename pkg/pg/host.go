@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// host is the PG's view of its OSD: the clock, settings and map come in, and effects go out. It discards callbacks from
-// older intervals. The PG and all of its parts embed the same host.
+// host is the PG's interface to its OSD. It provides the clock, the settings and the osdmap, and collects the PG's
+// effects. It discards callbacks from older intervals. The PG and all of its components embed the same host.
 type host struct {
 	cfg      Config
 	settings Settings
@@ -27,8 +27,8 @@ type host struct {
 
 	effects []core.Effect // effects of the current step
 	tokens  uint64        // last token issued
-	// Number of submitted transactions plus one. Starting at 1 makes the stats look stale, so that they are read on the
-	// first step.
+	// txns is the number of submitted transactions plus one. Starting at 1 makes the cached store statistics look stale
+	// (see localCopy.statsTxns), so that they are read on the first step.
 	txns           uint64
 	submitted      []submission                       // transactions that are not durable yet, in order
 	durableWaiters []durableWaiter                    // callbacks waiting for earlier transactions to be durable
@@ -37,8 +37,8 @@ type host struct {
 
 	counts      counts
 	omaps       *omapUsage  // nil unless this OSD is the primary
-	measureNext bool        // whether to time the next store effect, for a traced request
-	took        wire.Micros // duration of the last completed store effect; 0 if not timed
+	measureNext bool        // whether to time the next store operation, for a traced request
+	took        wire.Micros // duration of the last completed store operation; 0 if not timed
 	buggifyRand *core.Rand  // random source for fault injection (buggify); created on first use
 }
 

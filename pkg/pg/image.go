@@ -11,7 +11,7 @@ import (
 // Image holds a PG's stored metadata, which is everything except its objects.
 type Image struct {
 	PG      osdmap.PGID
-	Span    store.Span // span reported by the store; valid even if Err is set
+	Span    store.Span // the PG's hash range, as reported by the store; valid even if Err is set
 	Info    wire.PGInfo
 	Log     []wire.PGEntry
 	Missing []wire.PGMissing
@@ -23,7 +23,8 @@ type Image struct {
 
 // ReadImage reads a PG from the store. It is called within a core.Read.
 func ReadImage(r store.Reader, id osdmap.PGID) *Image {
-	img := &Image{PG: id, Span: store.Span{PG: id, Bits: 32}} // narrowest span, in case the store reports none
+	// default to the narrowest hash range, in case the store reports none
+	img := &Image{PG: id, Span: store.Span{PG: id, Bits: 32}}
 	if err := img.read(r); err != nil {
 		img.Err = fmt.Errorf("pg %v: %w", id, err)
 	}

@@ -17,8 +17,8 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		// This incarnation is not a member of the stored interval, so it acts as a replica until the next map starts a
-		// new interval.
+		// This incarnation of the OSD is not a member of the stored interval, so the PG takes the non-primary role
+		// until the next map starts a new interval.
 		pg.rep = newReplica(&pg.own, &pg.bounds)
 	}
 	if pg.own.info.BeingRemoved {
@@ -87,7 +87,8 @@ func (pg *PG) newMap(v View) {
 		pg.closeInterval(prev, v.Map.Epoch())
 	}
 	pg.own.info.Interval = next
-	// Keep the old cause if the up set is unchanged, because a pg_temp change alone moves no data.
+	// Keep the previously recorded cause of data movement if the up set is unchanged, because a pg_temp change alone
+	// moves no data.
 	if pg.cause == "" || !slices.Equal(oldUp, next.Up) {
 		pg.cause = fmt.Sprintf("epoch %d: up %v, previously %v", next.First, next.Up, oldUp)
 	}
@@ -258,7 +259,8 @@ func (pg *PG) isCurrent(r core.Received) bool {
 	if h.Interval == iv.First {
 		return true
 	}
-	// If a stray is missing the interval's first maps, it records a later start epoch for the same interval.
+	// Also accept a stray's unsolicited notification with a later start epoch. A stray that is missing the interval's
+	// first maps records a later start for the same interval.
 	_, stray := r.Body.(*wire.PGNotify)
 	return stray && h.Round == 0 && h.Interval > iv.First && h.Interval <= pg.Epoch()
 }

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lease is the primary's right to serve reads. Every acting OSD grants it for a short time, and the primary renews it
-// in periodic rounds of requests (6.1).
+// lease is the primary's right to serve reads. Every acting OSD grants the lease for a short time, and the primary
+// renews it by periodically sending them a round of requests (6.1).
 type lease struct {
 	*host
 	group   *group
@@ -39,8 +39,8 @@ func (ls *lease) isWanted(at time.Duration) bool {
 // noteUse records activity, which keeps the lease renewing for another leaseIdleTimeout.
 func (ls *lease) noteUse() { ls.lastUse = ls.now.Mono }
 
-// isLaggy reports whether the lease is expired at the given time even though clients need it. After an idle period, the
-// PG is only laggy if the new lease takes longer than usual to arrive.
+// isLaggy reports whether the lease has expired at the given time even though clients need it. After an idle period,
+// the PG counts as laggy only if the new lease takes longer than one renewal interval to arrive.
 func (ls *lease) isLaggy(at time.Duration) bool {
 	return ls.everHeld && at >= ls.until && at >= ls.resumed+ls.renewEvery() && ls.isWanted(at)
 }
@@ -90,7 +90,8 @@ func (ls *lease) renew() {
 	}
 }
 
-// handleAck records a lease acknowledgement. It counts only toward the round that it acknowledges (H5).
+// handleAck records a member's acknowledgement of a lease request. The acknowledgement counts only toward the round
+// that it names, never toward a later one (H5).
 func (ls *lease) handleAck(id osdmap.OSDID, l wire.PGLease) {
 	if !ls.iv.isActing(id) || l.Round != ls.group.round {
 		return
@@ -134,8 +135,8 @@ func (ls *lease) due() time.Duration {
 	return ls.sent + ls.renewEvery()
 }
 
-// isHeld reports whether this OSD currently holds the lease. The result is valid for every event in the current batch,
-// because the clock was read after those events were dequeued (8.1).
+// isHeld reports whether this OSD currently holds the lease. The result is valid for the whole batch of events that the
+// OSD is processing, because the clock was read after those events were dequeued (8.1).
 func (ls *lease) isHeld() bool {
 	if ls.clockWasPaused() {
 		return false
@@ -143,8 +144,8 @@ func (ls *lease) isHeld() bool {
 	return ls.now.Mono < ls.until
 }
 
-// clockWasPaused reports whether the wall clock has jumped ahead of the monotonic clock since the lease was requested
-// (6.2).
+// clockWasPaused reports whether the monotonic clock may have been paused since the lease was requested, which shows as
+// the wall clock having advanced further than the monotonic clock (6.2).
 //
 // A virtual machine's monotonic clock stops while the machine is paused, so an expired lease can appear valid. The
 // pause is detectable because the wall clock jumps forward when it is corrected afterwards. If the wall clock jumps for

@@ -14,8 +14,9 @@ import (
 // have expired (6.5).
 type leaseBounds struct {
 	*host
-	all          []bound
-	participants []wire.GID // incarnations seen in this interval; their older leases are void (6.5)
+	all []bound
+	// OSD incarnations that take part in this interval, whose earlier leases are therefore void (6.5)
+	participants []wire.GID
 }
 
 // bound is an upper bound on how long another incarnation may believe that it holds a lease on this PG.
@@ -24,7 +25,7 @@ type bound struct {
 	until  time.Duration
 }
 
-// add records a bound, keeping only the latest one for each holder.
+// add records a bound on a holder's lease. If the holder already has a bound, the later of the two is kept.
 func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 	if holder.GID == lb.cfg.GID {
 		return // no bound is needed for this incarnation's own leases
@@ -38,8 +39,8 @@ func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 	lb.all = append(lb.all, bound{holder, until})
 }
 
-// assumeAll assumes that every stored interval ended with an outstanding lease. It is called at startup, because the
-// process does not know which leases it granted before the restart (6.4).
+// assumeAll records a lease bound for every stored interval, as if each had ended with an outstanding lease. It is
+// called at startup, because the process does not know which leases it granted before the restart (6.4).
 func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 	for _, iv := range past {
 		lb.assume(interval(iv))
@@ -115,7 +116,8 @@ func (lb *leaseBounds) merge(bounds []wire.PGBound) {
 	}
 }
 
-// olderLeases returns the time until which an earlier interval's primary may still serve reads, or 0 if none can.
+// olderLeases returns the time until which the primary of an earlier interval may still serve reads, or 0 if no such
+// primary can.
 func (lb *leaseBounds) olderLeases() time.Duration {
 	var last time.Duration
 	for _, b := range lb.all {
@@ -126,9 +128,9 @@ func (lb *leaseBounds) olderLeases() time.Duration {
 	return last
 }
 
-// grant records the bound for a requested lease and then returns the acknowledgement (6.1). It rejects a lease that is
-// longer than the interval's lease duration, because after a restart this replica would assume that no lease it had
-// granted was longer than that (6.4).
+// grant records the bound for a requested lease and returns the acknowledgement (6.1). It rejects a lease that is
+// longer than the interval's lease duration, because after a restart this replica waits only that long for the leases
+// that it granted to expire (6.4).
 func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 	a := lb.iv.Acting
 	if l.Number == 0 || len(a) == 0 || a[0].GID != from.GID || l.Length > lb.iv.Lease {
@@ -142,9 +144,9 @@ func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 // isEmpty reports whether no other incarnation is known to hold a lease.
 func (lb *leaseBounds) isEmpty() bool { return len(lb.all) == 0 }
 
-// othersMayServe reports whether an earlier interval's primary may hold a lease at the given time. Unlike olderLeases,
-// it takes the time as a parameter, because callers that inspect the PG between steps may have a later time than the PG
-// has seen.
+// othersMayServe reports whether the primary of an earlier interval may hold a lease at the given time. Unlike
+// olderLeases, it takes the time as a parameter, because the PG's own clock only advances when it handles an event and
+// so is stale between steps.
 func (lb *leaseBounds) othersMayServe(now core.Time) bool {
 	return slices.ContainsFunc(lb.all, func(b bound) bool {
 		return now.Mono < b.until && !hasStopped(lb.m, b.holder) && !lb.iv.isPrimaryRun(b.holder.GID)

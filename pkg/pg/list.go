@@ -28,7 +28,7 @@ type listing struct {
 	reading   bool            // the store is being read
 	page      *wire.ListReply // the result; withheld while any write that it may reflect is in flight
 	shownUpto wire.PGVersion  // newest write that the page may reflect
-	expires   time.Duration   // deadline, after which the listing fails with an error that says what it awaited
+	expires   time.Duration   // deadline; on expiry the listing fails with an error that says what it was waiting for
 }
 
 // listPatience is the default timeout for listings whose client did not specify one.
@@ -191,7 +191,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			}
 		}
 		if !more {
-			if to.Pool == span.PG.Pool { // the pool's last span has no next cursor
+			if to.Pool == span.PG.Pool { // set a next cursor only if another PG follows in the pool's hash order
 				reply.Next = cursorAt(to)
 			}
 			return page

@@ -12,9 +12,9 @@ import (
 // up to and including that entry. This holds because only an epoch's primary creates versions in that epoch, and a
 // replica appends an entry only after its predecessor.
 //
-// A split removes the entries of objects that now belong to the other PG, which leaves gaps in the log. The entry for
-// the last version of each epoch is always kept, if only as an empty marker, so the log still shows which versions
-// belong to its history (21.3).
+// A split removes the entries of objects that now belong to the other PG, which leaves gaps in the log. The last entry
+// of each epoch is always kept, if necessary as an empty marker, so the log still shows which versions belong to its
+// history (21.3).
 type pglog struct {
 	tail    wire.PGVersion // version of the newest trimmed entry
 	entries []wire.PGEntry
@@ -84,8 +84,8 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	fresh := auth.entries[auth.after(at):]
 	if kept := (pglog{c.log.tail, c.log.entries[:c.log.after(at)]}); kept.head() != at {
 		c.sometimes("pg undoes entries up to a gap in its log")
-		// The common version's entry was removed by a split. That version is now the last of its epoch, so it needs a
-		// marker entry.
+		// A split removed the entry for the newest common version. After the rollback that version is the last of its
+		// epoch, so insert a marker entry for it.
 		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh)
 		at = kept.head()
 	}
@@ -126,7 +126,8 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 		t.RewindLog(c.cfg.PG, store.Version(at))
 	}
 	c.log.entries = c.log.entries[:c.log.after(at)]
-	// Adopt the authoritative log if it reaches further back, so that more replicas can recover without backfill.
+	// Adopt the whole authoritative log if it has older entries than the local log, so that more replicas can recover
+	// from the log instead of needing backfill.
 	if auth.tail.Compare(c.log.tail) < 0 {
 		c.sometimes("pg takes over a log that reaches further back")
 		t.RewindLog(c.cfg.PG, store.Version{})

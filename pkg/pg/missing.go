@@ -17,8 +17,8 @@ type missing struct {
 	need map[store.Key]wire.PGMissing
 	keys []store.Key // in ascending order
 
-	// interrupted is set if all of the objects are missing only because an interval change interrupted writes to them.
-	// In that case the replica still has every acknowledged write (10.7).
+	// interrupted is set if every object in the set is missing only because an interval change interrupted an
+	// unacknowledged write to it. In that case the replica still has every acknowledged write (10.7).
 	interrupted bool
 }
 
@@ -116,7 +116,7 @@ func isBeyondCursor(info *wire.PGInfo, k store.Key) bool {
 func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
 	var rows []store.Row
 	keys := sortedKeys(changed)
-	rewriteAll := len(keys) > maxChangedRows // individual changes could make the transaction too large
+	rewriteAll := len(keys) > maxChangedRows // one operation per change could make the transaction too large
 	for _, k := range keys {
 		if old, ok := c.missing.need[k]; ok {
 			if key := missingPrefix + versionKey(old.Need); !rewriteAll {
@@ -193,8 +193,8 @@ func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
 	}
 }
 
-// damagedHere returns the missing-set entry for a corrupt object. It sets Have equal to Need, because the store may
-// hold the needed version.
+// damagedHere returns the missing-set entry for a locally corrupt object. It sets Have equal to Need, because the store
+// may still hold the needed version, although with corrupt content.
 func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }

@@ -18,7 +18,7 @@ func (pg *PG) Ready(now core.Time) bool {
 	return pg.isSoleLeader(now) && !pg.pri.lease.isLaggy(now.Mono)
 }
 
-// isSoleLeader reports whether the PG is active and no other OSD can hold a lease.
+// isSoleLeader reports whether this OSD is the primary of an active PG and no other OSD can still hold a lease.
 func (pg *PG) isSoleLeader(now core.Time) bool {
 	if pg.removed || pg.pri == nil || !pg.pri.peering.isActive() || pg.iv.isBelowMinSize() {
 		return false
@@ -73,8 +73,8 @@ func (pg *PG) Knows(v wire.PGVersion) bool {
 // Lacks reports whether an object is missing on this replica.
 func (pg *PG) Lacks(k store.Key) bool { return pg.own.missing.has(k) }
 
-// EachPeer calls yield for each OSD that this PG exchanges messages with, so that the OSD can send them heartbeats. It
-// may yield an OSD more than once, and may yield the local OSD.
+// EachPeer calls yield for each OSD that this PG exchanges messages with, so that the local OSD can send them
+// heartbeats. It may yield an OSD more than once, and may yield the local OSD itself.
 func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
 	if pg.m == nil || pg.removed {
 		return

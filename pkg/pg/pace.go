@@ -29,7 +29,7 @@ func (p *pace) hasBudget() bool {
 	return p.bytes > 0 && p.pushes > 0 && !(p.busy && p.now.Mono < p.rest)
 }
 
-// transfersAtOnce returns the current limit on concurrent object transfers.
+// transfersAtOnce returns how many objects recovery may currently transfer concurrently.
 func (p *pace) transfersAtOnce() int {
 	if p.busy && !p.short {
 		return 1
@@ -37,8 +37,8 @@ func (p *pace) transfersAtOnce() int {
 	return p.settings.RecoveryOps
 }
 
-// transferred records that recovery has copied an object of n bytes. Recovery does not pause afterwards if a client was
-// waiting for the object.
+// transferred records that recovery has copied an object of n bytes. If a client was waiting for the object, the usual
+// pause after a large transfer is skipped.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	p.short = n < longSize
 	if !forClient {

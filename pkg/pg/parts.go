@@ -13,7 +13,7 @@ type progress interface {
 	isActive() bool          // peering has finished; the PG may still be below min_size
 	serving() bool           // clients may be served
 	clean() bool             // all replicas are complete and on the right OSDs
-	waitsFor() (Waits, bool) // what keeps the PG from serving
+	waitsFor() (Waits, bool) // the reason why the PG is not serving clients, if any
 }
 
 // firstLease is the interface through which peering starts the first lease round, whose request is piggybacked on the
@@ -32,7 +32,7 @@ type streams interface {
 
 // search is the interface through which peering accesses recovery.
 type search interface {
-	clearUnfound() // a new replica has appeared and may have the unfound objects
+	clearUnfound() // retries unfound objects; called when a new replica appears that may have them
 }
 
 // leaseUsers is the interface through which the lease accesses the queue of client operations.
@@ -43,11 +43,11 @@ type leaseUsers interface {
 // readLease is the interface through which the queue accesses the lease.
 type readLease interface {
 	isHeld() bool                  // reads may be served now
-	noteUse()                      // a client has sent an operation
+	noteUse()                      // records that a client has sent an operation
 	silentMembers() []osdmap.OSDID // members whose lease acknowledgement is outstanding
 }
 
-// locker is a part that blocks writes to the objects it is working on.
+// locker is implemented by components of the primary that block writes to the objects they are working on.
 type locker interface {
 	locks(store.Key) bool
 }
@@ -55,8 +55,8 @@ type locker interface {
 // healing is the interface through which the queue accesses recovery.
 type healing interface {
 	locker
-	demand(store.Key)                   // a client is waiting for an object that some replica is missing
-	repairOwn(store.Key) bool           // the object is corrupt locally; reports whether a repair has started
+	demand(store.Key)                   // prioritizes the recovery of an object that a client is waiting for
+	repairOwn(store.Key) bool           // starts repairing a locally corrupt object; reports whether it could
 	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
 	isRepairingAny() bool               // at least one object is under repair
 	isUnfound(store.Key) bool           // no reachable replica has the object
@@ -66,13 +66,13 @@ type healing interface {
 
 // restarter is the interface through which the writer restarts the PG.
 type restarter interface {
-	restartDamaged() // the primary's store has lost data; this call discards the primary and all of its parts
+	restartDamaged() // handles data loss in the primary's store; discards the primary and all of its components
 }
 
 // traffic is the interface through which scrub and recovery access client operations.
 type traffic interface {
 	isWritingTo(keyRange) bool // a write to the range is in flight
-	invalidate(store.Key)      // the stored object may be wrong, so the next write must reload it
+	invalidate(store.Key)      // forces the next write to reload the object, whose cached state may be wrong
 	runAll()                   // starts every operation that is ready
 	runKey(store.Key)          // starts the ready operations on one object
 }
@@ -93,7 +93,7 @@ type repairs interface {
 
 // scrubs is the interface through which recovery accesses the scrubber.
 type scrubs interface {
-	requestUrgentRepair()          // clients are blocked until the replicas have been compared
-	noteDamagedCopy()              // an object is corrupt on a second replica, so scrub all objects
+	requestUrgentRepair()          // schedules a repair scrub on which blocked clients are waiting
+	noteDamagedCopy()              // reports corruption on a second replica, so that all objects are scrubbed
 	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
 }

@@ -9,8 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// peering determines the authoritative history and the OSDs that should serve, and makes those OSDs members of the
-// interval (5). Afterwards it requests a new acting set whenever a better one is available.
+// peering determines the authoritative history and the OSDs that should serve the PG, and activates those OSDs as
+// members of the interval (section 5 of the protocol). After activation, it requests a new acting set whenever a better
+// one is available.
 type peering struct {
 	*host
 	own      *localCopy
@@ -26,7 +27,7 @@ type peering struct {
 	blocked     []osdmap.OSDID // OSDs that peering is waiting for
 	unconfirmed []osdmap.OSDID // if the PG is down: members whose logs may have lost entries (5.12)
 	why         string         // human-readable reason for waiting
-	// Past intervals, by first epoch, whose leases are assumed to be outstanding; see assumeLeasesOfLost.
+	// First epochs of the past intervals whose leases are assumed to be still outstanding; see assumeLeasesOfLost.
 	assumedLeases []osdmap.Epoch
 
 	auth           authority      // the authoritative replica
@@ -116,8 +117,8 @@ func (p *peering) refreshPeers() {
 
 // ---- GetInfo
 
-// chooseAuthority requests the infos that peering needs. Once it has them, it chooses the authoritative replica and the
-// desired acting set.
+// chooseAuthority requests the PG info of each peer that peering depends on. Once all have replied, it chooses the
+// authoritative replica and the desired acting set.
 func (p *peering) chooseAuthority() {
 	p.unconfirmed = nil
 	p.mergeHistories()
@@ -185,7 +186,7 @@ func (p *peering) checkWitnesses(need []wire.PGInterval) bool {
 	return true
 }
 
-// becomeDown suspends peering until a member of a past interval returns, and explains why.
+// becomeDown suspends peering until a member of a past interval comes back up, and records the reason for "pg query".
 func (p *peering) becomeDown(iv *wire.PGInterval) {
 	p.why = fmt.Sprintf("there may have been writes in epochs %d to %d, and ", iv.First, iv.Last)
 	p.sometimes("pg is down")
@@ -243,8 +244,8 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 	return waiting
 }
 
-// assumeLeasesOfLost assumes that a past interval's lease is still outstanding if too few of its members have replied
-// to rule that out (6.3).
+// assumeLeasesOfLost assumes that a past interval's lease is still outstanding if too few of that interval's members
+// have replied to prove that it has expired (6.3).
 func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 	for _, iv := range need {
 		if p.group.witnessesOf(&iv).suffice() || slices.Contains(p.assumedLeases, iv.First) {
@@ -330,9 +331,9 @@ func (p *peering) handleLog(id osdmap.OSDID, l *wire.PGLog) {
 
 // ---- WaitUpThru
 
-// awaitUpThru waits until the map records that this OSD was up when the interval started. Without that record, a later
-// primary could not know that this interval may have accepted writes (4.2, H10). An interval below min_size does not
-// serve, so it needs no such record.
+// awaitUpThru waits until the osdmap's up_thru records that this OSD was up when the interval started. Without that
+// record, a later primary could not know that this interval may have accepted writes (4.2, H10). An interval below
+// min_size serves no clients, so it needs no such record.
 func (p *peering) awaitUpThru() {
 	first := p.iv.First
 	o, _ := p.m.OSD(p.cfg.OSD)

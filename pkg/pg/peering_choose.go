@@ -54,8 +54,8 @@ func (p *peering) authoritative() (candidate, bool) {
 // isBetter reports whether a is a better choice of authoritative replica than b.
 func (p *peering) isBetter(a, b candidate) bool {
 	// Prefer a replica whose store has not lost objects (see unsure.go), even if its log is shorter. This is safe
-	// because entries held by only one replica were never acknowledged. The entries of a replica that may have lost
-	// objects could also depend on the lost data.
+	// because entries held by only one replica were never acknowledged. Moreover, the extra entries of the other
+	// replica could depend on data that it has lost.
 	if a.info.Unsure != b.info.Unsure {
 		return b.info.Unsure
 	}
@@ -90,13 +90,13 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	return q != nil && q.info != nil && q.hasNoCopy && (p.iv.isUp(id) || p.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
-// chooseActing returns the desired acting set, up to the pool's size (10.6). Of the eligible OSDs (see canAct), it
-// takes those that are missing the fewest objects, so a replica is never replaced by one that has yet to receive the
-// data (5.13, H60). The primary is the first OSD in the up set if that OSD is chosen, and the authoritative replica
-// otherwise.
+// chooseActing returns the desired acting set, with at most as many OSDs as the pool's size (10.6). Among the eligible
+// OSDs (see canAct), it picks those that are missing the fewest objects, so a replica is never replaced by one that has
+// yet to receive the data (5.13, H60). The primary is the first OSD of the up set if that OSD was picked, and otherwise
+// the OSD with the authoritative log.
 func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	up, acting := p.iv.Up, osdsOf(p.iv.Acting)
-	var able []osdmap.OSDID // the up set first, then the acting set, then strays
+	var able []osdmap.OSDID // eligible OSDs: the up set first, then the acting set, then strays
 	add := func(id osdmap.OSDID) {
 		if !slices.Contains(able, id) && p.canAct(id, auth) {
 			able = append(able, id)
@@ -137,8 +137,9 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	return append([]osdmap.OSDID{first}, others...)
 }
 
-// cost estimates how many objects an OSD would be missing if it joined the acting set. It is zero for a member of the
-// up set that is not behind, because such an OSD is already being recovered in the place where it belongs.
+// cost estimates how many objects an OSD would be missing if it joined the acting set. The cost is zero for a member of
+// the up set that is not behind (see isBehind), because the data belongs on that OSD and is being recovered there
+// anyway.
 func (p *peering) cost(id osdmap.OSDID, auth candidate) uint64 {
 	info, degraded := &p.own.info, uint64(p.own.missing.degraded())
 	if id != p.cfg.OSD {
@@ -155,17 +156,17 @@ func (p *peering) cost(id osdmap.OSDID, auth candidate) uint64 {
 	return degraded
 }
 
-// isBehind reports whether a replica did not take part in the last active interval and does not have all objects up to
-// head, the newest authoritative version. An empty replica of a PG that has been written to is always behind. Peering
-// never depends on such a replica (5.3, 5.5), so it is safe to discard its log and backfill it.
+// isBehind reports whether a replica both missed the last active interval and is missing objects up to head, the newest
+// authoritative version. An empty replica of a PG that has been written to is always behind. Peering never depends on a
+// replica that is behind (5.3, 5.5), so it is safe to discard its log and backfill it.
 func (p *peering) isBehind(info *wire.PGInfo, degraded uint64, head wire.PGVersion) bool {
 	return !wasActive(info.LES, p.own.info.HistoryLES) && (info.LastUpdate != head || degraded > 0)
 }
 
-// becomeTarget marks the primary's own replica as incomplete if it is in the up set but too far behind to be in the
-// desired acting set. This is needed because the next primary may run release 0.2 or older, which hands the PG back to
-// the first OSD of the up set unless that OSD is incomplete. Without the mark, the two OSDs would pass the PG back and
-// forth forever (5.13).
+// becomeTarget marks the primary's own replica as incomplete (a backfill target) if it is in the up set but too far
+// behind to be in the desired acting set. The mark is needed because the next primary may run release 0.2 or older.
+// Such a primary hands the PG back to the first OSD of the up set unless that OSD is incomplete, so without the mark
+// the two OSDs would pass the PG back and forth forever (5.13).
 func (p *peering) becomeTarget(want []osdmap.OSDID, auth candidate) {
 	self := p.cfg.OSD
 	if p.own.info.Incomplete || !p.iv.isUp(self) || slices.Contains(want, self) || p.cost(self, auth) == 0 {

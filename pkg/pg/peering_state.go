@@ -73,7 +73,8 @@ func (p *peering) state() states {
 // blockedBy returns the OSDs that peering waits for.
 func (p *peering) blockedBy() []osdmap.OSDID { return slices.Clone(p.blocked) }
 
-// unconfirmedOSDs returns the OSDs whose logs must be confirmed by a second member, if that is why the PG is down.
+// unconfirmedOSDs returns the OSDs whose logs may have lost entries and must be confirmed by a second member. The list
+// is empty unless the PG is down for that reason.
 func (p *peering) unconfirmedOSDs() []osdmap.OSDID { return slices.Clone(p.unconfirmed) }
 
 // describe adds the phase, and what peering is waiting for, to the "pg query" reply. q.Past must already be set.

@@ -22,7 +22,7 @@ type primary struct {
 	recovery recovery
 	scrub    scrubber
 
-	counted bool // the object count was read from the store at a time when no object was missing
+	counted bool // the store's object count has been read with no objects missing, so it is complete
 }
 
 // newPrimary returns a fully wired primary that is ready to start a round of peering.
@@ -71,7 +71,7 @@ func (p *primary) handle(from osdmap.OSDID, r core.Received, round uint64) {
 		p.recovery.backfill.handleScanned(from, body)
 	case *wire.PGCursorAck:
 		if p.recovery.backfill.handleCursorAck(from, body) {
-			p.peering.advance() // a completed target may join the acting set
+			p.peering.advance() // a target whose backfill has finished may now join the acting set
 		}
 	case *wire.PGScrubbed:
 		p.scrub.handleScrubbed(from, body)

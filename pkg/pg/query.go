@@ -31,7 +31,8 @@ type Query struct {
 	Flight  int             `json:"writes_under_way"`
 	Want    []osdmap.OSDID  `json:"want_acting,omitempty"`
 
-	// Unconfirmed lists the OSDs whose logs may be incomplete after an unclean stop, if that is why the PG is down.
+	// Unconfirmed lists the OSDs whose logs may be incomplete after an unclean shutdown. It is empty unless the PG is
+	// down for that reason.
 	Unconfirmed []osdmap.OSDID `json:"unconfirmed,omitempty"`
 }
 

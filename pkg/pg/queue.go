@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// queue tracks client reads and writes on the primary from arrival to reply, and starts each one once it can lock its
-// object. Its writer orders and replicates writes, and its lister serves listings.
+// queue tracks client reads and writes on the primary from arrival to reply, and starts each operation once it can lock
+// its object. Its writer component orders and replicates writes, and its lister component serves listings.
 type queue struct {
 	*host
 	own      *localCopy
@@ -39,14 +39,14 @@ func (qu *queue) init(g *group, peering progress, lease readLease, recovery heal
 	}
 }
 
-// object is the lock and FIFO queue of an object that has client operations. Several readers or several writers may be
-// active at once, but never both (7.1).
+// object is the lock and FIFO queue of an object that has client operations. Several reads or several writes may be
+// active concurrently, but reads never overlap with writes (7.1).
 type object struct {
 	key     store.Key
 	queue   []*operation // operations that have not started
 	readers int          // active reads
 	writers int          // active writes
-	known   bool         // the proj field is valid
+	known   bool         // proj holds the object's current projected state
 	loading bool         // the object's state is being read from the store into proj
 	proj    projected    // projected state once all in-flight writes are applied
 }
@@ -61,10 +61,10 @@ type operation struct {
 	requests []core.Request // more than one if the client has resent the operation
 	since    time.Duration  // arrival time
 	deadline time.Duration  // 0 if there is none
-	// The operation is a write that fails or changes nothing. Its reply reveals the object's state, so it is handled
+	// asRead is set for a write that fails or changes nothing. Its reply reveals the object's state, so it is handled
 	// like a read (8.2).
 	asRead   bool
-	compares bool // the write compares stored content, and queue.load has yet to evaluate that
+	compares bool // the write has comparison steps that queue.load has not yet evaluated against the stored content
 	started  bool
 	done     bool // every request in requests has been answered
 	traced   *traced
@@ -158,8 +158,8 @@ func (qu *queue) run(o *object) {
 // start starts the operation at the head of a queue. It returns false if the operation has to wait.
 func (qu *queue) start(o *object, op *operation) bool {
 	switch {
-	// A pool of size 1 is exempt unless the object is missing, so that a client can still remove a corrupt object
-	// (8.6).
+	// Fail the operation if every replica of the object is corrupt. In a pool of size 1, this applies only if the
+	// object is also marked missing, so that a client can still remove a corrupt object (8.6).
 	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)):
 		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", o.key))
 		return true

@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// startRead starts a read under the object's lock and the lease. The clock was read after this batch of events was
-// dequeued, so the lease is valid now (8.1, 16.2). Without a lease, the read waits instead of failing.
+// startRead starts a read if the object can be locked and the lease is held. The lease check is reliable because the
+// clock was read after the current batch of events was dequeued (8.1, 16.2). Without a lease, the read waits instead of
+// failing.
 func (qu *queue) startRead(o *object, op *operation) bool {
 	if o.writers > 0 || !qu.lease.isHeld() {
 		return false

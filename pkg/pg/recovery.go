@@ -31,12 +31,12 @@ type recovery struct {
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
 	pushRounds    uint64                      // last value assigned to transfer.round
-	// Bytes of store space needed by the last pulled part, if it was rejected because the local store is too full;
-	// otherwise 0.
+	// rejectedPart is the store space, in bytes, needed by the last pulled part of an object, if that part was rejected
+	// because the local store is too full. Otherwise it is 0.
 	rejectedPart uint64
-	// Background pulls are paused until this time after a pulled part did not fit into the local store.
+	// When a pulled part does not fit into the local store, background pulls are paused until this time.
 	tooFullUntil time.Duration
-	commands     []core.Request // operator commands that are waiting for the store
+	commands     []core.Request // operator commands whose replies are waiting for store I/O
 }
 
 // init wires recovery and its backfill to the primary's other parts.
@@ -99,7 +99,8 @@ func (rec *recovery) proceed() {
 		rec.recoverObject(k, true)
 	}
 	if rec.onlyWaitsForSpace() {
-		// Other PGs may need the reservations, for example to move data off a full OSD (H62).
+		// Recovery is blocked on free space, so release the reservations. Other PGs may need them, for example to move
+		// data off a full OSD (H62).
 		rec.reservations.release()
 	} else if !rec.m.Has(osdmap.FlagNoRecover) {
 		rec.reservations.request()
@@ -206,7 +207,7 @@ func (rec *recovery) endTransfer(tr *transfer) {
 	rec.active = slices.DeleteFunc(rec.active, func(other *transfer) bool { return other == tr })
 }
 
-// tick resends unanswered messages and resumes transfers that were waiting for budget.
+// tick resends unanswered messages and resumes transfers that were held back by the rate limiter.
 func (rec *recovery) tick() {
 	rec.pace.refill()
 	rec.reservations.renew()

@@ -27,8 +27,8 @@ type partRead struct {
 // does I/O, so it runs outside the state machine.
 //
 // A part ends just before any corruption, and always on a block boundary. As a result, replicas that are corrupt in
-// different places can be combined into an intact object, and a corrupt block is always overwritten in full (see Damage
-// in package store).
+// different places can be combined into an intact object, and a corrupt block is always overwritten in full (see the
+// section "Corruption" in the documentation of package store).
 func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int) *partRead {
 	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
 	var info store.Info
@@ -64,7 +64,7 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = true // everything except the omap is intact
 		return got
 	default:
-		got.damaged = true // could also be a store failure, in which case the OSD exits anyway
+		got.damaged = true // treat any error as corruption; if the store has failed, the OSD exits anyway
 		return got
 	}
 	for _, row := range rows {
@@ -75,13 +75,14 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 	return got
 }
 
-// check sets absent or damaged if the needed version could not be read, and records the object's size otherwise.
+// check interprets the result of a store read. It sets g.absent or g.damaged if the needed version could not be read,
+// and records the object's size otherwise.
 func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	switch {
 	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
 		*g = partRead{absent: true}
 	case err != nil:
-		*g = partRead{damaged: true} // could also be a store failure, in which case the OSD exits anyway
+		*g = partRead{damaged: true} // treat any error as corruption; if the store has failed, the OSD exits anyway
 	default:
 		g.size, g.modified = info.Size, info.Modified
 	}

@@ -100,8 +100,9 @@ func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []by
 	rec.storePart(tr, p, bulk)
 }
 
-// storePart stores a pulled part and requests the next one. If the part is corrupt, it asks another replica instead,
-// which is safe because all replicas of a version come from the same write.
+// storePart stores a pulled part and requests the next one. If the source reports that the part is corrupt, storePart
+// asks another replica instead. Mixing parts from different replicas is safe because replicas with the same version
+// have identical content.
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	k, id := tr.key, tr.from
 	if p.Absent || p.Damaged {

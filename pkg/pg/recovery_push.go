@@ -38,8 +38,8 @@ func (rec *recovery) push(tr *transfer) {
 	})
 }
 
-// pushDelete tells a replica to delete an object that was absent from the local listing, after confirming that the
-// object does not exist locally.
+// pushDelete tells a replica to delete an object that did not appear in the primary's listing. It first confirms that
+// the object really does not exist on the primary.
 func (rec *recovery) pushDelete(tr *transfer) {
 	k := tr.key
 	rec.read(func(r store.Reader) any {
