@@ -28,8 +28,9 @@ type incoming struct {
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	k := rr.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
-	// Report the object as absent only if it is missing at a different version. An object marked missing at the
-	// requested version may still be in the store and only partly corrupt, so it is worth trying to read.
+	// If this replica is itself missing the object at some other version, reply that the object is absent. If it is
+	// missing the requested version, try the read anyway, because the object may still be in the store and be only
+	// partly corrupt.
 	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need {
 		push.Absent = true
 		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, nil)

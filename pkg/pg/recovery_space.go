@@ -45,7 +45,7 @@ func (rec *recovery) tooFullOSDs() []osdmap.OSDID {
 	return ids
 }
 
-// onlyWaitsForSpace reports whether all remaining work depends on a store that is too full.
+// onlyWaitsForSpace reports whether all remaining recovery and backfill work is blocked because a store is too full.
 func (rec *recovery) onlyWaitsForSpace() bool {
 	members := rec.group.members()
 	if !rec.pullsWaitForSpace() {

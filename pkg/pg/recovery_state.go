@@ -69,8 +69,8 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 	return degraded + uint64(short)*objects, misplaced
 }
 
-// countDegraded counts the objects that acting OSDs are missing. An object that is missing only an interrupted write,
-// which was never acknowledged, counts only if recovery has stalled.
+// countDegraded counts the objects that are missing on acting OSDs. If an object is out of date only because of an
+// interrupted write that was never acknowledged, it is counted only while recovery is stalled.
 func (rec *recovery) countDegraded() uint64 {
 	all, degraded := rec.own.missing.len(), rec.own.missing.degraded()
 	for _, q := range rec.group.members() {
@@ -90,8 +90,8 @@ func (rec *recovery) isStalled() bool {
 	return rec.m.Has(osdmap.FlagNoRecover) || len(rec.unfound) > 0 || rec.pullsWaitForSpace()
 }
 
-// waitsFor returns what an operation on an object is waiting for if the object is locally missing or corrupt, or cannot
-// be pushed for lack of space. It returns false for any other object.
+// waitsFor returns what is blocking an operation on an object, if the object is missing or corrupt on this OSD or
+// cannot be pushed because its destination is too full. Otherwise it returns false.
 func (rec *recovery) waitsFor(k store.Key) (Waits, bool) {
 	switch {
 	case rec.isUnfound(k):

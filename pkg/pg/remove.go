@@ -70,9 +70,9 @@ func (pg *PG) startRemoval() {
 	pg.removeSlice()
 }
 
-// resumeRemoval continues a removal in a new interval. The previous interval's last transaction may already have
-// deleted the PG's record from the store, but its result is not delivered to the new interval. resumeRemoval therefore
-// recreates the record, so that the next transaction can safely delete it again.
+// resumeRemoval continues removing the replica in a new interval. The previous interval's last transaction may already
+// have deleted the PG's record from the store, but the new interval is never told how that transaction ended.
+// resumeRemoval therefore recreates the record, so that the next transaction can safely delete it again.
 func (pg *PG) resumeRemoval() {
 	pg.sometimes("pg continues a removal in a new interval")
 	var t store.Txn

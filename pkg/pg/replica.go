@@ -17,10 +17,10 @@ type replica struct {
 	own    *localCopy
 	bounds *leaseBounds
 
-	activated     bool          // the transaction that activates this replica has been submitted
+	activated     bool          // the transaction that activates this replica has been submitted to the store
 	round         uint64        // peering round of the activation
 	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
-	lastAnnounced time.Duration // when a stray last sent its info
+	lastAnnounced time.Duration // when this replica, as a stray, last announced itself to the primary
 
 	writer        subWriter
 	recovery      recoveryReplica
@@ -59,7 +59,7 @@ func (rep *replica) handle(r core.Received, round uint64) {
 	}
 }
 
-// handleAsMember dispatches a message from the round in which this replica was activated.
+// handleAsMember dispatches a message that belongs to the peering round in which this replica was activated.
 func (rep *replica) handleAsMember(r core.Received) {
 	switch body := r.Body.(type) {
 	case *wire.PGReserve:
@@ -93,7 +93,7 @@ func (rep *replica) due() time.Duration {
 	return min(rep.nextAnnouncement(), rep.recoveryGrant.expiry(), rep.scrubGrant.expiry())
 }
 
-// grantFor returns either the scrub reservation or the recovery reservation.
+// grantFor returns the scrub reservation if scrub is set, and the recovery reservation otherwise.
 func (rep *replica) grantFor(scrub bool) *grant {
 	if scrub {
 		return &rep.scrubGrant
@@ -127,9 +127,9 @@ func (rep *replica) sendNotify(round uint64) {
 	rep.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: rep.own.describe(), Bounds: rep.bounds.remaining()}, nil)
 }
 
-// handleQuery replies to the primary with this replica's info or log, once everything submitted so far is durable.
-// Otherwise a partitioned former primary could still get acknowledgements for writes that the new primary does not know
-// about (5.2).
+// handleQuery sends the primary this replica's info or log, after waiting for all submitted transactions to become
+// durable. Without that wait, a partitioned former primary could still receive acknowledgements for writes that the new
+// primary does not know about (5.2).
 func (rep *replica) handleQuery(q *wire.PGQuery) {
 	rep.afterDurable(func() {
 		if !q.Log {

@@ -14,7 +14,7 @@ import (
 
 // policy describes how one kind of work uses reservations.
 type policy struct {
-	// the work is a scrub; OSDs count scrub reservations separately from recovery reservations
+	// scrub is true if the work is a scrub. OSDs count scrub reservations separately from recovery reservations.
 	scrub       bool
 	needs       func(*peer) bool // reports whether the work needs a reservation on this member
 	waitsForAll bool             // wait for all reservations before starting, not just the local one
@@ -36,8 +36,8 @@ var (
 const (
 	reservationRenew    = 2 * time.Second  // interval between renewals
 	reservationLifetime = 10 * time.Second // a reservation expires after this long without a renewal
-	// longestRefusal is how long to wait before asking a member again even though it is still too full, because the
-	// next object may be small enough to fit.
+	// longestRefusal is the longest that the primary waits before retrying a member that rejected a request for lack of
+	// space. It retries even if the member is still too full, because the next object may be small enough to fit.
 	longestRefusal = time.Minute
 )
 
@@ -136,13 +136,15 @@ func (rs *reservations) releaseAt(q *peer) {
 	}
 }
 
-// backOff releases the reservation of a member whose store is too full for the given number of bytes.
+// backOff releases the reservation on a member whose store has no room for the given number of bytes, and delays the
+// next request to that member.
 func (rs *reservations) backOff(q *peer, bytes uint64) {
 	rs.releaseAt(q)
 	rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull, refusedBytes: bytes})
 }
 
-// handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.
+// handleLocalGrant records that this OSD has granted the local reservation. It returns false if the reservation is no
+// longer needed.
 func (rs *reservations) handleLocalGrant() bool {
 	rs.local.granted = rs.local.requested
 	return rs.local.granted

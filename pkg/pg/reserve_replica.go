@@ -38,8 +38,8 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 	}
 }
 
-// handleLocalGrant accepts the local reservation and forwards the grant to the primary. It returns false if the
-// reservation is no longer wanted.
+// handleLocalGrant records that this OSD has granted the reservation, and notifies the primary. It returns false if the
+// reservation is no longer needed.
 func (g *grant) handleLocalGrant() bool {
 	if g.requested {
 		g.granted = true

@@ -10,14 +10,14 @@ import (
 // resultPrefix is the key prefix of the entries that store request results.
 const resultPrefix = "dup/"
 
-// results holds request results for deduplicating resends. It covers every entry in the log, and trimmed entries for as
-// long as their results are retained (9.1).
+// results holds the results of client requests, so that resent requests can be deduplicated. It has the result of every
+// entry in the log, plus the results of trimmed entries until they expire (9.1).
 type results struct {
 	byAsker map[wire.Asker]result // all results
 	trimmed []wire.PGDup          // results whose log entries were trimmed, oldest first
 }
 
-// result is the result of a request.
+// result is the recorded outcome of a client request, which is returned again if the client resends the request.
 type result struct {
 	version wire.PGVersion
 	code    wire.Code

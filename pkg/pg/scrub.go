@@ -80,7 +80,7 @@ const (
 	scrubChunkDeep = 8
 )
 
-// states returns the scrub-related PG states.
+// states returns the PG state flags that describe scrubbing.
 func (s *scrubber) states() states {
 	if s.step == scrubIdle && (!s.requested || s.scheduled) {
 		return 0
@@ -144,7 +144,8 @@ func (s *scrubber) tick() {
 	}
 }
 
-// handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.
+// handleLocalGrant records that this OSD has granted the scrub reservation. It returns false if the reservation is no
+// longer needed.
 func (s *scrubber) handleLocalGrant() bool {
 	if !s.reservations.handleLocalGrant() {
 		return false
@@ -286,7 +287,8 @@ func (s *scrubber) finish() {
 	s.last = s.found
 	left := uint64(0)
 	if again && !s.deep {
-		// keep the previous primary's count of inconsistent objects until the next deep scrub
+		// A light scrub cannot verify the previous primary's findings, so keep its count of inconsistent objects until
+		// the next deep scrub.
 		left = s.own.info.Inconsistent
 	}
 	s.unrepairable = map[store.Key]bool{}

@@ -135,9 +135,10 @@ func equalObjects(all []wire.PGScrubObj) bool {
 	return true
 }
 
-// isNoObject reports whether a corrupt record is probably a phantom, created when bit rot changed the key of another
-// object's record. A record is considered a phantom if its name does not match its hash and, unless the pool has size
-// 1, some replica does not have the object. The caller has already checked that the log has no entry for k.
+// isNoObject reports whether a corrupt record is probably a phantom: a record that belongs to no real object, and
+// appeared when bit rot changed the key of another record. That is assumed if the record's name does not match its hash
+// and the object is absent from at least one replica. In a pool of size 1, the hash mismatch is enough. The caller has
+// already checked that the log has no entry for k.
 func (s *scrubber) isNoObject(k store.Key) bool {
 	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
 	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))
@@ -172,7 +173,7 @@ func (s *scrubber) keepDeepFindings() {
 	}
 }
 
-// one converts the inconsistency to a status.InconsistentOne.
+// one converts the inconsistency to a status.InconsistentOne, the form in which it is reported to operators.
 func (inc *Inconsistency) one() status.InconsistentOne {
 	one := status.InconsistentOne{Namespace: inc.key.Namespace, Name: inc.key.Name, Version: inc.Version, Copies: []status.CopyState{}, Fixable: inc.Why == ""}
 	for _, id := range inc.Right {
@@ -185,7 +186,8 @@ func (inc *Inconsistency) one() status.InconsistentOne {
 	return one
 }
 
-// scrubRange reads the objects of a chunk from the store, or returns nil on error. It runs outside the core.
+// scrubRange reads the objects of a chunk from the store, or returns nil on error. It does I/O, so it runs outside the
+// PG's state machine.
 func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
 	items, ok := listAll(r, from, to).([]store.Item)
 	if !ok {

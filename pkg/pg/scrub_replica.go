@@ -55,8 +55,9 @@ func (s *scrubReplica) handleRepair(q *wire.PGRepair) {
 	s.afterDurable(func() { s.send(s.iv.Primary, wire.Control, wire.TypePGRepaired, q.Round, ack, nil) })
 }
 
-// noteWrite makes the replica reject further repair orders for the last chunk if k is in that chunk. The primary blocks
-// writes to a chunk until all of its orders have been executed, so an order that arrives after a write is stale.
+// noteWrite records a write to k. If k is in the most recently scrubbed chunk, the replica rejects any further repair
+// orders for that chunk. Such orders must be stale, because the primary blocks writes to a chunk until all of the
+// chunk's repair orders have been executed.
 func (s *scrubReplica) noteWrite(k store.Key) {
 	if !s.written && s.keys.holds(k) {
 		s.written, s.repairs = true, nil

@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// schedule decides when a primary starts scrubs automatically (12.3). Within an interval it uses this incarnation's
+// schedule decides when a primary starts scrubs automatically (12.3). It measures time with this OSD process's
 // monotonic clock. The scrub timestamps in the PG's info may come from other OSDs' clocks, so they are read only when
-// the schedule is initialized, to compute how long ago the last scrubs ran.
+// the schedule is initialized for an interval, to compute how long ago the last scrubs ran.
 type schedule struct {
 	known               bool          // lastLight, lastDeep, spread and repeatDeep have been initialized
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
@@ -29,7 +29,7 @@ const (
 	scrubCheckEvery = time.Second // minimum time between checks for a due scrub
 )
 
-// request schedules a scrub to start on the next tick.
+// request asks for a scrub to start on the next tick, regardless of the schedule.
 func (s *scrubber) request(kind scrubKind) {
 	s.requested, s.scheduled, s.scrubKind = true, false, kind
 }
@@ -112,7 +112,9 @@ func (s *scrubber) nextScrub(last, interval time.Duration) time.Duration {
 func (s *scrubber) learnSchedule() *schedule {
 	sch := &s.schedule
 	if !sch.known {
-		sch.known = s.peering.isActive() // until the PG is active, other replicas may have newer timestamps
+		// Until the PG is active, peering may still bring newer timestamps from other replicas, so the schedule is
+		// recomputed on every call.
+		sch.known = s.peering.isActive()
 		sch.lastLight = s.now.Mono - s.sinceScrub(s.own.info.Scrubbed, s.settings.ScrubMin)
 		sch.lastDeep = s.now.Mono - s.sinceScrub(s.own.info.DeepScrubbed, s.settings.DeepScrub)
 		sch.repeatDeep = s.own.info.Inconsistent > 0

@@ -32,7 +32,7 @@ type Config struct {
 type Settings struct {
 	Drift int // maximum clock drift, in parts per million; default 10000
 
-	Repeat time.Duration // how long to wait for a reply before resending; default 500ms
+	Repeat time.Duration // how long to wait for a reply before resending a message; default 500ms
 
 	MinLog      int           // log entries to keep while the PG is clean; default 1000
 	DegradedLog int           // log entries to keep while the PG is not clean; default 10000
@@ -44,12 +44,13 @@ type Settings struct {
 	RecoveryOps   int // maximum number of objects recovered concurrently; default 4
 	RecoveryBytes int // recovery limit in bytes per second while clients are active; default 64 MiB
 	RecoveryRate  int // pushes per second while clients are active; default 500
-	// clients are using some PG on this OSD, so recovery and scrubs are throttled on all of its PGs
+	// Busy is true while clients are using any PG on this OSD. Recovery and scrubs are then throttled on all of the
+	// OSD's PGs.
 	Busy      bool
 	Batch     int           // objects per backfill batch; default 32
 	RetryFull time.Duration // how long to wait before retrying a store that was too full; default 5s
 
-	Buggify uint64 // seed for random unusual behavior in simulations; 0 disables it
+	Buggify uint64 // seeds the random injection of rare but legal behavior in simulations; 0 disables it
 
 	ScrubMin  time.Duration // time after which a scrub starts if clients are idle; default 24h
 	ScrubMax  time.Duration // time after which a scrub starts even if clients are active; default 7 days

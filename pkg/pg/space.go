@@ -32,8 +32,8 @@ type SpaceTracker struct {
 	coming    []growth    // transactions that may not be reflected in the stats field yet, oldest first
 	comingSum uint64      // total bytes of the transactions in coming
 
-	stores []*peerSpace // sorted by id; the local OSD's entry only uses unacked
-	news   uint64       // incremented on every update, so that writes waiting for space are retried
+	stores []*peerSpace // sorted by OSD id; in the local OSD's entry, only the unacked field is used
+	news   uint64       // counts updates; a change tells the PGs to retry writes that are waiting for space
 
 	m      *osdmap.Map
 	limits headroom.Limits // derived from m
@@ -43,7 +43,7 @@ type SpaceTracker struct {
 type StoreSpace struct {
 	Used, Size uint64 // bytes
 	Coming     uint64 // pending growth not yet included in Used
-	At         uint64 // measurement time, in microseconds on the reporting OSD's clock
+	At         uint64 // when the usage was measured, in microseconds on the reporting OSD's clock
 }
 
 // growth records how many bytes one transaction adds to the store's usage.
@@ -69,7 +69,7 @@ type verdict uint8
 const (
 	enoughSpace verdict = iota
 	spaceLater          // the write has to wait until earlier writes are acknowledged
-	noSpace             // there is no space until something is removed
+	noSpace             // the write does not fit until data is deleted from the store
 )
 
 // NewSpaceTracker returns an empty tracker. Stores that have not reported yet are assumed to be empty.
@@ -164,7 +164,7 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	return noSpace
 }
 
-// limitsOf returns the space limits under a map. They are cached per map.
+// limitsOf returns the space limits that apply under map m. It caches the result for the most recent map.
 func (r *SpaceTracker) limitsOf(m *osdmap.Map) headroom.Limits {
 	if r.m != m {
 		r.m, r.limits = m, headroom.Of(m)

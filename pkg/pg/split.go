@@ -8,11 +8,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A split turns one replica into two, each covering half of the PG's span, its range of object hashes (21). Each half
-// looks as if the PG had always had that smaller span. Both halves inherit the parent's history, versions, flags and
-// backfill cursor, while the parent's log entries, request results and missing objects are divided between them. Every
-// OSD splits its replica independently, regardless of the replica's state, so the subsequent peering needs no special
-// rules for splits.
+// A split turns one replica into two, each covering half of the PG's span (21). The span is the PG's range of object
+// hashes. Each half looks as if the PG had always had that smaller span. Both halves inherit the parent's history,
+// versions, flags and backfill cursor, while the parent's log entries, request results and missing objects are divided
+// between them. Every OSD splits its replica independently, regardless of the replica's state, so the subsequent
+// peering needs no special rules for splits.
 
 // Split is the event that divides the replica in two. The OSD sends it just before the NewMap event for a map in which
 // the PG has a smaller span, and keeps splitting until the spans match that map. The next event for both halves is
@@ -53,9 +53,10 @@ func (pg *PG) split(child *PG) {
 	}
 }
 
-// settleSubmitted immediately applies the in-memory changes that were waiting for submitted transactions to become
-// durable, so that the child inherits them too. Applying them early is safe, because the next interval cannot serve
-// until a later transaction is durable, and transactions become durable in order.
+// settleSubmitted is called during a split. It immediately applies the in-memory changes that were waiting for
+// submitted transactions to become durable, so that the child PG inherits them too. Applying them early is safe,
+// because the PG cannot serve clients in the next interval until a later transaction is durable, and transactions
+// become durable in order.
 func (h *host) settleSubmitted() {
 	for i := range h.submitted {
 		if s := &h.submitted[i]; s.always != nil {
@@ -85,7 +86,8 @@ func (c *localCopy) split(t *store.Txn, child *localCopy) {
 	child.missing.interrupted, c.missing.interrupted = interrupted, interrupted
 
 	if extra := len(child.log.entries) - maxInheritedLog; extra > 0 {
-		child.trim(new(store.Txn), child.log.entries[extra-1].Version) // in memory only: nothing is stored yet
+		// The transaction is discarded, because the child's log has not been stored yet.
+		child.trim(new(store.Txn), child.log.entries[extra-1].Version)
 	}
 	t.AppendLog(child.cfg.PG, logEntries(child.log.entries)...)
 	child.putResults(t)

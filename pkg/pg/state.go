@@ -80,7 +80,8 @@ func (p *primary) states() states {
 	if p.peering.isActive() {
 		s |= p.activeStates()
 	}
-	if p.iv.isUndersized() && s != sPeering { // peering may still add OSDs to the acting set
+	// A peering PG is not reported as undersized, because peering may still add OSDs to the acting set.
+	if p.iv.isUndersized() && s != sPeering {
 		s |= sUndersized
 	}
 	if p.iv.isRemapped() {

@@ -23,7 +23,7 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.pri == nil {
 		return s
 	}
-	if pg.pri.group.mayHaveLostObjects() { // the exact number of lost objects is unknown
+	if pg.pri.group.mayHaveLostObjects() { // the number of lost objects is unknown, so report at least one
 		s.Damaged = max(s.Damaged, 1)
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0

@@ -13,10 +13,11 @@ type omapUsage struct {
 	bytes   uint64               // total of all values in the sizes map
 	sizes   map[store.Key]uint64 // size of each omap that is not empty
 	changed map[store.Key]uint64 // omaps to remeasure; the value is host.txns at the omap's last change
-	since   uint64               // host.txns when tracking began; the scan waits until those transactions are durable
-	next    store.Key            // where the initial scan continues
-	scanned bool                 // the initial scan is complete
-	reading uint64               // host.intervalSeq when the in-flight read started; 0 if no read is in flight
+	// host.txns when tracking started; the scan waits until that many transactions are durable
+	since   uint64
+	next    store.Key // where the initial scan continues
+	scanned bool      // the initial scan is complete
+	reading uint64    // host.intervalSeq when the in-flight read started; 0 if no read is in flight
 }
 
 // These limits bound the work in one store read, so that measuring omaps does not delay client reads.
@@ -79,8 +80,8 @@ func (u *omapUsage) nextSlice(durable uint64) omapSlice {
 	}
 }
 
-// measure performs the batch's measurements and returns a copy of s with the results filled in. It runs outside the
-// core.
+// measure performs the batch's measurements and returns a copy of s with the results filled in. It does I/O, so it runs
+// outside the PG's state machine.
 func (s omapSlice) measure(r store.Reader, pg *store.PGState) omapSlice {
 	s.scanned = s.scan && pg.Stats.OmapRows == 0
 	if s.scan && !s.scanned {
@@ -119,14 +120,15 @@ func (s *omapSlice) listOmaps(r store.Reader, span store.Span) {
 	s.scanned = !more
 }
 
-// record applies the results of a slice, and reports whether the next slice should follow immediately.
+// record applies the results of a batch of measurements, and reports whether the next batch should start immediately.
 func (u *omapUsage) record(s *omapSlice) (more bool) {
 	for i, k := range s.keys {
 		u.bytes += s.sizes[i] - u.sizes[k]
 		if u.sizes[k] = s.sizes[i]; s.sizes[i] == 0 {
 			delete(u.sizes, k)
 		}
-		if u.changed[k] <= s.txns { // if the omap changed after s.txns, the read may be stale, so remeasure it
+		// An omap that changed after transaction s.txns stays in u.changed, because this measurement may be stale.
+		if u.changed[k] <= s.txns {
 			delete(u.changed, k)
 		}
 	}

@@ -15,7 +15,7 @@ type subWriter struct {
 	own   *localCopy
 	scrub interface{ noteWrite(store.Key) }
 
-	// the activation transaction has been submitted, so sub-writes can be applied
+	// activated is true once the activation transaction has been submitted. Sub-writes can only be applied after that.
 	activated     bool
 	round         uint64                       // peering round of the activation
 	early         []earlyWrite                 // sub-writes that arrived before the activation
@@ -125,10 +125,10 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 	}
 }
 
-// readPrior compares the stored version with the write's prior version and passes the result to the callback. The
-// callback's newer argument is nonzero if a mismatch means that the primary, not this replica, has the wrong version.
-// That is the case if the log records a different version than prior, or if the log has no entry for the object and the
-// stored version is newer than prior.
+// readPrior compares the object's stored version with prior, the version that the write expects, and passes the result
+// to the callback. On a mismatch, the callback's newer argument is nonzero if it is the primary that has the wrong
+// version. The primary is wrong if the log records a version other than prior, or if the log has no entry for the
+// object and the stored version is newer than prior.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion
@@ -149,7 +149,8 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 			then(fullWrite, wire.PGVersion{})
 			return
 		}
-		sw.afterDurable(func() { // in-flight writes may explain the mismatch
+		// Wait for in-flight writes to become durable, because they may be the cause of the mismatch.
+		sw.afterDurable(func() {
 			readVersion(func(have version) {
 				last := sw.own.lastLogged(k)
 				switch {

@@ -103,8 +103,8 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 	for _, k := range keys {
 		t := wire.Target{Namespace: k.Namespace, Object: k.Name}
 		if same, _ := rec.own.keyFor(&t); !rec.isUnfound(k) || same != k {
-			// Skip an object that is no longer unfound, or that is placed by a locator key, which the log does not
-			// record.
+			// Skip an object that is no longer unfound. Also skip one that is placed by a locator key, because the log
+			// does not record that key, so no write can address the object.
 			continue
 		}
 		do(k)

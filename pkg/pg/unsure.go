@@ -5,9 +5,9 @@ import "zeph/pkg/store"
 // A replica is "unsure" if its store may have lost objects (8.5). That happens when a record fails its checksum (so its
 // key may be wrong too), when there are fewer objects than the store has counted, or when the disk has lost a write.
 //
-// Only the other replicas know which objects were lost, so the primary compares and repairs all replicas as soon as
-// possible. Until that comparison is done, an unsure primary does not reply "not found", create objects or serve
-// listings.
+// Only the other replicas can reveal which objects were lost, so the primary compares and repairs all replicas as soon
+// as possible. Until that comparison is done, a primary whose own replica is unsure does not reply "not found", create
+// objects or serve listings.
 
 // findUnsure scans all object records and sets Unsure if any may have been lost.
 func (img *Image) findUnsure(r store.Reader) error {
@@ -36,13 +36,14 @@ func (img *Image) findUnsure(r store.Reader) error {
 	return nil
 }
 
-// mayHaveLostObjects reports whether the primary's own replica is unsure and has not yet been compared with the other
-// replicas.
+// mayHaveLostObjects reports whether the primary's own store may have lost objects (its replica is "unsure") and the
+// replica has not yet been compared with the others.
 func (g *group) mayHaveLostObjects() bool {
 	return g.own.unsure && !g.compared && g.iv.Size > 1
 }
 
-// anyCopyUnsure reports whether an acting replica is unsure and the replicas have not yet been compared.
+// anyCopyUnsure reports whether any acting replica may have lost objects (is "unsure") and the replicas have not yet
+// been compared.
 func (g *group) anyCopyUnsure() bool {
 	if g.compared || len(g.iv.Acting) < 2 {
 		return false
@@ -75,7 +76,8 @@ func (g *group) copiesCompared(t *store.Txn, left uint64) {
 	}
 }
 
-// clearUnsure records that this replica has the same objects as the others, and makes the store recount them.
+// clearUnsure records that this replica is now known to have the same objects as the other replicas, and makes the
+// store recount its objects.
 func (c *localCopy) clearUnsure(t *store.Txn) {
 	if c.unsure {
 		c.unsure = false

@@ -12,7 +12,7 @@ import (
 
 // Waits describes what a request is waiting for.
 type Waits struct {
-	Text string         // completes a sentence that ends in "waits" or "waiting", such as "for osd.5 to store it"
+	Text string         // phrase that follows "waits" or "waiting" in a message, such as "for osd.5 to store it"
 	OSDs []osdmap.OSDID // other OSDs that the request is waiting for, if known
 }
 

@@ -5,14 +5,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Every member of an interval has stored every write that was acknowledged in it, so one member is normally enough to
-// vouch for the interval (5.3).
+// Every member of an interval has stored every write that was acknowledged during that interval, so peering normally
+// needs the log of only one member to learn all of the interval's writes (5.3).
 //
 // After an unclean stop, a member may no longer have every acknowledged write (5.12, H45). A store cannot distinguish
-// corruption at the end of its journal from a write torn by the crash, so it drops both, and the replica may restart
-// without its newest writes. Its log is "unconfirmed" until peering has compared it with another replica's log. Two
-// unconfirmed logs are enough to vouch for an interval: as long as only one disk is faulty, at most one of them is
-// missing entries.
+// corruption at the end of its journal from a write torn by the crash, so it truncates the journal in both cases, and
+// the replica may restart without its newest writes. The replica's log is "unconfirmed" until peering has compared it
+// with another replica's log. Two unconfirmed logs are enough to establish an interval's writes: as long as only one
+// disk is faulty, at most one of the logs is missing entries.
 
 // isUnconfirmed reports whether the store has stopped uncleanly since peering last confirmed this replica's log.
 func (c *localCopy) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
@@ -26,7 +26,8 @@ func (c *localCopy) confirm() {
 	}
 }
 
-// witnesses groups the members of a past interval by whether they can vouch for its writes. Lost members are omitted.
+// witnesses classifies the members of a past interval by whether they can supply a trustworthy log of that interval's
+// writes. Members that are marked lost are omitted.
 type witnesses struct {
 	confirmed   bool           // a member with a confirmed log has replied
 	expected    bool           // a member is up and has not replied yet

@@ -13,14 +13,15 @@ import (
 // therefore wait at the head of the object's queue until all earlier writes are stored. Its comparisons are then
 // evaluated when the object is loaded from the store (7.10).
 
-// comparesContent reports whether a step compares the object's data or omap.
+// comparesContent reports whether any of the steps compares the object's data or omap.
 func comparesContent(steps []wire.Step) bool {
 	return slices.ContainsFunc(steps, func(s wire.Step) bool { return s.Op == wire.StepHadOmap || s.Op == wire.StepHadData })
 }
 
-// resolve evaluates a write's data and omap comparisons against the store, and returns a copy of the write in which
-// they are reduced to version checks for plan. A comparison that holds gets the object's current version, and one that
-// fails gets a version that no object can have. resolve runs outside the core.
+// resolve evaluates a write's data and omap comparisons against the store. It returns a copy of the write in which they
+// are replaced by version checks, which projected.plan can evaluate. A comparison that succeeded becomes a check for
+// the object's current version, and one that failed becomes a check for an impossible version. resolve does I/O, so it
+// runs outside the PG's state machine.
 func (p *projected) resolve(r store.Reader, k store.Key, w *wire.Write, bulk []byte) (*wire.Write, error) {
 	resolved := *w
 	resolved.Steps = slices.Clone(w.Steps)

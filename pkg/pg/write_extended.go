@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Replicas apply a write unconditionally, so the primary must not order one that a member cannot receive or store.
+// Replicas apply a write unconditionally, so the primary must not accept a write that some member would be unable to
+// receive or store.
 
 // These limits bound the changes that one write makes. They leave room in the transaction for the object's version and
 // the log entry.

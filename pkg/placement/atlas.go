@@ -8,8 +8,8 @@ import (
 )
 
 // Atlas caches decoded maps, changes, mappers and tables, so that OSDs in the same process can share them instead of
-// recomputing them. All results are immutable. An Atlas only saves time and memory: cores with separate Atlases still
-// get equal maps and tables.
+// recomputing them. All results are immutable. An Atlas is purely an optimization: callers get equal maps and tables
+// whether or not they share one.
 //
 // An Atlas keeps the newest maps and recomputes anything that it has evicted. The zero value is ready for use. An Atlas
 // is not safe for concurrent use, but the values that it returns are.
@@ -148,7 +148,7 @@ func (a *Atlas) Next(t *Table, m *osdmap.Map) (*Table, error) {
 }
 
 func (a *Atlas) table(m *osdmap.Map, make func() (*Table, error)) (*Table, error) {
-	if m.Epoch() == 0 { // not worth caching: each core has its own empty map
+	if m.Epoch() == 0 { // The empty map of epoch 0 is not worth caching, because each caller has its own instance.
 		return make()
 	}
 	s := a.entry(m)

@@ -54,8 +54,8 @@ func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
 	}, nil
 }
 
-// Nodes returns the devices below the buckets that a rule takes, in ascending order of id. A node's failure domain is
-// its ancestor bucket of the last type that the rule chooses.
+// Nodes returns the devices under the buckets named in a rule's take steps, in ascending order of id. A node's failure
+// domain is its ancestor bucket of the last bucket type that the rule's choose steps name.
 func Nodes(m *crush.Map, rule crush.RuleID) ([]Node, error) {
 	r, ok := m.Rule(rule)
 	if !ok {
@@ -184,8 +184,8 @@ func (m modulo) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID {
 	return pickDistinct(dst, n, m, func(try uint32) int { return int(crush.Hash2(x, try) % uint32(len(m))) })
 }
 
-// pickDistinct appends n distinct nodes from a list to dst. For each attempt, pick returns an index into the list.
-// After many attempts it gives up with fewer nodes.
+// pickDistinct appends n distinct nodes from a list to dst. For each attempt, pick returns an index into the list. The
+// number of attempts is bounded, so the result may have fewer than n nodes.
 func pickDistinct(dst []crush.ItemID, n int, list []crush.ItemID, pick func(try uint32) int) []crush.ItemID {
 	start := len(dst)
 	for try := uint32(0); len(list) > 0 && len(dst)-start < n && int(try) < 50*n+len(list); try++ {
@@ -196,9 +196,9 @@ func pickDistinct(dst []crush.ItemID, n int, list []crush.ItemID, pick func(try 
 	return dst
 }
 
-// ring implements consistent hashing (Karger et al. 1997). Every node owns many points on a circle. x is a point as
-// well, and is placed on the nodes whose points follow it. More points per node give a better balance, but need more
-// memory.
+// ring implements consistent hashing (Karger et al. 1997). Every node owns many points on a circle. An input x is
+// hashed to a point on the circle, and is placed on the nodes that own the next points. More points per node improve
+// the balance, but use more memory.
 type ring struct {
 	points []uint32
 	owner  map[uint32]crush.ItemID

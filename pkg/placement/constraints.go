@@ -45,7 +45,8 @@ type device struct {
 	domain crush.ItemID   // its lowest failure domain; never a shadow bucket
 }
 
-// NewConstraints returns the constraints of a pool's rule in a map. A pool without a rule permits no OSD.
+// NewConstraints returns the constraints of a pool's rule in a map. If the rule does not exist, the constraints permit
+// no OSD.
 func NewConstraints(m *osdmap.Map, pool *osdmap.Pool) *Constraints {
 	c := &Constraints{osds: m, rule: fmt.Sprint(pool.Rule), size: int(pool.Size)}
 	if m.Crush() == nil {
@@ -143,19 +144,19 @@ func (t *Take) device(id osdmap.OSDID) device {
 	return t.devices[id]
 }
 
-// Weight returns the CRUSH weight of an OSD, or 0 if the sequence cannot choose it.
+// Weight returns the CRUSH weight of an OSD, or 0 if this take … emit sequence cannot choose the OSD.
 func (t *Take) Weight(id osdmap.OSDID) crush.Weight { return t.device(id).weight }
 
-// Part returns the positions of a mapping that the sequence fills.
+// Part returns the part of a mapping that this take … emit sequence fills.
 func (t *Take) Part(mapping []osdmap.OSDID) []osdmap.OSDID {
 	return mapping[min(t.First, len(mapping)):min(t.First+t.Count, len(mapping))]
 }
 
-// Takes returns the sequences of the rule that fill at least one position, in order. Do not modify them.
+// Takes returns, in order, the rule's take … emit sequences that fill at least one position. Do not modify them.
 func (c *Constraints) Takes() []Take { return c.takes }
 
-// Allows reports whether the rule permits a mapping. The mapping must still contain the OSDs that are down, as the
-// result of Mapper.Upmapped does. Allows does not allocate.
+// Allows reports whether the rule permits a mapping. Pass the mapping before down OSDs are filtered out, as returned by
+// Mapper.Upmapped. Allows does not allocate.
 func (c *Constraints) Allows(mapping []osdmap.OSDID) bool {
 	return c.violation(mapping).kind == noViolation
 }
@@ -195,8 +196,8 @@ func (c *Constraints) Check(mapping []osdmap.OSDID) error {
 		v.osd, l.n+1, names.TypeName(l.kind), where, c.rule, l.n)
 }
 
-// Domains returns the number of distinct failure domains in a permitted mapping. The sequences of a rule are
-// independent, so two sequences may use the same host. This count reveals such overlaps.
+// Domains returns the number of distinct failure domains in a permitted mapping. The take … emit sequences of a rule
+// are independent, so two of them may choose the same host, in which case the count is lower than the number of OSDs.
 func (c *Constraints) Domains(mapping []osdmap.OSDID) int {
 	domains := make([]crush.ItemID, 0, 16)
 	for i := range c.takes {

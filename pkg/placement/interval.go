@@ -7,8 +7,9 @@ import (
 )
 
 // Interval holds the values that are constant during an interval of a PG (protocol 4.1). A new interval starts in any
-// epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
-// then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
+// epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because at that point the
+// PG's members peer, the monitor leader starts rejecting pg_temp requests from the old interval, and clients resend
+// their operations.
 //
 // Two other values that define an interval are omitted, because neither can change between consecutive epochs unless
 // one of this struct's fields changes too:

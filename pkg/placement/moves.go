@@ -127,8 +127,8 @@ func (c *comparison) pieceSizes(old, now *osdmap.Pool) []uint64 {
 }
 
 // hashParts returns the relative share of the hash space that belongs to the PG with the given seed, in a pool of n
-// PGs. The share is 2 if the PG has not split yet, and 1 otherwise. A PG has split if its sibling exists, whose seed
-// differs only in the highest bit (see stableMod).
+// PGs. Unless n is a power of two, only some PGs have been split in half (see stableMod). Each half has a share of 1,
+// and a PG that has not been split yet has a share of 2. The seeds of two halves differ only in the highest bit.
 func hashParts(seed, n uint32) uint64 {
 	half := uint32(1) << bits.Len32(n-1) >> 1
 	if half > 0 && seed < half && seed+half >= n {
@@ -175,7 +175,7 @@ func pairMoves(pool *osdmap.Pool, from, to []osdmap.OSDID) [][2]osdmap.OSDID {
 	return moves
 }
 
-// containsAny reports whether a mapping contains one of the OSDs.
+// containsAny reports whether a mapping contains any OSD in the given set.
 func containsAny(mapping []osdmap.OSDID, some map[osdmap.OSDID]bool) bool {
 	return len(some) > 0 && slices.ContainsFunc(mapping, func(id osdmap.OSDID) bool { return some[id] })
 }
@@ -230,7 +230,7 @@ func (b balance) gains() int64 {
 	return sum
 }
 
-// countShort returns the number of PGs that have fewer OSDs than wanted.
+// countShort returns the number of PGs that are mapped to fewer than the wanted number of OSDs.
 func countShort(pgs []Mapping, wanted uint32) int {
 	n := 0
 	for i := range pgs {
@@ -241,7 +241,7 @@ func countShort(pgs []Mapping, wanted uint32) int {
 	return n
 }
 
-// countOSDs returns the number of OSDs in a mapping, not counting holes or OSDs that are gone.
+// countOSDs returns the number of OSDs in a mapping, not counting holes or OSDs in the gone set.
 func countOSDs(mapping []osdmap.OSDID, gone map[osdmap.OSDID]bool) int {
 	n := 0
 	for _, id := range mapping {

@@ -41,7 +41,7 @@ func (t *Table) Next(m *osdmap.Map) (*Table, error) {
 
 // difference holds the changes between two maps that can affect placement.
 type difference struct {
-	redrawAll  bool                 // CRUSH may choose an OSD that it did not choose before
+	redrawAll  bool                 // all PGs must be recomputed, because CRUSH may now choose different OSDs
 	reduced    []bool               // indexed by OSD id: its weight decreased, so CRUSH may reject it more often
 	anyChanged bool                 // at least one entry of the changed slice is true
 	anyReduced bool                 // at least one entry of the reduced slice is true
@@ -98,8 +98,8 @@ func sameCRUSHInput(a, b *osdmap.Pool) bool {
 		a.Rule == b.Rule && a.Type == b.Type && a.Flags&relevant == b.Flags&relevant
 }
 
-// updatePool returns a pool's table with a difference applied. It does not modify the old table, and shares it if no
-// mapping changes.
+// updatePool returns a pool's table updated for the map changes in d. It does not modify the old table, and reuses the
+// old mappings if none of them changes.
 func (mp *Mapper) updatePool(s *Scratch, old poolTable, pool osdmap.Pool, d *difference) poolTable {
 	pt := poolTable{pool: pool, pgs: old.pgs}
 	if !d.anyChanged && len(d.corrected) == 0 {

@@ -170,9 +170,9 @@ func (mp *Mapper) withoutDown(pool *osdmap.Pool, mapping []osdmap.OSDID) []osdma
 	return live
 }
 
-// choosePrimary chooses the primary by primary affinity. The OSDs are tried in order. Each is chosen with a probability
-// equal to its affinity. If none is chosen, the first OSD is the primary. In a replicated pool the primary moves to the
-// front of the mapping.
+// choosePrimary chooses the primary by primary affinity. It tries the OSDs in order, accepting each with a probability
+// equal to its affinity, and falls back to the first OSD if none is accepted. In a replicated pool the primary moves to
+// the front of the mapping.
 func (mp *Mapper) choosePrimary(pool *osdmap.Pool, seed uint32, up []osdmap.OSDID, primary osdmap.OSDID) ([]osdmap.OSDID, osdmap.OSDID) {
 	at := slices.IndexFunc(up, func(id osdmap.OSDID) bool {
 		if id == osdmap.NoOSD {

@@ -29,8 +29,8 @@ crush rm NAME
 pool set POOL size|min_size|rule|pg_num VALUE`
 
 // Imagine returns the map that would result from applying a plan to m. A plan is a list of edits, separated by
-// semicolons, such as "osd out 3; crush weight osd.5 2.0". Each edit is validated like a real change. The exception is
-// a change of pg_num, which takes effect immediately instead of in steps, and may even lower the value.
+// semicolons, such as "osd out 3; crush weight osd.5 2.0". Each edit is validated like a real change, except for edits
+// to pg_num: unlike in a real cluster, they take effect immediately rather than in steps, and they may decrease pg_num.
 func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	edits := 0
 	for edit := range strings.SplitSeq(plan, ";") {
@@ -290,7 +290,7 @@ func placeItem(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	return applyChange(m, func(c *osdmap.Change) { c.Crush = next })
 }
 
-// isInBucket reports whether the CRUSH map has an OSD in one of its buckets.
+// isInBucket reports whether an OSD belongs to any bucket of the CRUSH map.
 func isInBucket(m *osdmap.Map, id osdmap.OSDID) bool {
 	if m.Crush() == nil {
 		return false

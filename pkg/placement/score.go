@@ -43,8 +43,9 @@ type Trial struct {
 	Own func(m *crush.Map, nodes []Node) (Algorithm, error)
 }
 
-// Run places the inputs with every algorithm on three clusters: the given one, one with an additional device (a copy of
-// the first device, in the same bucket), and one without the device in the middle of the list.
+// Run places the inputs with every algorithm on three clusters: the original, one with a device added, and one with a
+// device removed. The added device is a copy of the first device, in the same bucket. The removed device is the one in
+// the middle of the device list.
 //
 // Run calls the stopped callback before running each algorithm, and aborts if the callback returns an error.
 func (t Trial) Run(stopped func() error) ([]Score, error) {
@@ -140,7 +141,7 @@ func (t Trial) place(algo Algorithm) [][]crush.ItemID {
 	return all
 }
 
-// measure fills in the fields of a Score that depend only on the unmodified cluster, that is, not Add and Remove.
+// measure fills in the fields of a Score that depend only on the unmodified cluster, which excludes Add and Remove.
 func (t Trial) measure(s *Score, nodes []Node, placed [][]crush.ItemID) {
 	domain := make(map[crush.ItemID]crush.ItemID)
 	for _, n := range nodes {

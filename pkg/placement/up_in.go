@@ -6,7 +6,8 @@ import (
 )
 
 // upIn returns the change that creates an OSD if necessary, and marks it up and in. The OSD keeps the store UUID
-// recorded in the map, or gets a made-up one if there is none. It also gets a new gid, as if it had restarted.
+// recorded in the map, or is given a placeholder UUID if there is none. It is also assigned a new gid, as if it had
+// restarted.
 func upIn(m *osdmap.Map, id osdmap.OSDID) osdmap.OSDChange {
 	one := crush.One
 	change := osdmap.OSDChange{Create: !m.Exists(id), Weight: &one}

@@ -1,5 +1,5 @@
 // Package play is the simulator behind the web UI. The user starts a simulated cluster, advances time, injects faults
-// by clicking, and watches the resulting frames.
+// by clicking, and watches the result as a series of frames (snapshots of the cluster's state).
 //
 // The web UI calls an Engine's functions by name, with a JSON array of arguments, and gets JSON back:
 //

@@ -125,7 +125,7 @@ func (e *Engine) start(a arguments) (any, error) {
 	return ok, nil
 }
 
-// slice is how much virtual time passes between checks of the real clock.
+// slice is how far the simulation advances in virtual time between checks of the wall clock.
 const slice = 5 * time.Millisecond
 
 func (e *Engine) advance(a arguments) (any, error) {
@@ -137,7 +137,8 @@ func (e *Engine) advance(a arguments) (any, error) {
 	end := time.Now().Add(time.Duration(budget * float64(time.Millisecond)))
 	for now := e.live.Now(); now < to; now = e.live.Now() {
 		e.live.Advance(min(to, now+slice))
-		// stop if the run is over (virtual time no longer advances) or real time is up
+		// Stop if the run has ended, in which case virtual time no longer advances, or if this call has used up its
+		// wall-clock budget.
 		if e.live.Now() == now || time.Now().After(end) {
 			break
 		}

@@ -38,7 +38,8 @@ type engine struct {
 	used   time.Time // when the engine was last used; guarded by Server.mu
 }
 
-// maxEngines is the number of tabs that can simulate at once. Beyond that, the least recently used engine is evicted.
+// maxEngines is the maximum number of browser tabs that can run simulations concurrently. When it is exceeded, the
+// least recently used engine is evicted.
 const maxEngines = 16
 
 // maxBody is the maximum request size in bytes, with room for a scenario or for the largest object in base64.

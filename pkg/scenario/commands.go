@@ -15,8 +15,8 @@ type Command struct {
 	PG   string   // the PG whose primary receives the command; empty if the command goes to the monitors
 }
 
-// Commands returns the operator commands that apply and undo a step. The step's verb must have ByCommand set. osds
-// lists the OSDs that the step selected.
+// Commands returns the operator commands that apply and undo a step. The step's verb must have ByCommand set. The osds
+// argument lists the OSDs that the step selected.
 func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 	toOSDs := func(name string, args ...string) (all []Command) {
 		for _, osd := range osds {

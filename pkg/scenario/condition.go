@@ -144,7 +144,7 @@ func (c *Condition) holdsWithoutNot(s State) bool {
 // HasWord reports whether a PG's state contains a word. States are words joined by +, such as active+clean.
 func HasWord(state, word string) bool { return slices.Contains(strings.Split(state, "+"), word) }
 
-// Claim is an expectation about a whole run.
+// Claim is an assertion about a whole run, which is checked when the run ends.
 //
 //	healthy within 30s                        every PG is active+clean this soon after the faults end
 //	available at least 99 %                   every PG is active for this share of the fault phase

@@ -16,7 +16,8 @@ import (
 // separating nested keys.
 type decoder struct {
 	lines []string
-	// keyed by path, such as steps[2].do; only looked up, so map order does not matter
+	// positions holds the source position of each key, indexed by its path, such as steps[2].do. The map is never
+	// iterated, so its random order cannot affect the results.
 	positions map[string]token.Position
 	problems  []Problem
 }
@@ -96,7 +97,7 @@ func (d *decoder) mappingOf(n ast.Node, path string) ([]*ast.MappingValueNode, b
 	return nil, false
 }
 
-// fillStruct fills the fields of a struct whose tags start with prefix.
+// fillStruct decodes a YAML mapping into the struct fields whose yaml tags start with prefix.
 func (d *decoder) fillStruct(n ast.Node, path, prefix string, into reflect.Value) {
 	pairs, _ := d.mappingOf(n, path)
 	names, index := fields(into.Type(), prefix)
@@ -178,7 +179,8 @@ func (d *decoder) fillList(n ast.Node, path string, into reflect.Value) {
 	}
 }
 
-// words fills a list that may also be written as a single value, or as comma-separated values.
+// words decodes a list into a slice. The YAML may give the list as a sequence, a single value, or comma-separated
+// values.
 func (d *decoder) words(n ast.Node, path string, into reflect.Value) {
 	nodes := []ast.Node{n}
 	if seq, ok := n.(*ast.SequenceNode); ok {

@@ -27,7 +27,7 @@ func (s *Scenario) Fill() {
 	s.End = cmp.Or(s.End, Healed)
 }
 
-// fillPools sets the pools' defaults. The scenario's PGs, Size and MinSize describe the first pool.
+// fillPools sets the pools' defaults. The scenario's top-level PGs, Size and MinSize fields apply to the first pool.
 func (s *Scenario) fillPools() {
 	for i := range s.Pools {
 		p := &s.Pools[i]
@@ -66,14 +66,15 @@ func (w *Workload) fill() {
 	}
 	w.Lanes = cmp.Or(w.Lanes, 1)
 	w.Objects = cmp.Or(w.Objects, 16)
-	if w.Rate > 0 && w.Think == 0 { // the average pause between operations is Think/2
+	// Derive Think from Rate, given that the average pause between operations is Think/2.
+	if w.Rate > 0 && w.Think == 0 {
 		w.Think = 2 * time.Second * time.Duration((w.Writers+w.Readers)*w.Lanes) / time.Duration(w.Rate)
 	}
 	w.Think = cmp.Or(w.Think, 100*time.Millisecond)
 }
 
-// stepSeconds returns the default length of the fault phase, in seconds: ten seconds more than the longest time that
-// the steps can take, or 30 seconds if there are no steps.
+// stepSeconds returns the default length of the fault phase, in seconds: the steps' maximum total duration plus ten
+// seconds, or 30 seconds if there are no steps.
 func (s *Scenario) stepSeconds() int {
 	if len(s.Steps) == 0 {
 		return 30

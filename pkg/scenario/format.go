@@ -15,10 +15,11 @@ func (s *Scenario) Format() []byte {
 	short := *s
 	if len(s.Pools) > 0 {
 		short.Pools = s.AllPools()
-		// a file sets either these three values or a list of pools, not both
+		// A file may set either these three values or a list of pools, but not both.
 		short.PGs, short.Size, short.MinSize = 0, 0, 0
 	}
-	if !s.Swarm { // in swarm mode, keep the defaults, or they would be generated from the seed
+	// In swarm mode, default values must be written out, because omitted values would be generated from the seed.
+	if !s.Swarm {
 		short.dropDefaults()
 	}
 	var b strings.Builder

@@ -9,15 +9,15 @@ import (
 type Kind struct {
 	// Name is the kind's permanent short name. Random number generators are seeded from it, so it must never change.
 	Name string
-	// Label is a descriptive name for a kind whose Name is cryptic, and is empty for all other kinds. It is shown to
-	// users in place of Name, and both are accepted wherever a kind is expected.
+	// Label is a descriptive alias for a fault kind whose Name is cryptic, and is empty otherwise. Users see it in
+	// place of Name, and either one is accepted as input.
 	Label string
 	Doc   string
 	Where []string // targets that can inject it
-	// OnlyOnRequest marks kinds that are injected only when explicitly requested, never chosen at random from a seed.
-	// Some of these kinds violate an assumption that the cluster relies on, to test that the checkers detect the
-	// result. Others were added after seeds had been recorded, and choosing them would change the runs that those seeds
-	// produce.
+	// OnlyOnRequest marks fault kinds that are injected only when explicitly requested, and never chosen at random from
+	// a seed. Some of them deliberately violate an assumption that the cluster relies on, to test that the checkers
+	// detect the resulting failure. Others were added after regression seeds had been recorded, and including them in
+	// the random choice would change the runs that those seeds produce.
 	OnlyOnRequest bool
 
 	// Deprecated: use OnlyOnRequest.

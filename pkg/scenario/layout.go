@@ -106,9 +106,9 @@ func partOf(acting []string, t Selector) []string {
 	return acting[:min(t.N, len(acting))]
 }
 
-// OtherSide returns the daemons and clients on the far side of a network step, such as a partition (`cut`). own is the
-// near side, selected by the step's `on` key. A daemon is listed twice if the `from` key names it explicitly and also
-// matches it through `others`.
+// OtherSide returns the daemons and clients on the far side of a network fault, such as a partition (`cut`). The own
+// argument lists the near side, which is selected by the step's `on` key. A daemon is listed twice if the `from` key
+// names it explicitly and also matches it through `others`.
 func (l *Layout) OtherSide(s *Step, own []string) []string {
 	from := l.Select(s.From...)
 	if s.IsFromOthers() {

@@ -46,8 +46,8 @@ func (p *Problems) Error() string {
 	return b.String()
 }
 
-// Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem at
-// once.
+// Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem
+// found, not just the first.
 func Parse(file string, text []byte) (s *Scenario, err error) {
 	shown, _ := textfile.Text(text) // if decoding fails, yamlfile.Parse below reports the error
 	d := &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}

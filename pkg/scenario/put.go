@@ -31,7 +31,7 @@ func (s *Scenario) checkPut(c *checker, path string, step *Step) {
 	c.exists(known || step.Pool == "", path+".pool", "pool %s does not exist", step.Pool)
 }
 
-// putText describes a put step.
+// putText returns a human-readable description of a put step.
 func (s *Step) putText() string {
 	text := fmt.Sprintf("put %q (%s)", s.Object, units.CountText(s.Bytes, "byte"))
 	if s.Pool != "" {

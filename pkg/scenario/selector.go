@@ -19,7 +19,7 @@ const (
 	AllOSDs  SelectorKind = "all osds"
 	AllMons  SelectorKind = "all mons"
 	Leader   SelectorKind = "the leader"       // the leading monitor
-	AnyOSD   SelectorKind = "any osd"          // the monitor that is currently the leader
+	AnyOSD   SelectorKind = "any osd"          // a random OSD
 	Primary  SelectorKind = "primary of pg P"  // a placement group's primary in the newest map
 	Replicas SelectorKind = "replicas of pg P" // the PG's acting set, except for the primary
 	Members  SelectorKind = "N of pg P"        // the first N members of the PG's acting set, primary first

@@ -21,8 +21,8 @@ var (
 const defaultMinLog = 1000
 
 // Unsupported returns the steps and random faults of a valid scenario that a target does not support. Runners reject a
-// scenario with unsupported steps, but merely skip unsupported random faults. The simulator-only setting
-// osd_min_pg_log_entries is also skipped, so it is reported in the faults result.
+// scenario with unsupported steps, but merely skip unsupported random faults. Real clusters also ignore the
+// simulator-only setting osd_min_pg_log_entries, so that setting is listed with the skipped faults.
 func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 	for i := range s.Steps {
 		verb := VerbNamed(s.Steps[i].Do)

@@ -62,8 +62,8 @@ func unknownWord(what, word string, names []string) error {
 }
 
 // Nearest returns the candidate that the user most likely meant by word, or "". It prefers the first candidate that
-// starts with word, and otherwise the one with the smallest edit distance, provided that the distance is at most two
-// and less than the word's length.
+// starts with word. Otherwise it returns the candidate with the smallest edit distance, provided that the distance is
+// at most two and at most half the word's length, rounded up.
 func Nearest(word string, candidates []string) string {
 	best, fewest := "", min(2, (len(word)+1)/2)+1
 	for _, c := range candidates {

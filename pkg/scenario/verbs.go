@@ -13,10 +13,12 @@ type Verb struct {
 	On    []SelectorKind // what it can act on; nil if it has no `on` key
 
 	Where []string // targets that support it
-	// the verb can be applied interactively to a running cluster; labs also allow a few verbs without this flag
+	// ByHand is true if the verb can be applied interactively to a running cluster. Labs also allow a few verbs that do
+	// not have this flag.
 	ByHand    bool
-	ByCommand bool // it is an operator command, which needs no access to processes, disks or links
-	// the step does not count as a fault; a `strike` step counts only the random fault that it injects
+	ByCommand bool // the verb is an operator command, so it needs no access to processes, disks or links
+	// NoFault is true if a step with this verb is not counted as a fault. For a `strike` step, only the random fault
+	// that it injects is counted.
 	NoFault bool
 }
 

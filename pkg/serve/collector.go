@@ -39,7 +39,7 @@ type collector struct {
 	mu       sync.Mutex
 	cluster  *client.Client // nil while disconnected
 	answers  metrics.State
-	complete bool          // answers also includes the data that is fetched only for metrics
+	complete bool          // whether c.answers also includes the data that is fetched only for metrics
 	wanted   bool          // a caller is waiting for a poll that includes the metrics data
 	began    time.Time     // start time of the poll that produced c.answers
 	changed  time.Time     // when the web UI last modified the cluster; earlier poll results are stale
@@ -52,7 +52,8 @@ type collector struct {
 	took   time.Duration // time to poll the monitors and build the frame; 0 if they did not reply
 	logSeq uint64        // sequence number of the newest log line read so far
 	epoch  osdmap.Epoch
-	home   map[string][]osdmap.OSDID // each PG's OSDs if all "in" OSDs were up (see view.Home), as of c.epoch
+	// the OSDs that each PG would map to if every "in" OSD were up (see view.Home), as of c.epoch
+	home map[string][]osdmap.OSDID
 
 	balancer *status.Balancer // nil unless the cluster is a lab
 }
@@ -195,7 +196,8 @@ func (c *collector) collect(ctx context.Context) {
 func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	f := view.Frame{TimeMS: time.Now().UnixMilli(), Log: log}
 	if c.cfg.Lab != nil {
-		// This fails only if the lab was removed, and the frame then already reports that there is no quorum.
+		// truthOf fails only if the lab was removed. The error is ignored, because the frame then already reports that
+		// there is no quorum.
 		f.Daemons, f.Partitions, _ = truthOf(c.cfg.Lab)
 		f.Load, f.Balancer = c.loaded(), c.balancer
 	}
@@ -215,8 +217,8 @@ func monNames(s *status.Status) []string {
 	return all
 }
 
-// ask queries the monitors for everything in a frame and for new log lines. If complete is set, it also fetches the
-// data that only metrics need.
+// ask queries the monitors for the data needed to build a frame, and for new cluster log lines. If complete is set, it
+// also fetches the data that only the metrics endpoint needs.
 func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []status.LogLine) {
 	ctx, cancel := context.WithTimeout(ctx, monTimeout)
 	defer cancel()
@@ -246,7 +248,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	}
 	if c.cfg.Lab != nil {
 		questions = append(questions, func() error {
-			_ = query(ctx, cluster, "balancer status", nil, &c.balancer) // older monitors have no balancer
+			_ = query(ctx, cluster, "balancer status", nil, &c.balancer) // older monitors do not support this command
 			return nil
 		})
 	}
@@ -272,7 +274,8 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	return a, log.Lines
 }
 
-// findHome recomputes each PG's home OSDs (see view.Home) if the map has changed.
+// findHome recomputes c.home if the map has changed. A PG's home is the set of OSDs that it would map to if every "in"
+// OSD were up (see view.Home).
 func (c *collector) findHome(ctx context.Context, cluster *client.Client, epoch osdmap.Epoch) error {
 	if c.home != nil && epoch <= c.epoch {
 		return nil

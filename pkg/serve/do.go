@@ -127,7 +127,7 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 	if step == nil {
 		return
 	}
-	// Once started, a step runs to completion even if the browser disconnects.
+	// Detach from the request's context, so that a step runs to completion even if the browser disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), stepTime)
 	defer cancel()
 	if err := a.take(ctx, step); err != nil {

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// Limits on the feed's history of frames (cluster snapshots). A lab's frames total only a few megabytes. In a large
-// cluster they reach maxBytes, so frames are dropped before their retention time is over.
+// Limits on the feed's history of frames (cluster snapshots). A lab's frames total only a few megabytes. A large
+// cluster's frames can reach maxBytes, in which case they are dropped before their retention period ends.
 const (
 	keyEvery = 10               // every tenth frame is a full snapshot; the rest are deltas
 	fewPGs   = 256              // above this PG count, an incremental frame lists only changed PGs
@@ -24,8 +24,12 @@ const (
 	maxBytes = 32 << 20         // total size of all frames
 	maxLines = 1000             // log lines kept
 	maxLag   = 2 * keyEvery     // a browser further behind than this skips to a complete frame
-	gapAlone = 5 * time.Second  // longest interval between frames that is not a gap, with no browser open
-	gapOpen  = time.Minute      // longest such interval with a browser open; only a system suspend exceeds it
+	// gapAlone is the longest pause between frames that is tolerated while no browser is connected. A longer pause is
+	// marked as a gap in the history.
+	gapAlone = 5 * time.Second
+	// gapOpen is the longest pause between frames that is not marked as a gap while a browser is connected. Only a
+	// system suspend causes a longer one.
+	gapOpen = time.Minute
 )
 
 // feed keeps the newest frames and log lines, for browsers to read at their own pace.
@@ -39,7 +43,7 @@ type feed struct {
 	gone   uint64        // number of log lines dropped so far
 	added  chan struct{} // closed when a frame is added
 	pages  int           // number of open readers
-	alone  bool          // whether no reader has been open since the newest frame was added
+	alone  bool          // true if no reader has been open since the newest frame was added
 }
 
 // entry is a frame stored in the feed.
@@ -53,7 +57,8 @@ type entry struct {
 
 func newFeed() *feed { return &feed{most: maxBytes, added: make(chan struct{})} }
 
-// add appends a frame, which must include all PGs and their home OSDs. The frame's log lines are stored separately.
+// add appends a frame, which must be complete: it must include all PGs and their home OSDs (see view.Home). The frame's
+// log lines are stored separately.
 func (f *feed) add(frame view.Frame, now time.Time) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -88,7 +93,8 @@ func (f *feed) add(frame view.Frame, now time.Time) error {
 	return nil
 }
 
-// isGap reports whether there is no data for the time between the newest frame and now. The caller holds the lock.
+// isGap reports whether so much time has passed since the newest frame that the history has a gap. The caller must hold
+// the lock.
 func (f *feed) isGap(now time.Time) bool {
 	if len(f.frames) == 0 {
 		return true
@@ -139,14 +145,16 @@ func since(before *view.Frame, frame view.Frame) *view.Frame {
 		}
 		delete(old, frame.PGs.PGs[i].PG)
 	}
-	if len(old) == 0 { // PGs left in old belong to a deleted pool, and a partial list cannot express their removal.
+	// Send only the changed PGs, unless a pool was deleted. The PGs of a deleted pool remain in old, and a partial list
+	// cannot express their removal.
+	if len(old) == 0 {
 		frame.PGs, frame.Partial = &status.PGList{PGs: changed, Known: frame.PGs.Known}, true
 	}
 	return &frame
 }
 
-// sameHome reports whether two results of view.Home are the same map. The collector only builds a new one when the
-// osdmap changes.
+// sameHome reports whether two results of view.Home are the same Go map. Comparing pointers is enough, because the
+// collector builds a new result only when the osdmap changes.
 func sameHome(a, b map[string][]osdmap.OSDID) bool {
 	return reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer()
 }
@@ -173,8 +181,8 @@ func (f *feed) removeOld(now time.Time) {
 		for next < len(f.frames) && !f.frames[next].whole {
 			next++
 		}
-		// A group is a complete frame and its deltas. The deltas expire together, once the next group is older than
-		// allFor.
+		// A group consists of a complete frame and the deltas that follow it. A group's deltas all expire together,
+		// once the start of the next group is older than allFor.
 		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor
 		if i < newestWhole && (over > 0 || age > keysFor || !e.whole && closed) {
 			f.bytes, over = f.bytes-len(e.json), over-len(e.json)
@@ -198,8 +206,8 @@ type reader struct {
 	until uint64 // newest frame when the reader was opened; maxLag applies only to later frames
 }
 
-// open returns a reader that resumes after the given frame, even if that frame has been dropped. If all frames are
-// newer, it starts with the oldest. It returns false if too many readers are open.
+// open returns a reader that resumes after the given frame number, even if that frame has been dropped. If all retained
+// frames are newer, the reader starts with the oldest one. open returns false if too many readers are open.
 func (f *feed) open(after uint64) (*reader, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

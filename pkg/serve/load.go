@@ -19,17 +19,17 @@ import (
 // Parameters of the load generator. The load is light enough for a laptop: 80 operations per second on a 64 MiB working
 // set per pool.
 const (
-	loadNamespace = "load" // keeps the load's objects apart from the user's
+	loadNamespace = "load" // separates the load generator's objects from the user's objects
 	loadObjects   = 256    // per pool
 	loadSize      = 256 << 10
 	loadWorkers   = 4
-	loadInterval  = 50 * time.Millisecond // between the operations of a worker
+	loadInterval  = 50 * time.Millisecond // interval between one worker's operations
 	loadRewrites  = 8                     // one in this many operations overwrites an existing object
 	loadLap       = 10 * time.Second      // interval between reports of failures
 	loadTime      = 15 * time.Minute      // the load stops after this long, to limit disk wear if it is left on
 )
 
-// load reads and writes objects in all pools of a lab, on request.
+// load is a load generator that the web UI can start and stop. It reads and writes objects in all pools of a lab.
 type load struct {
 	connect func(context.Context) (*client.Client, error)
 	say     func(string) // appends a line to the log
@@ -67,7 +67,7 @@ func (l *load) start(ctx context.Context) error {
 	return nil
 }
 
-// stop stops the load, if it is running, and waits for it.
+// stop stops the load generator, if it is running, and waits for it to exit.
 func (l *load) stop() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -120,7 +120,7 @@ func loadOp(ctx context.Context, c *client.Client, n int, data []byte) error {
 	return err
 }
 
-// pickPool returns the load's namespace in a random pool.
+// pickPool picks a random pool and returns a handle to the load generator's namespace in it.
 func pickPool(ctx context.Context, c *client.Client) (client.Pool, error) {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil {

@@ -66,8 +66,8 @@ func (s *Server) place(w http.ResponseWriter, r *http.Request) {
 	s.serveObjects(w, r, objectOp{ofObject, askTimeout, placeObject})
 }
 
-// objects serves the operations on a lab's objects. Even those that only read use POST, because browsers omit the
-// Origin header from a same-origin GET.
+// objects serves the operations on a lab's objects. Even read-only operations use POST, because the authorization check
+// needs the Origin header, which browsers omit from a same-origin GET.
 func (s *Server) objects(w http.ResponseWriter, r *http.Request) {
 	op, known := objectOps[r.PathValue("op")]
 	switch err := s.actions.check(r); {
@@ -161,7 +161,8 @@ func listObjects(ctx context.Context, _ *Server, q *objectRequest) (any, error) 
 	return browse.Page(func(yield func(browse.StoredObject, error) bool) {
 		for info, err := range q.pool.List(ctx, client.ListOptions{After: q.args.Get("after"), Limit: browse.Needs(match)}) {
 			o := storedObject(info)
-			if err != nil && info.Name != "" { // the listing continues past a corrupt record
+			// Report a corrupt record as part of the listing instead of failing the whole request.
+			if err != nil && info.Name != "" {
 				o.Corrupt, err = true, nil
 			}
 			if !yield(o, err) {

@@ -25,7 +25,7 @@ type taken struct {
 	mu    sync.Mutex
 	steps []scenario.Step // At is relative to began
 	began time.Time
-	shape *scenario.Scenario // the cluster before the first step that made it grow; nil until then
+	shape *scenario.Scenario // the cluster's layout before the first step that grew it; nil until then
 }
 
 // add records a step that was taken at the given time.
@@ -42,8 +42,8 @@ func (t *taken) add(step scenario.Step, at time.Time) {
 	}
 }
 
-// initialShape returns the cluster's layout as it was before any step added or changed OSDs or pools. Before executing
-// such a step, call it with keep set, which saves the current layout for later calls.
+// initialShape returns the cluster's layout as it was before any step added or changed OSDs or pools. Call it with keep
+// set before executing such a step, so that the current layout is saved and returned by later calls.
 func (t *taken) initialShape(ctx context.Context, cluster *client.Client, keep bool) (scenario.Scenario, error) {
 	t.mu.Lock()
 	shape := t.shape
@@ -87,7 +87,7 @@ func (t *taken) list() []scenario.Step {
 	return steps
 }
 
-// done responds with a scenario file that replays the steps so far on a cluster of the same shape.
+// done responds with a scenario file that replays the steps taken so far on a cluster with the same layout.
 func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), askTimeout)
 	defer cancel()
@@ -106,7 +106,7 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 		refuse(w, codeOf(err), err)
 		return
 	}
-	s.Steps, s.Pools = steps, slices.Clone(s.Pools) // Fill modifies the pools
+	s.Steps, s.Pools = steps, slices.Clone(s.Pools) // clone the pools, because Fill modifies them
 	if s.Fill(); s.Validate() != nil {              // scenarios reject some pools, such as those with more replicas than hosts
 		s.Pools = nil
 		s.Fill()

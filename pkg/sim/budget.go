@@ -49,9 +49,9 @@ func (st *striker) gone() {
 	c.giveUpIfAwaited(id)
 }
 
-// giveUpIfAwaited marks a permanently removed OSD as lost, as the health message advises, once a PG is waiting for that
-// OSD's log to corroborate an unconfirmed log (protocol 5.12). The OSD is never marked lost for any other reason, so
-// the checkers catch a PG that waits needlessly.
+// giveUpIfAwaited marks a permanently removed OSD as lost, which is what the health message tells an operator to do. It
+// does so only once a PG is waiting for that OSD's log in order to verify another replica's unconfirmed log (protocol
+// 5.12). The OSD is never marked lost for any other reason, so that the checkers can catch a PG that waits needlessly.
 func (c *Cluster) giveUpIfAwaited(id int) {
 	c.w.After(time.Second, func() {
 		if slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool { return c.awaitsSecondWitness(pgid, osdmap.OSDID(id)) }) {
@@ -75,8 +75,9 @@ func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 // earlier has been restored, no PG needs the OSD in order to peer, and other disks hold every acknowledged write and
 // every object that another OSD is still missing.
 //
-// With few replicas, canLose is often false. For example, an in-flight write has overwritten the acknowledged version
-// on one OSD, a second OSD has not recovered that version yet, and so only the third OSD still has it.
+// With few replicas, canLose is often false. For example, suppose that an in-flight write has overwritten the
+// acknowledged version on one OSD, and a second OSD has not recovered that version yet. The third OSD then holds the
+// only copy and cannot be removed.
 func (c *Cluster) canLose(id int) bool {
 	return c.mayDestroy && !c.isOnlyWitness(id) && c.hasBackups(id, sameVersion, func(string) bool { return false })
 }
@@ -99,9 +100,9 @@ func (c *Cluster) judgeDamagedCopies() {
 	}
 }
 
-// hasBackups reports whether other disks hold every acknowledged object and every object that some OSD is missing. The
-// counts callback decides which versions are acceptable. Objects for which the without callback returns true are
-// skipped.
+// hasBackups reports whether disks other than the given OSD's hold every acknowledged object and every object that some
+// OSD is missing. The counts callback decides which versions are acceptable, and the without callback selects objects
+// to skip.
 func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool, without func(object string) bool) bool {
 	for _, name := range c.names {
 		if v, known := c.acked[name]; known && !v.removed && !without(name) && !c.existsElsewhere(id, c.keyOf(name), v.version, counts) {
@@ -160,8 +161,8 @@ func missingObjects(o *Node, id osdmap.PGID) []wire.PGMissing {
 	return all
 }
 
-// isOnlyWitness reports whether some PG would be down without this OSD. That is the case if an interval may have
-// accepted writes, no later interval supersedes it, and none of its other members is left (protocol 5.3).
+// isOnlyWitness reports whether some PG would be down without this OSD. That happens if the OSD is the last surviving
+// member of an interval that may have accepted writes and that no later interval supersedes (protocol 5.3).
 func (c *Cluster) isOnlyWitness(id int) bool {
 	return slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool {
 		pool, _ := c.state().Map().Pool(pgid.Pool)
@@ -200,9 +201,10 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 	})
 }
 
-// mayHaveWritten reports whether both an OSD's record of a past interval and the OSD maps say that the interval may
-// have accepted writes (protocol 4.2). Consulting the maps exposes wrong records: if only the record says so, the
-// simulator may remove that interval's OSDs, the PG then waits for them forever, and the checkers report it as stuck.
+// mayHaveWritten reports whether a past interval may have accepted writes (protocol 4.2), according to both the OSD's
+// record of the interval and the OSD maps. Checking the maps as well exposes incorrect records: if a record wrongly
+// claims that writes were possible, the simulator may remove that interval's OSDs. The PG then waits for them forever,
+// and the checkers report it as stuck.
 func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	at, known := slices.BinarySearchFunc(c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
 	if iv.CutOff || !known {

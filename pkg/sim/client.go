@@ -15,21 +15,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// client simulates an application. It runs several concurrent lanes, which are loops that each issue one operation at a
-// time, and records every result in the history.
+// client simulates an application. It runs several concurrent lanes and records every result in the history. A lane is
+// a loop that issues one operation at a time.
 type client struct {
 	c               *Cluster
 	n               *Node
 	next            uint64
 	open            map[uint64]*request // in-flight requests by token; never iterated
 	lanes           int                 // number of concurrent operations
-	idleLanes       int                 // lanes that wait for the workload to be turned on
+	idleLanes       int                 // number of lanes that are waiting for the workload to be turned on
 	readsPerMillion int                 // reads per million operations
 	longestPause    time.Duration       // longest pause between two operations in a lane
 	stopped         bool                // whether the client has stopped issuing operations
 	ops             int                 // number of operations so far, used to number them
 	valueNumber     int                 // number embedded in the values that the current operation writes
-	epoch           osdmap.Epoch        // map epoch known to the current process
+	epoch           osdmap.Epoch        // newest map epoch seen by the client's current incarnation
 	lastSeen        map[string]string   // last value read or written, by object; swaps use it as the expected value
 	process         int                 // incarnation number, incremented by each crash
 	tenant          *tenant             // nil if the client's caps allow everything
@@ -42,7 +42,8 @@ type request struct {
 	lane bool
 }
 
-// addClient adds a client that runs a real objecter. If hints is set, it subscribes to hints about new maps.
+// addClient adds a client that runs a real objecter. If hints is set, the client subscribes to notifications of new
+// maps.
 func (c *Cluster) addClient(name string, hints bool) *client {
 	cl := &client{c: c, open: make(map[uint64]*request), lastSeen: make(map[string]string)}
 	cl.n = c.w.Add(Spec{
@@ -84,7 +85,7 @@ func (cl *client) carryOut(_ *Node, e core.Effect) {
 	}
 }
 
-// start begins issuing operations in every lane. If Options.Ops lists the operations explicitly, they are scheduled
+// start starts issuing operations in every lane. If Options.Ops lists the operations explicitly, they are scheduled
 // only on the first call, because their timers survive a client crash.
 func (cl *client) start() {
 	if cl.c.opt.Ops != nil {

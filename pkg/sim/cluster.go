@@ -61,11 +61,11 @@ type Cluster struct {
 	atlas          *placement.Atlas // shared by all OSDs, so that each mapping is computed only once
 	placementTable *placement.Table // mappings in the newest map; nil until computed
 
-	stores          []osdmap.UUID // by OSD, the UUID of its current disk
-	gone            []bool        // by OSD, whether it must stay down, temporarily or permanently
-	barred          []bool        // by OSD, whether leaveTooFew holds it down to test I/O below min_size
+	stores          []osdmap.UUID // UUID of each OSD's current disk, indexed by OSD id
+	gone            []bool        // whether each OSD must stay down, temporarily or permanently
+	barred          []bool        // whether leaveTooFew is keeping each OSD down to test I/O below min_size
 	held            []*Node       // nodes stopped by a scenario step; only a step may restart them
-	hosts           []int         // by OSD, the number of its host
+	hosts           []int         // host number of each OSD, indexed by OSD id
 	story           narrator
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
@@ -75,11 +75,11 @@ type Cluster struct {
 	setback         string        // why the latest step had no effect; see Live.Try
 	longestSetLease time.Duration // longest read_lease_interval set on any pool during the run
 	lost            int           // the OSD that was removed permanently, or -1
-	// Whether a fault may destroy a replica. This is true if all PGs have been clean since a replica was last
-	// destroyed.
+	// mayDestroy is true if a fault may destroy a replica, which is allowed only if all PGs have been clean at some
+	// point since the last replica was destroyed.
 	mayDestroy   bool
 	excess       excess                  // why and when the fault budget was exceeded
-	staleDisks   []*staleDisk            // disks whose state is older than their OSDs expect
+	staleDisks   []*staleDisk            // outdated clones of OSD disks, used by second daemons
 	declaredLost map[*Node]time.Duration // when each OSD's old disk was last declared lost; never iterated
 	lostWrites   []LostWrite
 	faults       int
@@ -93,9 +93,9 @@ type Cluster struct {
 	names          []string       // names of the objects that clients use
 	nameIndex      map[string]int // index of each name in names
 	keyByObject    map[string]store.Key
-	acked          map[string]ackedWrite    // by object, the newest acknowledged write
-	lastRemove     map[string]time.Duration // by object, when the last remove started
-	unknownRemoves map[string]time.Duration // by object, when the last remove with an unknown outcome started
+	acked          map[string]ackedWrite    // newest acknowledged write of each object
+	lastRemove     map[string]time.Duration // start time of the last remove of each object
+	unknownRemoves map[string]time.Duration // start time of each object's last remove whose outcome is unknown
 	damaged        []damagedObject          // corrupted objects that may not have been repaired yet
 	counts         Counts
 	violations     []Violation
@@ -359,8 +359,8 @@ func (c *Cluster) osdCore(id osdmap.OSDID) *osd.Core {
 	return core
 }
 
-// runUntil advances time until the condition holds or the timeout (patience) expires. It reports whether the condition
-// holds.
+// runUntil advances virtual time until the condition holds or the timeout given by patience expires. It reports whether
+// the condition holds.
 func (c *Cluster) runUntil(patience time.Duration, condition func() bool) bool {
 	for end := c.w.now + patience; c.w.now < end; {
 		if condition() {

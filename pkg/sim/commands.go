@@ -36,8 +36,8 @@ func (c *Cluster) repeatCommand(name string, args ...string) {
 	}, name, args...)
 }
 
-// narrateRefusal notes in the run's narrative that a command was rejected. The command is retried, since it may be
-// accepted later, but the rejection is noted only once.
+// narrateRefusal records in the run's event narrative that a command was rejected. The caller keeps retrying the
+// command, because it may be accepted later, but the rejection is recorded only once.
 func (c *Cluster) narrateRefusal(name string, err error) {
 	text := name + " is refused: " + err.Error()
 	c.setback = text

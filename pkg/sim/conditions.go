@@ -48,7 +48,7 @@ func (s presentState) AllResized() bool { return len(s.c.resizingPools()) == 0 }
 
 func (s presentState) BalancerState() string { return s.c.balancerStatus().State }
 
-// resizingPools describes the pools that have not reached their pg_num and pgp_num.
+// resizingPools describes the pools that have not yet reached their target pg_num and pgp_num.
 func (c *Cluster) resizingPools() []string {
 	var all []string
 	for p := range c.state().Map().Pools() {

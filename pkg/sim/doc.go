@@ -8,8 +8,8 @@
 //	Log     a total order of commands for all members, with no stronger guarantees than hashicorp/raft gives
 //
 // A Cluster runs inside a World. Clients issue operations while random faults and a scenario's steps are injected.
-// Checkers (the functions named judge…) verify the clients' histories, the invariants at least once per virtual second,
-// and the final state. Run does all of this for one seed.
+// Checkers (the functions whose names start with "judge") verify the clients' histories and the final state, and check
+// the invariants at least once per virtual second. Run does all of this for one seed.
 //
 // The same seed produces the same run, byte for byte, which World.Hash can verify. To keep runs deterministic, the
 // package never reads a real clock, starts a goroutine, or iterates over a map where order matters. Each component has

@@ -24,7 +24,7 @@ type strikeRun struct {
 type striker struct {
 	*strikeRun
 	rand   *core.Rand
-	strike *Strike // nil if the striker executes scenario steps or ends the faults
+	strike *Strike // nil if the striker is used to run scenario steps or to end the fault phase
 }
 
 // startStrikes schedules all random faults. It returns a striker that the caller uses to end the fault phase.
@@ -155,7 +155,8 @@ func (st *striker) crash() {
 	st.kill(st.drawOSD(), lo, hi)
 }
 
-// stop sends SIGTERM to a daemon, which exits and is restarted. It is killed if it has not exited after five seconds.
+// stop sends SIGTERM to a random OSD, which is restarted after it exits. If the OSD has not exited after five seconds,
+// it is killed.
 func (st *striker) stop() {
 	o := st.drawOSD()
 	st.c.w.notify(o.name, "is asked to exit", "")
@@ -281,8 +282,9 @@ func (st *striker) cut() {
 	}
 }
 
-// heartbeatsOnly blocks everything except heartbeats from a primary to another member. Since heartbeat-class pings
-// still arrive, the OSDs have to detect the fault with pings of the other classes (R17).
+// heartbeatsOnly blocks all messages from a primary to another member, except heartbeats. Because pings in the
+// heartbeat message class still arrive, the OSDs can detect the fault only by pinging in the other message classes
+// (R17).
 func (st *striker) heartbeatsOnly() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -377,7 +379,9 @@ func (st *striker) client() {
 // lease duration, so that an interval with long leases is followed by one with short leases, or vice versa.
 func (st *striker) pool() {
 	least, most := st.c.cfg.MinSize, st.c.cfg.Size
-	if st.c.cfg.hasFault("rot", "omap", "decay") { // a sole remaining replica could have undetected corruption
+	// In runs that inject corruption, avoid going down to one replica, because that replica could have undetected
+	// corruption.
+	if st.c.cfg.hasFault("rot", "omap", "decay") {
 		least = max(least, min(2, most))
 	}
 	size := least + st.rand.IntN(most-least+1)
@@ -420,7 +424,8 @@ func (st *striker) endFaults() {
 		}
 	}
 	c.awaitCommands()
-	// Restore the pool settings, unless only scenario steps can have changed them.
+	// Restore the pool settings in case a random fault changed them. If only scenario steps can have changed them,
+	// leave them as they are.
 	if c.cfg.Steps == nil || st.c.cfg.hasFault("pool") {
 		st.setPool(c.cfg.Size, c.cfg.MinSize, c.cfg.Lease, func(_ func(objecter.Done), name string, args ...string) { c.commandUntilDone(name, args...) })
 	}

@@ -56,7 +56,8 @@ func (st *striker) upmapAtRandom() {
 	}
 }
 
-// restrictToClass gives the first pool a rule for a device class that contains every OSD except osd.0.
+// restrictToClass switches the first pool to a CRUSH rule that is limited to one device class, which contains every OSD
+// except osd.0.
 func (st *striker) restrictToClass() {
 	c := st.c
 	if pool, ok := c.state().Map().Pool(c.pool); ok && c.upmaps.ruleBefore == "" {

@@ -19,8 +19,8 @@ func (st *striker) isolatePair() {
 	}
 }
 
-// alternatePrimaries partitions a primary from the cluster. Once a second primary is active, it partitions that one
-// instead and reconnects the first. The first OSD thus takes over from a primary to which it never granted a lease.
+// alternatePrimaries partitions a primary from the cluster. Once a second primary is active, it partitions the second
+// primary and reconnects the first. The first OSD thus takes over from a primary to which it never granted a lease.
 func (st *striker) alternatePrimaries() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
@@ -64,8 +64,8 @@ func (st *striker) replaceActingSet() {
 	})
 }
 
-// delayPrimary delays messages from a primary to its peers and has it marked down without its knowledge, so that
-// messages sent in one interval arrive in a later one.
+// delayPrimary delays messages from a primary to its peers and has the primary marked down without notifying it, so
+// that messages sent in one interval arrive in a later one.
 func (st *striker) delayPrimary() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// moments lists the message types that start or advance peering, activation, recovery, backfill or a write. An OSD that
-// crashes right after handling one has persisted only part of the work.
+// moments lists the message types on which crashOnMessage may crash an OSD. They start or advance peering, activation,
+// recovery, backfill or a write, so an OSD that crashes right after handling one has persisted only part of the work.
 var moments = []wire.Type{
 	wire.TypePGQuery, wire.TypePGNotify, wire.TypePGLog, wire.TypePGActivate, wire.TypePGActivated, wire.TypePGHistory,
 	wire.TypePGReserve, wire.TypePGPull, wire.TypePGPush, wire.TypePGPushed,

@@ -117,8 +117,8 @@ func (d *disk) fail() {
 // corruptPGMetadata corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value
 // pair. All other replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
 //
-// Pools with min_size 1 are skipped. In such a pool, this OSD might be the only one to accept writes before it
-// restarts. Losing its replica would then leave the PG down, and correctly so.
+// Pools with min_size 1 are skipped. In such a pool, this OSD might accept writes on its own before it restarts, and
+// losing its replica would then legitimately leave the PG down.
 func (st *striker) corruptPGMetadata() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
@@ -142,9 +142,9 @@ func (st *striker) corruptPGMetadata() {
 	})
 }
 
-// clearDecayed clears the flag that marks a disk's PG metadata as corrupt, if the node stays up long enough to have
-// read all of its metadata. The OSD would have hit the corrupt record by then, so the record must have been overwritten
-// first.
+// clearDecayed clears the flag that marks a disk's PG metadata as corrupt, once the node has stayed up long enough to
+// read all of its metadata. If the OSD is still running by then, the corrupt record must have been overwritten before
+// it was read.
 func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	c.w.After(4*time.Second, func() {
 		switch {
@@ -186,16 +186,16 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	return ""
 }
 
-// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. When done, it calls
-// then with a function that starts the OSD.
+// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. It then invokes the
+// callback, passing it a function that starts the OSD.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)
 }
 
-// declareLost declares an OSD's former disk lost, retrying until the monitors accept the command. When done, it calls
-// then with a function that starts the OSD.
+// declareLost declares an OSD's former disk lost, retrying until the monitors accept the command. It then invokes the
+// callback, passing it a function that starts the OSD.
 func (c *Cluster) declareLost(id int, then func(start func())) {
 	o := c.osds[id]
 	c.gone[id] = true
@@ -228,7 +228,8 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 		return true, func() { n.disk.failed = false }
 	case n.twin != nil && errors.Is(err, wire.WrongStore): // a duplicate daemon (twin) took over this OSD's id
 		return true, nil
-	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere): // the OSD still serves from another node
+	// This OSD id is still being served by a daemon on another node.
+	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere):
 		return true, nil
 	case n.disk.decayed, n.disk.stale && errors.Is(err, wire.WrongStore): // replace the disk
 		return true, func() { c.replaceDisk(slices.Index(c.osds, n), restart) }

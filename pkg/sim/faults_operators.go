@@ -82,7 +82,8 @@ func (st *striker) purge() {
 		starts := o.starts
 		c.operator.command(nil, "osd out", "id", name)
 		st.after(6*time.Second, 15*time.Second, func() {
-			// A different start count would mean that the OSD has restarted since and is now down for another reason.
+			// Restart the OSD only if its start count is unchanged. Otherwise it has restarted in the meantime and is
+			// now down for another reason.
 			if c.gone[id] && o.starts == starts {
 				c.gone[id] = false
 				c.restart(o)

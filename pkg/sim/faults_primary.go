@@ -76,9 +76,9 @@ func (st *striker) crashSuccessors() {
 	})
 }
 
-// crashAfterActivation tests the handling of history.last_epoch_started. It restarts the other members so that a
-// primary activates with a small acting set. Once the members of the next interval have learned of that activation, it
-// keeps the primary down for a long time.
+// crashAfterActivation tests the handling of history.last_epoch_started. It restarts a PG's other members, so that the
+// primary activates with a reduced acting set. Once the members of the next interval have learned of that activation,
+// it crashes the primary and keeps it down for a long time.
 func (st *striker) crashAfterActivation() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -105,7 +105,7 @@ func (st *striker) activePrimary(id osdmap.PGID) *Node {
 	return nil
 }
 
-// whenTrue calls do as soon as the condition holds. It gives up once the timeout (patience) has expired.
+// whenTrue calls do as soon as the condition holds. It gives up once the timeout given by patience has expired.
 func (st *striker) whenTrue(patience time.Duration, condition func() bool, do func()) {
 	end := st.c.w.now + patience
 	var look func()

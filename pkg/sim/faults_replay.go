@@ -27,10 +27,10 @@ func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)
 	})
 }
 
-// replay may deliver a message twice. A duplicate within the same session has a stale sequence counter, so the receiver
-// closes the session. A request that was executed may also be replayed much later on another session, and must not be
-// executed again. Rejected requests are never replayed on another session, because the receiver keeps no record of them
-// and could not detect the duplicate.
+// replay delivers a duplicate of a message, with the probability configured for the link. A duplicate within the same
+// session has a stale sequence counter, so the receiver closes the session. A request that was executed may also be
+// replayed much later on another session, and must not be executed again. Rejected requests are never replayed on
+// another session, because the receiver keeps no record of them and could not detect the duplicate.
 func (s *session) replay(side int, m *message) {
 	from, w := s.process[side], s.w
 	share := w.linkFaults[from.n.index][s.process[1-side].n.index].repeat
@@ -48,8 +48,8 @@ func (s *session) replay(side int, m *message) {
 			return
 		}
 		if m.typ == wire.TypeCommand && w.linkFaults[from.n.index][s.process[1-side].n.index].repeat == 0 {
-			// Do not replay commands once the fault has ended. A command that changed nothing leaves no record, so it
-			// would be executed again and could undo the cleanup after the faults.
+			// Do not replay commands once the fault has ended. The monitors keep no record of a command that changed
+			// nothing, so they would execute it again, which could undo the cleanup that follows the fault phase.
 			return
 		}
 		again.call = &call{id: again.id, typ: again.typ, link: l, ignored: true}
@@ -73,7 +73,8 @@ func resent(body any) any {
 	return body
 }
 
-// replayHint may deliver a hint a second time, after newer hints.
+// replayHint sometimes delivers a hint (a one-way message) a second time, so that the duplicate arrives after newer
+// hints.
 func (proc *process) replayHint(to *Node, ev core.Received) {
 	w := proc.n.w
 	if share := w.linkFaults[proc.n.index][to.index].repeat; share > 0 && w.rand.Chance(share) {

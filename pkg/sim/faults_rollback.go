@@ -34,9 +34,9 @@ func (st *striker) rollbackDisk() {
 	})
 }
 
-// blackout crashes all OSDs at once, and one disk loses its newest durable transactions, as when the tail of its
-// journal is corrupt. The OSDs restart one by one, often starting with the faulty one. Some may already have been down.
-// No data may be lost, whatever the restart order (protocol 5.12).
+// blackout crashes all OSDs simultaneously and makes one disk lose its newest durable transactions, as happens when the
+// tail of its journal is corrupt. Some OSDs may already be down beforehand. The OSDs restart one by one, often starting
+// with the one that has the faulty disk. No data may be lost, whatever the restart order (protocol 5.12).
 func (st *striker) blackout() {
 	c := st.c
 	_, acting := st.drawActing()
@@ -88,8 +88,8 @@ func (c *Cluster) rollBack(id int, old *mem.Store, ago time.Duration) {
 	c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
 }
 
-// rollbackAllDisks exceeds the fault budget: the power fails, and every disk is rolled back, each to a different point
-// in time.
+// rollbackAllDisks simulates a power failure in which every disk is rolled back, each to a different point in time.
+// This deliberately exceeds the fault budget.
 func (st *striker) rollbackAllDisks() {
 	c := st.c
 	for id, o := range c.osds {

@@ -33,8 +33,8 @@ func (st *striker) damageObject(damage func(*mem.Store, store.Key) bool) {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
 	}
-	// Require at least three replicas. With two, a write that is never acknowledged could overwrite the only intact
-	// one.
+	// Require at least three replicas. With only two, a write that is never acknowledged could overwrite the only
+	// intact replica.
 	if pg, acting := st.drawActing(); len(acting) > 2 {
 		st.damageObjectOn(acting[st.rand.IntN(len(acting))], pg, acting, damage)
 	}
@@ -68,7 +68,7 @@ func (st *striker) damageObjectOn(o *Node, pg osdmap.PGID, acting []*Node, damag
 	// Skip append-only objects, because the next append would build on the corrupt data.
 	case strings.HasPrefix(key.Name, "log."):
 	case !st.allHave(key, item.Info.Version, acting):
-		// A write is in flight, so this may be the only replica with this version.
+		// Skip the object, because a write is in flight and this may be the only replica with this version.
 	case slices.ContainsFunc(c.damaged, func(r damagedObject) bool { return r.key == key }):
 	case damage(o.Store(), key):
 		c.mayDestroy = false

@@ -66,8 +66,8 @@ func (c *Cluster) endTwin(id int) {
 	won := slices.Contains(t.renamedTo, gid) // whether the twin was marked up last, which locks out the first daemon
 	t.Crash(false)
 	o.twin = nil
-	// The second daemon's boot message may still be in flight. If the monitors accept that message, they reject the
-	// first daemon, whose disk is then replaced.
+	// The second daemon's boot message may still be in flight. If the monitors accept that message, they will reject
+	// the first daemon, and the simulator then replaces the first daemon's disk.
 	if !won || c.gone[id] {
 		o.disk.stale = true
 		c.restart(o)

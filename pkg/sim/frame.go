@@ -81,7 +81,7 @@ func (v *viewer) homeOf(m *osdmap.Map) map[string][]osdmap.OSDID {
 	if v.homes.m != m {
 		osds, err := view.Home(m)
 		if err != nil {
-			panic("sim: " + err.Error()) // osdmap has validated the map
+			panic("sim: " + err.Error()) // unreachable: the osdmap package has already validated the map
 		}
 		v.homes = homes{m, osds}
 	}
@@ -118,7 +118,8 @@ func (c *Cluster) updateStates(f *view.Frame) {
 	f.Status.PGs.States = states
 }
 
-// shownState returns a PG's state as clients experience it. believed is the state recorded by the leading monitor.
+// shownState returns a PG's state as clients experience it. The believed argument is the state recorded by the monitor
+// leader.
 func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	primary := c.mapping(id).ActingPrimary
 	if primary == osdmap.NoOSD {

@@ -11,14 +11,15 @@ import (
 	"zeph/pkg/status"
 )
 
-// frameLog merges the run's narrative and the random faults into a cluster log.
+// frameLog builds the cluster log for the web UI by merging the run's narrative of events with the list of random
+// faults.
 type frameLog struct {
 	lines   []status.LogLine
 	told    int // number of narrative lines merged so far
 	strikes int // number of random faults merged so far
 }
 
-// update adds what has happened since the last update.
+// update appends the narrative lines and random faults that were recorded since the last call.
 func (g *frameLog) update(c *Cluster) {
 	var fresh []status.LogLine
 	for _, line := range c.story.lines[g.told:] {

@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// judgeDurability checks that a write is on enough disks by the time the client receives its acknowledgement (I3).
+// judgeDurability checks that a write is durable on enough disks by the time the client receives its acknowledgement
+// (I3).
 func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
 	if at, ever := c.lastRemove[op.Object]; !c.mayDestroy || op.Kind == history.Remove || ever && at+20*time.Second > op.Begin {
 		return // another client may have removed the object meanwhile
@@ -36,8 +37,8 @@ func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
 	c.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have, need), c.objectSubject(op.Object))
 }
 
-// firstActingWithout returns an OSD that is missing the write although it is in the acting set of the write's interval.
-// It returns "" if there is none or the interval has ended.
+// firstActingWithout returns an OSD that should have a write but does not: one that is in the acting set of the
+// interval in which the write was made. It returns "" if there is no such OSD or if that interval has ended.
 func (c *Cluster) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVersion) (name string, interval osdmap.Epoch) {
 	primary := c.osdCore(c.mapping(id).ActingPrimary)
 	if primary == nil || primary.PG(id) == nil {
@@ -122,8 +123,8 @@ func (c *Cluster) judgeHistory(patience time.Duration) history.Verdict {
 	return v
 }
 
-// judgeReadValues checks that every value read from an object was written to that object at some point (I9). Data may
-// be stale or partly lost, but never invented.
+// judgeReadValues checks that every value read from an object was written to that object at some point (I9). This check
+// tolerates stale or partly lost data, but not data that no client ever wrote.
 func (c *Cluster) judgeReadValues() {
 	written := map[string]bool{}
 	for i := range c.history {

@@ -13,10 +13,11 @@ import (
 
 const lowersRedundancy = "planned movement lowers redundancy (I11)"
 
-// calm describes a period that started with every PG clean and in which nothing has failed. Any data movement in such a
-// period is rebalancing rather than recovery from a failure.
+// calm describes a failure-free period that started with every PG clean. Any data movement in such a period is
+// rebalancing rather than recovery from a failure.
 type calm struct {
-	runs  map[int]incarnation      // by OSD id, each OSD that has been up in the period; nil if not in a calm period
+	// incarnation of each OSD that has been up during the period; nil outside a calm period
+	runs  map[int]incarnation
 	since osdmap.Epoch             // the newest epoch when the period started
 	sizes map[osdmap.PoolID]uint32 // each pool's size when the period started
 }
@@ -27,7 +28,8 @@ type incarnation struct {
 	gid    uint64
 }
 
-// trackCalm ends the calm period if something has failed, and starts a new one once all PGs are intact.
+// trackCalm ends the current failure-free period (see calm) if something has failed, and starts a new one once all PGs
+// are intact.
 func (c *Cluster) trackCalm() {
 	m := c.state().Map()
 	if c.calm.runs == nil {
@@ -60,8 +62,9 @@ func (c *Cluster) trackCalm() {
 	}
 }
 
-// judgeRedundancy checks an active PG during a calm period (I11). It must have a full acting set, every acting OSD must
-// store every acknowledged write, and the PG must not report that it is degraded.
+// judgeRedundancy checks that an active PG keeps its full redundancy during a failure-free period (I11). The PG must
+// have a full acting set and must not report that it is degraded, and every acting OSD must store every acknowledged
+// write.
 func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 	size, isCalm := c.calm.sizes[pgid.Pool]
 	if !isCalm || p.Epoch() < c.calm.since { // a partitioned former primary may still consider itself active
@@ -80,8 +83,8 @@ func (c *Cluster) judgeRedundancy(pgid osdmap.PGID, p *pg.PG, acked []write) {
 	}
 	for _, w := range acked {
 		for _, m := range iv.Acting {
-			// Accept a zero version: an object has none while recovery is overwriting it, chunk by chunk, with a newer
-			// write that was interrupted.
+			// Tolerate a zero version, because an object has no version while recovery is overwriting it chunk by
+			// chunk. That can happen here when recovery completes a newer write that was interrupted.
 			info, err := c.osds[m.OSD].Store().Stat(c.keyOf(w.object))
 			if err != nil || info.Version != (store.Version{}) && info.Version.Compare(store.Version(w.version)) < 0 {
 				report(fmt.Sprintf("%v is acting without %v of %s", m.OSD, w.version, w.object), w.object)

@@ -130,7 +130,8 @@ func (c *Cluster) judgeCopies() {
 		}
 		k.looks++
 		core.Each(look)
-		if core.IsUp() { // before it is up, the OSD may not have loaded its PGs
+		// An OSD that is not up yet may not have loaded its PGs, so its replicas would wrongly appear to have vanished.
+		if core.IsUp() {
 			c.judgeVanishedCopies(id)
 		}
 	}

@@ -36,8 +36,8 @@ func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool 
 }
 
 // permits reports whether the tenant's caps allowed an operation for its whole duration (always) or at any point during
-// it (ever). If the caps have changed, the always result is false, because faults may keep the tenant from getting a
-// new ticket.
+// it (ever). Once the caps have changed, always is false, because faults may keep the tenant from obtaining a ticket
+// with the new caps.
 func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	need := caps.Write
 	switch op.Kind {
@@ -58,7 +58,8 @@ func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	return ever && candidates == 1, ever
 }
 
-// judgeTenants changes every tenant's caps after the faults and checks that the OSDs enforce the new ones promptly.
+// judgeTenants changes every tenant's caps after the fault phase, and checks that the OSDs enforce the new caps
+// promptly.
 func (c *Cluster) judgeTenants() {
 	if !c.hasKeys() {
 		return

@@ -23,7 +23,8 @@ const (
 	smallestLoad = 1 << 20
 )
 
-// upmaps is the state of the upmap checkers. They share no code with the balancer or with placement.Constraints.
+// upmaps is the state of the upmap checkers. To remain an independent check, they share no code with the balancer or
+// with placement.Constraints.
 type upmaps struct {
 	table      *placement.Table // mappings in the last map that was checked
 	lastRound  time.Duration    // when the balancer last changed the map
@@ -53,9 +54,9 @@ func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
 	}
 	c.countRareState("balancer round")
 	c.upmaps.lastRound = c.w.now
-	// The balancer converges because each round makes the list of OSD utilizations, sorted in descending order,
-	// lexicographically smaller. While all PGs are below smallestLoad, the balancer treats them as equal in size, so PG
-	// counts can stand in for utilization.
+	// Check that the round made progress. The balancer converges because each round makes the list of OSD utilizations,
+	// sorted in descending order, lexicographically smaller. While all PGs are smaller than smallestLoad, the balancer
+	// treats them as equal in size, so this check can use PG counts in place of utilization.
 	small := !slices.ContainsFunc(c.osds, func(o *Node) bool { return o.Store().Stats().Used >= smallestLoad })
 	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
 		c.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))

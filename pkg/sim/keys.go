@@ -19,7 +19,7 @@ type Identity struct {
 	Mons []core.Dest
 }
 
-// tickets manages a process's ticket, mirroring package world.
+// tickets manages a process's authentication ticket in the same way as package world does for real daemons and clients.
 type tickets struct {
 	who     *core.Who     // the ticket presented to OSDs; nil until one is obtained
 	got     time.Duration // when the ticket was obtained
@@ -96,8 +96,8 @@ func (l *link) endWaiting(err error) {
 	}
 }
 
-// askForTicket tries the monitors in turn until one grants or denies a ticket. It gives up after trying as many
-// monitors as its argument, most, allows.
+// askForTicket tries the monitors in turn until one grants or denies a ticket. The most argument is the maximum number
+// of monitors to try.
 func (proc *process) askForTicket(most int) {
 	w, t, mons := proc.n.w, &proc.tickets, proc.n.spec.Identity.Mons
 	if most == 0 {
@@ -138,7 +138,8 @@ func (proc *process) endTicketRequest(err error) {
 	}
 }
 
-// renewTicket discards a ticket that an OSD rejected, and closes the session on which it was presented.
+// renewTicket discards a ticket that an OSD rejected, and closes the session on which it was presented, so that the
+// next connection attempt fetches a new ticket.
 func (proc *process) renewTicket(c *call) {
 	t := &proc.tickets
 	if id := proc.n.spec.Identity; id == nil || len(id.Mons) == 0 || c.session == nil {

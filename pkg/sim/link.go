@@ -95,7 +95,8 @@ func (l *link) dial() {
 			w.After(wire.HelloTimeout, func() { l.dialFailed(false) })
 		case !to.Up():
 			l.dialFailed(true)
-		// A different incarnation is listening, so the incarnation being dialed is dead.
+		// A different incarnation of the peer is listening at this address, so the incarnation being dialed must have
+		// exited.
 		case l.to.GID != 0 && to.process.gid != l.to.GID:
 			l.dialFailed(false)
 			l.close()

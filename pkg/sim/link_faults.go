@@ -18,8 +18,8 @@ type linkFaults struct {
 	garble    int           // truncated messages per million
 }
 
-// alterLink calls do to modify a link's faults. The change is recorded in the current injection's layer, so that it can
-// be undone independently of other faults; see overlap.go.
+// alterLink calls do to modify a link's faults. The change is attributed to the fault that is currently being injected,
+// so that it can be undone independently of other faults on the same link; see overlap.go.
 func (w *World) alterLink(from, to *Node, do func(*linkFaults)) {
 	all := w.linkLayers[[2]*Node{from, to}]
 	if all == nil {

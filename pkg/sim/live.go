@@ -26,10 +26,10 @@ const LongestLive = 10 * time.Minute
 
 // NewLive prepares a live run.
 //
-// Random faults are planned for the maximum duration, because the end of the run is not known yet. NewLive also ensures
-// that the scenario has at least one step. Health is polled only in scenarios with steps and the polls appear in the
-// trace, so a run that gained its first step later would differ from its replay. Finally, a conditional step may wait
-// until the end of the run, since the user's steps may delay its condition.
+// Random faults are planned for the maximum duration, because the end of the run is not known yet. NewLive also gives
+// the scenario at least one step: health is polled only in scenarios with steps, and those polls appear in the trace,
+// so a run that gained its first step later would differ from its replay. Finally, NewLive lets conditional steps wait
+// until the end of the run, because the user's steps may delay their conditions.
 func NewLive(o Options) *Live {
 	s := o.settings().Scenario
 	l := &Live{length: s.Seconds}

@@ -39,7 +39,7 @@ var errNoLeader = errors.New("the monitors have no leader, so the map cannot cha
 const replyTime = 200 * time.Millisecond
 
 // Try is like Do, but also reports the outcome. If the step's preview shows that it cannot succeed, Try returns an
-// error without executing it. If the step was executed but has had no effect so far, setback gives the reason.
+// error without executing it. If the step was executed but has had no effect so far, the setback result explains why.
 func (l *Live) Try(s scenario.Step) (setback string, err error) {
 	if preview.Supports(s.Do) {
 		p, err := l.Preview(s)

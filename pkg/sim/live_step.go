@@ -14,9 +14,9 @@ const stepDelay = time.Millisecond
 
 // Do executes a step immediately, ahead of the scenario's pending steps.
 //
-// Simultaneous events run in scheduling order, which differs between this run and its replay. The step is therefore
-// scheduled for an instant at which nothing else happens. Whole seconds are avoided too, because runs end on a whole
-// second and the step must come before the end.
+// Simultaneous events run in the order in which they were scheduled, and that order differs between this run and its
+// replay. To keep the replay identical, the step is scheduled for an instant at which nothing else happens. Whole
+// seconds are avoided too, because runs end on a whole second and the step must come before the end.
 func (l *Live) Do(s scenario.Step) error {
 	c, t := l.run.c, l.run.c.timeline
 	if err := l.checkStep(s); err != nil {
@@ -28,7 +28,8 @@ func (l *Live) Do(s scenario.Step) error {
 	}
 	s.At, s.After, s.When, s.Within = at-c.began, 0, nil, 0
 	waiting := slices.Clone(c.cfg.Steps[t.taken:])
-	if len(waiting) > 0 && waiting[0].When == nil && waiting[0].At == 0 { // preserve the pending step's absolute time
+	// If the next pending step is timed relative to its predecessor, keep its absolute start time unchanged.
+	if len(waiting) > 0 && waiting[0].When == nil && waiting[0].At == 0 {
 		waiting[0].At, waiting[0].After = t.lastTaken+waiting[0].After-c.began, 0
 	}
 	for i := range waiting {
@@ -63,7 +64,8 @@ func (l *Live) checkStep(s scenario.Step) error {
 	return alone.Validate()
 }
 
-// isCut reports whether the run would deviate from its scenario if it ended after the given number of seconds.
+// isCut reports whether a run that ends after the given number of seconds deviates from its scenario, either because it
+// ends early or because the user has added steps.
 func (l *Live) isCut(seconds int) bool { return l.changed || seconds < l.length }
 
 // Done returns the run so far as a scenario, consisting of the initial cluster and the steps taken. The original

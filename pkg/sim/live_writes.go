@@ -50,8 +50,8 @@ type TimedWrite struct {
 const maxContent = 64 << 20
 
 // Put executes a scenario step of type put, writing the given content instead of the default zeros. The trace does not
-// depend on the content, so replaying the step without it produces the same trace. The write is still in flight when
-// Put returns; see LivePool.Stored.
+// depend on the content, so a replay that writes zeros produces the same trace. The write is still in flight when Put
+// returns; see LivePool.Stored.
 func (l *Live) Put(s scenario.Step, content []byte) error {
 	log := &l.run.c.writes
 	switch {
@@ -120,7 +120,8 @@ func (v *viewer) timeWrite(from *Node, m *message, about subject) {
 		primary := osdmap.OSDID(slices.Index(c.osds, from)) // -1 if the sender is an OSD's duplicate daemon (twin)
 		switch old := log.timed[id]; {
 		case refused(body), old != nil && old.Version.Compare(body.Version) >= 0:
-		case body.Times == nil, primary < 0: // a resent write has no timings if an earlier attempt executed it
+		// The reply to a resent write has no timings if an earlier attempt had already executed the write.
+		case body.Times == nil, primary < 0:
 			delete(log.timed, id)
 		default:
 			took := c.w.now - m.call.began

@@ -13,9 +13,9 @@ type LogConfig struct {
 	Commit  time.Duration // minimum commit latency; default 1 ms
 	Slow    time.Duration // maximum random addition to Commit; default 2 ms
 	Lag     time.Duration // maximum delay between a commit and a member applying it; default 5 ms
-	Refuse  int           // proposals per million that are spuriously rejected
+	Refuse  int           // number of proposals per million that are spuriously rejected
 	Depose  int           // probability, in parts per million, of a spurious leader change every 50 ms
-	Skip    int           // leader announcements per million that are lost
+	Skip    int           // number of leader announcements per million that are lost
 	Install int           // probability, in parts per million, that a lagging member installs a snapshot
 }
 
@@ -159,8 +159,8 @@ func (l *Log) tick() {
 	l.commitDue()
 }
 
-// elect starts a new term, with a different leader if possible. The new leader is the member given as want or, if that
-// is nil, any member that can reach a majority.
+// elect starts a new term. If want is not nil, only that member can become the leader. Otherwise elect picks any member
+// that can reach a majority, preferring one that is not the current leader.
 func (l *Log) elect(want *member) {
 	var can []*member
 	for _, m := range l.members {
@@ -179,7 +179,7 @@ func (l *Log) elect(want *member) {
 	l.term += 1 + uint64(l.rand.IntN(3)/2)
 	l.leader, l.lastContact = next, l.w.now
 	if next.ledTerm != 0 {
-		next.stepDown() // its earlier proposals complete with an unknown outcome
+		next.stepDown() // the proposals from its earlier term complete with an unknown outcome
 	}
 	l.electionTimeout = drawDuration(l.rand, 500*time.Millisecond, 2*time.Second)
 	next.ledTerm, next.knownTerm = l.term, l.term
@@ -326,7 +326,7 @@ func (m *member) learnLeader() {
 	}
 }
 
-// start restarts the member with all the commands that it had persisted, and possibly a few more.
+// start restarts the member. It recovers all the commands that it had persisted, and possibly a few later ones.
 func (m *member) start() {
 	l := m.l
 	m.ledTerm, m.knownTerm, m.committed, m.stale, m.applying = 0, 0, nil, nil, false

@@ -39,7 +39,7 @@ func (c *Cluster) loseDisk(o *Node) {
 			continue
 		}
 		if info, err := o.Store().Stat(key); err != nil || !notOlder(info.Version, store.Version(w.version)) {
-			continue // this disk no longer has the write, so it was lost before now
+			continue // this disk did not have the write either, so an earlier fault lost it
 		}
 		lost := LostWrite{Object: name, OSD: o.name, At: c.w.now - c.began}
 		for i := range c.history {

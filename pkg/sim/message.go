@@ -18,7 +18,7 @@ const (
 	requested      // starts a call
 	replied        // completes a call
 	failed         // completes a call with a *wire.Error
-	ended          // the sender has closed its end; this is its last message
+	ended          // the sender has closed its end of the session; no messages follow
 )
 
 var kindNames = [...]string{"send", "call", "reply", "fail", "end"}
@@ -92,9 +92,9 @@ func (c *call) end(a core.Answered) {
 	}
 }
 
-// timeout returns the error for a call that has timed out. Like the real messenger, it distinguishes two cases for a
-// ping on a non-heartbeat class: core.ErrStill if the connection works but the peer is not reading, and core.ErrTimeout
-// if the connection is blocked or closed.
+// timeout returns the error for a call that has timed out. For a ping in any message class other than heartbeat, it
+// distinguishes two cases, as the real messenger does: core.ErrStill if the connection works but the peer is not
+// reading, and core.ErrTimeout if the connection is blocked or closed.
 func (c *call) timeout() error {
 	if c.typ == wire.TypePing && c.session != nil && c.session.class != wire.Heartbeat && c.session.up[dialler] && !c.session.pipe[dialler].stopped && !c.session.pipe[listener].stopped {
 		return core.ErrStill
@@ -106,7 +106,7 @@ func (c *call) timeout() error {
 // large packets.
 const smallPacket = 1000
 
-// isLarge reports whether a message fills a packet.
+// isLarge reports whether a message is too big to get through a link that drops large packets.
 func (m *message) isLarge() bool {
 	return m.padded || len(m.bulk) > smallPacket || m.body != nil && wire.HeaderSize+len(m.bulk)+len(wire.AppendBody(nil, m.body)) > smallPacket
 }

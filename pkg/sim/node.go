@@ -113,7 +113,7 @@ func (w *World) Add(spec Spec) *Node {
 // drawClock generates a random clock for the node.
 func (n *Node) drawClock() clock {
 	c := clock{start: n.w.now, base: drawDuration(n.rand, time.Second, time.Hour),
-		wall: 1_700_000_000*time.Second + drawDuration(n.rand, 0, 2*time.Hour)} // nothing may depend on wall clocks
+		wall: 1_700_000_000*time.Second + drawDuration(n.rand, 0, 2*time.Hour)} // no code may rely on wall clocks
 	if n.w.cfg.SameWallClocks {
 		c.wall = 1_700_000_000 * time.Second
 	}

@@ -30,7 +30,7 @@ func (w *World) inject(do func()) (end func()) {
 	}
 }
 
-// layers holds the faults of one link or node by injection, oldest first.
+// layers holds the faults of one link or node, with one layer per injection, oldest first.
 type layers[F any] []layer[F]
 
 type layer[F any] struct {
@@ -58,7 +58,7 @@ func (l *layers[F]) of(in *injection, ended func(F)) *F {
 	return &(*l)[len(*l)-1].faults
 }
 
-// edit changes every layer.
+// edit calls do to modify the faults in every layer.
 func (l layers[F]) edit(do func(*F)) {
 	for i := range l {
 		do(&l[i].faults)
@@ -100,7 +100,7 @@ func sumOfNodeFaults(all layers[nodeFaults]) (sum nodeFaults) {
 	return sum
 }
 
-// fault returns the record (layer) of the faults that the current injection applies to the node.
+// fault returns the node's fault record (layer) for the injection that is in progress, creating it if necessary.
 func (n *Node) fault() *nodeFaults { return n.faults.of(n.w.injecting, n.faultsEnded) }
 
 // faultsEnded undoes a removed layer's faults, except those that another layer still applies.

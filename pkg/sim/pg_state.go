@@ -66,7 +66,7 @@ func (c *Cluster) allIntact() bool {
 	}
 	m := c.state().Map()
 	for _, id := range c.allPGs() {
-		// a PG with a single replica is not intact, so that no fault destroys that replica
+		// Treat a PG with a single replica as not intact, so that no fault destroys that replica.
 		if len(c.mapping(id).Acting) < 2 {
 			return false
 		}

@@ -109,7 +109,7 @@ func (c *Cluster) minSize(object string) int {
 // pgName returns a placement group's name as written in scenarios, which number pools from 1.
 func (c *Cluster) pgName(id osdmap.PGID) string {
 	n := slices.IndexFunc(c.pools, func(p createdPool) bool { return p.id == id.Pool })
-	if n < 0 { // a step created the pool
+	if n < 0 { // The pool is not among the initial pools, so a scenario step must have created it.
 		return id.String()
 	}
 	return osdmap.PGID{Pool: osdmap.PoolID(n + 1), Seed: id.Seed}.String()

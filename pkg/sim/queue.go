@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// event is either a scheduled function invocation or the timeout of a request (a call).
+// event is an entry in the simulator's event queue: either a function to run or the timeout of a request.
 type event struct {
 	at   time.Duration
 	seq  uint64 // insertion order, which breaks ties between simultaneous events
@@ -80,7 +80,7 @@ func (q *queue) siftDown(i int, ev event) {
 }
 
 // dropTimeout marks the timeout of a completed call as obsolete. Most calls complete long before they would time out,
-// so the heap is compacted once half of it is obsolete, which saves time and memory.
+// so obsolete entries accumulate. To save time and memory, the heap is compacted once they make up half of it.
 func (q *queue) dropTimeout() {
 	if q.obsolete++; q.obsolete < 64 || 2*q.obsolete < len(q.heap) {
 		return

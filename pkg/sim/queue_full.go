@@ -17,7 +17,7 @@ const reservedShare = 10
 
 // drawQueueFull decides at random whether a message from one node to another hits a full send queue.
 func (w *World) drawQueueFull(from, to *Node, c wire.Class, reserved bool) bool {
-	if c == wire.Heartbeat { // heartbeats are small and have their own sessions
+	if c == wire.Heartbeat { // Heartbeats never hit a full queue, because they are small and have their own sessions.
 		return false
 	}
 	share := w.cfg.QueueFull
@@ -42,8 +42,8 @@ func (w *World) Choke(from, to *Node) {
 	w.Note(from.name, "choke", to.name)
 }
 
-// drawAnswerStuck decides at random whether a reply cannot be sent because the dialer is not reading and even the space
-// reserved for replies is full.
+// drawAnswerStuck decides at random whether sending a reply fails, which simulates a dialer that has stopped reading
+// until even the queue space reserved for replies is full.
 func (s *session) drawAnswerStuck() bool {
 	from, to := s.process[listener].n, s.process[dialler].n
 	return s.up[listener] && s.w.linkFaults[from.index][to.index].queueFull && s.w.drawQueueFull(from, to, s.class, true)

@@ -2,9 +2,9 @@ package sim
 
 import "slices"
 
-// Rare lists the rarely reached states of the daemons, as counted by core.Rare. A state that no seed reaches is
-// untested, so a search over many seeds should reach all of them. The daemons count other states too, but those are
-// omitted because a search of about 200 seeds does not reach them.
+// Rare lists rarely reached daemon states, which core.Rare counts. A state that no seed reaches is untested, so a
+// search over many seeds is expected to reach every state in this list. The daemons count other states too, but those
+// are omitted because they are too rare for a search of about 200 seeds to reach.
 var Rare = []string{
 	"osd is marked down while it runs",
 	"pg asks for writes again",

@@ -34,7 +34,8 @@ type Options struct {
 	Steps  []int
 	Trace  io.Writer // receives a line for each event
 	Detail bool      // include message contents in the lines of Trace
-	// Quiet limits the report to violations: there is no trace hash, and no narrative unless the scenario has steps.
+	// Quiet limits the report to violations. The trace hash is omitted, and so is the narrative of events unless the
+	// scenario has steps.
 	Quiet bool
 	// HistoryTimeout limits the time spent checking one object's history; default 10 s.
 	HistoryTimeout time.Duration

@@ -12,7 +12,7 @@ import (
 func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
 	isIndirect := func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }
-	// An add step does not act on the selected host's existing OSDs, so do not list them.
+	// An add step only names the host for the new OSDs, so do not list that host's existing OSDs.
 	if s.Do == "add" || !slices.ContainsFunc(s.Selectors(), isIndirect) {
 		return ""
 	}

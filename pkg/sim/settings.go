@@ -51,7 +51,8 @@ func drawSettings(o Options) settings {
 		s.End = o.End
 	}
 	if s.End == scenario.Lost && !s.hasSpareHosts() {
-		if o.End == scenario.Lost && s.Hosts > 1 { // the caller asked for an OSD to be lost
+		// The caller explicitly asked for an OSD to be lost at the end of the run.
+		if o.End == scenario.Lost && s.Hosts > 1 {
 			s.Size = s.Hosts - 1
 			s.MinSize = min(s.MinSize, s.Size)
 			for i := range s.Pools {
@@ -65,7 +66,8 @@ func drawSettings(o Options) settings {
 	s.Grace = pick(r, 400*time.Millisecond, time.Second, 2*time.Second)
 	s.Heartbeat = s.Grace / 4
 	s.Lease = min(800*time.Millisecond, s.Grace*2/5)
-	if r.IntN(4) == 0 { // a lease long enough for new intervals to start before it expires
+	// Sometimes use a long lease, so that a new interval can start before the old interval's lease expires.
+	if r.IntN(4) == 0 {
 		s.Lease = pick(r, 2*time.Second, 5*time.Second)
 	}
 	s.DownOut = pick(r, 3*time.Second, 10*time.Second, 60*time.Second)
@@ -108,8 +110,8 @@ func drawSettings(o Options) settings {
 // hasSpareHosts reports whether another OSD can take the place of a lost one.
 func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2*s.Hosts }
 
-// seededKinds lists the fault kinds that consume random numbers when a run is generated from its seed. Newer kinds are
-// excluded, because including them would change the run of every recorded seed.
+// seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer
+// kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
 	return slices.Contains([]string{"balance", "resize"}, k.Name)
 })

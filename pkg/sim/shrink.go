@@ -16,8 +16,9 @@ import (
 // strikes and operations in ever smaller chunks (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing
 // Input, 2002).
 //
-// Dropping an event shifts message timing, which may hide a timing-dependent bug, so each candidate is tried several
-// times with different random numbers for everything except the planned faults and operations (Options.Luck).
+// Dropping an event shifts message timing, which may hide a timing-dependent bug. Each candidate run is therefore tried
+// several times with different secondary seeds (Options.Luck), which vary everything except the planned faults and
+// operations.
 type Shrinking struct {
 	What string  // the violation to preserve
 	Best Options // smallest failing run so far
@@ -173,7 +174,7 @@ func (s *Shrinking) smallerCluster() {
 	}
 }
 
-// fewerSteps drops scenario steps, keeping the times of the others.
+// fewerSteps tries to drop scenario steps from the run, without changing the timing of the remaining steps.
 func (s *Shrinking) fewerSteps() {
 	s.Step = "steps"
 	if s.Best.Steps != nil {
@@ -187,7 +188,8 @@ func (s *Shrinking) fewerStrikes() {
 	reduce(s, s.Best.Strikes, func(o *Options, left []Strike) { o.Strikes = left })
 }
 
-// oneObject keeps only the operations on the violation's object, which also makes the history quick to check.
+// oneObject tries to drop all operations except those on the object named in the violation. This also makes the history
+// quick to check.
 func (s *Shrinking) oneObject() {
 	if object := s.violation().Object; object != "" && s.Best.Ops != nil {
 		o := s.Best
@@ -205,8 +207,8 @@ func (s *Shrinking) fewerOps() {
 	reduce(s, s.Best.Ops, func(o *Options, left []Op) { o.Ops = left })
 }
 
-// reduce drops as much of a list as possible: first everything, then halves, quarters and so on, down to single
-// elements.
+// reduce removes as many elements from a list as it can while the run still fails. It first tries removing the whole
+// list, then halves, quarters and so on, down to single elements.
 func reduce[T any](s *Shrinking, all []T, set func(*Options, []T)) {
 	without := func(from, size int) Options {
 		o := s.Best
@@ -236,7 +238,8 @@ func reduce[T any](s *Shrinking, all []T, set func(*Options, []T)) {
 	}
 }
 
-// shorter ends the fault phase early, shifts all events toward the start, and rounds their times.
+// shorter tries to shorten the run by ending the fault phase early, shifting all events toward the start, and rounding
+// their times.
 func (s *Shrinking) shorter() {
 	s.Step = "time"
 	if s.Best.Ops == nil || s.stopped {

@@ -13,7 +13,7 @@ import (
 // since the disk was cloned, and the PG has to rely on the stale disk, which exceeds the fault budget (protocol 18).
 type staleDisk struct {
 	osd       osdmap.OSDID
-	others    [][]osdmap.OSDID // by PG index, the other OSDs that had all of the PG's data
+	others    [][]osdmap.OSDID // for each PG index, the other OSDs that had all of that PG's data
 	nextState int              // index of the first monitor state not yet checked
 }
 
@@ -41,6 +41,6 @@ func (c *Cluster) judgeStaleDisks() {
 		}
 	}
 	if c.mayDestroy {
-		c.staleDisks = nil // all data is on enough disks again
+		c.staleDisks = nil // stop tracking stale disks, because all data is fully replicated again
 	}
 }

@@ -185,9 +185,9 @@ func (n *Node) stickDisk() {
 	}
 }
 
-// fill shrinks disks until their data takes up the percentage that the step specifies. It keeps readjusting the sizes
-// to hold that percentage, because a few more writes would otherwise fill such a small disk. It returns a function that
-// restores the sizes.
+// fill shrinks disks until their utilization reaches the percentage that the step specifies. It keeps resizing the
+// disks to hold that percentage, because they are then so small that a few more writes would fill them completely. It
+// returns a function that restores the original sizes.
 func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	share := uint64(s.Share())
 	full := true

@@ -22,8 +22,8 @@ type StoryLine struct {
 	Text string        `json:"text"`
 }
 
-// Share holds the availability statistics for one kind of fault. The time from each occurrence of that kind until the
-// next fault of any kind is attributed to it.
+// Share holds the availability statistics for one kind of fault. Each fault of that kind is charged with the period
+// from its injection until the next fault of any kind.
 type Share struct {
 	Fault     string        `json:"fault"` // the kind of fault, or the verb of a step
 	Times     int           `json:"times"`
@@ -63,7 +63,7 @@ func (c *Cluster) narrate(source, text string) {
 	}
 }
 
-// countFault counts a fault and attributes the availability from now until the next fault to this fault's kind.
+// countFault counts a fault. Availability from now until the next fault is attributed to this kind of fault.
 func (c *Cluster) countFault(kind string) {
 	t := &c.story
 	i := slices.IndexFunc(t.shares, func(s Share) bool { return s.Fault == kind })

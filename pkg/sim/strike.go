@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Strike is a single injection of a random fault. Its random choices depend only on its kind and number, so it has the
-// same effect on the same cluster even when other strikes are dropped.
+// Strike is a single injection of a random fault. Its random choices depend only on its kind and number, so it behaves
+// the same on the same cluster even when other strikes are dropped to minimize a failing run.
 type Strike struct {
 	Kind         string        `json:"kind"`
 	Number       int           `json:"number"`
