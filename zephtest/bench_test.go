@@ -28,7 +28,8 @@ func BenchmarkOperation(b *testing.B) {
 	}
 }
 
-// BenchmarkStages measures where the time of an operation goes, in the same cluster. The stages end when
+// BenchmarkStages breaks down an operation's latency by stage, in the same cluster as BenchmarkOperation. Each stage
+// ends when:
 //
 //	request    the primary's store gets the write, or the read
 //	replicate  the last replica's store gets the write
@@ -48,8 +49,8 @@ func BenchmarkStages(b *testing.B) {
 	}
 }
 
-// user writes and reads objects of one size. Each of its threads waits for the reply before it sends its next
-// operation.
+// user is a load generator that writes and reads objects of one size. Each of its threads waits for a reply before
+// sending the next operation.
 type user struct {
 	pool      client.Pool
 	data      []byte

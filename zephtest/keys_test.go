@@ -14,7 +14,7 @@ import (
 	"zeph/zephtest"
 )
 
-// connect connects a client that uses different keys from the cluster's own clients.
+// connect opens a client whose keys differ from those of the cluster's own clients.
 func connect(t *testing.T, c *zephtest.Cluster, change func(*client.Config)) (*client.Client, error) {
 	t.Helper()
 	file := *c.File()
@@ -48,7 +48,8 @@ func TestStrictCluster(t *testing.T) {
 	}
 }
 
-// An OSD without peers never dials, so it fetches its ticket only when the first client connects.
+// An OSD without peers never opens a connection to another OSD, so it fetches its ticket only when the first client
+// connects.
 func TestStrictClusterOfOneOSD(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 1, zephtest.Auth())
@@ -56,7 +57,7 @@ func TestStrictClusterOfOneOSD(t *testing.T) {
 	roundTrip(t, c.Client(), "alone")
 }
 
-// By default a cluster serves clients without a key, too.
+// By default, a cluster also serves clients that have no key.
 func TestClientWithoutKey(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -78,7 +79,7 @@ func TestClientWithoutKey(t *testing.T) {
 	}
 }
 
-// roundTrip stores an object and reads it again.
+// roundTrip stores an object and reads it back.
 func roundTrip(t *testing.T, cl *client.Client, name string) {
 	t.Helper()
 	pool, err := cl.Pool(t.Context(), "app")
@@ -138,7 +139,8 @@ func TestSwitchUnderLoad(t *testing.T) {
 	set("auth_service_required", "cephx")
 	set("auth_service_required", "none")
 	set("auth_cluster_required", "none")
-	// changes nothing, but waits for each client to complete an operation after the last change
+	// Setting the same value again changes nothing, but makes set wait until every client has completed an operation
+	// after the last real change.
 	set("auth_cluster_required", "none")
 	stop()
 	busy.Wait()

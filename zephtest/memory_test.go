@@ -47,7 +47,7 @@ func TestCrowdInLittleMemory(t *testing.T) {
 	}
 }
 
-// writeAndRead writes large and small objects, and reads them again.
+// writeAndRead writes large and small objects, and reads them back.
 func writeAndRead(t *testing.T, c *client.Client, i, size int) error {
 	pool, err := c.Pool(t.Context(), "demo")
 	if err != nil {

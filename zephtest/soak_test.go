@@ -108,7 +108,7 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// object contains a number that grows with every write.
+// object tracks a test object whose content is a number that increases with every write.
 type object struct {
 	name  string
 	sent  atomic.Uint64 // the largest number that was sent

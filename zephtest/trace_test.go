@@ -45,7 +45,7 @@ func (s *slowable) Submit(t *store.Txn, done func(error)) error {
 	return s.Store.Submit(t, func(err error) { s.outcomes <- func() { done(err) } })
 }
 
-// One disk is slow, and the trace of a write names it. The trace does not modify the object.
+// When one disk is slow, the trace of a write identifies that disk. Tracing does not modify the object.
 func TestTraceNamesTheSlowDisk(t *testing.T) {
 	t.Parallel()
 	var disks []*slowable

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	os.Setenv("XDG_RUNTIME_DIR", dir) // keep the tests' labs out of the user's list
+	os.Setenv("XDG_RUNTIME_DIR", dir) // hide the tests' labs from the user's own list of labs
 	os.Setenv("XDG_STATE_HOME", dir)
 	code := m.Run()
 	os.RemoveAll(dir)
@@ -38,7 +38,8 @@ type node struct {
 	rack   string
 }
 
-// placeBy reads nodes and objects, and prints where each object belongs.
+// placeBy reads nodes and objects from standard input, and prints the nodes on which the algorithm named by way places
+// each object.
 func placeBy(way string) {
 	var nodes []node
 	in, out := bufio.NewScanner(os.Stdin), bufio.NewWriter(os.Stdout)

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// TestStory saves the grade of an answer with a mistake, and then of a correct answer. Only the first produces a
-// StoryFile, the HTML replay of the failing run.
+// TestStory grades a faulty solution and then a correct one, and saves both results. Only the faulty solution produces
+// a StoryFile, the HTML replay of the failing run.
 func TestStory(t *testing.T) {
 	t.Parallel()
 	s := &scenario.Scenario{OSDs: 3, Seconds: 3, Steps: []scenario.Step{{At: time.Second, Do: "kill", OSD: []string{"1"}}}}

@@ -77,7 +77,7 @@ func TestDevicePolling(t *testing.T) {
 		interval int
 		script   map[string][]string
 		gaps     []int  // seconds before each poll
-		err      string // empty: the login succeeds
+		err      string // expected error; empty if the login must succeed
 	}{
 		"default interval":  {0, token(pending), []int{5, 5}, ""},
 		"short interval":    {2, token(pending, pending), []int{2, 2, 2}, ""},

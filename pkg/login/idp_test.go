@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestProvider checks logins with a real provider, whose tokens have the forms that Okta and AWS document.
+// TestProvider checks logins against a running identity provider, whose tokens follow the formats that Okta and AWS
+// document.
 func TestProvider(t *testing.T) {
 	t.Parallel()
 	p := idp.Start(t)

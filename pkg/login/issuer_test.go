@@ -86,7 +86,7 @@ func (f *fakeIssuer) claims() map[string]any {
 	return map[string]any{"iss": f.URL, "aud": "zeph", "sub": "alice", "iat": now, "exp": now + 600, "groups": []string{"app-writers"}}
 }
 
-// payload returns the claims of a valid token with some changes: nil removes a claim.
+// payload returns the claims of a valid token with changes applied. A nil value in changes removes that claim.
 func (f *fakeIssuer) payload(changes map[string]any) string {
 	c := f.claims()
 	maps.Copy(c, changes)

@@ -159,8 +159,8 @@ func plain(v Value) any {
 	}
 }
 
-// FuzzFind checks that Find returns an object or an error for every text, and that it reads valid JSON like
-// encoding/json.
+// FuzzFind checks that Find returns either an object or an error for any input, and that it parses valid JSON the same
+// way as encoding/json.
 func FuzzFind(f *testing.F) {
 	for _, seed := range []string{
 		`{"a": 1}`, "talk {\"a\": [inf, {\"b\": null}], \"c\": \"\\u00e9\\\"\"} talk", `{"a": {"b": {`, `{"{"{"{"`, `{"a":1,}`, "\xff\xfe{\x00",
@@ -174,7 +174,7 @@ func FuzzFind(f *testing.F) {
 		}
 		v, _, err := Find(text, "a")
 		if len(text) > 1000 {
-			return // the plain function would be too slow: it rereads each value once per enclosing level
+			return // plain would be too slow, because it parses each value once per level of nesting
 		}
 		if err == nil {
 			plain(v)
@@ -212,8 +212,8 @@ func hasTwice(v Value) bool {
 	return n > len(fields)
 }
 
-// TestFindEnds checks that a megabyte with many opening braces is scanned only once. Parsing from each brace would take
-// hours.
+// TestFindEnds checks that Find scans a megabyte of text with many opening braces in a single pass. Restarting the
+// parser at every brace would take hours.
 func TestFindEnds(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{`{"`, `{"a":`, `{"a" `, `{`, `{ "a": 1 `, `{"a\`, `{"\`, `{"a":[`, `{"a":1}`, "{\"\n"} {

@@ -177,7 +177,7 @@ func TestAnswerWithChanges(t *testing.T) {
 	}
 }
 
-// A message has at most MaxBytes of changes, unless a single change is larger.
+// A message carries at most MaxBytes of encoded map changes, unless a single change exceeds that limit.
 func TestChangesFitIntoMessage(t *testing.T) {
 	t.Parallel()
 	all := steps(t, 1, 5)

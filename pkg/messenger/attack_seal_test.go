@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// first holds the index of the first regular message in each direction: the client's after hello and confirm, and the
-// OSD's after the welcome.
+// first holds the index of the first message after the handshake in each direction. The client's handshake has two
+// messages (hello and confirm), and the OSD's has one (welcome).
 var first = [2]int{up: 2, down: 1}
 
 // tamper modifies the first request or reply of a new session. The client must lose the session, and must not get a
@@ -130,7 +130,7 @@ func TestAttack08_MovedFrame(t *testing.T) {
 	}
 }
 
-// A dropped or reordered frame is detected when its successor arrives.
+// A dropped or reordered frame is detected when the next frame arrives.
 func TestAttack08_RemovedFrame(t *testing.T) {
 	t.Parallel()
 	for name, later := range map[string]bool{"removed": false, "swapped": true} {
@@ -172,8 +172,8 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 	}
 }
 
-// An attacker who could redirect a genuine rejection to a request that was executed would make the client believe that
-// the request had failed.
+// Tampering with a request id must be detected. Otherwise an attacker could redirect a genuine error reply to a request
+// that succeeded, and the client would believe that the request had failed.
 func TestAttack09_ChangedRequestID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -211,7 +211,7 @@ func TestAttack10_BlockedWrites(t *testing.T) {
 		}
 		if n := v.relay.longestInline(); n > 200<<10 {
 			// With few calls in flight, a sender encrypts and writes on its own goroutine. That goroutine may be a
-			// core's event loop, so the amount must stay small.
+			// core's event loop, which must not stall, so such inline writes must stay small.
 			t.Errorf("a sender wrote %d bytes, so it has encrypted them, too", n)
 		}
 		var calls sync.WaitGroup

@@ -15,10 +15,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The tests in this file and in attack_seal_test.go are named after the attacks that they try.
+// Each test in this file and in attack_seal_test.go is named after the attack that it simulates.
 
-// victims are a client and an OSD that authenticate each other and encrypt (seal) all their traffic, with a man in the
-// middle between them.
+// victims holds a client and an OSD that authenticate each other and encrypt (seal) all their traffic. The traffic
+// passes through a man in the middle.
 type victims struct {
 	t             *testing.T
 	prover        *prover
@@ -85,7 +85,8 @@ func (v *victims) call(bulk []byte) error {
 // secret is in the body of each request, and must not be visible on the wire.
 const secret = "a secret text"
 
-// flip returns a function that inverts one bit of a byte in the given message of a connection.
+// flip returns a tampering function that inverts one bit of the byte at offset at, in the message with the given index
+// and direction.
 func flip(w way, message, at int) func(way, int, []byte) [][]byte {
 	return func(to way, n int, b []byte) [][]byte {
 		if to == w && n == message {

@@ -10,13 +10,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Readers acquire and release random amounts, and some give up. The budget never exceeds its limit, except for one
-// message that is longer than the limit. No reader waits forever, and in the end all bytes are released.
+// Readers acquire and release random amounts of memory, and some cancel their wait. Usage never exceeds the budget's
+// limit, except to admit a single message that is larger than the limit. No reader waits forever, and all bytes are
+// eventually released.
 func TestBudgetNeverOverNeverStuck(t *testing.T) {
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBudget(1000)
-			var over sync.Map // by reader: bytes in use when its grant exceeded the limit
+			var over sync.Map // records grants that wrongly exceeded the limit: the bytes in use, keyed by reader
 			var all sync.WaitGroup
 			for reader := range 40 {
 				random := rand.New(rand.NewPCG(seed, uint64(reader)))

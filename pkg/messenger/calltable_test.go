@@ -38,7 +38,7 @@ func TestCallTable(t *testing.T) {
 	})
 }
 
-// One call that never completes does not make the ring grow.
+// A single call that never completes does not make the call table's ring buffer grow.
 func TestCallTableIsBounded(t *testing.T) {
 	var table callTable
 	done := func(*Message, error) {}

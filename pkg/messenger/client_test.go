@@ -71,8 +71,8 @@ func TestLazyLink(t *testing.T) {
 	})
 }
 
-// A subscription to several publishers is connected to one at a time. It switches to another one when the connection
-// ends or is silent.
+// A subscription to several publishers connects to one of them at a time. It switches to another publisher when the
+// connection closes or goes silent.
 func TestSubscribeToAny(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := inproc.New()
@@ -93,8 +93,8 @@ func TestSubscribeToAny(t *testing.T) {
 		defer client.Close(t.Context())
 		client.SubscribeToAny(peers, wire.TypeMapHint)
 
-		// chosen lets every publisher except the one at index mute publish for ten seconds, and returns the index of
-		// the publisher that the client is then subscribed to.
+		// chosen has every publisher except the one at index mute publish for ten seconds. It returns the index of the
+		// publisher that the client ends up subscribed to.
 		chosen := func(mute int) int {
 			t.Helper()
 			for range 10 {

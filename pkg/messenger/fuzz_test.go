@@ -103,7 +103,8 @@ func fuzzMessenger(f *testing.F) *Messenger {
 	return m
 }
 
-// roles are the functions that can read a connection. Each expects a different kind of peer.
+// roles lists one function for each role in which a messenger can read a connection. Each role expects a different kind
+// of peer.
 var roles = []func(*testing.T, *Messenger, *scriptedConn){
 	sessionReads, linkReads, strangerReads, diallerReads, publisherReads, pullerReads, subscriptionReads,
 }
@@ -136,7 +137,7 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// withinBudget checks that no class holds more than the given number of bytes.
+// withinBudget checks that no part of any traffic class's memory budget holds more than the given number of bytes.
 func withinBudget(t *testing.T, m *Messenger, most int64) {
 	for c := range wire.NumClasses {
 		for _, b := range m.budget.parts[c] {
@@ -147,8 +148,8 @@ func withinBudget(t *testing.T, m *Messenger, most int64) {
 	}
 }
 
-// waitUntilEmpty waits until nothing is held or queued. It has to wait because a session's writer goroutine may release
-// its batch late.
+// waitUntilEmpty waits until the messenger has no bytes held or queued. It polls because a session's writer goroutine
+// releases its batch asynchronously.
 func waitUntilEmpty(t *testing.T, m *Messenger) {
 	left := func() (n int64) {
 		for c := range wire.NumClasses {
@@ -206,14 +207,14 @@ func linkReads(t *testing.T, m *Messenger, c *scriptedConn) {
 
 func fuzzStranger(m *Messenger, c *scriptedConn) *stranger { return newStrangers(m.limits).add(c) }
 
-// strangerReads reads as the side that expects a hello.
+// strangerReads reads from c as the accepting side of a new connection, which expects a hello.
 func strangerReads(_ *testing.T, m *Messenger, c *scriptedConn) {
 	st := fuzzStranger(m, c)
 	defer st.close()
 	m.serveSessions(wire.Data)(st)
 }
 
-// diallerReads reads as the side that expects a welcome.
+// diallerReads reads from c as the dialling side of a new connection, which expects a welcome.
 func diallerReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	s := m.newLink(fuzzPeer, wire.Data).Session()
 	if err := s.attach(c); err != nil {
@@ -228,7 +229,7 @@ func diallerReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	s.finish(false)
 }
 
-// publisherReads reads as a publisher with one subscriber.
+// publisherReads reads from c as a publisher whose only subscriber is at the other end.
 func publisherReads(_ *testing.T, m *Messenger, c *scriptedConn) {
 	st := fuzzStranger(m, c)
 	defer st.close()
@@ -249,14 +250,15 @@ func pullerReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	m.removeInbound(s)
 }
 
-// subscriptionReads reads hints.
+// subscriptionReads reads from c as a subscriber, which expects hints.
 func subscriptionReads(_ *testing.T, m *Messenger, c *scriptedConn) {
 	s := &Subscription{m: m, to: Peer{Entity: fuzzPeer.Entity}}
 	s.attach(c)
 	_ = s.read()
 }
 
-// fuzzSeeds returns sequences of frames. Most are valid for one of the roles, and some for none.
+// fuzzSeeds returns the seed corpus: sequences of frames, most of which are valid for one entry of roles. The remaining
+// sequences are invalid for every role.
 func fuzzSeeds() [][]byte {
 	header := func(t wire.Type, counter uint64) wire.Header {
 		return wire.Header{Type: t, Kind: wire.Client, Session: fuzzSession, GID: fuzzPeer.GID, Entity: fuzzPeer.Entity, Counter: counter}
@@ -295,7 +297,7 @@ func fuzzSeeds() [][]byte {
 		frame(header(wire.TypeCredit, 6), wire.AppendBody(nil, &wire.Credit{Done: 100}), nil),
 		frame(answer(7, 1, 0), echo, make([]byte, 20*kib)),
 		frame(answer(8, 2, wire.Failed), failure, nil),
-		frame(ask(2), echo, nil), // repeats the previous counter
+		frame(ask(2), echo, nil), // reuses an earlier message counter
 	}
 	return append(messages,
 		nil,

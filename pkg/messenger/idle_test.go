@@ -24,7 +24,8 @@ func (c *countingConn) progress() (in, out progress) {
 	return in, out
 }
 
-// The watchdog wakes an idle process once a second, and checks connections more often only while they move data.
+// In an idle process the watchdog wakes up only once a second. It checks connections more often only while they are
+// transferring data.
 func TestWatchdogRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, err := New(Config{Entity: fuzzSelf.Entity, GID: fuzzSelf.GID, Transport: noTransport{}})

@@ -79,7 +79,7 @@ func all(wire.Kind, wire.Class) bool { return true }
 
 func insist(wire.Entity) bool { return true }
 
-// Each side learns how the other has authenticated, and rejects it if that method is insufficient.
+// Each side learns how its peer authenticated, and rejects the peer if that method is insufficient.
 func TestProof(t *testing.T) {
 	const client, osd, mon = "client.app", "osd.3", "mon.a"
 	keyed, ticketed := func(p *prover, name string) *messenger.Party { return p.party(name, false) },
@@ -152,7 +152,8 @@ func TestProof(t *testing.T) {
 	}
 }
 
-// checkWho checks what a session knows about its peer. Nothing is authenticated unless both sides have a key.
+// checkWho checks the authenticated identity that a session reports for its peer. There must be none unless both sides
+// have a key.
 func checkWho(t *testing.T, s *messenger.Session, mine, peers *messenger.Party, name string) {
 	t.Helper()
 	who := s.Who()

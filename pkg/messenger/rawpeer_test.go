@@ -91,7 +91,7 @@ func (raw *rawPeer) next() []byte {
 	}
 }
 
-// message returns the header of the next message.
+// message returns the header for the next outgoing message of type t, and advances the message counter.
 func (raw *rawPeer) message(t wire.Type) wire.Header {
 	raw.counter++
 	h := raw.sender

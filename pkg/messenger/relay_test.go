@@ -29,7 +29,7 @@ const (
 	down            // to the side that dialled
 )
 
-// attack makes the attacker change messages from now on.
+// attack installs change as the function that tampers with all subsequent messages.
 func (r *relay) attack(change func(way, int, []byte) [][]byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,7 +67,7 @@ type relayedConn struct {
 	messenger.Conn
 	relay *relay
 	ways  [2]struct {
-		incomplete []byte // the start of a frame
+		incomplete []byte // a partially received frame
 		changed    []byte // modified bytes that are not yet forwarded
 		count      int
 	}

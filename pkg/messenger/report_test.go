@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A report that is queued while its messenger closes is freed, although it is never sent.
+// A report that is queued while its messenger is closing is never sent, but its memory must still be freed.
 func TestReportWhileClosing(t *testing.T) {
 	m, err := New(Config{Entity: wire.Entity{'o', 's', 'd', '.', '1'}, GID: 7, Transport: noTransport{}})
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestTap checks that a tap keeps messages only while a client reads it, counts those that the client has missed, and
-// annotates a reply with the subject of its request.
+// TestTap checks that a tap (a message capture) buffers messages only while a client is reading it, counts the messages
+// that the client missed, and annotates each reply with the subject of its request.
 func TestTap(t *testing.T) {
 	tap := &Tap{}
 	at := time.Now()

@@ -2,8 +2,8 @@ package mon
 
 import "testing"
 
-// These tests run the scripts that show how the monitors handle known attacks. An attack has the same number in every
-// package.
+// These tests run scripts that show how the monitors handle known attacks. The number in a test's name identifies the
+// attack, and is the same in every package.
 
 func TestAttack17_CommandsWithoutCaps(t *testing.T) { check(t, "testdata/h41_commands.txt") }
 

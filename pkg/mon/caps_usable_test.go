@@ -36,8 +36,8 @@ func TestUsableCaps(t *testing.T) {
 	}
 }
 
-// Ineffective caps that an earlier release stored can still be loaded, and the command that created them can be
-// repeated.
+// An earlier release may have stored caps that grant nothing. Such caps must still load, and rerunning the command that
+// created them must still succeed.
 func TestStoredCapsThatPermitNothing(t *testing.T) {
 	t.Parallel()
 	old := authEntity{Mon: `allow r, allow command "osd blocklist"`, OSD: "allow x, allow r"}

@@ -23,8 +23,8 @@ func runLines(t *testing.T, lines ...string) *world {
 	return w
 }
 
-// A backup preserves a required daemon feature. Only backups with such a feature use a format that older releases
-// reject.
+// A backup preserves the daemon features that the cluster requires. If there are any, the backup uses a format that
+// older releases reject; otherwise older releases can still read it.
 func TestBackupKeepsFeatures(t *testing.T) {
 	t.Parallel()
 	for command, want := range map[string]osdmap.Features{"cmd flag ls": 0, "cmd features enable name=balancer": osdmap.FeatureBalancer} {

@@ -15,7 +15,7 @@ func TestQuotaCountsOmap(t *testing.T) {
 	const mib, adopted = softtest.MiB, "the quota of pool data counts omaps from now on"
 	for _, tt := range []struct {
 		name     string
-		recorded uint64 // the quota value recorded as including omap bytes; 0 if none
+		recorded uint64 // the quota value that is marked as covering omap bytes; 0 if none is
 		omap     uint64
 		other    wire.OmapCount // what the primary of the other PG reports
 		want     string

@@ -55,7 +55,8 @@ func TestRebuild(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		sources []Source
-		want    string // epoch, newest epoch seen, missing OSDs; or part of the error
+		// Either the chosen epoch, the newest epoch seen and the missing OSDs, or a substring of the expected error.
+		want string
 	}{
 		{"the newest counts", []Source{fine(kept(t, 0, 1, 4, 0)), fine(kept(t, 1, 3, 9, 0)), fine(kept(t, 2, 2, 8, 0))}, "9 9 []"},
 		{"one was away since before the oldest map", []Source{fine(kept(t, 0, 1, 4, 0)), fine(kept(t, 1, 6, 9, 0))}, "9 9 [osd.2]"},

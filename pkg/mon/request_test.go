@@ -103,7 +103,7 @@ func TestAnswersComeInPages(t *testing.T) {
 }
 
 // TestChangesLeadToTheSameMaps checks hazard H30 of docs/internals/hazards.md. A client that starts with a full map and
-// applies the incrementals in order must get the same maps as the monitors, byte for byte.
+// applies the incrementals in order must end up with maps that are byte-identical to the monitors' maps.
 func TestChangesLeadToTheSameMaps(t *testing.T) {
 	t.Parallel()
 	w := leadingWorld(t)

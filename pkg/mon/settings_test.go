@@ -73,7 +73,7 @@ func TestCanonicalValues(t *testing.T) {
 	bytes, share, yes := Setting{Kind: Bytes}, Setting{Kind: Share}, Setting{Kind: Bool}
 	tests := []struct {
 		setting     *Setting
-		value, want string // empty: an error is expected
+		value, want string // want is empty if parsing value must fail
 	}{
 		{&length, "2s", "2s"}, {&length, "2", "2s"}, {&length, "500ms", "500ms"}, {&length, "1.5m", "90s"}, {&length, "0.25", "250ms"},
 		{&length, "1h", "3600s"}, {&length, "-1s", ""}, {&length, "", ""}, {&length, "soon", ""}, {&length, "1.2.3s", ""}, {&length, "99999999999999s", ""},

@@ -8,7 +8,7 @@ import (
 )
 
 func (w *world) lead(name string, opts options) {
-	if name != "none" { // with "none", messages still go to the previous leader
+	if name != "none" { // after "lead none", messages are still sent to the previous leader
 		w.leader = name
 	}
 	w.term++

@@ -31,7 +31,7 @@ type fakeOSD struct {
 	config     uint64
 	auth       uint64
 	unproven   []string
-	uses       []wire.Use     // reported in the next beacon
+	uses       []wire.Use     // client operation counts to report in the next beacon
 	refused    []wire.Refusal // reported in the next beacon
 	proof      string         // see world.proof
 	term       uint64
@@ -185,7 +185,7 @@ func (w *world) boot(o *fakeOSD, opts options) {
 	w.sendOSD(o, "boot", opts, wire.TypeBoot, b)
 }
 
-// setPGs sets what primaries report about their PGs from now on.
+// setPGs sets the PG statistics that primaries report in subsequent beacons.
 func (w *world) setPGs(plain []string, opts options) {
 	s := wire.PGStat{
 		State: plain[0], Objects: opts.number("objects", 0), Bytes: opts.number("bytes", 0), ToRecover: opts.number("todo", 0), Recovered: opts.number("done", 0),

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// world runs a few monitors with a model of the replicated log, and OSDs that send what a script tells them to send.
+// world runs a few monitors on a model of the replicated log, together with fake OSDs whose messages a script controls.
 // The commands are:
 //
 //	mons a b c [keys=yes auth_cluster_required=cephx …]   create monitors with these settings; lead must follow
@@ -57,8 +57,8 @@ import (
 //
 // See authCommand for the authentication commands.
 //
-// An indented line is an effect of the command: eN is the incremental that creates epoch N, ! is a cluster log line,
-// and -> is a reply.
+// Each indented line shows an effect of the preceding command: eN is the incremental that creates epoch N, ! is a
+// cluster log line, and -> is a reply.
 type world struct {
 	t           *testing.T
 	trace       []string
@@ -69,7 +69,7 @@ type world struct {
 	order       []string
 
 	leader   string
-	winner   string // winner of the election after a leadership transfer; if empty, the transfer's target
+	winner   string // monitor that becomes leader after a leadership transfer; if empty, the requested target does
 	term     uint64
 	log      [][]byte // committed entries
 	hold     bool
@@ -322,8 +322,8 @@ func (w *world) restart(n *node, opts options) {
 	w.queueEvent(n, core.Members{Members: members})
 }
 
-// membersChanged reports the new members to all monitors. A monitor that was restarted also receives the entries that
-// it missed.
+// membersChanged reports a membership change to all monitors. A monitor that is being added also catches up with the
+// leader's state.
 func (w *world) membersChanged(e core.ChangeMembers) {
 	for _, name := range w.order {
 		n := w.mons[name]
@@ -487,7 +487,7 @@ func (w *world) answered(req core.Request, n *node, body any, bulk []byte, err *
 	}
 }
 
-// passTime lets time pass. Timers fire in order, and OSDs send a beacon every second.
+// passTime advances the clock by d. Meanwhile timers fire in order, and OSDs send a beacon every second.
 func (w *world) passTime(d time.Duration) {
 	until := w.now + d
 	for {

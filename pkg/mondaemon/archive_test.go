@@ -105,6 +105,6 @@ func TestArchiveWaitsForTheDisk(t *testing.T) {
 	a.add(records[4:])
 	done := make(chan struct{})
 	close(done)
-	a.run(done) // shutdown flushes the rest
+	a.run(done) // on shutdown, the archiver flushes the remaining records
 	checkArchive(t, dir, records)
 }

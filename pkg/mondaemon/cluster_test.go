@@ -129,7 +129,8 @@ func TestNewClusterWithKeys(t *testing.T) {
 		t.Errorf("a second run: %v", err)
 	}
 	for _, name := range []string{"c.yaml", "c.client.admin.keyring"} {
-		// A real run never leaves a cluster file without keys, so the cluster file is removed too.
+		// Simulate an interrupted run. Such a run never leaves a cluster file without its keyrings, so remove the
+		// cluster file too.
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}

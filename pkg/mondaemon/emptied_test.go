@@ -148,7 +148,7 @@ func TestEmptiedMonitor(t *testing.T) {
 	if err != nil || !strings.Contains(string(id), "replaces 0a000000-0000-4000-8000-000000000001\n") {
 		t.Errorf("identity: %s, %v", id, err)
 	}
-	m.kill("a", "b", "c") // only b and c restart, so the quorum depends on b
+	m.kill("a", "b", "c") // only b and c are restarted, so a quorum forms only if b is a full member
 	m.start("b", "c")
 	m.until("b c", leads)
 	m.never("b", joined)

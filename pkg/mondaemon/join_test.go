@@ -37,7 +37,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 		m.runs[name] = p
 		m.until(name, "ready mon."+name)
 	}
-	// command sends a command from a new client.
+	// command runs a monitor command from a newly opened client.
 	command := func(name string, args client.Args) string {
 		t.Helper()
 		c, err := client.Open(t.Context(), func(o *client.OpenOptions) { o.ClusterFile = m.file })
@@ -75,7 +75,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 	start("a")
 	m.until("a", joined)
 
-	// mon.b moves to another address, and remembers it.
+	// mon.b moves to a new address, and must remember that address.
 	m.kill("b")
 	m.empty("b")
 	start("b", "--public-addr", subnet+"4")
@@ -89,7 +89,7 @@ func TestOutgrowTheClusterFile(t *testing.T) {
 		t.Errorf("mon ls: %s", list)
 	}
 
-	// A client without a cache finds another monitor at the address of mon.a.
+	// A client with no cached monitor addresses can connect again once mon.d has taken over the address of mon.a.
 	start("d", "--public-addr", subnet+"1")
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	if list := command("mon ls", nil); !strings.Contains(list, subnet+"1") {

@@ -279,7 +279,7 @@ func (l *lostMons) excluded(names ...string) {
 		cmd.Env, cmd.Stderr = []string{}, new(bytes.Buffer)
 		return cmd
 	}
-	for range 2 { // on the second start, a marker file in each directory stops them
+	for range 2 { // on the second start, each monitor exits because of a marker file in its directory
 		var all []*exec.Cmd
 		for _, name := range names {
 			cmd := run(name)

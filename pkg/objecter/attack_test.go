@@ -7,7 +7,7 @@ import (
 
 // These tests cover the attacks whose defenses can be observed at the client. Attacks are numbered across all packages.
 
-// all executes script commands and returns what the client does.
+// all executes the given script commands and returns the trace of the client's actions.
 func (p *play) all(lines ...string) string {
 	p.trace.Reset()
 	for _, line := range lines {

@@ -57,7 +57,7 @@ type listing struct {
 func (l *listing) page(from wire.Cursor) *wire.ListReply {
 	events := []core.Event{ListPool{Token: l.token("list"), Pool: Pool{ID: 1}, From: from, Max: 7}}
 	for ; ; events = events[1:] {
-		if len(events) == 0 { // the client pauses before a retry, and gives up at its deadline
+		if len(events) == 0 { // advance time and fire the timer, because the client may be waiting to retry
 			l.now.Mono += 20 * time.Millisecond
 			events = append(events, core.Fired{Key: Timer{}})
 		}

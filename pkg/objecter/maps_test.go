@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestMonitorsGetMoreTime checks that if one monitor does not reply, the client soon tries the next one, but with a
-// longer timeout, because if all monitors are overloaded, more requests only add to the load.
+// TestMonitorsGetMoreTime checks that when a monitor does not reply, the client soon tries the next one with a longer
+// timeout. The timeout grows because all monitors may be overloaded, in which case rapid retries would only add to the
+// load.
 func TestMonitorsGetMoreTime(t *testing.T) {
 	var mons []core.Dest
 	for _, name := range []string{"mon.a", "mon.b", "mon.c"} {

@@ -20,7 +20,8 @@ import (
 // what the client does in response.
 //
 // The cluster has the monitors a, b and c, the OSDs osd.0 to osd.3 on one host each, and pool 1, 'demo', with 3
-// replicas and 4 PGs. The "change" command changes its map, and "maps", "hint" and "push" tell the client.
+// replicas and 4 PGs. The "change" command changes the osdmap, and "maps", "hint" and "push" notify the client of the
+// change.
 //
 //	at TIME                                    set the clock, and let timers fire
 //	change down|up N · flag|noflag NAME · pool|nopool NAME · temp PG OSD… · split PG_NUM · nothing
@@ -63,7 +64,7 @@ type play struct {
 	answers bool // map requests get an immediate reply
 	asked   int  // map requests since the last "monitors" command
 
-	reach  map[string]string // whether pings to an OSD are answered; see the command reach
+	reach  map[string]string // how each OSD responds to pings, as set by the "reach" command
 	events []due
 }
 
@@ -183,7 +184,7 @@ func (p *play) answerMaps(n uint64, as osdmap.Epoch) {
 	p.step(p.mapsFor(n, as))
 }
 
-// mapsFor returns the reply to call n, which is an osdmap request.
+// mapsFor returns the reply to call n, an osdmap request, from a peer whose newest epoch is as.
 func (p *play) mapsFor(n uint64, as osdmap.Epoch) core.Answered {
 	c, ok := p.calls[n]
 	ask, isMaps := c.Body.(*wire.GetMaps)

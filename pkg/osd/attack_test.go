@@ -180,7 +180,7 @@ func TestAttack25_OldTicket(t *testing.T) {
 	p.do(strings.Fields("ticket client.gone 5 73 allow *"))
 	p.do(strings.Fields("ticket osd.9 5 73 allow *"))
 	p.expect("client.gone 7 9 read", wrongPrimary)
-	p.do(strings.Fields("auth time=79")) // 13 hours later; the monitors no longer remember the removal
+	p.do(strings.Fields("auth time=79")) // 13 hours later, the monitors no longer track the client's removal
 	p.do(strings.Fields("at 4s"))
 	p.expect("client.gone 7 9 read", "log in again")
 	p.expect("osd.9 109 9 getmaps", "log in again")
@@ -195,8 +195,8 @@ func TestAttack28_MonitorsAwayForLong(t *testing.T) {
 	p.expect("client.bob 7 9 read", wrongPrimary)
 }
 
-// A client claims an epoch that does not exist, so its messages wait. They must not crowd out messages from other OSDs
-// that are waiting for a real epoch.
+// A client sends messages stamped with an epoch that does not exist, so the OSD queues them to wait for that map. They
+// must not crowd out messages from other OSDs that are waiting for a real epoch.
 func TestClientsCannotFillTheQueueOfWaitingMessages(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)

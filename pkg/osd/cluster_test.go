@@ -83,7 +83,7 @@ func TestMiniClusterForgetsMaps(t *testing.T) {
 	weigh(crush.One)
 	m.run("clean with it", time.Minute, m.clean)
 	m.check(3)
-	for _, o := range m.osds { // the deleted osdmaps are not needed after a restart either
+	for _, o := range m.osds { // the OSDs must also be able to restart without the trimmed osdmaps
 		m.kill(o)
 		m.start(o)
 	}

@@ -81,9 +81,9 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 	}
 }
 
-// A backfill target is too full and later regains space. While full, it causes no writes to be rejected, because it
-// only logs them. It exchanges no leases or writes that could carry news of the free space, but its primary must still
-// learn of the space and resume the backfill.
+// A backfill target is too full and later regains space. While it is full, client writes still succeed, because the
+// target only logs them. No lease or write traffic tells the primary that the target has space again, but the primary
+// must still find out and resume the backfill.
 func TestFullTargetHasSpaceAgain(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)

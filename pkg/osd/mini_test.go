@@ -15,8 +15,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// mini is a small cluster in virtual time, with OSD cores, in-memory stores, links that preserve order, and one monitor
-// that marks an OSD down after two reports. Package sim models a cluster much better, but needs the monitor's core.
+// mini is a small cluster in virtual time, with OSD cores, in-memory stores, order-preserving links, and one fake
+// monitor that marks an OSD down after two failure reports. Package sim models a cluster far more faithfully, but
+// depends on the real monitor core.
 type mini struct {
 	t     *testing.T
 	atlas *atlas // the osdmaps of the monitor
@@ -26,12 +27,12 @@ type mini struct {
 	osds  []*miniOSD
 	reqs  core.Request                                            // last request
 	asked map[core.Request]func(body any, bulk []byte, err error) // callbacks for the replies to requests
-	// Last message id, which a client reuses when it resends a request.
+	// ids is the last message id assigned. A client reuses a request's id when it resends the request.
 	ids    uint64
 	failed map[osdmap.OSDID]map[osdmap.OSDID]bool // for each OSD, the OSDs that reported it as failed
 	stats  map[osdmap.PGID]wire.PGStat
 	logs   strings.Builder
-	set    Settings                               // for OSDs that start from now on
+	set    Settings                               // settings for OSDs that are started later
 	pgs    uint32                                 // number of PGs in the pool
 	table  *placement.Table                       // cache for the primary method
 	loses  func(from *miniOSD, e *core.Send) bool // selects the messages that are lost; may be nil
@@ -42,7 +43,7 @@ type miniOSD struct {
 	core  *Core
 	store *mem.Store
 	gid   wire.GID
-	life  int   // number of starts and kills
+	life  int   // incremented by every start and kill, so that stale events can be ignored
 	exit  error // the error that it exited with
 	ended bool
 }
@@ -193,7 +194,8 @@ func (m *mini) effect(o *miniOSD, e core.Effect) {
 		m.post(o, e)
 	case core.Rename:
 		o.gid = e.GID
-	case core.Ready, core.Recycle, core.Demand: // the OSDs in this test share message buffers and have no keys
+	// Ignore these effects: the OSDs in this test share message buffers and do not use authentication.
+	case core.Ready, core.Recycle, core.Demand:
 	case core.Exit:
 		o.ended, o.exit = true, e.Err
 	case core.Log:
@@ -269,7 +271,8 @@ func (m *mini) call(o *miniOSD, e core.Call) {
 	toLife, req := 0, m.reqs
 	if to != nil {
 		toLife = to.life
-		m.after(500*time.Millisecond, func() { // if the peer was killed meanwhile, its session has ended
+		// fail the call with ErrReset if the peer has been killed in the meantime
+		m.after(500*time.Millisecond, func() {
 			if to.life != toLife {
 				delete(m.asked, req)
 				then(nil, nil, core.ErrReset)

@@ -28,7 +28,7 @@ type play struct {
 	core   *Core
 	starts uint64 // number of incarnations so far
 	gid    wire.GID
-	moved  bool // the OSD starts from a moved store
+	moved  bool // the OSD's store was copied or moved from another location
 	pgs    bool // show the PGs' log output
 
 	now    time.Duration
@@ -40,13 +40,13 @@ type play struct {
 	submits  []core.Submit // transactions waiting to become durable
 
 	atlas   *atlas            // the osdmaps of the monitors
-	mons    string            // argument of the command "monitors"
+	mons    string            // how the monitors behave, as set by the "monitors" command
 	asked   map[int]core.Call // the OSD's pending requests, by number
 	numbers int               // number of the most recent request in asked
 	beacons *wire.BeaconReply // reply to beacons; if nil, beacons stay pending like other requests
 	beacon  string            // the last beacon, as shown
 
-	pings  map[osdmap.OSDID]string // argument of the command "osd"; if empty, pings get replies
+	pings  map[osdmap.OSDID]string // set by the "osd" command; an OSD without an entry replies to pings
 	paths  map[string]string       // like pings, but keyed by OSD and class, such as "osd.1 data"
 	misses map[osdmap.OSDID]bool   // OSDs that cannot reach the ports of osd.0
 
@@ -88,7 +88,7 @@ func (p *play) step(ev core.Event) {
 	}
 }
 
-// put queues an event for the OSD, to be handled after the current one.
+// put queues an event for the OSD to handle after the current event.
 func (p *play) put(ev core.Event) { p.queue = append(p.queue, ev) }
 
 func (p *play) effect(e core.Effect) {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ticket sets the ticket of a sender, as the command "ticket" describes it.
+// ticket executes the script command "ticket", which sets a sender's ticket.
 func (p *play) ticket(w []string) {
 	if w[1] == "none" {
 		delete(p.tickets, w[0])

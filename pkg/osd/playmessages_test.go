@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// message passes the OSD the message that the command "from" describes.
+// message executes the script command "from", which delivers a message to the OSD.
 func (p *play) message(w []string) {
 	who, gid, epoch, what := w[0], w[1], osdmap.Epoch(p.number(w[2])), w[3]
 	args := map[string]string{}

@@ -115,7 +115,7 @@ func unheard(list []wire.Unheard) []string {
 	return words
 }
 
-// refuse fails a call to an OSD that is silent or refuses connections.
+// refuse fails a call to an OSD: immediately if that OSD refuses connections, and with a timeout if it is unresponsive.
 func (p *play) refuse(e core.Call, id osdmap.OSDID) {
 	if p.pings[id] == "refuses" {
 		p.put(core.Unreachable{To: e.To.Peer, Class: e.Class, Refused: true})

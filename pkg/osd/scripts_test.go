@@ -15,9 +15,9 @@ import (
 // TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows
 // what the OSD does in response.
 //
-// The OSD is osd.0. The cluster has six OSDs, two per host, and the monitors a, b and c. The test plays all of the
-// others. It replies to osdmap requests and pings immediately; other requests get a number and wait until a command
-// completes them. PG activity is not shown, except for new intervals after the "pgs" command.
+// The OSD under test is osd.0. The cluster has six OSDs, two per host, and the monitors a, b and c. The test simulates
+// every daemon except osd.0. It replies to osdmap requests and pings immediately; other requests are numbered and stay
+// pending until a command completes them. PG activity is not shown, except for new intervals after the "pgs" command.
 //
 //	mkfs N                                    prepare the store for osd.N
 //	start · restart · crash                   start osd.0 as a new incarnation; the three are the same

@@ -48,7 +48,7 @@ func TestDurations(t *testing.T) {
 	}
 }
 
-// BenchmarkServed measures what the statistics add to each client operation.
+// BenchmarkServed measures the overhead that collecting statistics adds to each client operation.
 func BenchmarkServed(b *testing.B) {
 	var s served
 	one, answer := op{client: true, bytes: 4096}, core.Reply{}

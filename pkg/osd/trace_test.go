@@ -14,7 +14,7 @@ func TestTracedWrite(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 3)
 	m.begin()
-	m.write(1) // so that the object's state is already cached
+	m.write(1) // warm up, so that the traced write finds the object's state cached
 	pool, _ := m.atlas.newest().Pool(1)
 	id := placement.Object{Name: "o0"}.PG(&pool)
 	client, _ := wire.ParseEntity("client.a")

@@ -46,13 +46,13 @@ func TestDrift(t *testing.T) {
 	for _, tt := range []struct {
 		ppm  int64
 		rtt  time.Duration
-		want int32 // tolerance: 300
+		want int32 // expected drift in ppm, to within 300
 	}{
 		{0, time.Millisecond, 0},
 		{500, time.Millisecond, 0},           // too small to be reported
 		{20_000, time.Millisecond, 20_000},   //
 		{-20_000, time.Millisecond, -20_000}, //
-		{20_000, 2 * time.Second, 0},         // the apparent clock skew could be due to the round-trip time
+		{20_000, 2 * time.Second, 0},         // the apparent drift could be explained by the long round-trip time
 	} {
 		var d drift
 		for at := time.Second; at < 30*time.Second; at += 500 * time.Millisecond {

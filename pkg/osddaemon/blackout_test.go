@@ -50,8 +50,8 @@ func TestBlackout(t *testing.T) {
 	}
 
 	must(l.Stop(ctx, "osd.2"))
-	// osd.0 must not be marked down while it is paused: the monitors would reject a store that has no record of its
-	// last boot.
+	// osd.0 must not be marked down while it is paused. It would boot again, and once its newest writes are removed,
+	// the monitors would reject its store for having no record of that boot.
 	_, err = c.MonCommand(ctx, "flag set", client.Args{"flag": "nodown"})
 	must(err)
 	putAll("old")

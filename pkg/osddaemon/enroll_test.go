@@ -34,7 +34,8 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	var registered auth.Key
 	crash := errors.New("crash")
 	for step, end := range []error{crash, crash, nil} {
-		// The three attempts: crash before the monitors have the key, crash before the file is renamed, and succeed.
+		// The first attempt crashes before the monitors have the key, the second crashes before the key file is
+		// renamed, and the third succeeds.
 		func() {
 			defer func() {
 				if r := recover(); r != nil && r != end {
@@ -66,7 +67,8 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	if keys, err := s.Auth("osd.3"); err != nil || keys == nil || keys.Key.Text() != registered.Text() {
 		t.Errorf("the OSD starts with %v, %v", keys, err)
 	}
-	if err := s.enroll(t.Context(), cluster, slog.New(slog.DiscardHandler), nil); err != nil { // the OSD has a key now
+	// Enrolling again must succeed, now that the OSD has a key.
+	if err := s.enroll(t.Context(), cluster, slog.New(slog.DiscardHandler), nil); err != nil {
 		t.Error(err)
 	}
 }

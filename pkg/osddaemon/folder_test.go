@@ -38,7 +38,7 @@ func TestFolderGone(t *testing.T) {
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}
-			for { // the OSD writes its pid before it serves
+			for { // wait for the pid file, which the OSD writes before it starts serving
 				if _, err := os.Stat(filepath.Join(data, "pid")); err == nil {
 					break
 				}

@@ -27,7 +27,7 @@ func TestDistanceOf(t *testing.T) {
 	}
 }
 
-// TestCheckLoopback only compares addresses; nothing listens or connects.
+// TestCheckLoopback tests the check for loopback addresses. It only compares addresses, and opens no sockets.
 func TestCheckLoopback(t *testing.T) {
 	t.Parallel()
 	const public, remote = "2001:db8::5", "tcp://[2001:db8::9]:1"

@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// storeWithLostTail returns a copy of a store's directory, as if the OSD had been killed and its last batch had a
-// flipped bit.
+// storeWithLostTail returns a copy of a store's directory that looks as if the OSD had been killed and a bit had then
+// flipped in its last journal batch.
 func storeWithLostTail(t *testing.T, data string) string {
 	t.Helper()
 	killed := t.TempDir()

@@ -70,7 +70,7 @@ func TestCopiedFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	must(l.Pause(t.Context(), "osd.2")) // so that all files of the copy are from the same moment
+	must(l.Pause(t.Context(), "osd.2")) // pause the OSD, so that the copy of its files is consistent
 	out, err := exec.Command("cp", "-a", folder, copied).CombinedOutput()
 	must(l.Resume(t.Context(), "osd.2"))
 	if err != nil {

@@ -163,7 +163,7 @@ func testSIGTERM(t *testing.T, data, file string) {
 		t.Fatal(err)
 	}
 	defer cmd.Process.Kill()
-	for { // the OSD writes its addresses before it serves
+	for { // wait for addrs.json, which the OSD writes before it starts serving
 		if b, err := os.ReadFile(filepath.Join(data, "addrs.json")); err == nil {
 			for _, name := range listenerNames {
 				if !strings.Contains(string(b), `"`+name+`": "tcp://127.0.0.1:`) {

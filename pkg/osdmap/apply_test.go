@@ -56,8 +56,8 @@ func checkRefused(t *testing.T, m *Map, c *Change, want error, text string) {
 	}
 }
 
-// TestApplyRefusesInvalidChanges checks the error of each Change. In the map, OSDs 0 to 5 are up, 6 is down, and 7 does
-// not exist.
+// TestApplyRefusesInvalidChanges checks the error that Apply returns for each invalid Change. In the starting map, OSDs
+// 0 to 5 are up, 6 is down, and 7 does not exist.
 func TestApplyRefusesInvalidChanges(t *testing.T) {
 	t.Parallel()
 	m := next(t, testMap(t, 4, 2), func(c *Change) {
@@ -187,7 +187,7 @@ func TestEmptyChangeIncrementsEpoch(t *testing.T) {
 
 func TestEpochsOfOSD(t *testing.T) {
 	t.Parallel()
-	m := testMap(t, 3, 2) // up at epoch 2
+	m := testMap(t, 3, 2) // all OSDs came up in epoch 2
 	check := func(want OSD) {
 		t.Helper()
 		got, ok := m.OSD(1)

@@ -138,7 +138,7 @@ func TestParseDumpReadsRealCluster(t *testing.T) {
 	if _, err := DecodeMap([]byte(encoded(t, m))); err != nil {
 		t.Errorf("does not read back: %v", err)
 	}
-	next(t, m, func(c *Change) { c.OSDs[0] = OSDChange{Down: true} }) // the map accepts Changes
+	next(t, m, func(c *Change) { c.OSDs[0] = OSDChange{Down: true} }) // a Change can be applied to the parsed map
 }
 
 // TestParseDumpAcceptsVariants checks that fields which do not affect placement may be missing, empty or unknown. A

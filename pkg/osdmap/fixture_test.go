@@ -55,7 +55,7 @@ func testBoot(id OSDID, run uint64) *Boot {
 	return boot
 }
 
-// next returns the map after a Change that edit fills in.
+// next returns the map that results from applying a Change to m. The function edit fills in the Change.
 func next(t testing.TB, m *Map, edit func(*Change)) *Map {
 	t.Helper()
 	c := m.Next(m.Modified() + 1000)

@@ -93,7 +93,9 @@ func (s *model) edit(t *rapid.T, c *Change) {
 			p.PGNum = rapid.Uint32Range(1, 9).Draw(t, "pg_num")
 			p.PGPNum = p.PGNum
 		}
-		if !touches(c, id) { // a mapping in this Change may assume the old size
+		// Keep the pool's size if this Change already sets a mapping in the pool, because that mapping assumes the old
+		// size.
+		if !touches(c, id) {
 			p.Size = rapid.Uint32Range(2, 5).Draw(t, "size")
 		}
 		p.Quota.MaxBytes = rapid.Uint64().Draw(t, "quota")

@@ -26,8 +26,8 @@ func TestChildrenInheritMappings(t *testing.T) {
 	})
 	after := next(t, before, func(c *Change) {
 		resize(before, func(p *Pool) { p.PGNum = 99 })(c)
-		c.PGTemp[PGID{1, 2}] = nil  // the removal also applies to the PG's children
-		c.PGTemp[PGID{1, 65}] = nil // an edit overrides what a child inherits
+		c.PGTemp[PGID{1, 2}] = nil  // this PG's new children get no pg_temp either
+		c.PGTemp[PGID{1, 65}] = nil // an explicit entry overrides what a child inherits from its parent
 		c.PGTemp[PGID{1, 97}] = []OSDID{3}
 	})
 	wantTemps := map[PGID][]OSDID{{1, 1}: {0, 1}, {1, 33}: {0, 1}, {1, 97}: {3}, {2, 1}: {3}}
@@ -77,7 +77,7 @@ func TestTargetsAndFeaturesAreEncodedOnlyIfUsed(t *testing.T) {
 	t.Parallel()
 	before := testMap(t, 4, 1)
 	plain := next(t, before, func(c *Change) {
-		// the targets are already reached, so they are cleared
+		// pg_num and pgp_num already equal these targets, so the targets are cleared.
 		resize(before, func(p *Pool) { p.PGNumTarget, p.PGPNumTarget = 32, 32 })(c)
 		c.Require = 0
 	})

@@ -15,7 +15,7 @@ func TestGuard(t *testing.T) {
 	}
 	for _, c := range []struct {
 		host         string
-		local, other bool // whether the host is accepted on a loopback listener, and on any other
+		local, other bool // whether the host is accepted by a loopback listener and by a non-loopback one
 	}{
 		{"127.0.0.1:9283", true, true},
 		{"127.0.0.1", true, true},

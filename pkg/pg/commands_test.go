@@ -183,7 +183,7 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 		o.store.Commit(n)
 	case "mark":
 		o.marked = o.store.Clone()
-	case "revert": // the end of the journal is corrupt: everything since the mark is lost
+	case "revert": // simulate a corrupt journal tail: lose every write since the "mark" command
 		o.store = o.marked
 	case "wipe":
 		*o = testOSD{id: o.id, store: mem.New(mem.Config{Stepped: true}), uuid: o.uuid, gid: o.gid, reqs: o.reqs, printed: o.printed}
@@ -267,7 +267,7 @@ func (w *world) boot(c *osdmap.Change, o *testOSD) {
 		w.start(o)
 		w.settle()
 	}
-	// The OSD has seen itself marked down, so it needs a new gid (protocol 1.4).
+	// If the map already has this gid, the OSD has seen itself marked down, so it needs a new gid (protocol 1.4).
 	if have, _ := w.newest().OSD(o.id); have.GID == uint64(o.gid) {
 		w.gids++
 		w.net.lose(o.id)

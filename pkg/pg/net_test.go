@@ -43,7 +43,7 @@ type message struct {
 	over     bool
 }
 
-// rule holds, drops or refuses messages.
+// rule is a network fault that holds, drops or rejects matching messages.
 type rule struct {
 	from, to osdmap.OSDID // -1 matches any OSD
 	typ      string       // empty matches any type
@@ -118,7 +118,7 @@ func (n *network) put(m *message) {
 	n.queue = append(n.queue, m)
 }
 
-// deliver delivers all messages that are not held.
+// deliver delivers all queued messages that no rule holds back, and reports whether any message left the queue.
 func (n *network) deliver() bool {
 	waiting := n.queue
 	n.queue = nil

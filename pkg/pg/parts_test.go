@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// parts lists the types that make up each part (component) of the PG. Only the methods of a part may use the fields of
-// its types.
+// parts groups the PG's types into components, called parts. A type's fields may be accessed only by methods of types
+// in the same part.
 var parts = [][]string{
 	{"peering", "authority"},
 	{"lease", "leaseRound"},

@@ -32,7 +32,7 @@ type chaos struct {
 	rand    *core.Rand
 	lines   []string
 	words   int
-	open    map[string]string // commands without a final reply, by word
+	open    map[string]string // commands still awaiting a final reply, keyed by the word that they append
 	acked   map[string]bool
 	objects []string
 	rotten  bool // a replica may still be corrupt

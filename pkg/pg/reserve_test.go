@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestPolicies checks which reservations each kind of work requests, and which grant lets it start. Of the members
-// osd.1 and osd.2, only osd.2 is missing an object.
+// TestPolicies checks which reservations recovery and scrub request, and after which grant each may start. The PG's
+// other members are osd.1 and osd.2, and only osd.2 is missing an object.
 func TestPolicies(t *testing.T) {
 	for _, test := range []struct {
 		name   string

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scrubbed returns a cluster with a freshly scrubbed PG, and one of its replicas. It also returns, as order, a delayed
-// repair request to that replica for an object in the last scrub chunk.
+// scrubbed returns a cluster with a freshly scrubbed PG, and one of the PG's replicas. The third result, order, is a
+// delayed request for that replica to repair an object in the last scrub chunk.
 func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	w = &world{t: t}
 	for _, line := range []string{"cluster 3", "write c1 a 1", "ask pg scrub", "wait 2s"} {
@@ -65,9 +65,10 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 	w, copy, order := scrubbed(t)
 	k := w.key("a")
 	copy.Step(w.time(w.osds[1]), order)
-	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // as a push does
+	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // simulate the recovery push that repairs the object
 	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.scrub.chunk, End: true}}
-	// A repeated request for the chunk must not make the replica forget the repair request.
+	// A duplicate scrub request for the chunk must not make the replica forget that it has already handled the repair
+	// request.
 	copy.Step(w.time(w.osds[1]), ask)
 	copy.Step(w.time(w.osds[1]), order)
 	if n := copy.own.missing.len(); n != 0 {

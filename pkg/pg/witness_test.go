@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestAbsenceAfterUncleanStop checks that an OSD without a replica of a PG reports the absence as confirmed only if it
-// has never stopped uncleanly.
+// TestAbsenceAfterUncleanStop checks how an OSD reports that it has no replica of a PG. The report counts as confirmed
+// only if the OSD has never had an unclean shutdown.
 func TestAbsenceAfterUncleanStop(t *testing.T) {
 	t.Parallel()
 	w := &world{t: t}

@@ -42,7 +42,7 @@ type world struct {
 	steps   int
 }
 
-// testOSD is one OSD: a store, and a PG while it runs.
+// testOSD is one simulated OSD. It always has a store, and has a PG instance only while it is running.
 type testOSD struct {
 	id                osdmap.OSDID
 	store             *mem.Store
@@ -62,7 +62,7 @@ type testOSD struct {
 	reqs              map[core.Request]*message
 	rate              int64
 	missed            time.Duration // how long its monotonic clock was stopped
-	used              uint64        // reported usage of a store of 1,000,000 bytes; 0: nearly empty
+	used              uint64        // reported bytes used, out of 1,000,000; 0 means nearly empty
 	ownReservation    bool          // local recovery reservation, held as primary
 	remoteReservation bool          // remote recovery reservation, held as a replica
 	scrubs            [2]bool       // local and remote scrub reservations
@@ -331,7 +331,8 @@ func (w *world) step(o *testOSD, ev any) {
 	_, tick := ev.(Tick)
 	early := tick && !now.After(o.pg.Due())
 	effects := o.pg.Step(now, ev)
-	if early && len(effects) > 0 { // a real OSD would not have delivered this tick
+	// A real OSD delivers a tick only when it is due, so an early tick must have no effects.
+	if early && len(effects) > 0 {
 		w.t.Fatalf("osd.%d: a tick that was not due had effects: %+v", o.id, effects)
 	}
 	w.carryOut(o, effects)
@@ -512,7 +513,7 @@ func (w *world) ids(s string) []osdmap.OSDID {
 
 func (w *world) osd(s string) *testOSD { return w.osds[w.ids(s)[0]] }
 
-// compare compares the acting replicas.
+// compare checks that all replicas in the acting set hold the same objects.
 func (w *world) compare() {
 	var first string
 	acting := w.view(w.newest().Epoch()).Mapping.Acting

@@ -72,7 +72,7 @@ func TestAtlasReturnsSharedResults(t *testing.T) {
 	if mapper, _ := a.Mapper(m); mapper != next.Mapper() {
 		t.Error("a map has two mappers")
 	}
-	m = chain[0] // no longer in the cache
+	m = chain[0] // start again from a map that has been evicted from the cache
 	for _, b := range changes {
 		if m, err = a.Apply(m, b); err != nil {
 			t.Fatal(err)

@@ -76,7 +76,8 @@ func TestCompareNeedsDevices(t *testing.T) {
 	}
 }
 
-// TestWhyEndsInTheMapping checks that the items accepted in the last choose step are the raw mapping.
+// TestWhyEndsInTheMapping checks that, in the explanation that Why returns, the items accepted by the last choose step
+// equal the raw mapping.
 func TestWhyEndsInTheMapping(t *testing.T) {
 	t.Parallel()
 	m := small(t)

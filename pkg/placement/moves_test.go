@@ -57,7 +57,7 @@ func TestCompareTables(t *testing.T) {
 	const none = osdmap.NoOSD
 	for _, c := range []struct {
 		name          string
-		plan          string // difference between the maps; matters for OSDs that are gone
+		plan          string // edits that lead from the first map to the second, such as removing an OSD
 		pool          osdmap.PoolID
 		before, after ups
 		remapped      int
@@ -89,7 +89,7 @@ func TestCompareTables(t *testing.T) {
 				}
 			}
 			before, after := withUp(t, m, c.pool, c.before...), withUp(t, next, c.pool, c.after...)
-			for i := range after.pools { // the other pools are empty, before and after
+			for i := range after.pools { // give all other pools empty mappings in both tables
 				if after.pools[i].pool.ID != c.pool {
 					after.pools[i].pgs = make([]Mapping, after.pools[i].pool.PGNum)
 					before.pools[i] = after.pools[i]
@@ -98,7 +98,7 @@ func TestCompareTables(t *testing.T) {
 			got := CompareTables(before, after, func(osdmap.PGID) uint64 { return 10 })
 			want := &Moves{PGs: 72, Remapped: c.remapped, Copies: c.copies, Least: c.least, Bytes: 10 * uint64(c.copies),
 				LeastBytes: 10 * uint64(c.least), Flows: c.flows, Short: c.short, Idle: got.Idle, Shared: got.Shared}
-			want.Short.Before += 48 // PGs of the pools without mappings
+			want.Short.Before += 48 // the other pools' 48 PGs have empty mappings, so they count as undersized
 			want.Short.After += 48
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("\n got %+v\nwant %+v", got, want)
@@ -116,7 +116,7 @@ func TestMovesOfSplitAndMergedPGs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for plan, want := range map[string]struct {
-		pgs  int // including the 48 of the other pools
+		pgs  int // expected total, including the 48 PGs in other pools
 		size uint64
 	}{"pool set rep pg_num 64": {112, 250}, "pool set rep pg_num 4": {64, 1000}, "pool set rep size 4": {64, 1000}} {
 		m := movesOf(t, sixteen, plan)
@@ -209,8 +209,8 @@ func TestImagineAppliesEdits(t *testing.T) {
 	}
 }
 
-// TestAllUpIn checks that missing OSDs are created, that all OSDs end up marked up and in, and that only devices
-// without a CRUSH weight get a new one.
+// TestAllUpIn checks that AllUpIn creates missing OSDs, marks all OSDs up and in, and assigns a CRUSH weight only to
+// devices that have none.
 func TestAllUpIn(t *testing.T) {
 	t.Parallel()
 	m, err := Imagine(small(t), "osd out 4; crush weight osd.5 0; crush weight osd.6 0.5; osd reweight 7 0.5")

@@ -171,8 +171,8 @@ func drawEdit(t *rapid.T, m *osdmap.Map, c *osdmap.Change) {
 	}
 }
 
-// TestNextAfterPGNumChanged checks the number of mappings after pg_num changes, both when it reaches pgp_num and when
-// it goes beyond.
+// TestNextAfterPGNumChanged checks the number of mappings after pg_num is lowered to pgp_num, and after it is raised
+// further above pgp_num.
 func TestNextAfterPGNumChanged(t *testing.T) {
 	t.Parallel()
 	m := changed(t, small(t), func(c *osdmap.Change) {
@@ -243,8 +243,8 @@ func TestNextSharesUnchangedPools(t *testing.T) {
 	}
 }
 
-// TestNextAfterTwoOut marks all pairs of 12 OSDs out, one at a time. Rule "two" chooses more OSDs than fit into a
-// mapping, so marking out an OSD can change a mapping that does not contain it.
+// TestNextAfterTwoOut marks out every pair among 12 OSDs, one OSD after the other. Rule "two" chooses more OSDs than
+// fit in a mapping, so marking an OSD out can change a mapping that does not contain that OSD.
 func TestNextAfterTwoOut(t *testing.T) {
 	t.Parallel()
 	start := small(t)

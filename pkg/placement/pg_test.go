@@ -141,7 +141,7 @@ func TestNamespaceAndKey(t *testing.T) {
 	}
 }
 
-// TestStableModSplitsOnePG checks that only one PG splits when n grows by one.
+// TestStableModSplitsOnePG checks that raising the number of PGs by one splits exactly one PG.
 func TestStableModSplitsOnePG(t *testing.T) {
 	t.Parallel()
 	for n := uint32(1); n < 200; n++ {

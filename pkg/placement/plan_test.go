@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// movesOf returns what moves when a plan is applied to a map, assuming that every PG has 1000 bytes.
+// movesOf returns the data movement caused by applying a plan to a map, assuming that every PG holds 1000 bytes.
 func movesOf(t *testing.T, m *osdmap.Map, plan string) *Moves {
 	t.Helper()
 	before, err := NewTable(m)
@@ -159,7 +159,8 @@ func TestAllUpInKeepsStores(t *testing.T) {
 	}
 }
 
-// TestUnreached checks that OSDs are reported if no rule reaches their bucket or if they have no CRUSH weight.
+// TestUnreached checks that an OSD is reported as unused if no CRUSH rule reaches its bucket or if it has no CRUSH
+// weight.
 func TestUnreached(t *testing.T) {
 	t.Parallel()
 	m := small(t)

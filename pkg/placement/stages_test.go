@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// changed returns the map after a Change that fill populates.
+// changed returns the map that results from applying a Change to m. The function fill populates the Change.
 func changed(t testing.TB, m *osdmap.Map, fill func(*osdmap.Change)) *osdmap.Map {
 	t.Helper()
 	next, err := applyChange(m, fill)

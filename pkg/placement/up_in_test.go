@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestInUp checks that down OSDs get their PGs back and out OSDs do not.
+// TestInUp checks that InUp marks down OSDs up again, which restores their PG mappings, but leaves OSDs that are out
+// unchanged.
 func TestInUp(t *testing.T) {
 	t.Parallel()
 	healthy, err := Imagine(small(t), "osd out 7")

@@ -84,7 +84,7 @@ func TestEngineErrors(t *testing.T) {
 	refused("argument 1", "do", `["kill"]`)
 	ask[any](t, &e, "finish")
 	refused("the run has ended", "do", `[{"do": "heal"}]`)
-	ask[any](t, &e, "advance", 500_000_000, 600_000) // returns immediately
+	ask[any](t, &e, "advance", 500_000_000, 600_000) // returns immediately, because the run has already ended
 }
 
 func TestLessons(t *testing.T) {

@@ -12,7 +12,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// TestObjects pages through a pool, stores the largest object, and reads it while its replicas fail.
+// TestObjects pages through a pool's listing, stores an object of the maximum size, and reads that object while its
+// replicas fail.
 func TestObjects(t *testing.T) {
 	t.Parallel()
 	var e Engine

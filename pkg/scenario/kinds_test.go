@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestKindLabels checks that both names of a fault kind resolve to that kind and no other, and that files accept both.
+// TestKindLabels checks that a fault kind's name and its user-facing label both resolve to that kind, and that scenario
+// files accept either one.
 func TestKindLabels(t *testing.T) {
 	t.Parallel()
 	for i, k := range Kinds {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// third is a fake random source that always picks the third of its choices.
+// third is a fake random source that always picks the third option.
 type third struct{}
 
 func (third) IntN(int) int { return 2 }

@@ -21,8 +21,8 @@ func TestParseDuration(t *testing.T) {
 	}
 }
 
-// TestParseSelector checks that a selector accepts a host or rack by name (h1, r2) or by number, but an OSD only by
-// number.
+// TestParseSelector checks that a selector accepts a host or rack either by name (h1, r2) or by number, but accepts an
+// OSD only by number.
 func TestParseSelector(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{"host h1": "host h1", "host 1": "host h1", "rack r2": "rack r2", "osd.3": "osd.3"} {

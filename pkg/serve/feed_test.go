@@ -147,7 +147,7 @@ func TestPartialFrames(t *testing.T) {
 			t.Errorf("frame %d has %d PGs, want %d; partial %v, home %v", i, len(frame.PGs.PGs), want, frame.Partial, frame.Home)
 		}
 	}
-	f.pgs-- // a pool was removed
+	f.pgs-- // simulate the removal of a pool
 	f.add(1)
 	if frame := read(t, r); frame.Partial || len(frame.PGs.PGs) != fewPGs {
 		t.Errorf("after a PG was removed: %d PGs, partial %v", len(frame.PGs.PGs), frame.Partial)
@@ -164,7 +164,8 @@ func TestGap(t *testing.T) {
 		pause time.Duration
 		want  bool
 	}{
-		{"a page was open", true, 20 * time.Second, false}, // a large cluster can take this long per frame
+		// polling a large cluster can take this long, so it is not a gap
+		{"a page was open", true, 20 * time.Second, false},
 		{"no page was open", false, 20 * time.Second, true},
 		{"a page was opened again soon", false, 2 * time.Second, false},
 		{"the machine slept", true, time.Hour / 6, true},
@@ -247,7 +248,7 @@ func TestFeedIsBounded(t *testing.T) {
 
 	f = newFrames(t, fewPGs+1)
 	f.add(1)
-	f.feed.most = 3 * f.feed.bytes // three complete frames
+	f.feed.most = 3 * f.feed.bytes // limit the feed to the size of three complete frames
 	f.add(15 * keyEvery)
 	if f.feed.bytes > f.feed.most {
 		t.Errorf("%d bytes, want at most %d", f.feed.bytes, f.feed.most)

@@ -18,7 +18,7 @@ import (
 	"zeph/zephtest"
 )
 
-// site is a running server.
+// site is a running web UI server under test.
 type site struct {
 	t    *testing.T
 	base string

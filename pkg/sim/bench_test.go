@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// speeds are the clusters that "make bench-sim" measures. Their daemons have default settings, and there are no faults.
+// speeds lists the clusters that "make bench-sim" benchmarks. Their daemons use default settings, and no faults are
+// injected.
 var speeds = []struct {
 	name string
 	s    scenario.Scenario

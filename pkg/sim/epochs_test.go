@@ -15,7 +15,8 @@ import (
 
 var manyEpochs = flag.Int("epochs", 400, "number of epochs that pass while an OSD is away (R42)")
 
-// TestAwayForWeeks restarts an OSD after more epochs than the monitors keep. Its disk has only the earliest maps.
+// TestAwayForWeeks restarts an OSD that has missed more osdmap epochs than the monitors retain. Its disk holds only the
+// cluster's earliest maps.
 func TestAwayForWeeks(t *testing.T) {
 	t.Parallel()
 	s := calmScenario(scenario.Scenario{Mons: 1, OSDs: 5, PGs: 4, Workload: scenario.Workload{Writers: 1, Readers: 1, Lanes: 1, Objects: 8, Think: time.Second}})

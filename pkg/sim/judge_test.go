@@ -26,8 +26,8 @@ func TestJudgeNoticesRates(t *testing.T) {
 
 var reached = flag.Int("reached", 0, "run the seeds from 1 to this one, and fail if they do not reach every rare state (make sim-reached)")
 
-// asked lists the rare states that random seeds seldom or never reach, each with the settings or faults that the test
-// configures explicitly to reach it.
+// asked lists rare states that random seeds seldom or never reach. Each entry gives the settings or faults that the
+// test uses to force that state.
 var asked = []struct {
 	state  string
 	faults []string
@@ -70,8 +70,8 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// TestBeyondTheBudget makes all disks lose acknowledged writes, which no cluster can detect. The cluster must keep
-// running and must never return data that was not written.
+// TestBeyondTheBudget makes all disks lose acknowledged writes, a failure that no cluster can detect. Even so, the
+// cluster must keep running and must never return data that no client wrote.
 func TestBeyondTheBudget(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 5; seed++ {

@@ -83,8 +83,8 @@ func (l *logWorld) Heal(m int) {
 	n.Resume()
 }
 
-// TestLogKeepsTheContract checks that the modeled log gives the same guarantees as the real one, with and without
-// injected misbehavior.
+// TestLogKeepsTheContract checks that the simulated replicated log gives the same guarantees as the real one, with and
+// without injected misbehavior.
 func TestLogKeepsTheContract(t *testing.T) {
 	for name, cfg := range map[string]LogConfig{
 		"well behaved": {},

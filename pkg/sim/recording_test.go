@@ -23,7 +23,7 @@ func TestRecord(t *testing.T) {
 	if first.Partial || first.Tree == nil || first.Home == nil || len(first.PGs.PGs) != 8 {
 		t.Errorf("the first frame is not whole: %+v", first)
 	}
-	states := make(map[string]string) // by PG, as the web UI stores them
+	states := make(map[string]string) // state of each PG, accumulated as the web UI does
 	line := uint64(0)
 	dead := false
 	for _, f := range frames {

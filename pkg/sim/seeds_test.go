@@ -38,7 +38,7 @@ var regressions = []struct {
 		"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")}},
 }
 
-// soaked returns a scenario from "make soak", with the fault kinds that were picked when it exposed a bug.
+// soaked returns the named "make soak" scenario, with the fault kinds that were enabled in the run that exposed a bug.
 func soaked(name, kinds string) *scenario.Scenario {
 	s := read("../../scripts/soak-sim/" + name + ".yaml")
 	for _, kind := range strings.Fields(kinds) {

@@ -11,7 +11,9 @@ import (
 // would then report a violation although the cores are correct.
 func TestSeedsDrawOnlyFairFaults(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(100_000) { // for about one seed in several hundred, the first attempt picks no fault kind
+	// Try many seeds, because only one in several hundred picks no fault kind on the first attempt and has to pick
+	// again.
+	for seed := range uint64(100_000) {
 		var s settings
 		s.drawFaults(core.RandFor(seed, "faults"), nil)
 		if len(s.Faults) == 0 {

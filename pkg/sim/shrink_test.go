@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// inventedRun returns the report of a fake run. The run fails if it has one particular step, one particular fault and
-// two particular operations. In addition, it must have enough operations in total or an odd value of Luck.
+// inventedRun returns the report of a fake run. The run fails only if it includes one particular step, one particular
+// fault and two particular operations, and if it also has either enough operations in total or an odd value of Luck.
 func inventedRun(o Options) *Report {
 	r := &Report{Scenario: scenario.Scenario{Mons: 3, OSDs: 5, PGs: 8, Seconds: 20, End: scenario.Lost}, Began: 4 * time.Second}
 	r.Scenario.Workload.Objects, r.Scenario.Steps = 6, make([]scenario.Step, 9)

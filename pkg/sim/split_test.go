@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSplits runs a few seeds of the scenario in which a pool grows under faults.
+// TestSplits runs a few seeds of the scenario in which a pool's PGs split while faults are injected.
 func TestSplits(t *testing.T) {
 	t.Parallel()
 	// With the last two seeds, a page of an object listing ends just before an object whose key is corrupt.

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSpelledOut checks that a run stays the same when the injected faults (strikes) and operations of its report are
-// passed as options.
+// TestSpelledOut checks that a run is reproduced exactly when the injected faults (strikes) and operations listed in
+// its report are passed back in as explicit options.
 func TestSpelledOut(t *testing.T) {
 	t.Parallel()
 	asked := Options{Seed: 17, Seconds: 6, Faults: []string{"crash", "client", "isolate", "cut"}}

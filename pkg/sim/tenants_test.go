@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/history"
 )
 
-// TestTenants checks that clients with limited caps can do what the caps permit and nothing else. The checkers do most
-// of the work.
+// TestTenants checks that clients with limited caps can do what the caps permit and nothing else. Most of the
+// assertions are made by the simulator's checkers.
 func TestTenants(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {

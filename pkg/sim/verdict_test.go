@@ -16,8 +16,9 @@ import (
 )
 
 // beliefLag returns how long the monitors' view may lag behind the checkers' ground truth. An unresponsive OSD is
-// marked down only after a 2 s grace period, and the primaries report their new PG states after that. "served" may lag
-// longer, because OSDs report individual blocked operations only after osd_op_complaint_time.
+// marked down only after a 2 s grace period, and only then do the primaries report their new PG states. The claim that
+// clients are "served" may lag longer, because OSDs report individual blocked operations only after
+// osd_op_complaint_time.
 func beliefLag(what string) time.Duration {
 	if what == "served" {
 		return 36 * time.Second
@@ -39,7 +40,7 @@ func TestVerdict(t *testing.T) {
 			if err := l.Begin(); err != nil {
 				t.Fatal(err)
 			}
-			since := make(map[string]time.Duration) // for each wrong statement of zeph status, when it first appeared
+			since := make(map[string]time.Duration) // when each incorrect claim in zeph status first appeared
 			for at := time.Duration(0); at <= time.Duration(s.Seconds)*time.Second && !t.Failed(); at += frameEvery {
 				l.Advance(at)
 				f := l.Frame(1<<60, "")
@@ -98,7 +99,8 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	}
 	for _, object := range c.names {
 		acked, ok := c.acked[object]
-		if !ok || acked.removed || c.lastRemove[object] >= acked.begun { // the object may not exist
+		// skip objects that were never acknowledged or may have been removed
+		if !ok || acked.removed || c.lastRemove[object] >= acked.begun {
 			continue
 		}
 		copies := 0
@@ -114,7 +116,7 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	return wrong
 }
 
-// names reports whether a headline names a daemon, or gives the number of affected daemons.
+// names reports whether a headline mentions the named daemon, or instead refers to a group of OSDs or a host.
 func names(headline, name string) bool {
 	return strings.Contains(headline+" ", name+" ") || strings.Contains(headline, name+",") || strings.Contains(headline, " OSDs ") || strings.HasPrefix(headline, "Host")
 }

@@ -23,7 +23,7 @@ func TestFull(t *testing.T) {
 		{100, 0, ^uint64(0), true},
 		{tb, tb / 100 * 96, tb / 200, false},
 		{tb, tb / 100 * 96, tb / 50, true},
-		{^uint64(0), 0, 1 << 63, false}, // no overflow
+		{^uint64(0), 0, 1 << 63, false}, // the calculation must not overflow
 	}
 	for _, tt := range tests {
 		if got := (store.Stats{Size: tt.size, Used: tt.used}).Full(tt.n); got != tt.want {
@@ -32,8 +32,8 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// TestVersionIsWires checks that store.Version and wire.PGVersion convert to each other. It does not compile if the
-// types differ.
+// TestVersionIsWires checks that store.Version and wire.PGVersion are convertible to each other. The test fails to
+// compile if their fields differ.
 func TestVersionIsWires(t *testing.T) {
 	v := store.Version{Epoch: 12, Seq: 345}
 	w := wire.PGVersion(v)

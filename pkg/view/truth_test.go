@@ -44,7 +44,7 @@ func state(name string, s State) func(*Frame) {
 	return daemon(name, func(d *Daemon) { d.State = s })
 }
 
-// noticed makes the map show an OSD as down.
+// noticed returns a change that marks an OSD down in the frame, as if the monitors had noticed its failure.
 func noticed(id osdmap.OSDID) func(*Frame) {
 	return func(f *Frame) { down(id)(f.Status); f.Tree.Nodes[id].Status = "down"; f.Status.OSDs.Up-- }
 }

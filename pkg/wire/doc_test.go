@@ -61,7 +61,7 @@ func checkRow(t *testing.T, name string, from, to int) {
 		t.Errorf("the header has no field %s", name)
 	}
 	before := h.Append(nil)
-	if set == nil { // these bytes are the same in every header
+	if set == nil { // the field is constant, so there is nothing to invert
 		clear(before[from:to])
 	} else {
 		set()

@@ -9,7 +9,7 @@ func TestParseEntity(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		want Kind // 0: rejected
+		want Kind // 0 if the name must be rejected
 	}{
 		{"mon.a", Mon},
 		{"osd.3", OSD},

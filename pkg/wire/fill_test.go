@@ -70,5 +70,5 @@ func bodies() []any {
 
 func nameOf(body any) string { return reflect.TypeOf(body).Elem().Name() }
 
-// fresh returns an empty body of the same type.
+// fresh returns a new, zeroed message body of the same type as body.
 func fresh(body any) any { return reflect.New(reflect.TypeOf(body).Elem()).Interface() }

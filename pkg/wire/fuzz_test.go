@@ -18,7 +18,8 @@ func FuzzHeader(f *testing.F) {
 			if named := (*Error)(nil); !errors.As(err, &named) || !named.Code.Known() {
 				t.Fatalf("an error without a code: %v", err)
 			}
-			if errors.Is(err, UnknownFlag) { // receivers tolerate this error, so it must not mask a fatal one
+			// Receivers tolerate UnknownFlag, so it must not mask a fatal error in the same header.
+			if errors.Is(err, UnknownFlag) {
 				b[offFlags], b[offFlags+1], b[offNeed] = 0, 0, 0
 				if _, err := ParseHeader(b, frame); err != nil {
 					t.Fatalf("after the unknown flags were removed: %v", err)

@@ -13,8 +13,8 @@ import (
 
 var update = flag.Bool("update", false, "add new numbers to testdata/*.txt")
 
-// Numbers on the wire never change meaning. The golden files list every number ever assigned. The -update flag adds new
-// numbers to them, but fails if a listed number has disappeared.
+// The numbers that the wire protocol assigns must never change meaning. The golden files list every number ever
+// assigned. The -update flag adds new numbers to the files, but fails if a listed number has disappeared.
 func TestNumbersKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
 	for name, now := range map[string][]string{

@@ -40,7 +40,7 @@ func TestHeaderIsDecodedAsEncoded(t *testing.T) {
 	})
 }
 
-// Other programs send these bytes, so their meaning must never change.
+// Other implementations send headers in this exact encoding, so it must never change.
 func TestHeaderIsStable(t *testing.T) {
 	t.Parallel()
 	want := append([]byte("ZEPH\x01\x00\x06\x00\x88\x13\x00\x00\x02\x03\x08\x00"+

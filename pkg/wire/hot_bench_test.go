@@ -80,7 +80,7 @@ func BenchmarkHeader(b *testing.B) {
 	}
 }
 
-// Decoding allocates once for all the strings of a body, and not at all for anything else.
+// Decoding a body makes a single allocation, which all its strings share.
 func TestHotAllocatesOnce(t *testing.T) {
 	for _, body := range exampleHot() {
 		buf, into := body.AppendCBOR(nil), fresh(body)

@@ -13,7 +13,8 @@ func hotBodies() []hot {
 	return []hot{new(Write), new(WriteReply), new(Read), new(ReadReply), new(SubWrite), new(SubWriteReply), new(PGEntry)}
 }
 
-// hotBodies lists every body that has a hand-written codec, so that the tests below check all of them.
+// TestHotBodiesIsComplete checks that hotBodies lists every body with a hand-written codec, so that the tests below
+// cover all of them.
 func TestHotBodiesIsComplete(t *testing.T) {
 	t.Parallel()
 	var found []string
@@ -40,7 +41,7 @@ func TestHotEqualsLibrary(t *testing.T) {
 	for _, body := range hotBodies() {
 		t.Run(nameOf(body), func(t *testing.T) {
 			t.Parallel()
-			used := fresh(body).(hot) // holds the body of the previous round
+			used := fresh(body).(hot) // reused across iterations, so it still holds the previous body
 			rapid.Check(t, func(t *rapid.T) {
 				body := fresh(body).(hot)
 				fill(t, reflect.ValueOf(body).Elem(), nameOf(body))

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// An alarm fires no later than its time, even after it is rescheduled to an earlier or later time.
+// An alarm fires at or before its deadline, even after it is rescheduled to an earlier or later time.
 func TestAlarm(t *testing.T) {
 	for _, cheap := range []bool{false, true} {
 		rings := make(chan struct{}, 100)

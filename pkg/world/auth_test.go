@@ -20,7 +20,7 @@ type authority struct {
 	version uint64 // version of newly issued tickets; accessed only by the monitor's core
 }
 
-// newVersion is an event: the monitor's tickets have this version from now on.
+// newVersion is an event that sets the version of all tickets that the monitor issues afterwards.
 type newVersion uint64
 
 func (s *stage) authority() *authority {
@@ -50,7 +50,7 @@ func (a *authority) answer(ev core.Event) []core.Effect {
 	return []core.Effect{core.Reply{To: r.Request, Body: &wire.TicketReply{Ticket: a.signer.Sign(claims)}}}
 }
 
-// member starts an actor that has a key of the cluster.
+// member starts an actor with its own key and the cluster's public key, so that it can authenticate.
 func (a *authority) member(name string, more func(core.Event) []core.Effect) *actor {
 	return a.actor(name, more, func(c *Config) {
 		c.Auth, c.Monitors = &Auth{Key: auth.NewKey(), Cluster: a.public()}, []core.Dest{a.mon.dest(0)}
@@ -120,7 +120,7 @@ func TestTicketIsRenewed(t *testing.T) {
 			s.t.Fatalf("with an old ticket: %v", err)
 		}
 		c.mon.Post(newVersion(2))
-		for n := uint64(2); ; n++ { // the first renewal may have come before the new version
+		for n := uint64(2); ; n++ { // retry, because the first renewal may have fetched a ticket of the old version
 			err := try(n)
 			if err == nil {
 				break
@@ -163,7 +163,7 @@ func TestAttack34_LoginEnds(t *testing.T) {
 			s.t.Fatalf("after the login has ended: %v", err)
 		}
 		until.Store(2)
-		for n := uint64(2); ; n++ { // the session that presented the old ticket may still be closing
+		for n := uint64(2); ; n++ { // retry, because the session that used the old ticket may still be closing
 			err := try(n)
 			if err == nil {
 				return

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// BenchmarkCall measures the cost of worlds and messengers: calls from one core to another, 64 at a time, with 4 KiB in
-// the request and nothing in the reply.
+// BenchmarkCall measures the overhead that World and the messenger add to a call from one core to another. It keeps 64
+// calls in flight, each with a 4 KiB request and an empty reply.
 func BenchmarkCall(b *testing.B) {
 	network := inproc.New()
 	start := func(name string, listen map[string]string, c core.Core) *World {

@@ -83,8 +83,8 @@ func TestFindKey(t *testing.T) {
 	}
 }
 
-// TestFindLogin checks that a login's keyring is used if the client's own keyring has no key, and that a login finds
-// the cluster's public key.
+// TestFindLogin checks that a client whose own keyring has no key falls back to the keyring written by zeph login, and
+// that the cluster's public key can be found before the login.
 func TestFindLogin(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "zeph.yaml")

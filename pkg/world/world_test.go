@@ -26,7 +26,7 @@ type coreFunc func(now core.Time, ev core.Event) []core.Effect
 
 func (f coreFunc) Step(now core.Time, ev core.Event) []core.Effect { return f(now, ev) }
 
-// do is an event that makes a test core return the effects that it contains.
+// do is an event that holds a list of effects, which a test core returns unchanged.
 type do []core.Effect
 
 // stage is the environment of a test: a network on which it starts worlds.
@@ -53,7 +53,7 @@ func both(t *testing.T, f func(*stage)) {
 
 var classes = []string{"control", "data", "bulk", "heartbeat"}
 
-// actor is a running world. Its events go to the test.
+// actor is a running World whose events are forwarded to the test.
 type actor struct {
 	*World
 	stage  *stage
@@ -116,10 +116,10 @@ func (a *actor) kill() {
 	a.ended <- nil
 }
 
-// does makes the core return effects.
+// does makes the actor's core emit the given effects.
 func (a *actor) does(e ...core.Effect) { a.Post(do(e)) }
 
-// next returns the next event, and fails the test if it has another type.
+// next returns the actor's next event, and fails the test if that event is not of type T.
 func next[T core.Event](a *actor) T {
 	a.stage.t.Helper()
 	ev := <-a.events
@@ -193,7 +193,7 @@ func TestMessagesKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// When a server is killed, each of its open calls fails exactly once with ErrReset, and then the session ends.
+// When a server is killed, each call in flight to it fails exactly once with ErrReset, and then the session is closed.
 func TestCallsEndOnceWithTheirSession(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", nil)
@@ -224,8 +224,8 @@ func TestCallsEndOnceWithTheirSession(t *testing.T) {
 	})
 }
 
-// TestHowCallsEndWithoutAnAnswer checks how calls without a reply fail: a call that has no address, is too large, times
-// out, reuses an id that is in flight, or is addressed to another incarnation.
+// TestHowCallsEndWithoutAnAnswer checks the error of a call that gets no reply because it has no address, is too large,
+// times out, reuses the id of a call in flight, or is addressed to another incarnation.
 func TestHowCallsEndWithoutAnAnswer(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", nil)
@@ -501,7 +501,7 @@ func TestHintsArrive(t *testing.T) {
 		})
 		hint := core.Publish{Type: wire.TypeMapHint, Epoch: 3, Body: &wire.MapHint{Epoch: 3, Leader: "mon.a"}}
 		for {
-			mon.does(hint) // repeated until the subscription exists
+			mon.does(hint) // publish repeatedly, because hints are lost until the subscription is established
 			select {
 			case ev := <-osd.events:
 				r := ev.(core.Received)

@@ -7,8 +7,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// TestSlice runs a small trial for every 17th corner (combination of test parameters). There are six features and six
-// profiles, so this stride covers all of them.
+// TestSlice runs a small trial for every 17th combination of test parameters (corner). A stride of 17 still covers all
+// six features and all six profiles.
 func TestSlice(t *testing.T) {
 	tools, err := findTools()
 	testenv.Needs(t, err)

@@ -40,7 +40,8 @@ func TestFit(t *testing.T) {
 		if _, err := m.editedFiles(os.DirFS(root)); err != nil {
 			t.Errorf("mutant %s: %v", m.name, err)
 		}
-		if !strings.Contains(m.script, "/") { // not a script: a Go test, or no test
+		// the mutant names a Go test or no test at all, so there is no script file
+		if !strings.Contains(m.script, "/") {
 			continue
 		}
 		if _, err := os.Stat(m.scriptFile()); err != nil {
@@ -172,7 +173,7 @@ func TestSimulated(t *testing.T) {
 	}
 }
 
-// sample returns three of the mutants for which can returns true, spread evenly over the list.
+// sample returns three mutants that satisfy the predicate can, spread evenly over the list.
 func sample(all []mutant, can func(*mutant) bool) []mutant {
 	all = slices.DeleteFunc(all, func(m mutant) bool { return !can(&m) })
 	chosen := make([]mutant, 3)

@@ -117,12 +117,12 @@ func unpack(t *testing.T, name string) map[string][]byte {
 		}
 		return files
 	case ".deb":
-		const arHeader = 60 // bytes from the name of a member to its contents
+		const arHeader = 60 // size in bytes of an ar member's header
 		data = data[bytes.Index(data, []byte("data.tar.gz"))+arHeader:]
 	}
 	plain, err := gzip.NewReader(bytes.NewReader(data))
 	check(err)
-	plain.Multistream(false) // ar may add a byte of padding
+	plain.Multistream(false) // stop after the first gzip stream, because ar may append a padding byte
 	for archive := tar.NewReader(plain); ; {
 		h, err := archive.Next()
 		if err == io.EOF {

@@ -19,7 +19,7 @@ import (
 
 var released = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// example returns the release of an empty program.
+// example returns a sample release and a set of placeholder binaries for it.
 func example(t *testing.T) (*release, *program) {
 	t.Chdir("../..") // make runs the release tool from the repository root
 	r := &release{ctx: t.Context(), out: t.TempDir(), version: "1.2.0-rc1", revision: "88fa0ca", at: released}
@@ -28,7 +28,8 @@ func example(t *testing.T) (*release, *program) {
 	return r, &program{os: "linux", arch: "arm64", text: []byte("program"), s3: []byte("gateway")}
 }
 
-// TestSameBytes checks that neither the order of the files nor the time changes an archive.
+// TestSameBytes checks that archives are reproducible: their bytes depend on neither the order of the files nor the
+// current time.
 func TestSameBytes(t *testing.T) {
 	t.Parallel()
 	files := []file{{name: "b/c", mode: 0o644, text: []byte("1")}, {name: "a", link: "b/c"}, {name: "b/a", mode: 0o755, text: []byte("2")}}
@@ -78,7 +79,8 @@ func TestDebianPackage(t *testing.T) {
 	}
 }
 
-// TestManPage checks that a page has all commands with their flags, and that no text is read as a roff request.
+// TestManPage checks that a man page lists all commands with their flags, and that no text is misinterpreted as a roff
+// request.
 func TestManPage(t *testing.T) {
 	t.Parallel()
 	root := &cobra.Command{Use: "zeph", Short: "A store"}

@@ -24,7 +24,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestCluster has Prometheus scrape a lab in which first an OSD and then the monitor dies.
+// TestCluster has Prometheus scrape a lab while the test takes down an OSD and then the monitor.
 func TestCluster(t *testing.T) {
 	testenv.Program(t, "promtool", "prometheus")
 	testenv.Program(t, "prometheus", "prometheus")

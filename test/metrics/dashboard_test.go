@@ -27,7 +27,8 @@ func readDashboard(t *testing.T) map[string][]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kinds := cog.NewRuntime() // register only the plugins in use: compiling all of them takes minutes
+	// Register only the Grafana plugins that the dashboard uses, because compiling all of them takes minutes.
+	kinds := cog.NewRuntime()
 	kinds.RegisterDataqueryVariant(prometheus.VariantConfig())
 	kinds.RegisterPanelcfgVariant(stat.VariantConfig())
 	kinds.RegisterPanelcfgVariant(table.VariantConfig())
@@ -43,7 +44,7 @@ func readDashboard(t *testing.T) map[string][]string {
 	queries := map[string][]string{}
 	for _, p := range d.Panels {
 		if p.Panel == nil {
-			continue // the title of a row
+			continue // a row heading, not a panel
 		}
 		for _, target := range p.Panel.Targets {
 			q, ok := target.(*prometheus.Dataquery)

@@ -70,7 +70,7 @@ func (p *tab) previews(within, label string) {
 // readReplicas is a JavaScript expression for the number of PGs on each OSD's card.
 const readReplicas = `[...document.querySelectorAll('.osd')].map(card => parseInt(card.querySelector('small')?.innerText))`
 
-// moves previews an action, executes it, and waits until the PG distribution matches the preview. pgs is the total
+// moves previews a UI action, executes it, and waits until the PG distribution matches the preview. pgs is the total
 // number of PGs after the action.
 func (p *tab) moves(within, label, outcome string, pgs int) {
 	p.t.Helper()
@@ -134,7 +134,8 @@ func useEveryAction(p *tab, host, pool string) {
 	p.act(".faults", "Cut off", "^osd.0 is partitioned")
 	p.choose("host " + host)
 	p.act(".faults", "Cut off", "is partitioned")
-	p.wait(`document.querySelectorAll('.osd.down').length === 3`) // the monitors have noticed
+	// Wait until the monitors have marked the partitioned OSDs down.
+	p.wait(`document.querySelectorAll('.osd.down').length === 3`)
 	p.fits()
 	p.picture("partitions")
 	p.act(".partition:first-child", "Heal", "osd.0 is healed")

@@ -111,8 +111,8 @@ func (p *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// open goes to an address, and waits until the page has drawn a frame. It fails the test if a script throws an error
-// later on.
+// open navigates to a URL, and waits until the web UI has rendered its first frame. Any later script error fails the
+// test.
 func (p *tab) open(address string) {
 	p.t.Helper()
 	p.do(chromedp.Navigate(address))

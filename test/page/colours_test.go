@@ -26,7 +26,7 @@ func TestColours(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// "unknown" is told apart by its dashed ring.
+	// "unknown" is omitted, because it is distinguished by a dashed ring rather than by color.
 	states := []string{"clean", "degraded", "recovering", "inactive", "inconsistent"}
 	for _, theme := range []struct {
 		name     string
@@ -64,7 +64,7 @@ func TestColours(t *testing.T) {
 	}
 }
 
-// TestDistance compares with the published test data of CIEDE2000 (Sharma, Wu and Dalal, 2005).
+// TestDistance checks distance against the published CIEDE2000 test data (Sharma, Wu and Dalal, 2005).
 func TestDistance(t *testing.T) {
 	for _, tt := range []struct {
 		a, b [3]float64
@@ -115,7 +115,7 @@ func contrast(a, b colour) float64 {
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
 }
 
-// lab returns CIELAB for the D65 white point.
+// lab converts the color to CIELAB, using the D65 white point.
 func (c colour) lab() [3]float64 {
 	f := func(t float64) float64 {
 		if t > 216.0/24389 {

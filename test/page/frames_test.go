@@ -20,7 +20,7 @@ type model struct {
 	down      []osdmap.OSDID
 }
 
-// frame returns what the web UI shows of the cluster.
+// frame returns the web UI frame that describes the cluster at the given time.
 func (m model) frame(timeMS int64) view.Frame {
 	s := &status.Status{Epoch: 12, Known: true, Health: status.Health{Status: status.OK, Checks: []status.Check{}}, Mons: status.Mons{Total: 3, Quorum: []string{"a", "b", "c"}, Leader: "a", Missing: []string{}},
 		OSDs: status.OSDCounts{Total: m.osds, Up: m.osds - len(m.down), In: m.osds, Down: []status.Going{}}, Moving: []status.Moving{}}
@@ -73,7 +73,7 @@ func (m model) tree() *status.OSDTree {
 	return t
 }
 
-// record writes a recording, and returns its address.
+// record writes the frames to an HTML recording, and returns the file's URL.
 func record(t *testing.T, about page.About, frames ...view.Frame) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "recording.html")

@@ -15,7 +15,7 @@ import (
 // growth is what the web UI's cluster diagram shows while a pool is being split and rebalanced.
 type growth struct {
 	Resize string
-	Bars   []float64 // for each OSD, in percent of the bar's length
+	Bars   []float64 // fill level of each OSD's bar, in percent
 	Rings  int
 	Blocks []int // for each replica on osd.0, its position in the initial grid, which is 8 cells wide
 }

@@ -63,7 +63,7 @@ func TestLab(t *testing.T) {
 	t.Run("actions", func(t *testing.T) {
 		p := newTab(t, 1366, 768)
 		p.open(l.page)
-		// on a busy machine, a partition may last long enough to mark OSDs out
+		// Set noout, because on a busy machine a partition may last long enough for OSDs to be marked out.
 		l.zeph("--cluster", filepath.Join(l.dir, "zeph.yaml"), "flag", "set", "noout")
 		useEveryAction(p, "h2", "demo")
 		eval[any](p, button("header", "copy as scenario")+".click()")

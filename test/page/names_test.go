@@ -54,7 +54,8 @@ func TestKeyboard(t *testing.T) {
 	p.wait(`document.querySelector('h1').innerText !== 'osd.3 is down'`)
 	p.press("/")
 	p.wait(`document.activeElement.id === 'find'`)
-	eval[any](p, `document.activeElement.value = ''`) // drop the slash, which a real keyboard would not have typed here
+	// Clear the "/" shortcut key from the search box; a real keyboard would not have inserted it.
+	eval[any](p, `document.activeElement.value = ''`)
 	p.press("osd.4" + kb.Enter)
 	p.wait(`document.querySelector('#selection h2').innerText.startsWith('osd.4')`)
 	p.press(kb.Escape)

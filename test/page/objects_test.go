@@ -31,7 +31,7 @@ func quoted(text string) string {
 	return string(literal)
 }
 
-// contains waits until an element contains a text.
+// contains waits until the element matched by selector contains text.
 func (p *tab) contains(selector, text string) {
 	p.t.Helper()
 	p.wait(fmt.Sprintf(`document.querySelector(%s)?.innerText.includes(%s)`, quoted(selector), quoted(text)))
@@ -43,7 +43,7 @@ func (p *tab) push(selector string) {
 	p.wait(fmt.Sprintf(`(e => e && (e.click(), true))(document.querySelector(%s))`, quoted(selector)))
 }
 
-// search types a text into the search box.
+// search types text into the search box.
 func (p *tab) search(text string) {
 	p.t.Helper()
 	eval[any](p, `{ const field = document.querySelector('#find'); field.focus(); field.select() }`)

@@ -60,7 +60,8 @@ func TestOpeningShowsThePastAsThePast(t *testing.T) {
 	close(answered)
 	p.wait(`document.querySelector('.now').innerText === 'live' && document.querySelector('h1').innerText === 'All is well'`)
 	p.picture("gap")
-	// The painted fraction of one column of the timeline, which is 1 where the state is known.
+	// painted is a JavaScript expression for the fraction of a timeline column that is filled in. It is 1 where the
+	// cluster's state is known, and lower where the column is hatched.
 	const painted = `(() => {
 		const canvas = document.querySelector('#strip canvas'), ratio = devicePixelRatio
 		const { data } = canvas.getContext('2d').getImageData(canvas.width * %v, 22 * ratio, 1, 16 * ratio)

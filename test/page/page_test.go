@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// sick has one OSD down.
+// sick is a model cluster with one OSD down.
 var sick = model{osds: 6, pgs: 32, down: []osdmap.OSDID{3}}
 
 func TestRecordingOpensFromDisk(t *testing.T) {

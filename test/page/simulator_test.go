@@ -41,7 +41,7 @@ func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	second("5")
 	p.picture("faults")
 
-	// A run that branches off before the second fault does not contain that fault.
+	// After rewinding to before the second fault, a new action starts a branch of the run that omits that fault.
 	p.click(".play")
 	eval[any](p, `{ const time = document.querySelector('#strip input'); time.value = time.max * 0.4; time.oninput() }`)
 	fault("0", "Slow disk")

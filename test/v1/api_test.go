@@ -18,8 +18,9 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// TestAPI compares every importable package with both releases. There must be no incompatible change since 0.2. The
-// incompatible changes since 0.1, which 0.2 introduced, must be exactly those that the upgrade notes list.
+// TestAPI compares every importable package with its versions in releases 0.1 and 0.2. There must be no incompatible
+// change since 0.2. The incompatible changes since 0.1, which 0.2 introduced, must be exactly those that the upgrade
+// notes list.
 func TestAPI(t *testing.T) {
 	begin(t)
 	old, now := v02.source(t), readPackages(t, root)
@@ -128,8 +129,9 @@ func movedTo(name string, old, now *types.Package) *types.Named {
 	return nil
 }
 
-// harmless recognizes two false alarms of apidiff: an unexported type that is no longer comparable, and a type that
-// moved to another package and left an alias behind. changedMembers checks the moved types.
+// harmless reports whether an apidiff message is one of two known false positives: an unexported type that is no longer
+// comparable, or a type that moved to another package and left an alias behind. changedMembers checks the moved types
+// separately.
 func harmless(message string, old, now *types.Package) bool {
 	name, change, _ := strings.Cut(message, ": ")
 	if change == "old is comparable, new is not" {

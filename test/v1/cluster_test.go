@@ -66,7 +66,7 @@ func (c *cluster) endWithTest() {
 	})
 }
 
-// use selects the binaries of the daemons that start from now on.
+// use selects the release binaries that daemons run the next time they start.
 func (c *cluster) use(p programs) {
 	c.t.Helper()
 	for _, name := range []string{"zeph-mon", "zeph-osd"} {
@@ -133,7 +133,7 @@ func (c *cluster) connect() *client.Client {
 	return conn
 }
 
-// withPool calls a function with the pool that the cluster was made with.
+// withPool calls do with the pool that was created along with the cluster.
 func (c *cluster) withPool(do func(client.Pool)) {
 	c.t.Helper()
 	conn := c.connect()
@@ -143,8 +143,8 @@ func (c *cluster) withPool(do func(client.Pool)) {
 	do(pool)
 }
 
-// fill stores objects of various sizes in the cluster's pool. They include demo/x, which some of the read-only commands
-// in the variable looks need.
+// fill stores objects of various sizes in the cluster's pool. One of them is demo/x, which some of the read-only
+// commands listed in `looks` refer to.
 func (c *cluster) fill() objects {
 	c.t.Helper()
 	stored := make(objects)

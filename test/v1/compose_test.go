@@ -23,9 +23,9 @@ type service struct {
 	root        string // the directory that its process sees as /
 }
 
-// TestAttack38_ComposeFile runs the services of 0.1's docker-compose.yml with the binaries of this tree. It needs no
-// container engine: mounts give each service its volumes, and all share a network namespace, with no route out. The
-// tests in deploy/ start containers.
+// TestAttack38_ComposeFile runs the services in release 0.1's docker-compose.yml with the current binaries. It needs no
+// container engine: mounts provide each service's volumes, and all services share an isolated network namespace. The
+// tests in deploy/ cover real containers.
 func TestAttack38_ComposeFile(t *testing.T) {
 	begin(t)
 	namespaces := []string{"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child"}

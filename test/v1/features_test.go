@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// pythonLister does what testdata/lister does.
+// pythonLister is the Python equivalent of the Go program in testdata/lister.
 const pythonLister = `
 import sys, zeph
 for info in zeph.connect().pool("demo").list():
@@ -58,7 +58,7 @@ func TestOptIntoSplitting(t *testing.T) {
 	c.run(now.zeph(), "mon", "transfer", "a")
 	c.fails(split("--yes-i-really-mean-it"), "upgrade mon.c (zeph-mon", "osd.2 (zeph-osd")
 	c.replace("mon.c", now)
-	must(t, c.Stop(t.Context(), "osd.2")) // it misses the opt-in and the split
+	must(t, c.Stop(t.Context(), "osd.2")) // osd.2 is down while pg_split is enabled and the pool splits
 
 	finish := make(map[string]func() ([]string, error))
 	for r, lister := range listers {
@@ -110,7 +110,8 @@ func TestOptIntoSplitting(t *testing.T) {
 	c.rejectsOldMonitor(old)
 }
 
-// TestOptIntoDaemonFeature checks that a daemon feature locks out daemons of older releases, but not their clients.
+// TestOptIntoDaemonFeature checks that enabling a daemon feature locks out daemons of older releases, but not clients
+// of those releases.
 func TestOptIntoDaemonFeature(t *testing.T) {
 	begin(t)
 	oldest, old, now := v01.programs(t), v02.programs(t), current.programs(t)
@@ -135,8 +136,8 @@ func (c *cluster) rejectsOldMonitor(old programs) {
 		"needs a newer zeph-mon")
 }
 
-// fails runs a command that must exit promptly with an error and print all the given strings. A client that fails only
-// after retrying until its timeout fails the test.
+// fails runs a command that must exit promptly with an error and print all the given strings. The test fails if the
+// command instead keeps retrying until it times out.
 func (c *cluster) fails(cmd *exec.Cmd, texts ...string) {
 	c.t.Helper()
 	var out bytes.Buffer

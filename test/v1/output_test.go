@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// looks lists read-only commands whose JSON output scripts parse.
+// looks lists the read-only commands whose JSON output users' scripts rely on.
 var looks = []string{
 	"status", "health", "health detail", "df", "osd df", "osd tree", "osd ls", "osd dump", "osd ok-to-stop 1", "osd safe-to-destroy 1",
 	"pg ls", "pg dump", "pg map demo/x", "pg query 1.0", "pg list-inconsistent 1.0", "pg unfound list 1.0", "pool ls", "pool get demo", "heartbeat matrix",

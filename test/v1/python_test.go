@@ -11,7 +11,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// python is Debian's Python, for which Debian's packages install their modules.
+// python is the path of Debian's Python interpreter, the one that can import modules installed from Debian packages.
 const python = "/usr/bin/python3"
 
 // needPython skips the test unless Python has the modules.

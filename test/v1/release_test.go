@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// begin starts a parallel test that compiles code or runs processes, which -short skips.
+// begin marks a test as parallel, and skips it under -short because it compiles code or starts processes.
 func begin(t *testing.T) {
 	t.Helper()
 	testenv.Long(t, "compiles code and starts processes")

@@ -13,8 +13,9 @@ import (
 
 var soak = flag.Duration("soak", 0, "duration of TestSoakUpdate")
 
-// TestSoakUpdate replaces daemons in random order with those of release 0.1 and of this tree, while two programs work
-// with the cluster. An OSD gets an empty disk when it is downgraded, because release 0.1 cannot read the store.
+// TestSoakUpdate upgrades and downgrades daemons between release 0.1 and the current tree in random order, while two
+// client programs keep the cluster under load. A downgraded OSD gets an empty disk, because release 0.1 cannot read the
+// current store format.
 func TestSoakUpdate(t *testing.T) {
 	if *soak == 0 {
 		t.Skip("takes minutes: make soak-update")

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// BenchmarkPipe measures one direction, with writes of different sizes: one small message, or the batch of a busy
-// session.
+// BenchmarkPipe measures one-way throughput. The write sizes range from a single small message to a busy session's
+// whole batch.
 func BenchmarkPipe(b *testing.B) {
 	for _, size := range []int{200, 4 << 10, 64 << 10, 1 << 20} {
 		b.Run(strconv.Itoa(size), func(b *testing.B) { benchPipe(b, size) })

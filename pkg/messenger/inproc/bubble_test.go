@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A process can alternate between messengers inside and outside synctest bubbles, because nothing created on one side
-// of a bubble is reused on the other.
+// A process can run messengers both inside and outside synctest bubbles, because no object created inside a bubble is
+// reused outside it, or vice versa.
 func TestCallsInAndOutOfBubbles(t *testing.T) {
 	call := func(t *testing.T) {
 		n := New()

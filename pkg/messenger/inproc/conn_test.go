@@ -133,7 +133,7 @@ func readOne(c messenger.Conn) error {
 	return err
 }
 
-// fill writes until there is an error.
+// fill writes to c until a write fails, and returns that error.
 func fill(c messenger.Conn) error {
 	for {
 		if _, err := c.Writev([][]byte{make([]byte, 4096)}, true); err != nil {

@@ -32,7 +32,7 @@ func pair(t *testing.T, l messenger.Limits, handler func(*messenger.Message)) *m
 	return client.Link(messenger.Peer{Entity: osd, GID: 1, Addrs: daemon.Addrs()}, wire.Data)
 }
 
-// outcome is how a call ended and how long it took.
+// outcome records a call's result and duration.
 type outcome struct {
 	err   error
 	after time.Duration

@@ -28,7 +28,8 @@ func TestPipeKeepsBytesInOrder(t *testing.T) {
 				if want := sum(sizes); n > want {
 					t.Fatalf("wrote %d of %d bytes", n, want)
 				} else {
-					in -= byte(want - n) // bytes that did not fit are written again
+					// rewind the byte counter, so that the bytes that did not fit are generated again
+					in -= byte(want - n)
 				}
 				held += n
 			},

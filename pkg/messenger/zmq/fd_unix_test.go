@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// inherited returns a descriptor that no Go value refers to, as if the process had been started with it.
+// inherited returns a file descriptor that no Go value owns, as if it had been inherited from a parent process.
 func inherited(t *testing.T, f interface{ File() (*os.File, error) }) int {
 	t.Helper()
 	file, err := f.File()
@@ -118,7 +118,8 @@ func TestOtherDescriptors(t *testing.T) {
 	}
 }
 
-// childVar makes this test binary the child process of TestListenerAcrossProcesses.
+// childVar names the environment variable that makes this test binary run as the child process of
+// TestListenerAcrossProcesses.
 const childVar = "ZEPH_TEST_LISTEN_ON"
 
 // A listening socket can be passed to another process, which then accepts a connection.

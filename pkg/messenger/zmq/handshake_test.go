@@ -34,7 +34,7 @@ func write(t testing.TB, nc net.Conn, sent ...[]byte) {
 	}
 }
 
-// wantRefused checks that the handshake fails with the given text before its deadline.
+// wantRefused checks that the handshake fails before its deadline, with an error that contains want.
 func wantRefused(t *testing.T, router messenger.Conn, want string) {
 	t.Helper()
 	err := router.Handshake(soon())
@@ -119,7 +119,8 @@ func TestByteByByte(t *testing.T) {
 	}
 }
 
-// Some peers send the version only after they have seen the first part of our greeting.
+// The handshake must work with peers that send their ZMTP version only after they have received the first part of our
+// greeting.
 func TestGreetingInTwoParts(t *testing.T) {
 	nc, router := dialRaw(t)
 	done := make(chan error, 1)

@@ -60,7 +60,7 @@ func windowLimits(window int) messenger.Limits {
 	return l
 }
 
-// A peer may send as many bytes as it was granted, and not one more.
+// A peer may send exactly as many bytes as its flow-control credit allows, and not one byte more.
 func TestHostileOverCredit(t *testing.T) {
 	const window, piece = 64 << 10, 8 << 10
 	s := startTarget(t, windowLimits(window))
@@ -96,7 +96,7 @@ func TestHostileOverCredit(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Replies count against the window like requests.
+// Replies count against the flow-control window, just as requests do.
 func TestHostileOverCreditByAnswers(t *testing.T) {
 	s := startTarget(t, windowLimits(64<<10))
 	raw := s.dialRaw("data").openSession()

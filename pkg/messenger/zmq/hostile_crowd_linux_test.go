@@ -23,8 +23,8 @@ func openDescriptors(t testing.TB) int {
 	return len(entries)
 }
 
-// A thousand connections send nothing. The oldest of them are closed. Honest clients from the same address keep their
-// sessions, and new clients can connect.
+// When a thousand connections send nothing, the daemon closes the oldest ones. Well-behaved clients from the same
+// address keep their sessions, and new clients can still connect.
 func TestHostileSilentCrowd(t *testing.T) {
 	const n, most = 1000, 256
 	s := startTarget(t, messenger.Limits{Hello: 10 * maxWait, Strangers: most})
@@ -132,7 +132,8 @@ func TestHostileConnectAndClose(t *testing.T) {
 
 // connectAndClose makes n connections, advances each to some stage of the handshake, and closes them.
 func (s *target) connectAndClose(t *testing.T, n int) {
-	t.Run("visits", func(t *testing.T) { // the end of this subtest closes the clients' ends
+	// when this subtest ends, its cleanup closes the client side of each connection
+	t.Run("visits", func(t *testing.T) {
 		for k := range n {
 			raw := dialRawAt(t, s.m.Addrs()["data"], "data")
 			switch k % 5 {

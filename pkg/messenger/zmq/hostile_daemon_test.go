@@ -79,7 +79,7 @@ func (c *fakeDaemonClient) ask() error {
 	return err
 }
 
-// welcome returns a valid welcome, after applying a change.
+// welcome builds a valid welcome message, applies change to it, and returns the encoded frame.
 func (raw *rawClient) welcome(change func(*wire.Header, *wire.Welcome)) []byte {
 	h := wire.Header{Type: wire.TypeHello, Flags: wire.Reply, Kind: wire.OSD, GID: raw.gid, Entity: raw.entity, Counter: 1, Request: 1, Session: wire.SessionID{1}}
 	body := wire.Welcome{Session: h.Session, FSID: clusterID, Max: 1 << 20, Window: 1 << 20, Replies: 1 << 20}

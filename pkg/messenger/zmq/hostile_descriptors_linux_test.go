@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// fewDescriptorsVar makes this test binary the daemon of TestHostileDescriptors.
+// fewDescriptorsVar names the environment variable that makes this test binary run as the daemon of
+// TestHostileDescriptors.
 const fewDescriptorsVar = "ZEPH_TEST_FEW_DESCRIPTORS"
 
 // spareDescriptors is the number of additional descriptors that the daemon may open.
@@ -72,8 +73,8 @@ func TestHostileDescriptors(t *testing.T) {
 	}
 }
 
-// openManySessions opens sessions until stop is closed. Some may fail, because the daemon has no descriptor
-// at that moment.
+// openManySessions opens sessions until stop is closed. Some attempts may fail because the daemon has run out of file
+// descriptors.
 func openManySessions(t *testing.T, endpoint string, stop <-chan struct{}) (crowd []*rawClient) {
 	for range 10 * spareDescriptors {
 		select {
@@ -84,7 +85,9 @@ func openManySessions(t *testing.T, endpoint string, stop <-chan struct{}) (crow
 		raw := dialRawAt(t, endpoint, "data")
 		_ = raw.conn.SetDeadline(time.Now().Add(time.Second)) // the daemon might never accept the connection
 		_ = raw.write(zmtpGreeting(), raw.ready(), raw.hello())
-		_, _ = raw.in.Discard(64 + len(raw.ready())) // the greeting, and the READY or a part of the welcome
+		// Skip the daemon's greeting and roughly the length of its READY command, which may include part of the
+		// welcome.
+		_, _ = raw.in.Discard(64 + len(raw.ready()))
 		crowd = append(crowd, raw)
 	}
 	<-stop
@@ -113,7 +116,7 @@ func fewDescriptors(t *testing.T) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
-	limit.Cur = uint64(openDescriptors(t) - 1 + spareDescriptors) // minus the one used for counting
+	limit.Cur = uint64(openDescriptors(t) - 1 + spareDescriptors) // the count includes one temporary descriptor
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}

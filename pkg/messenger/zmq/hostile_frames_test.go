@@ -54,7 +54,7 @@ func TestHostileFrameLengths(t *testing.T) {
 			raw.wantClosed()
 		})
 	}
-	s.whileServing(func() { // a message of exactly the maximum size is allowed
+	s.whileServing(func() { // a message of exactly the maximum size must be accepted
 		raw := s.dialRaw("data").openSession()
 		bulk := bulkOf(longest-wire.HeaderSize-len(echoAsk("max")), 3)
 		_ = raw.write(raw.echo("max", bulk))
@@ -106,7 +106,7 @@ func TestHostileFrames(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// more sets the flag indicating that another frame follows.
+// more sets a frame's ZMTP MORE flag, which announces that another frame follows.
 func more(frame []byte) []byte {
 	frame[0] |= zmtpMore
 	return frame
@@ -115,7 +115,7 @@ func more(frame []byte) []byte {
 // promised is the bulk payload size, in bytes, that the truncated messages announce in their headers.
 const promised = 1 << 20
 
-// halves returns prefixes of a message, truncated in different parts.
+// halves returns truncated copies of a message, each cut off in a different section.
 func halves(raw *rawClient) map[string][]byte {
 	whole := halfFrame(raw.next(wire.TypeEcho), promised, promised/2)
 	cuts := map[string][]byte{"half its bulk": whole}

@@ -141,7 +141,7 @@ func TestHostileHandshakes(t *testing.T) {
 	wantRefused(t, s, len(bad))
 }
 
-// wantRefused waits until n connections were rejected and none is waiting.
+// wantRefused waits until the daemon has rejected n connections and no connection is still waiting for a session.
 func wantRefused(t *testing.T, s *target, n int) {
 	t.Helper()
 	waitFor(t, "all are closed", func() bool { return s.m.Stats().Strangers == 0 })
@@ -185,7 +185,7 @@ func (s *target) sendAndWait(sent []byte) {
 	defer raw.close()
 	raw.setDeadline()
 	_ = raw.write(sent)
-	_ = raw.conn.CloseWrite() // ends the connection if the handshake happens to be valid
+	_ = raw.conn.CloseWrite() // send EOF, in case the handshake is valid and the daemon waits for more
 	if err := raw.readToEnd(); err != nil {
 		s.t.Errorf("%x: %v", sent, err)
 	}

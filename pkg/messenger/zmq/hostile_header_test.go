@@ -102,7 +102,7 @@ func TestHostileHeaders(t *testing.T) {
 // unknownKey is a body with a key that no message type has.
 var unknownKey = []byte{0xA1, 0x18, 0xFF, 0x01}
 
-// An invalid one-way message gets no reply, unless it ends the session.
+// An invalid one-way message gets no error reply, unless the defect also closes the session.
 func TestHostileHeadersOneWay(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	for name, f := range badMessages {

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// badHellos are rejected with the given code.
+// badHellos lists invalid hellos, each with the error code that the daemon must reject it with.
 var badHellos = map[string]struct {
 	change func(*wire.Header, *wire.Hello)
 	want   wire.Code
@@ -160,7 +160,7 @@ func TestHostileLongestHello(t *testing.T) {
 	raw.readWelcome().wantEcho()
 }
 
-// A client must not send a second hello before the welcome.
+// The daemon rejects a second hello that a client sends before it has received the welcome.
 func TestHostileSecondHelloBeforeWelcome(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	s.whileServing(func() {

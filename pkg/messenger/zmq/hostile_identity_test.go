@@ -24,7 +24,8 @@ func (raw *rawClient) wantAnswers(texts ...string) {
 	}
 }
 
-// Two connections may have the same identity in READY. Each gets its own replies.
+// Two connections may announce the same ZMTP identity in their READY commands. Each still receives only its own
+// replies.
 func TestHostileSameIdentity(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	var twins [2]*rawClient
@@ -43,7 +44,7 @@ func TestHostileSameEntity(t *testing.T) {
 	s.whileServing(func() { wantOwnAnswers(s, a, b) })
 }
 
-// A peer with the honest client's name and another gid gets its own replies.
+// A peer that uses the honest client's name but a different gid receives only its own replies.
 func TestHostileSameName(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	a, b := s.dialRaw("data"), s.dialRaw("data").openSession()
@@ -114,7 +115,7 @@ func TestHostileManyReplaced(t *testing.T) {
 	})
 	alive := 0
 	for _, raw := range crowd {
-		a, err := raw.readMessage() // some are replaced before their welcome
+		a, err := raw.readMessage() // fails if this session was replaced before its welcome was sent
 		if err != nil {
 			continue
 		}
@@ -129,7 +130,7 @@ func TestHostileManyReplaced(t *testing.T) {
 	}
 }
 
-// An incarnation can have a session of each class.
+// One incarnation of a peer can have one session per traffic class at the same time.
 func TestHostileSameRunOtherClass(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	data, control := s.dialRaw("data").openSession(), s.dialRaw("control")

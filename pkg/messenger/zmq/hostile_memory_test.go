@@ -34,7 +34,7 @@ func TestHostileHalfMessages(t *testing.T) {
 	for k := range n {
 		raw := s.dialRaw("data").openSession()
 		head, sent := halfFrame(raw.next(wire.TypeEcho), eighth, 0), half
-		if k%10 != 0 { // most send only a little, because memory is reserved for the whole message anyway
+		if k%10 != 0 { // most peers send only a few bytes, which is enough to reserve memory for the whole message
 			sent = half[:256<<10]
 		}
 		go func() { _ = raw.write(head, sent) }()
@@ -57,7 +57,7 @@ func TestHostileHalfMessages(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Peers cannot hold on to memory by sending just enough to count as alive.
+// Peers cannot hold on to memory by trickling just enough bytes to appear alive.
 func TestHostileSlowMessages(t *testing.T) {
 	const n = 10 // only eight messages fit, so two peers must wait for memory
 	s := startTarget(t, memoryLimits(500*time.Millisecond), unpoisoned)

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// partyOf returns a party with a new key and a ticket for it.
+// partyOf returns credentials for the named entity: a new key and a ticket for that key.
 func partyOf(signer auth.ClusterKey, name string) *messenger.Party {
 	key := auth.NewKey()
 	ticket := signer.Sign(&wire.Claims{Entity: name, Key: key.Public()})

@@ -212,7 +212,8 @@ func frameAs(h wire.Header, body, bulk []byte) []byte {
 	return zmtpFrame(0, append(append(h.Append(nil), body...), bulk...))
 }
 
-// halfFrame returns a truncated frame. The bulk payload size in its header is promised, but the actual size is sent.
+// halfFrame returns a truncated frame whose header announces a bulk payload of `promised` bytes, but which contains
+// only `sent` payload bytes.
 func halfFrame(h wire.Header, promised, sent int) []byte {
 	h.Payload, h.Body = uint32(promised), 0
 	b := zmtpLength(0, uint64(wire.HeaderSize+promised))
@@ -331,7 +332,7 @@ func (raw *rawClient) readToEnd() error {
 	if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
 		return errors.New("the connection does not end")
 	}
-	return nil // EOF, or a reset because the daemon has not read everything
+	return nil // EOF, or a TCP reset because the daemon closed the connection with unread data
 }
 
 // wantEcho checks that the session works.

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// openReports returns a client with a control session, and a connection for reports that names this session.
+// openReports returns a client with a control session, and a second connection whose reports carry that session's id.
 func (s *target) openReports() (control, reports *rawClient) {
 	s.t.Helper()
 	control = s.dialRaw("control").openSession()
@@ -102,7 +102,7 @@ func TestHostileReports(t *testing.T) {
 	})
 }
 
-// Reports that name a session that has ended are dropped.
+// A report is dropped if it carries the id of a session that has been closed.
 func TestHostileReportsAfterSession(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	control, reports := s.openReports()

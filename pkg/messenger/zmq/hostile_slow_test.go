@@ -60,7 +60,7 @@ func (s *target) wantWithinLimits(sessions int, l messenger.ClassLimits) {
 	}
 }
 
-// A peer that does not read does not disturb others.
+// A peer that never reads from its connection does not affect other peers.
 func TestHostileNeverReads(t *testing.T) {
 	const calls, patience = 10_000, 10 * maxWait
 	limits := smallLimits(patience)
@@ -164,7 +164,7 @@ func TestHostileNoCreditForAnswers(t *testing.T) {
 		raw := s.dialRaw("data")
 		raw.window = 1
 		raw.openSession()
-		go func() { // too few replies to fill this session's own queue
+		go func() { // request too few replies to overflow the per-session queue
 			for range 35 {
 				_ = raw.write(raw.ask(100 << 10))
 			}
@@ -191,7 +191,7 @@ func TestHostileNoCreditForEchoes(t *testing.T) {
 		raw := s.dialRaw("data")
 		raw.window = 1
 		raw.openSession()
-		go func() { // requests slightly less than one window of data
+		go func() { // send slightly less than one flow-control window of data
 			for range 19 {
 				_ = raw.write(raw.echo("keep it", make([]byte, 100<<10)))
 			}

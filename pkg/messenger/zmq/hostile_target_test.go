@@ -24,7 +24,7 @@ type target struct {
 	reports []string             // texts of the reports that have arrived
 }
 
-// Names in these tests. A rawClient is client.intruder with a gid of its own, unless a test changes that.
+// Entity names and gids used in these tests. By default, each rawClient is client.intruder with a unique gid.
 const (
 	daemonName = "osd.1"
 	daemonGID  = wire.GID(7)
@@ -134,7 +134,7 @@ func (s *target) answerHeld() {
 	}
 }
 
-// whileServing runs an attack while the honest client works.
+// whileServing runs attack while the honest client keeps making calls.
 func (s *target) whileServing(attack func()) {
 	s.t.Helper()
 	stop, result := make(chan struct{}), make(chan error, 1)
@@ -158,8 +158,7 @@ func (s *target) sessions(name string) (all []messenger.LinkStats) {
 	return all
 }
 
-// waitForRawSessionsToEnd waits until the daemon has no session with a rawClient, and none that is being
-// opened.
+// waitForRawSessionsToEnd waits until the daemon has no open or half-open session with a rawClient.
 func (s *target) waitForRawSessionsToEnd() {
 	s.t.Helper()
 	waitFor(s.t, "the sessions of raw clients have ended", func() bool {
@@ -172,7 +171,7 @@ func (s *target) waitForRawSessionsToEnd() {
 	})
 }
 
-// waitForFreeMemory waits until no class holds or queues bytes.
+// waitForFreeMemory waits until no traffic class has any bytes held or queued.
 func (s *target) waitForFreeMemory() {
 	s.t.Helper()
 	waitFor(s.t, "all memory is free", func() bool {

@@ -43,7 +43,7 @@ var invalidBodies = map[string]string{
 	"a map as a key":     "a1a000",
 }
 
-// The Python code in testdata encodes bodies exactly as package wire does, and rejects the same ones.
+// The Python code in testdata encodes message bodies exactly as package wire does, and rejects the same invalid bodies.
 func TestBodiesInPython(t *testing.T) {
 	var in, want strings.Builder
 	for _, b := range validBodies {

@@ -75,14 +75,15 @@ func TestForeignRouter(t *testing.T) {
 	})
 }
 
-// The number and size of concurrent calls. Together the calls fit into our control queue (16 MiB), but exceed both our
-// window (8 MiB) and the foreign implementations' window (4 MiB).
+// The number and size of concurrent calls. Their total size fits in our control queue (16 MiB), but exceeds the
+// flow-control windows of both our side (8 MiB) and the foreign implementations (4 MiB).
 const (
 	atOnce = 30
 	each   = 500_000
 )
 
-// A foreign DEALER must wait for our credit, and our replies must wait for its credit.
+// Flow control works in both directions with a foreign DEALER: its requests wait for credit from us, and our replies
+// wait for credit from it.
 func TestCreditForForeigners(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"control": "tcp://127.0.0.1:0"})
@@ -95,7 +96,8 @@ func TestCreditForForeigners(t *testing.T) {
 	})
 }
 
-// Our calls wait for the credit of a foreign ROUTER, and its replies wait for our credit.
+// Flow control works in both directions with a foreign ROUTER: our calls wait for credit from it, and its replies wait
+// for credit from us.
 func TestCreditOfForeigners(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := start(t, "bind", "mon.a", 7, settings{"control": "tcp://127.0.0.1:0"})

@@ -83,7 +83,7 @@ func startLibzmq(t testing.TB, role, name string, gid int, s settings) *foreignP
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			f.add("%s", lines.Text())
 		}
-		_ = cmd.Wait() // its output was read to the end
+		_ = cmd.Wait() // safe to call now that all output has been read
 		if complaints.Len() > 0 {
 			f.add("complaint %s", complaints)
 		}
@@ -99,7 +99,7 @@ func startLibzmq(t testing.TB, role, name string, gid int, s settings) *foreignP
 	return f
 }
 
-// finish waits until the process has exited.
+// finish closes the process's standard input and waits for the process to exit.
 func (f *foreignPeer) finish(in io.Closer, ended <-chan struct{}) {
 	_ = in.Close()
 	<-ended

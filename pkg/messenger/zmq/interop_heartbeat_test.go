@@ -76,8 +76,8 @@ func TestHeartbeatsOfListener(t *testing.T) {
 	})
 }
 
-// retry runs a test again if libzmq has closed a connection. On a busy machine our replies can take longer than three
-// PING intervals. If we sent no replies, every attempt would fail.
+// retry reruns a test if libzmq closed a connection, which can happen on a busy machine when our PONGs take longer than
+// three PING intervals. Retrying hides no bug: if we never sent PONGs, every attempt would fail.
 func retry(t *testing.T, test func(t testing.TB) *foreignPeer) {
 	const tries = 5
 	for range tries {
@@ -97,7 +97,7 @@ func retry(t *testing.T, test func(t testing.TB) *foreignPeer) {
 	t.Errorf("libzmq closed a connection in %d attempts", tries)
 }
 
-// proxies has a proxy for each endpoint.
+// proxies maps each endpoint name to its proxy.
 type proxies map[string]*proxy
 
 func startProxies(t testing.TB, addrs map[string]string) (proxies, map[string]string) {

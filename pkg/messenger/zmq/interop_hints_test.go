@@ -89,7 +89,7 @@ func TestSubscriptionsAsMessagesAndCommands(t *testing.T) {
 			client := startLibzmq(t, "connect", "osd.3", 9, settings{"hints": way.endpoint()})
 			daemon.publishTo(t, client)
 			i := 0
-			// libzmq drops unsubscribed notes, so count them in the proxy
+			// libzmq silently drops messages that it is not subscribed to, so count them in the proxy instead.
 			until(t, "notes are still sent", func() bool {
 				i++
 				before := way.count(endpoint, "forgotten")

@@ -12,7 +12,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// libzmqReceives holds the text that libzmq receives and prints in each dialogue.
+// libzmqReceives maps each libzmq socket type to the text that the socket must receive and print during the test
+// exchange.
 var libzmqReceives = map[string]string{
 	"ROUTER": "ping", "DEALER": "pong", "SUB": "news", "XSUB": "news", "PULL": "news",
 }

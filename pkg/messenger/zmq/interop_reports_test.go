@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// A foreign PUSH sends reports that name the session of its DEALER.
+// A foreign PUSH socket sends reports that carry the session id of the same peer's DEALER socket.
 func TestForeignReporter(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"control": "tcp://127.0.0.1:0", "reports": "tcp://127.0.0.1:0"})

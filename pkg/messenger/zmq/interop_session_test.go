@@ -46,7 +46,7 @@ func (s *wireSession) hello(c wire.Class) []byte {
 	return s.encode(wireMessage{wire.Header{Type: wire.TypeHello, Request: 1}, wire.AppendBody(nil, &body), nil})
 }
 
-// welcomed handles the reply to the hello.
+// welcomed processes the peer's welcome, which is the reply to our hello.
 func (s *wireSession) welcomed(frame []byte) error {
 	h, body, _, err := open(frame)
 	if err != nil {
@@ -80,7 +80,7 @@ func (s *wireSession) welcome(frame []byte, c wire.Class) ([]byte, error) {
 		return nil, fmt.Errorf("expected a hello for class %v, received %+v %+v", c, h, hello)
 	}
 	var id wire.SessionID
-	rand.Read(id[:]) // it never fails
+	rand.Read(id[:]) // crypto/rand.Read never fails
 	s.open(h, id, hello.Window)
 	longest, window := limitsOf(c)
 	s.ownWindow = window
@@ -115,7 +115,7 @@ func (s *wireSession) outgoing() (frames [][]byte) {
 	return frames
 }
 
-// take checks a frame and returns its parts. ok is false if the frame was a Credit.
+// take validates a received frame and returns its header, body and bulk payload. ok is false if the frame was a Credit.
 func (s *wireSession) take(frame []byte) (h wire.Header, body, bulk []byte, ok bool, err error) {
 	h, body, bulk, err = open(frame)
 	switch {

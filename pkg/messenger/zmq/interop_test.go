@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// dialogue is what one of our socket types sends and receives right after the handshake, to show that it
-// works with a foreign peer. The frames are short, so their headers have two bytes.
+// dialogue is the exchange that each of our socket types performs right after the handshake, to show that it works with
+// a foreign peer. The frames are short, so they have two-byte headers.
 //
 //	DEALER   sends ping, receives pong      ROUTER   the other way round
 //	SUB      subscribes, receives news      PUB      the other way round
@@ -28,7 +28,7 @@ var dialogues = map[messenger.Pattern]dialogue{
 	messenger.Push:   {{"send", "news"}},
 }
 
-// runDialogue does the handshake, and our part of the dialogue.
+// runDialogue performs the handshake and then our side of the test exchange (see dialogue).
 func runDialogue(t *testing.T, c messenger.Conn, p messenger.Pattern) {
 	t.Helper()
 	handshakes(t, c)

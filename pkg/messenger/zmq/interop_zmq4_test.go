@@ -109,7 +109,8 @@ func stockReceives(sock zmq4.Socket, want string) error {
 	return nil
 }
 
-// stockPublishes repeats a hint, because the socket does not report when a subscription has arrived.
+// stockPublishes publishes a hint repeatedly until done is closed, because a PUB socket does not signal when a
+// subscription has arrived.
 func stockPublishes(sock zmq4.Socket, done <-chan struct{}) error {
 	again := time.NewTicker(5 * time.Millisecond)
 	defer again.Stop()

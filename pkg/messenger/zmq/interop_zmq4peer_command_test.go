@@ -26,7 +26,8 @@ func (p *zmq4Peer) command(line string) error {
 	case "note":
 		return p.note(p.endpoints[w[1]], w[2])
 	case "blank":
-		// This writes a complete frame. The peer may close the connection before zmq4 has written the empty remainder.
+		// Ignore the error: the frame is complete once its header is written, so the peer may close the connection
+		// before zmq4 writes the empty body.
 		_ = p.endpoints[w[1]].send("", nil)
 		return nil
 	case "publish":
@@ -48,7 +49,7 @@ func (p *zmq4Peer) command(line string) error {
 func number(s string) int {
 	n, err := strconv.Atoi(s)
 	if err != nil {
-		panic(err) // a mistake in the test
+		panic(err) // indicates a bug in the test itself
 	}
 	return n
 }

@@ -142,7 +142,7 @@ func (pl *zmq4Endpoint) attach(endpoint string) error {
 	return pl.send("", s.hello(c))
 }
 
-// topic returns the topic of the hints of a type.
+// topic returns the subscription topic for hints of the given message type.
 func topic(typ wire.Type) string {
 	h := wire.Header{Mode: wire.Published, Type: typ}
 	return string(h.Append(nil)[:wire.TopicSize])
@@ -256,7 +256,7 @@ func (pl *zmq4Endpoint) handle(s *wireSession, h wire.Header, body, bulk []byte)
 	return nil
 }
 
-// refused logs an error reply, either as a failed request or, if it names no request, as a failed session.
+// refused logs an error reply as a failed request, or as a failed session if the reply has no request id.
 func (pl *zmq4Endpoint) refused(h wire.Header, body []byte) error {
 	var e wire.Error
 	err := wire.ParseBody(body, &e, true)

@@ -107,7 +107,7 @@ func TestCloseKeepsAnotherListenersSocket(t *testing.T) {
 	path := socketPath(t)
 	ours := listen(t, Settings{}, "ipc://"+path, messenger.Router)
 	if err := os.Rename(path, path+".old"); err != nil {
-		// A renamed file keeps its inode number, so the new one gets a different one.
+		// The file is renamed rather than removed, so that the new socket file cannot reuse its inode number.
 		t.Fatal(err)
 	}
 	listen(t, Settings{}, "ipc://"+path, messenger.Router)

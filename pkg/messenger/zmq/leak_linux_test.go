@@ -51,7 +51,7 @@ func TestNothingIsLeft(t *testing.T) {
 	eventually(t, "descriptors are closed", func() bool { return descriptors(t) <= open })
 }
 
-// Accept returns an error when there are no descriptors left, and works again when there are some.
+// Accept returns an error while the process is out of file descriptors, and works again once descriptors are freed.
 func TestDescriptorsExhausted(t *testing.T) {
 	l := listen(t, Settings{}, "tcp://127.0.0.1:0", messenger.Router)
 	dealer := dial(t, Settings{}, l.Endpoint(), messenger.Dealer)

@@ -39,7 +39,7 @@ func (s *scriptedPeer) RemoteAddr() net.Addr {
 	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1}
 }
 
-// outcome is how a handshake ended.
+// outcome is the result of a handshake attempt.
 type outcome struct {
 	err  error
 	read int // bytes read from the peer

@@ -36,7 +36,7 @@ func TestKilled(t *testing.T) {
 			for range openCalls {
 				s.waitFor(t, "held")
 			}
-			client.wantNone(t, "call") // no call has ended
+			client.wantNone(t, "call") // all calls are still in flight
 
 			killed := time.Now()
 			s.kill()

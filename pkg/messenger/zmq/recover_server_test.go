@@ -20,7 +20,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// serveVar makes this test binary the server osd.1. Its value holds the server's gid and data endpoint.
+// serveVar names the environment variable that makes this test binary run as the server osd.1. Its value holds the
+// server's gid and data endpoint.
 const serveVar = "ZEPH_TEST_SERVE"
 
 // serving checks whether this process was started as the server. If so, it runs osd.1 until its input ends, prints the
@@ -74,7 +75,7 @@ func startServer(t *testing.T, gid int, endpoint string, sockets ...*os.File) *s
 			s.endpoint = at
 			return s
 		}
-		t.Log("another process has the address for a moment") // taken while the server was restarting
+		t.Log("another process has the address for a moment") // the port was taken while the server was restarting
 	}
 	t.Fatal("another process keeps ", endpoint)
 	return nil
@@ -105,7 +106,7 @@ func launch(t *testing.T, gid int, endpoint string, sockets []*os.File) *server 
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			s.add("%s", lines.Text())
 		}
-		_ = cmd.Wait() // its output was read to the end
+		_ = cmd.Wait() // safe to call now that all output has been read
 		if complaints.Len() > 0 {
 			s.add("complaint %s", complaints)
 		}

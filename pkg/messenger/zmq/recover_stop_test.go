@@ -51,7 +51,9 @@ func TestStoppedAndReset(t *testing.T) {
 			client := startZeph(t, "client.x", 9, nil)
 			link := client.Link(s.peer(t, 7), wire.Data)
 			client.waitFor(t, "up data osd.1 7")
-			s.waitFor(t, "up data client.x 9") // otherwise the server could stop between its welcome and this event
+			// Wait for the server's own "up" event too. Otherwise the server could be suspended after sending its
+			// welcome but before reporting the event.
+			s.waitFor(t, "up data client.x 9")
 			s.stop(t)
 			client.hold(link, 100*time.Millisecond, openCalls)
 			for range openCalls {

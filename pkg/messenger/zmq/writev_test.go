@@ -24,7 +24,7 @@ func everywhere(t *testing.T, test func(t *testing.T, from, to messenger.Conn)) 
 	}
 }
 
-// fill writes without waiting until there is no space left, and returns what was written.
+// fill makes non-blocking writes until the socket buffers are full, and returns the bytes written.
 func fill(t *testing.T, c messenger.Conn) []byte {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(1, 1))

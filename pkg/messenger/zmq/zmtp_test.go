@@ -56,7 +56,7 @@ func ready(properties ...[]byte) []byte {
 // dealer is the only property that most peers in these tests send.
 var dealer = property("Socket-Type", "DEALER")
 
-// goodReadys are accepted by a ROUTER.
+// goodReadys lists READY commands that a ROUTER must accept.
 var goodReadys = map[string][]byte{
 	"least":            ready(dealer),
 	"libzmq":           ready(dealer, property("Identity", "")),
@@ -70,7 +70,7 @@ var goodReadys = map[string][]byte{
 	"largest":          ready(dealer, property("X", strings.Repeat("v", maxReady-6-len(dealer)-6))),
 }
 
-// badReadys are rejected by a ROUTER, with an error that contains the given words.
+// badReadys lists READY commands that a ROUTER must reject, each with text that the error must contain.
 var badReadys = map[string]struct {
 	sent []byte
 	want string
@@ -128,7 +128,7 @@ var badReadys = map[string]struct {
 	"a long socket type":               {ready(property("Socket-Type", strings.Repeat("D", 3000))), "does not match"},
 }
 
-// badGreetings are rejected by a ROUTER, with an error that contains the given words.
+// badGreetings lists greetings that a ROUTER must reject, each with text that the error must contain.
 var badGreetings = map[string]struct {
 	sent []byte
 	want string
@@ -155,7 +155,7 @@ var badGreetings = map[string]struct {
 	"READY without hello": {ready(dealer), "not ZMTP"},
 }
 
-// goodGreetings are accepted by a ROUTER.
+// goodGreetings lists greetings that a ROUTER must accept.
 var goodGreetings = map[string][]byte{
 	"libzmq 4.3":       greeting(),
 	"ZMTP 3.0":         greetingWith(11, 0),

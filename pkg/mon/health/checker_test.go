@@ -68,8 +68,8 @@ func cutOff(long wire.Millis, ago time.Duration) func(*cluster) {
 	}
 }
 
-// checkCases lists clusters and the health checks that they raise. A case that raises none is just below the threshold
-// of the previous case.
+// checkCases lists cluster states and the health checks that they raise. A case that raises no check stays just below
+// the threshold that the preceding case crosses.
 var checkCases = []struct {
 	name  string
 	setup func(*cluster)
@@ -272,7 +272,8 @@ func sizes(gib ...uint64) func(*cluster) {
 // onLoopback restarts osd.2 on a loopback address.
 func onLoopback(c *cluster) {
 	o, _ := c.Map.OSD(2)
-	for _, gid := range []uint64{1, o.GID} { // twice, to end up with the gid that the other helpers expect
+	// Restart twice, so that osd.2 ends up with its original gid, which the other helpers expect.
+	for _, gid := range []uint64{1, o.GID} {
 		c.Down(2)
 		boot := &osdmap.Boot{GID: gid, Store: o.Store, Addrs: []osdmap.Addr{{Name: "public.data", Addr: "tcp://[::1]:6800"}}}
 		c.Edit(func(ch *osdmap.Change) { ch.OSDs[2] = osdmap.OSDChange{Up: boot} })

@@ -24,7 +24,7 @@ func TestWatch(t *testing.T) {
 		name    string
 		log     []string // lines logged by earlier leaders
 		mutes   []Mute
-		seconds string // for each second, the number of OSDs that are nearly full
+		seconds string // one digit per second: the number of OSDs that are nearly full at that time
 		want    []string
 	}{
 		{"found once", nil, nil, "0100", nil},

@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestLowestCleanEpoch compares the lowest epoch with the result of a scan of all PGs, after random reports.
+// TestLowestCleanEpoch applies random PG reports, and checks the tracked lowest clean epoch against a full scan of all
+// PGs.
 func TestLowestCleanEpoch(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

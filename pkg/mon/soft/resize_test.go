@@ -98,8 +98,8 @@ func TestSplitLimitsObjectsPerOSD(t *testing.T) {
 	}
 }
 
-// At the target pg_num, the average number of PGs per OSD is exactly mon_max_pg_per_osd, so some OSDs have to exceed
-// that limit. The resize must still finish, by moving PGs between splits.
+// At the target pg_num, the average number of PGs per OSD equals mon_max_pg_per_osd, so any imbalance pushes some OSDs
+// over that limit. The resize must still finish, by rebalancing PGs between splits.
 func TestFullOSDsSpreadTheirPGsBeforeMoreSplit(t *testing.T) {
 	t.Parallel()
 	c := growing(2, 64, 0)

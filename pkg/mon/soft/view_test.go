@@ -153,7 +153,7 @@ func TestMovingStalls(t *testing.T) {
 		ETA     bool
 		Stalled string
 	}
-	// PG 1.1 makes steady progress for four seconds, and PG 1.0 has the given state.
+	// beside returns a setup in which PG 1.0 is in the given state while PG 1.1 recovers steadily for four seconds.
 	beside := func(state string, then func(*cluster)) func(*cluster) {
 		return func(c *cluster) {
 			c.PGs[0].State, c.PGs[0].ToRecover, c.PGs[1].State, c.PGs[1].ToRecover = state, mib, "active+recovering", 10*mib

@@ -41,8 +41,8 @@ func try(s *Store, build func(*store.Txn)) error {
 	return <-told
 }
 
-// TestWriteError closes the journal's files. After that the store must fail everything, including reads, and all queued
-// transactions must fail in order.
+// TestWriteError closes the journal's files to force a write error. From then on every operation must fail, including
+// reads, and all queued transactions must fail in order.
 func TestWriteError(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -348,7 +348,7 @@ func fsckClean(t *testing.T, s *Store) {
 func (s *Store) checkPages(report func(store.Finding)) error {
 	s.committing.Lock()
 	defer s.committing.Unlock()
-	select { // discard an earlier checkpoint's signal
+	select { // drain any stale signal left by an earlier checkpoint
 	case <-s.indexWaits:
 	default:
 	}
@@ -372,7 +372,7 @@ func (s *Store) checkPages(report func(store.Finding)) error {
 	})
 }
 
-// tooLong reports whether a page header claims pages beyond the last one.
+// tooLong reports whether any page header has an overflow count that extends past the index's last page.
 func tooLong(tx *bbolt.Tx) bool {
 	pages := int(tx.Size()) / tx.DB().Info().PageSize
 	for id := 2; id < pages; id++ {
@@ -495,7 +495,8 @@ func TestTruncatedBlocks(t *testing.T) {
 	if err := os.Truncate(filepath.Join(dir, blockName), 10*store.BlockSize); err != nil {
 		t.Fatal(err)
 	}
-	s = reopen(t, dir, Config{Size: 8 << 20}) // so small that the file at first grows only within the truncated range
+	// Use a store so small that the block file at first grows back only into the range that was truncated.
+	s = reopen(t, dir, Config{Size: 8 << 20})
 	want := bytes.Repeat([]byte("b"), groupBytes)
 	do(t, s, func(t *store.Txn) { t.Write(keyB, 0, want) })
 	do(t, s, func(t *store.Txn) {

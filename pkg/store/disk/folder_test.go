@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// content returns all files in a directory.
+// content returns the contents of all files in a directory, keyed by name.
 func content(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := make(map[string]string)
@@ -142,7 +142,7 @@ func TestFolderDamaged(t *testing.T) {
 	s := openNew(t, made, Config{})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 	do(t, s, func(t *store.Txn) {
-		for n := range uint64(50) { // enough for their records to get their own pages
+		for n := range uint64(50) { // write enough objects that their records need separate index pages
 			t.Write(benchKey(n), 0, make([]byte, 4096))
 			t.SetAttr(benchKey(n), "a", make([]byte, 500))
 		}
@@ -155,7 +155,7 @@ func TestFolderDamaged(t *testing.T) {
 		file   string
 		damage func(name string) error
 		want   string // an expected problem
-		osd    bool   // the OSD's identity is still readable
+		osd    bool   // whether the OSD's identity must still be readable
 		pgs    int
 	}{
 		{"super", os.Remove, "no store", true, 1},

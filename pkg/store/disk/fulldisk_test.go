@@ -41,7 +41,8 @@ func (d *smallDisk) free(string) (uint64, error) {
 		}
 		return err
 	})
-	if errors.Is(err, fs.ErrNotExist) { // a segment that could not be created was removed
+	// ignore a journal segment that was removed during the walk because its creation failed
+	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	free := d.size - min(d.size, used)
@@ -80,7 +81,7 @@ func TestFullDisk(t *testing.T) {
 		t.Errorf("full with %d objects: %+v", n, st)
 	}
 	do(t, s, func(t *store.Txn) { t.Remove(key(0)); t.Remove(key(1)); t.Remove(key(2)) })
-	for i := range 100 { // the old data's blocks are freed only by a checkpoint
+	for i := range 100 { // keep overwriting, although replaced blocks become free only after a checkpoint
 		do(t, s, func(t *store.Txn) { t.WriteFull(key(3+i%2), noise(1<<20, uint64(3+i%2))) })
 	}
 	if err := s.Close(); err != nil {

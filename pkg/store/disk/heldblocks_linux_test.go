@@ -14,8 +14,8 @@ import (
 )
 
 // TestRejectedBlocksAreHeld writes into holes of the block file on a full disk. Like an overwrite on a copy-on-write
-// file system, this fails after the batch is already durable in the journal. The store must still serve the data and
-// reopen, and must write the blocks once there is space.
+// file system, such a write fails after its batch is already durable in the journal. The store must still be able to
+// serve the data and to reopen, and must write the blocks once there is space.
 func TestRejectedBlocksAreHeld(t *testing.T) {
 	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		data, other, cfg := filepath.Join(dir, "osd.3"), filepath.Join(dir, "other"), Config{fullPause: time.Millisecond}
@@ -58,7 +58,7 @@ func TestRejectedBlocksAreHeld(t *testing.T) {
 		if err := os.Remove(other); err != nil {
 			t.Fatal(err)
 		}
-		for s.Stats().Full(1) { // the full state must clear without another transaction
+		for s.Stats().Full(1) { // the store must notice the free space without a new transaction
 			time.Sleep(time.Millisecond)
 		}
 		check(false)
@@ -104,7 +104,7 @@ func TestHeldBlocksPastTheEnd(t *testing.T) {
 		do(t, s, func(t *store.Txn) { t.WriteFull(k, want) })
 		must(t, os.CopyFS(data, os.DirFS(s.dir)), os.Truncate(filepath.Join(data, blockName), 0))
 		smalldisk.Fill(t, other)
-		for range 2 { // on the full disk, and then with space
+		for range 2 { // open the store on the full disk, and again after space has been freed
 			s = reopen(t, data, Config{fullPause: time.Millisecond})
 			if got, _, err := s.Read(nil, k, 0, store.MaxObject); err != nil || !bytes.Equal(got, want) {
 				t.Fatalf("%d bytes, %v", len(got), err)

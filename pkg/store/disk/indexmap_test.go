@@ -27,8 +27,8 @@ func TestMapSize(t *testing.T) {
 	}
 }
 
-// TestIndexOutgrowsMap checks that the store stops with advice instead of hanging, and that no data is missing after a
-// restart.
+// TestIndexOutgrowsMap checks that when the index outgrows its memory mapping, the store fails with an error that
+// advises a restart instead of hanging, and that no data is missing after the restart.
 func TestIndexOutgrowsMap(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

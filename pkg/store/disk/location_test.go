@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestMoved checks that only a copy of a directory counts as moved, and only until Settle is called.
+// TestMoved checks that a store is reported as moved only if its directory was copied, and only until Settle is called.
 func TestMoved(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// killed returns the directory that a store would leave if its process were killed now.
+// killed returns a copy of the store's directory in the state that a kill of the process would leave it in now.
 func killed(t *testing.T, s *Store) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -57,7 +57,7 @@ func remove(name string) fault {
 
 func both(a, b fault) fault { return func(dir string) error { return errors.Join(a(dir), b(dir)) } }
 
-// powerFailure loses the part of the state file that is never synced.
+// powerFailure simulates a power failure by zeroing the part of the state file that is never synced.
 var powerFailure = zeroFrom(stateName, durableAt)
 
 const page = blockio.Align
@@ -123,7 +123,7 @@ func TestJournalLoss(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := killed(t, s)
 			must(t, tt.fault(dir))
-			for range 2 { // a failed start must not destroy the evidence
+			for range 2 { // open twice, because a failed start must not destroy the evidence of the loss
 				_, err := Open(dir, Config{})
 				loss := (*LossError)(nil)
 				if !errors.As(err, &loss) || !strings.Contains(err.Error(), tt.text) || loss.LikeTornWrite() != tt.tail {
@@ -233,7 +233,9 @@ func TestStoreWithoutState(t *testing.T) {
 	for _, at := range []int{0, 8, 16, 50} { // magic, number, id and body of the only batch since the checkpoint
 		expectOpens(t, asOld(s, flipAt("journal/2", 4*page+at)), 20, 1)
 	}
-	between := killed(t, s) // simulates 0.2 running after a clean stop, which leaves the state file untouched
+	// Simulate release 0.2 being killed after it opened a cleanly stopped store. That release does not update the state
+	// file, so the file still records the clean stop.
+	between := killed(t, s)
 	must(t, rewrite(stateName, func([]byte) []byte { return closed })(between))
 	expectOpens(t, between, 21, 1)
 }

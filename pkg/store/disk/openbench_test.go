@@ -47,7 +47,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// fill creates a store with objects.
+// fill creates a store in dir that holds the given number of objects.
 func fill(b *testing.B, dir string, objects uint64) {
 	s := openNew(b, dir, Config{})
 	do(b, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })

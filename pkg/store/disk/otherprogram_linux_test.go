@@ -44,7 +44,8 @@ func TestOtherProgramFillsDisk(t *testing.T) {
 			do(t, s, entry)
 		}
 		late := uint64(0)
-		for st := s.Stats(); st.Stalled < 50*time.Millisecond; st = s.Stats() { // until the journal is full, too
+		// Keep writing until the store stalls, which means that the journal is full too.
+		for st := s.Stats(); st.Stalled < 50*time.Millisecond; st = s.Stats() {
 			if st.Queued > 50 {
 				time.Sleep(time.Millisecond)
 				continue
@@ -97,8 +98,8 @@ func TestRestartOnFullDisk(t *testing.T) {
 				t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: last}, Entry: noise(2000, last)})
 			})
 			for s.Stats().Checkpointing && !s.indexFull.Load() {
-				// Wait for the checkpoint. Otherwise a later write might block on it, and so block until space is
-				// freed.
+				// Wait for the checkpoint to finish or run out of space. Otherwise the next write might wait for the
+				// checkpoint, and so hang until disk space is freed.
 				time.Sleep(time.Millisecond)
 			}
 		}
@@ -111,7 +112,7 @@ func TestRestartOnFullDisk(t *testing.T) {
 				t.Errorf("the log ends with %v, %v: expected entry %d", entries, err, last)
 			}
 		}
-		// free space first: fsck waits for the running checkpoint
+		// Free the disk space first, because fsck waits for the running checkpoint to finish.
 		if err := os.Remove(filepath.Join(dir, "other")); err != nil {
 			t.Fatal(err)
 		}

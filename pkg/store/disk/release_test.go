@@ -17,7 +17,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// The stores in these tests grow in steps of 512 KiB, and check for space to release only when a test calls review.
+// The stores in these tests grow in steps of 512 KiB. They look for space to release to the file system only when a
+// test calls the review helper.
 const (
 	releaseSize    = 16 << 20
 	releaseReserve = 2 * releaseSize / 32
@@ -198,7 +199,8 @@ func TestFilesStayWithinSize(t *testing.T) {
 	checkObjects(t, s, 0, objects)
 }
 
-// TestCorruptRecordKeepsItsBlocks checks that the data behind an unreadable record is not discarded.
+// TestCorruptRecordKeepsItsBlocks checks that the store does not release the data blocks of an object whose record is
+// unreadable.
 func TestCorruptRecordKeepsItsBlocks(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -219,7 +221,7 @@ func TestReplayedRemovalKeepsItsBlocks(t *testing.T) {
 	t.Parallel()
 	dir, crashed, cfg := t.TempDir(), t.TempDir(), Config{reviewEvery: time.Hour}
 	must(t, openWithObjects(t, dir, byHand, 16).Close())
-	s := reopen(t, dir, cfg) // without a size, so that the removal does not trigger a checkpoint
+	s := reopen(t, dir, cfg) // no size limit, so that the removal does not trigger a checkpoint
 	removeObjects(t, s, 0, 16)
 	must(t, os.CopyFS(crashed, os.DirFS(dir)))
 	s = reopen(t, crashed, Config{Size: 4 * releaseSize, reviewEvery: time.Hour})
@@ -325,7 +327,8 @@ func TestPowerLossWhileReleasing(t *testing.T) {
 	}
 }
 
-// TestCompactMovesData checks that Compact leaves a block file without free blocks, wherever the data was.
+// TestCompactMovesData checks that the block file has no free blocks after Compact, no matter where in the file the
+// data was.
 func TestCompactMovesData(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

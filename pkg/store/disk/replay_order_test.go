@@ -58,7 +58,7 @@ func TestSmallBlocksFollowTheJournal(t *testing.T) {
 // but a second replay would overwrite whatever is stored there in the meantime.
 func TestReplayedBlocksAreNotReused(t *testing.T) {
 	t.Parallel()
-	dir, cfg := t.TempDir(), Config{reviewEvery: time.Hour} // without a size, so that nothing triggers a checkpoint
+	dir, cfg := t.TempDir(), Config{reviewEvery: time.Hour} // Set no size limit, so that nothing triggers a checkpoint.
 	s := openWithObjects(t, dir, cfg, 0)
 	do(t, s, func(t *store.Txn) { t.Write(benchKey(0), 0, noise(store.BlockSize, 1)) })
 	do(t, s, func(t *store.Txn) { t.Remove(benchKey(0)) })

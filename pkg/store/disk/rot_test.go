@@ -25,11 +25,11 @@ const (
 	rotBitsEnv = "ZEPH_ROT_BITS"   // a rotBits value as text
 )
 
-// rotBits selects the bits that the reader flips, one after the other.
+// rotBits selects the sequence of index bits that the reader process flips, one at a time.
 type rotBits struct{ from, end, high int }
 
-// at returns the byte, and the bit in it, for flip i. The flips are spread over the used part of
-// the file, which ends at high.
+// at returns the byte offset and bit number of flip i. The flips are spread over the first b.high bytes of the file,
+// which is the part in use.
 func (b rotBits) at(i int) (at, bit int) { return (i*b.high/b.end + i*i*31) % b.high, i % 8 }
 
 func (b rotBits) String() string { return fmt.Sprint(b.from, " ", b.end, " ", b.high) }
@@ -47,7 +47,8 @@ func TestRot(t *testing.T) {
 		t.Fatal(err)
 	}
 	results := map[string]int{}
-	for ; bits.from < flips; bits.from++ { // the reader crashed at this flip, so restart it at the next flip
+	// Each iteration runs one reader process. If it crashes on a flip, the next iteration resumes after that flip.
+	for ; bits.from < flips; bits.from++ {
 		if err := os.WriteFile(filepath.Join(dir, dbName), whole, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +93,7 @@ func runRotReader(t *testing.T, dir string, bits rotBits) []string {
 		at, bit := bits.at(bits.from + len(lines))
 		t.Fatalf("byte %d, bit %d flipped: still reading after %v: %s", at, bit, rotTime, wrong.Bytes())
 	}
-	if errors.As(err, &ended) && ended.ExitCode() == 2 { // a Go program that panicked
+	if errors.As(err, &ended) && ended.ExitCode() == 2 { // exit code 2 means that the reader panicked
 		at, bit := bits.at(bits.from + len(lines))
 		why, _, _ := strings.Cut(wrong.String(), "\n")
 		t.Logf("byte %d, bit %d flipped: the process ended: %s", at, bit, why)
@@ -140,7 +141,7 @@ func fillForRot(t *testing.T, dir string) int {
 	return high
 }
 
-// rotReader runs in the child process. It only reads, so after flipping a bit back the file is unchanged.
+// rotReader runs in the child process. It never writes to the store, so flipping a bit back restores the original file.
 func rotReader(dir, bits string, out io.Writer) error {
 	var b rotBits
 	if _, err := fmt.Sscan(bits, &b.from, &b.end, &b.high); err != nil {

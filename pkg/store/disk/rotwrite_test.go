@@ -36,8 +36,8 @@ func TestRotThenWrite(t *testing.T) {
 	storetest.Rot(t, open, leaveToRot, seeds)
 }
 
-// leaveToRot closes a store and returns a function that opens corrupted copies of it. A quarter of the copies are
-// corrupted in the freelist, half in a page header, and the rest anywhere.
+// leaveToRot closes a store and returns a function that opens corrupted copies of it. The corruption is in the freelist
+// for a quarter of the copies, in a page header for half of them, and at a random position for the rest.
 func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 	name := s.Store.(*Store).db.Path()
 	if err := s.Store.Close(); err != nil {
@@ -115,7 +115,7 @@ func rewriteIndex(t *testing.T, name string) {
 	must(t, os.Rename(to.Path(), name), from.Close(), to.Close())
 }
 
-// livePages returns the pages in the tree of a file, and its freelist page.
+// livePages returns the numbers of the pages that a bbolt file's B+tree uses, and the number of its freelist page.
 func livePages(t *testing.T, name string) (tree []int, freelist int) {
 	db, err := bbolt.Open(name, 0o644, nil)
 	if err != nil {

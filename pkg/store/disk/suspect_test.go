@@ -13,15 +13,16 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestSuspect corrupts a leaf that a large store does not read when it opens. Whatever finds the corruption first must
-// stop the store, and the next open must repair it.
+// TestSuspect corrupts an index leaf page that a large store does not read when it opens. The first operation to hit
+// the corruption must stop the store, and the next open must repair the index.
 func TestSuspect(t *testing.T) {
 	t.Run("found by a write", func(t *testing.T) {
 		testSuspect(t, "omap row", func(s *Store, k store.Key) error {
 			return try(s, func(t *store.Txn) { t.SetOmap(k, store.Row{Key: "omap row", Value: []byte("more")}) })
 		})
 	})
-	t.Run("found by the last checkpoint", func(t *testing.T) { // writing a PG's index entry does not read the old value
+	// Writing a PG's index entry does not read the old value, so only the checkpoint touches the corrupt page.
+	t.Run("found by the last checkpoint", func(t *testing.T) {
 		testSuspect(t, "pg row", func(s *Store, k store.Key) error {
 			return try(s, func(t *store.Txn) { t.SetRows(pgOne, store.Row{Key: "pg row of " + k.Name}) })
 		})
@@ -48,7 +49,8 @@ func testSuspect(t *testing.T, text string, write func(*Store, store.Key) error)
 	leaf := leafBeforeLeaf(t, name, text)
 	file, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err == nil {
-		err = errors.Join(flip(file, leaf*os.Getpagesize()+12, 0), file.Close()) // the overflow count in its header
+		// Offset 12 is the overflow count in the page header.
+		err = errors.Join(flip(file, leaf*os.Getpagesize()+12, 0), file.Close())
 	}
 	if err != nil {
 		t.Fatal(err)

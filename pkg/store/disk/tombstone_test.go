@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/store/storetest"
 )
 
-// slowPurge uses a tombstone for nearly every range, and purges one entry per batch.
+// slowPurge configures a store to use a tombstone for nearly every range deletion, and to purge only one entry per
+// batch.
 var slowPurge = Config{eagerBytes: 1, mostPurged: 1, closePurge: -1, dirtyLimit: 8 << 10}
 
 func TestContractWithTombstones(t *testing.T) {

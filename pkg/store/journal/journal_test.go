@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/blockio/powerloss"
 )
 
-// small makes segments so small that the tests use many of them.
+// small is a configuration with tiny segments, so that the tests span many of them.
 var small = Config{ID: 42, Segment: 16 << 10, Largest: 64 << 10}
 
 func create(t testing.TB, cfg Config) string {
@@ -107,7 +107,7 @@ func TestPowerLoss(t *testing.T) {
 	first := recording.Len()
 	cfg.Recorder = recording
 	j, _ := reopen(t, dir, cfg, 0)
-	covered := map[int]uint64{0: 0} // by event: the last batch covered by a checkpoint
+	covered := map[int]uint64{0: 0} // last checkpointed batch, keyed by I/O event index
 	for n := uint64(1); n <= 60; n++ {
 		add(t, j, batch(n))
 		recording.Mark(n)
@@ -127,7 +127,7 @@ func TestPowerLoss(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // the second iteration runs after one more batch is appended
+		for range 2 { // reopen twice, to check that a batch appended after recovery survives too
 			j, got := reopen(t, left, small, upTo)
 			if j.Last() < acked || j.Last() > acked+1 || uint64(len(got)) != j.Last()-upTo {
 				t.Fatalf("event %d: batch %d was durable, the journal has %d to %d", at, acked, upTo+1, j.Last())
@@ -255,7 +255,7 @@ func TestDamageAroundCheckpoint(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = f.WriteAt(make([]byte, 2*blockio.Align), blockio.Align) // batches 2 and 3
+	_, err = f.WriteAt(make([]byte, 2*blockio.Align), blockio.Align) // wipe batches 2 and 3
 	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)
 	}

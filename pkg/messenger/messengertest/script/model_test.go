@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// model is a minimal world for scripts: it has one goroutine and no clock, and delivers messages immediately. Its fault
-// field makes it violate the contract in one of several ways.
+// model is a minimal messenger implementation for running scripts: it has one goroutine and no clock, and delivers
+// messages immediately. Its fault field makes it violate the messenger contract in one of several ways.
 type model struct {
 	log     *Log
 	fault   string

@@ -38,7 +38,7 @@ func run(t *testing.T, text, fault string) error {
 	return err
 }
 
-// Playing a script detects a world that violates the messenger contract, and the error names the script line.
+// Playing a script detects an implementation that violates the messenger contract, and the error names the script line.
 func TestPlayBites(t *testing.T) {
 	t.Parallel()
 	for fault, want := range map[string]string{

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// These tests use names that 0.2 replaced. A deprecated name must still have its effect, not merely compile.
+// These tests use API names that release 0.2 deprecated. Each name must still work, not merely compile.
 
 func TestCheckKeys(t *testing.T) {
 	for text, valid := range map[string]bool{
