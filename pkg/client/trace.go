@@ -35,10 +35,10 @@ type Traced struct {
 	Object  string         // the object that was read, or the probe object that was written
 	Pieces  uint64         // number of chunks in the object; 0 if it is unstriped or does not exist
 	Began   time.Time
-	Total   time.Duration // from the call to the reply
-	Took    time.Duration // time from the call to the reply, including retries
-	Sends   int           // time from sending the last attempt to the reply
-	Primary *wire.Times   // number of attempts; more than 1 if an OSD rejected the request or did not reply
+	Total   time.Duration // time from the call to the reply, including retries
+	Took    time.Duration // time from sending the last attempt to the reply
+	Sends   int           // number of attempts; more than 1 if an OSD rejected the request or did not reply
+	Primary *wire.Times   // the primary's timings; nil if its release does not measure them
 }
 
 // Trace executes one operation and collects a latency breakdown from every OSD involved.

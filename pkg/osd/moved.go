@@ -174,8 +174,9 @@ func (w *moved) informOthers(o *osdmap.OSD) {
 }
 
 // runs returns the gids to send in a Boot request. The leader uses them to verify that the store is not a copy
-// (protocol 1.3). For a moved store, the list contains only the gids of the earlier and current incarnations. If an OSD
-// has since been restarted from the original store, its gid is not in the list, so the leader rejects the request.
+// (protocol 1.3). A moved store lists only two: the gid of the incarnation that ran before the move, and its current
+// gid. If an OSD has since been restarted from the original store, its gid is not in the list, so the leader rejects
+// the request.
 func (l *lifecycle) runs() []wire.GID {
 	switch w := l.moved; {
 	case w == nil:

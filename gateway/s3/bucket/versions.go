@@ -97,7 +97,7 @@ func (v *versions) object() *Object {
 	return &v.current.Object
 }
 
-// set stores value as JSON in the key's index entry that is identified by kind and sub (the entry's subkey).
+// set stores value as JSON in one of this object's index entries, selected by its kind and subkey.
 func (v *versions) set(kind byte, sub string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
