@@ -417,7 +417,7 @@ func TestStatisticsAfterLostRecord(t *testing.T) {
 // several batches and complete in order, and later transactions must not wait for all of them.
 func TestLongBatchIsCut(t *testing.T) {
 	t.Parallel()
-	s := openNew(t, t.TempDir(), Config{})
+	s := openNew(t, t.TempDir(), Config{eagerBytes: 1 << 20}) // delete the rows directly, without tombstones
 	const rows = 1000
 	const objects = 3 * batchRows / rows
 	key := func(i int) store.Key { return store.Key{Pool: 1, Hash: uint32(i), Name: "large"} }
@@ -432,6 +432,7 @@ func TestLongBatchIsCut(t *testing.T) {
 	s.committing.Lock()
 	before := s.journal.Last()
 	var order []int
+	var batches uint64
 	told := make(chan struct{})
 	for i := range objects {
 		txn := new(store.Txn)
@@ -441,6 +442,7 @@ func TestLongBatchIsCut(t *testing.T) {
 				t.Error(err)
 			}
 			if order = append(order, i); len(order) == objects {
+				batches = s.journal.Last() - before
 				close(told)
 			}
 		})
@@ -455,8 +457,8 @@ func TestLongBatchIsCut(t *testing.T) {
 	}
 	s.committing.Lock()
 	defer s.committing.Unlock()
-	if n := s.journal.Last() - before; n < 3 || n > 5 {
-		t.Errorf("%d removals took %d batches, want 3 or 4, and perhaps one for the first", objects, n)
+	if batches < 3 || batches > 5 {
+		t.Errorf("%d removals took %d batches, want 3 or 4, and perhaps one for the first", objects, batches)
 	}
 	if st := s.Stats(); st.Queued != 0 || st.InFlight != 0 {
 		t.Errorf("%d transactions of %d bytes are left", st.Queued, st.InFlight)
