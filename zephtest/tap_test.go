@@ -9,6 +9,7 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/messenger"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/zephtest"
 )
 
@@ -48,10 +49,11 @@ func TestTap(t *testing.T) {
 	c.Command(nil, "osd tree", nil)
 	written := false
 	for _, d := range daemons {
-		got := read(d, "1")
-		if len(got.Messages) == 0 {
-			t.Errorf("%s shows no messages", d)
-		}
+		var got messenger.Tapped
+		c.Wait(d+" shows a message", func(*status.Status) bool { // a follower may be idle until the next Raft heartbeat
+			got = read(d, "1")
+			return len(got.Messages) > 0
+		})
 		for _, m := range got.Messages {
 			if m.Self != d || m.Command == "tap" {
 				t.Errorf("%s shows %+v", d, m)
