@@ -2,6 +2,7 @@ package messenger
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -73,6 +74,9 @@ type LinkStats struct {
 type totals struct {
 	refused, droppedReports atomic.Uint64
 	class                   [wire.NumClasses]classTotals
+
+	// retiring is held while a closed session's counters move into class, so that Stats counts them exactly once.
+	retiring sync.Mutex
 }
 
 type classTotals struct {
@@ -102,6 +106,7 @@ func (t *classTotals) traffic() Traffic {
 // Stats returns the current statistics.
 func (m *Messenger) Stats() Stats {
 	st := Stats{Refused: m.stats.refused.Load(), ReportsUnheard: m.stats.droppedReports.Load()}
+	m.stats.retiring.Lock()
 	for c := range wire.NumClasses {
 		cs, t := &st.Classes[c], &m.stats.class[c]
 		cs.Traffic, cs.Sessions, cs.Resets = t.traffic(), t.begun.Load(), t.ended.Load()
@@ -113,6 +118,7 @@ func (m *Messenger) Stats() Stats {
 			st.Links = append(st.Links, l)
 		}
 	}
+	m.stats.retiring.Unlock()
 	slices.SortFunc(st.Links, func(a, b LinkStats) int { return int(int64(a.Session) - int64(b.Session)) })
 	for _, a := range m.acceptors {
 		st.Strangers += a.strangers.len()
