@@ -241,6 +241,12 @@ type PGStat struct {
 
 	Omap      OmapCount `cbor:"30,keyasint,omitzero"` // whether OmapBytes is valid yet; releases up to 0.2 leave it 0
 	OmapBytes uint64    `cbor:"31,keyasint,omitzero"` // length of all omap keys and values, which Bytes does not include
+
+	// Shards holds the shard number of each OSD in Acting, from 1 to k+m; 0: not assigned yet. It is empty in a
+	// replicated pool.
+	Shards []uint32 `cbor:"32,keyasint,omitempty"`
+	// InDoubt is the number of objects whose last write is on too few shards for an erasure-coded PG to serve.
+	InDoubt uint64 `cbor:"33,keyasint,omitzero"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -261,7 +267,8 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Scrubbed == o.Scrubbed &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
-		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed)
+		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&
+		s.InDoubt == o.InDoubt && slices.Equal(s.Shards, o.Shards)
 }
 
 // BeaconReply is the reply to a Beacon.

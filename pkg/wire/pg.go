@@ -77,6 +77,10 @@ type PGInfo struct {
 	Unconfirmed bool   `cbor:"25,keyasint,omitzero"` // an unclean stop may have lost the log's newest writes; only in messages
 	// The replica is missing only objects whose writes were interrupted by an interval change. Set only in messages.
 	Interrupted bool `cbor:"26,keyasint,omitzero"`
+	// Shard is the replica's shard number in an erasure-coded pool, from 1 to k+m; 0: none.
+	Shard uint8 `cbor:"27,keyasint,omitzero"`
+	// Settled is the newest version that no peering can undo, as far as this replica knows. Erasure-coded pools only.
+	Settled PGVersion `cbor:"28,keyasint,omitzero"`
 }
 
 // PGBound is an upper bound on how much longer an OSD incarnation may hold a read lease.
