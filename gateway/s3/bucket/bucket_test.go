@@ -32,6 +32,7 @@ func TestStore(t *testing.T) {
 			want(t, "close", s.Close(), nil)
 		})
 	}
+	t.Run("format", func(t *testing.T) { testFormat(t, cluster.Pool("format")) })
 	t.Run("full", func(t *testing.T) { testFull(t, cluster) })
 }
 

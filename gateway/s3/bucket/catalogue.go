@@ -202,6 +202,7 @@ func (s *Store) tryEdit(ctx context.Context, name string, f func(*record) (*reco
 	if changed == nil {
 		w.RemoveOmap(name)
 	} else {
+		s.guard(&changed.Guard)
 		value, err := json.Marshal(changed)
 		if err != nil {
 			return fail(err)

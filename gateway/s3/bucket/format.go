@@ -4,52 +4,112 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"zeph/pkg/client"
 )
 
-// The pool's format version. It is stored as an xattr of runsObject, so that a gateway can refuse to start on a pool
-// whose format is newer than it supports.
+// The pool's format is stored as an xattr of runsObject, so that a gateway can refuse to start on a pool that it would
+// misread. It consists of the base version and the features in use, separated by "+".
 const (
-	attrFormat      = "s3.format"
-	format          = "1"
-	formatEncrypted = "1+encrypted-keys" // secret keys may be encrypted; buckets are as in format 1
+	attrFormat = "s3.format"
+	format     = "1"
 )
 
-// ErrOlderGateway is returned by EnableKeyEncryption while a gateway that cannot decrypt secret keys may be running.
+// Feature is an extension of the storage format that older gateways would misread, expose or drop. See Store.Require.
+type Feature string
+
+// The features of the storage format.
+const (
+	FeatureACLs             Feature = "acls"              // ACLs, public access blocks and extended policies
+	FeatureDataPools        Feature = "data-pools"        // buckets whose data is in another pool
+	FeatureEncryptedKeys    Feature = "encrypted-keys"    // encrypted secret keys
+	FeatureEncryptedObjects Feature = "encrypted-objects" // server-side encryption
+	FeatureInline           Feature = "inline"            // small objects stored in the index
+)
+
+// knownFeatures lists the features that this release supports.
+var knownFeatures = []Feature{
+	FeatureACLs,
+	FeatureDataPools,
+	FeatureEncryptedKeys,
+	FeatureEncryptedObjects,
+	FeatureInline,
+}
+
+// ErrOlderGateway is returned when a feature cannot be enabled because a gateway that does not support it may be
+// running.
 var ErrOlderGateway = errors.New("a gateway of an older release is running, or stopped less than 3 minutes ago")
 
-// readFormat returns a pool's format, or "" for a new pool. It returns an error if the format is from a newer release.
-func readFormat(ctx context.Context, pool client.Pool) (string, error) {
-	has, err := pool.GetXattr(ctx, runsObject, attrFormat)
-	switch {
-	case errors.Is(err, client.ErrNotFound):
-		return "", nil
-	case err == nil && string(has) != format && string(has) != formatEncrypted:
-		return "", fmt.Errorf("the buckets in the pool %s have the format %q, and this gateway knows %q and %q: "+
-			"use a newer release of zeph-s3", pool.Name(), has, format, formatEncrypted)
+// guardText is stored in Bucket.Guard and Object.Guard.
+//
+// Release 0.2 checks the format only at startup, so a gateway that was paused long enough to be declared dead can
+// resume after a feature has been enabled. The guard makes such a gateway fail instead of misreading an entry. Its JSON
+// key differs from a timestamp's key only in case, so release 0.2 tries to parse it as that timestamp, and returns an
+// error that quotes this text.
+const guardText = "needs a newer zeph-s3"
+
+// Require permanently adds a feature to the pool's format, after which gateways that do not support it fail to start.
+// Call it before storing anything that depends on the feature, and not from a callback of another Store method. It
+// returns ErrOlderGateway and changes nothing if such a gateway is registered. Once it has succeeded, further calls do
+// no I/O, and release 0.2 cannot parse the bucket records and index entries that this Store writes.
+func (s *Store) Require(ctx context.Context, f Feature) error {
+	if _, ok := s.features.Load(f); ok {
+		return nil
 	}
-	return string(has), err
-}
-
-// checkFormat returns an error if the pool's format is from a newer release. If the pool is new, checkFormat records
-// the current format in it.
-func checkFormat(ctx context.Context, pool client.Pool) error {
-	if has, err := readFormat(ctx, pool); has != "" || err != nil {
-		return err
+	if err := raiseFormat(ctx, s.cfg.Pool, f); err != nil {
+		return fmt.Errorf("enable the storage feature %q: %w", f, err)
 	}
-	return pool.SetXattr(ctx, runsObject, attrFormat, []byte(format))
+	s.guarded.Store(true)
+	s.features.Store(f, true)
+	return nil
 }
 
-// KeyEncryptionEnabled reports whether EnableKeyEncryption has succeeded for a pool.
-func KeyEncryptionEnabled(ctx context.Context, pool client.Pool) (bool, error) {
-	has, err := readFormat(ctx, pool)
-	return has == formatEncrypted, err
+// guard sets the Guard field of a bucket or object that is about to be stored, if it may depend on a feature.
+func (s *Store) guard(field *string) {
+	if s.guarded.Load() {
+		*field = guardText
+	}
 }
 
-// EnableKeyEncryption permanently marks a pool so that gateways which cannot decrypt secret keys fail to start. It
-// returns ErrOlderGateway and changes nothing if such a gateway is registered.
-func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
+// readFormat returns the features that a pool uses, and whether it has a format at all. It returns an error if the
+// format is from a newer release.
+func readFormat(ctx context.Context, pool client.Pool) (used []Feature, exists bool, err error) {
+	text, err := pool.GetXattr(ctx, runsObject, attrFormat)
+	if errors.Is(err, client.ErrNotFound) {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	for name := range strings.SplitSeq(string(text), "+") {
+		used = append(used, Feature(name))
+	}
+	if used[0] != format || !supports(knownFeatures, used[1:]) {
+		return nil, true, fmt.Errorf("the buckets in the pool %s have the format %q, and this gateway supports %q: "+
+			"use a newer release of zeph-s3", pool.Name(), text, formatOf(knownFeatures))
+	}
+	return used[1:], true, nil
+}
+
+// supports reports whether known includes every feature in needed.
+func supports(known, needed []Feature) bool {
+	return !slices.ContainsFunc(needed, func(f Feature) bool { return !slices.Contains(known, f) })
+}
+
+// formatOf returns the format of a pool that uses the given features.
+func formatOf(features []Feature) string {
+	text := format
+	for _, f := range slices.Compact(slices.Sorted(slices.Values(features))) {
+		text += "+" + string(f)
+	}
+	return text
+}
+
+// raiseFormat adds features to a pool's format, or records the base format if the pool is new. It returns
+// ErrOlderGateway if a registered gateway does not support them.
+func raiseFormat(ctx context.Context, pool client.Pool, features ...Feature) error {
 	for {
 		w := new(client.Write)
 		switch info, err := pool.Stat(ctx, runsObject); {
@@ -60,7 +120,8 @@ func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
 		default:
 			w.IsVersion(info.Version) // makes the write fail if another gateway registers in the meantime
 		}
-		if enabled, err := KeyEncryptionEnabled(ctx, pool); enabled || err != nil {
+		used, exists, err := readFormat(ctx, pool)
+		if err != nil || exists && supports(used, features) {
 			return err
 		}
 		runs, err := readRuns(ctx, pool)
@@ -68,13 +129,25 @@ func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
 			return err
 		}
 		for _, r := range runs {
-			if !r.Decrypts && !r.Ended && !r.Dead {
+			if !r.Ended && !r.Dead && !supports(r.Features, features) {
 				return ErrOlderGateway
 			}
 		}
-		_, err = pool.Apply(ctx, runsObject, w.SetXattr(attrFormat, []byte(formatEncrypted)))
+		_, err = pool.Apply(ctx, runsObject, w.SetXattr(attrFormat, []byte(formatOf(append(used, features...)))))
 		if !errors.Is(err, client.ErrMismatch) && !errors.Is(err, client.ErrExists) {
 			return err
 		}
 	}
+}
+
+// KeyEncryptionEnabled reports whether EnableKeyEncryption has succeeded for a pool.
+func KeyEncryptionEnabled(ctx context.Context, pool client.Pool) (bool, error) {
+	used, _, err := readFormat(ctx, pool)
+	return slices.Contains(used, FeatureEncryptedKeys), err
+}
+
+// EnableKeyEncryption permanently marks a pool so that gateways which cannot decrypt secret keys fail to start. It
+// returns ErrOlderGateway and changes nothing if such a gateway is registered.
+func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
+	return raiseFormat(ctx, pool, FeatureEncryptedKeys)
 }

@@ -180,6 +180,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 			changed.Modified = o.Modified
 		}
 		changed.Size, changed.Parts, changed.Data = o.Size, o.Parts, o.Data
+		s.guard(&changed.Guard)
 		if place != "" {
 			return v.set(kindOlder, place, changed)
 		}

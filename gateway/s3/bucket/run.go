@@ -66,7 +66,7 @@ type runRow struct {
 	// Dead is set if another gateway has declared this run dead and is removing its unreferenced data.
 	Dead bool `json:"dead,omitempty"`
 
-	Decrypts bool `json:"decrypts,omitempty"` // the gateway can decrypt secret keys; false in release 0.2
+	Features []Feature `json:"features,omitempty"` // the features that the gateway supports; none in release 0.2
 }
 
 func (r *runRow) encode() []byte {
@@ -96,7 +96,7 @@ func (r *run) leave() { r.left.Store(true) }
 func (r *run) beat(ctx context.Context) error {
 	start := time.Now()
 	id, begun := r.now()
-	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load(), Decrypts: true}
+	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load(), Features: knownFeatures}
 	if begun.IsZero() {
 		next.Begun = next.Last
 	}
@@ -194,7 +194,7 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
-		next := runRow{Begun: begun, Last: time.Now().UTC(), Left: left, Ended: !left, Decrypts: true}
+		next := runRow{Begun: begun, Last: time.Now().UTC(), Left: left, Ended: !left, Features: knownFeatures}
 		if err := r.pool.SetOmap(ctx, runsObject, map[string][]byte{rowRun + id: next.encode()}); err != nil || left {
 			return err
 		}

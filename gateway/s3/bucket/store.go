@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"zeph/gateway/s3/index"
@@ -33,6 +34,9 @@ type Store struct {
 	lists     partLists
 	minPart   int64 // minPartSize, except in tests
 
+	features sync.Map    // the set of Features for which Require has succeeded
+	guarded  atomic.Bool // Require has succeeded at least once; see guardText
+
 	mu     sync.Mutex
 	spaces map[string]*space // by bucket name
 }
@@ -50,7 +54,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 	}
 	s := &Store{cfg: cfg, run: newRun(cfg.Pool, t), spaces: map[string]*space{}, ahead: make(chan struct{}, sharedChunks), readers: readers{byData: map[string]int{}}, minPart: minPartSize}
 	s.cleaner = newCleaner(s)
-	if err := checkFormat(ctx, cfg.Pool); err != nil {
+	if err := raiseFormat(ctx, cfg.Pool); err != nil {
 		return nil, fmt.Errorf("open the buckets: %w", err)
 	}
 	if err := s.run.beat(ctx); err != nil {

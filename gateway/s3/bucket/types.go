@@ -42,6 +42,8 @@ type Bucket struct {
 	Shards     int       `json:"shards"`
 	// Documents that the gateway stores for the bucket, by name: acl, policy, cors, tags, lifecycle, ….
 	Settings map[string][]byte `json:"settings,omitempty"`
+	// Guard is set by the Store to keep release 0.2 from parsing the record. See Store.Require.
+	Guard string `json:"Created,omitempty"`
 }
 
 // Object is the metadata of one object version.
@@ -67,6 +69,8 @@ type Object struct {
 	// Data is the name of the Zeph object that holds the data or, for a multipart object, the part list. It is empty if
 	// Size is 0.
 	Data string `json:"data,omitempty"`
+	// Guard is set by the Store to keep release 0.2 from parsing the index entry. See Store.Require.
+	Guard string `json:"Modified,omitempty"`
 }
 
 // Conditions are the preconditions of a write. The zero value imposes none.

@@ -47,6 +47,7 @@ func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, er
 		return nil, err
 	}
 	o.Modified = time.Now().UTC()
+	s.guard(&o.Guard)
 	u := &Upload{ID: newUploadID(o.Modified), Begun: o.Modified, Object: o}
 	w := new(client.Write).Absent().SetXattr(attrState, []byte(uploadOpen)).SetXattr(attrKey, []byte(o.Key))
 	if _, err := b.pool.Apply(ctx, o.Data, w); err != nil {

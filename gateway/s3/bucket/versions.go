@@ -143,6 +143,7 @@ func (v *versions) confirm(ctx context.Context, data string) error {
 func (v *versions) add(o *Object) error {
 	versioning := v.b.Versioning
 	o.Key, o.Latest, o.Version, o.Modified = v.key, true, "", time.Now().UTC()
+	v.b.store.guard(&o.Guard)
 	null := ""
 	if c := v.current; c != nil {
 		// Versions sort by modification time, so make the new version later than the current one, even if that was
