@@ -85,7 +85,7 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	}
 	old, has := d.m.PGTemp(pg)
 	wanted := ask.OSDs
-	if slices.Equal(wanted, mapping.Up) {
+	if slices.Equal(wanted, mapping.UpMembers()) {
 		wanted = nil // without a pg_temp, the acting set is the up set
 	}
 	if !has && len(wanted) == 0 || has && slices.Equal(old, wanted) {
@@ -120,7 +120,9 @@ func (l *leader) removeUselessTemps(d *draft) {
 			}
 		}
 		pool, _ := d.m.Pool(pg.Pool)
-		if !live || slices.Equal(mapper.Map(&scratch, &pool, pg).Up, osds) {
+		if !live {
+			useless = append(useless, pg)
+		} else if at := mapper.Map(&scratch, &pool, pg); slices.Equal(at.UpMembers(), osds) {
 			useless = append(useless, pg)
 		}
 	}

@@ -43,6 +43,7 @@ func (c *Change) Encode() ([]byte, error) {
 		SetFlags: c.SetFlags, ClearFlags: c.ClearFlags, Ratios: c.Ratios, Require: c.Require,
 		UpmapPrimary: tableOf(c.UpmapPrimary),
 	}
+	w.Pools = convertPools(w.Pools, Pool.packed)
 	var err error
 	if w.Crush, err = encodeCrush(c.Crush); err != nil {
 		return nil, fmt.Errorf("osdmap: encode change to epoch %d: %w", c.Epoch(), err)
@@ -59,7 +60,7 @@ func DecodeChange(b []byte) (*Change, error) {
 	}
 	c := &Change{
 		Base: w.Base, FSID: w.FSID, Modified: w.Modified, MaxOSD: w.MaxOSD,
-		Pools: w.Pools, RemovedPools: w.RemovedPools, OSDs: w.OSDs,
+		Pools: convertPools(w.Pools, Pool.unpacked), RemovedPools: w.RemovedPools, OSDs: w.OSDs,
 		Upmap: w.Upmap.byPG(), UpmapItems: w.UpmapItems.byPG(), PGTemp: w.PGTemp.byPG(), PrimaryTemp: w.PrimaryTemp.byPG(),
 		SetFlags: w.SetFlags, ClearFlags: w.ClearFlags, Ratios: w.Ratios, Require: w.Require,
 		UpmapPrimary: w.UpmapPrimary.byPG(),

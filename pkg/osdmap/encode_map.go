@@ -55,7 +55,7 @@ type osdWire struct {
 func (m *Map) Encode() ([]byte, error) {
 	w := mapWire{
 		Epoch: m.epoch, FSID: m.fsid, Created: m.created, Modified: m.modified, Flags: m.flags, Ratios: m.ratios,
-		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: m.pools, Requires: m.requires,
+		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: convertPools(m.pools, Pool.packed), Requires: m.requires,
 		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
 		UpmapPrimary: m.upmapPrimary,
 	}
@@ -111,7 +111,7 @@ func DecodeMap(b []byte) (*Map, error) {
 func (w *mapWire) unpack() (*Map, error) {
 	m := &Map{
 		epoch: w.Epoch, fsid: w.FSID, created: w.Created, modified: w.Modified, flags: w.Flags, ratios: w.Ratios,
-		maxOSD: w.MaxOSD, poolMax: w.PoolMax, pools: w.Pools, requires: w.Requires,
+		maxOSD: w.MaxOSD, poolMax: w.PoolMax, pools: convertPools(w.Pools, Pool.unpacked), requires: w.Requires,
 		upmap: w.Upmap, upmapItems: w.UpmapItems, pgTemp: w.PGTemp, primaryTemp: w.PrimaryTemp,
 		upmapPrimary: w.UpmapPrimary,
 	}

@@ -26,6 +26,7 @@ const (
 const (
 	FeatureBalancer Features = 1 << 32 // the monitors remove invalid upmaps and run the balancer
 	FeatureOSDFlags Features = 1 << 36 // the monitors honor noout flags on individual OSDs and buckets
+	FeatureErasure  Features = 1 << 37 // pools can be erasure-coded
 )
 
 // featureNames lists the features of this release in ascending order. The monitors store the names, so the names must
@@ -38,6 +39,7 @@ var featureNames = []struct {
 	{FeatureUpmapPrimaries, "pg_upmap_primaries"},
 	{FeatureBalancer, "balancer"},
 	{FeatureOSDFlags, "osd_flags"},
+	{FeatureErasure, "erasure"},
 }
 
 // SupportedFeatures returns all features of this release.

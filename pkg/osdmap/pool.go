@@ -34,6 +34,12 @@ type Pool struct {
 	// that there is no target; Apply clears a target once it is reached. See TargetPGNum and TargetPGPNum.
 	PGNumTarget  uint32 `cbor:"16,keyasint,omitzero"`
 	PGPNumTarget uint32 `cbor:"17,keyasint,omitzero"`
+
+	// K is the number of data shards in an erasure pool; the other Size-K shards hold parity. It is 0 in replicated
+	// pools and in pools imported from Ceph. Profile names the erasure code profile that the pool was created from.
+	// Both are encoded as part of Application; see packed.
+	K       uint32 `cbor:"-"`
+	Profile string `cbor:"-"`
 }
 
 // The default and the limits for ReadLeaseMS. OSDs check their leases ten times a second, so a lease shorter than the
@@ -49,7 +55,7 @@ const (
 func (p *Pool) LeaseMS() uint32 { return cmp.Or(p.ReadLeaseMS, DefaultReadLeaseMS) }
 
 // CanShift reports whether the remaining OSDs in a mapping shift to fill the gap left by a missing OSD. In
-// erasure-coded pools each position holds a different shard, so a missing OSD leaves a hole instead.
+// erasure-coded pools a missing OSD leaves a hole instead, as in Ceph, where each position holds a different shard.
 func (p *Pool) CanShift() bool { return p.Type == Replicated }
 
 // PoolType is a pool's redundancy scheme: replication or erasure coding. The values are the same as in Ceph.

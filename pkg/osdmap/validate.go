@@ -147,7 +147,7 @@ func (p *Pool) check(c *crush.Map) error {
 			return fmt.Errorf("rule %d: %w", p.Rule, ErrUnknownRule)
 		}
 	}
-	return nil
+	return p.checkCode()
 }
 
 func (v *validator) tables() {

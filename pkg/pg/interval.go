@@ -111,11 +111,7 @@ func (pg *PG) intervalOf(v View) wire.PGInterval {
 		First: v.Map.Epoch(), Primary: osdmap.NoOSD, Size: pool.Size, MinSize: pool.MinSize,
 		Lease: uint64(pool.LeaseMS()) * 1000,
 	}
-	for _, id := range v.Mapping.Up {
-		if id != osdmap.NoOSD {
-			iv.Up = append(iv.Up, id)
-		}
-	}
+	iv.Up = append(iv.Up, v.Mapping.UpMembers()...)
 	primary := v.Mapping.ActingPrimary
 	if v.Map.IsUp(primary) {
 		iv.Primary = primary

@@ -14,13 +14,13 @@ import (
 // Two other values that define an interval are omitted, because neither can change between consecutive epochs unless
 // one of this struct's fields changes too:
 //
-//   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
+//   - the primary of Up, which is Up[0];
 //   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).
 //
 // A PG can return to the same Interval values that it had in an earlier interval, so two equal Intervals denote the
 // same interval only if they come from consecutive epochs.
 type Interval struct {
-	Up, Acting    []osdmap.OSDID // shared with the Mapping: do not modify them
+	Up, Acting    []osdmap.OSDID // without holes; may be shared with the Mapping, so do not modify them
 	Primary       osdmap.OSDID   // the primary of Acting, or NoOSD
 	Size, MinSize uint32
 	LeaseMS       uint32 // the pool's read_lease_interval, in milliseconds
@@ -36,10 +36,38 @@ func IntervalOfPG(pool *osdmap.Pool, pg osdmap.PGID, m *Mapping) Interval {
 
 // IntervalOf is like IntervalOfPG, but leaves Bits zero, so comparing its results does not detect PG splits.
 func IntervalOf(pool *osdmap.Pool, m *Mapping) Interval {
-	return Interval{
+	iv := Interval{
 		Up: m.Up, Acting: m.Acting, Primary: m.ActingPrimary,
 		Size: pool.Size, MinSize: pool.MinSize, LeaseMS: pool.LeaseMS(),
 	}
+	if !pool.CanShift() {
+		iv.Up, iv.Acting = m.UpMembers(), m.ActingMembers()
+	}
+	return iv
+}
+
+// UpMembers returns the up set as a PG sees it: without holes, and with its primary first. A shard's number belongs to
+// the OSD's copy of the PG, so the positions that CRUSH chose have no meaning. Do not modify the result.
+func (m *Mapping) UpMembers() []osdmap.OSDID { return members(m.Up, m.UpPrimary) }
+
+// ActingMembers is like UpMembers for the acting set.
+func (m *Mapping) ActingMembers() []osdmap.OSDID { return members(m.Acting, m.ActingPrimary) }
+
+func members(mapping []osdmap.OSDID, primary osdmap.OSDID) []osdmap.OSDID {
+	at := slices.Index(mapping, primary)
+	if at <= 0 && !slices.Contains(mapping, osdmap.NoOSD) {
+		return mapping
+	}
+	list := make([]osdmap.OSDID, 0, len(mapping))
+	if at >= 0 && primary != osdmap.NoOSD {
+		list = append(list, primary)
+	}
+	for _, id := range mapping {
+		if id != primary && id != osdmap.NoOSD {
+			list = append(list, id)
+		}
+	}
+	return list
 }
 
 // Equal reports whether all values are the same. The order of the OSDs matters.

@@ -39,3 +39,20 @@ func TestInterval(t *testing.T) {
 		}
 	}
 }
+
+func TestHolesDoNotStartIntervals(t *testing.T) {
+	const hole = osdmap.NoOSD
+	pool := &osdmap.Pool{Type: osdmap.Erasure, Size: 4, K: 2}
+	of := func(primary osdmap.OSDID, osds ...osdmap.OSDID) Interval {
+		return IntervalOf(pool, &Mapping{Up: osds, UpPrimary: primary, Acting: osds, ActingPrimary: primary})
+	}
+	want := of(2, 2, 1, 3)
+	for _, iv := range []Interval{of(2, hole, 2, 1, 3), of(2, 2, 1, hole, 3), of(2, 1, hole, 2, 3)} {
+		if !iv.Equal(want) {
+			t.Errorf("got %+v, want %+v", iv, want)
+		}
+	}
+	if iv := of(hole, hole, hole); len(iv.Up)+len(iv.Acting) != 0 {
+		t.Errorf("a mapping of holes has members: %+v", iv)
+	}
+}

@@ -1,0 +1,75 @@
+package osdmap
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Limits of an erasure code.
+const (
+	MinDataShards = 2  // lowest k
+	MaxShards     = 32 // highest k+m
+)
+
+// ReadsNeed returns the number of OSDs that it takes to read an object: k shards, or one replica.
+func (p *Pool) ReadsNeed() uint32 { return max(p.K, 1) }
+
+// checkCode validates K and Profile.
+func (p *Pool) checkCode() error {
+	packed := p.packed()
+	switch {
+	case p.K == 0 && p.Profile == "":
+		if packed.unpacked() != *p {
+			return fmt.Errorf("application %q: this prefix is reserved in erasure pools", p.Application)
+		}
+	case p.Type != Erasure:
+		return fmt.Errorf("k %d, profile %q: the pool is %v", p.K, p.Profile, p.Type)
+	case p.K < MinDataShards || p.K >= p.Size || p.Size > MaxShards:
+		return fmt.Errorf("k %d, size %d: k must be at least %d and below size, and size at most %d",
+			p.K, p.Size, MinDataShards, MaxShards)
+	case p.MinSize < p.K:
+		return fmt.Errorf("min_size %d: must be at least k, which is %d", p.MinSize, p.K)
+	case strings.Contains(p.Profile, ";") || !isText(packed.Application):
+		return fmt.Errorf("profile %q, application %q: too long, or the profile has a semicolon",
+			p.Profile, p.Application)
+	}
+	return nil
+}
+
+// packed returns the pool as it is encoded. Released clients reject a map with an unknown field, which would cut them
+// off from all pools, so K and Profile are stored as a prefix of the application: "k=4 profile=ec42;rgw".
+func (p Pool) packed() Pool {
+	if p.K != 0 {
+		p.Application = fmt.Sprintf("k=%d profile=%s;%s", p.K, p.Profile, p.Application)
+		p.K, p.Profile = 0, ""
+	}
+	return p
+}
+
+// unpacked is the inverse of packed. It returns a pool without a valid prefix unchanged.
+func (p Pool) unpacked() Pool {
+	if p.Type != Erasure {
+		return p
+	}
+	code, application, ended := strings.Cut(p.Application, ";")
+	code, started := strings.CutPrefix(code, "k=")
+	number, profile, named := strings.Cut(code, " profile=")
+	if k, err := strconv.ParseUint(number, 10, 32); ended && started && named && err == nil && k != 0 {
+		p.K, p.Profile, p.Application = uint32(k), profile, application
+	}
+	return p
+}
+
+// convertPools applies packed or unpacked to a list of pools, which it does not modify.
+func convertPools(pools []Pool, convert func(Pool) Pool) []Pool {
+	if !slices.ContainsFunc(pools, func(p Pool) bool { return p.Type == Erasure }) {
+		return pools
+	}
+	converted := make([]Pool, len(pools))
+	for i, p := range pools {
+		converted[i] = convert(p)
+	}
+	return converted
+}
