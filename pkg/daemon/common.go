@@ -36,6 +36,8 @@ type Common struct {
 	StopWait  time.Duration // maximum time to delay shutdown while the cluster still needs the daemon
 	CopyID    string        // UUID that isolates a cloned cluster from its original; empty if not a clone
 
+	profileTime time.Duration // length of the CPU profile that SIGUSR1 starts; 0: the signal is ignored
+
 	openFiles []fs.FileInfo // files in Data that the daemon has open; see Hold
 	private   bool          // other users are denied access to Data; see MakePrivate
 
@@ -58,11 +60,14 @@ func (c *Common) Flags(f *pflag.FlagSet) {
 	f.StringVar(&c.LogFormat, "log-format", "text", "`format` of the log: text, json")
 	f.DurationVar(&c.StopWait, "stop-wait", 0, "maximum `time` to keep running after SIGTERM while the cluster still needs this daemon")
 	f.StringVar(&c.CopyID, "copy-id", "", "`UUID` that all daemons of a copied cluster share, so that they ignore the original cluster; default: not a copy")
+	f.DurationVar(&c.profileTime, "profile-time", 0, "on SIGUSR1, profile for this `time` and write cpu.pprof and heap.pprof to the data directory")
 	f.DurationVar(&c.WallSkew, "wall-skew", 0, "")
 	f.StringVar(&c.Fail, "fail", "", "")
-	stopWait := f.Lookup("stop-wait")
-	stopWait.Value = units.DurationFlag{Flag: stopWait.Value}
-	stopWait.DefValue = "0" // otherwise the help shows a default of "0s", as pflag does not know this type
+	for _, name := range []string{"stop-wait", "profile-time"} {
+		flag := f.Lookup(name)
+		flag.Value = units.DurationFlag{Flag: flag.Value}
+		flag.DefValue = "0" // otherwise the help shows a default of "0s", as pflag does not know this type
+	}
 	for _, name := range []string{"wall-skew", "fail"} {
 		_ = f.MarkHidden(name) // fails only if there is no such flag
 	}
@@ -91,6 +96,11 @@ func (c *Common) Complete(names []string) error {
 	}
 	if _, err := c.copyID(); err != nil {
 		errs = append(errs, fmt.Errorf("--copy-id: %w", err))
+	}
+	if c.profileTime < 0 {
+		errs = append(errs, fmt.Errorf("--profile-time %v: expected a positive duration", c.profileTime))
+	} else if c.profileTime > 0 && profileSignal == nil {
+		errs = append(errs, errors.New("--profile-time: this system has no SIGUSR1"))
 	}
 	_, err := c.listen(names)
 	return errors.Join(append(errs, err)...)

@@ -24,5 +24,6 @@
 //   - fulldisk.go, dup_unix.go, dup_other.go: how a daemon survives a full disk
 //   - check.go: querying a running daemon
 //   - memory.go: the memory limit of the process
+//   - profile.go, profile_unix.go, profile_other.go: CPU and heap profiles of a running daemon
 //   - crash.go: deliberate crashes, for tests
 package daemon

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -29,13 +30,19 @@ const (
 // Supervise calls run, which opens the data directory and runs the daemon. If run fails because the disk is full,
 // Supervise retries it so that the daemon recovers automatically, unless the error matches one of the errors in final.
 // Supervise also logs when the disk fills up. On a copy-on-write file system it manages the ballast: filler files that
-// reserve disk space and are released when the disk is full.
+// reserve disk space and are released when the disk is full. With --profile-time, it records profiles on SIGUSR1.
 func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() error, final ...error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	defer cancel()
 	watch.Go(func() { c.watchSpace(ctx, log) })
+	if c.profileTime > 0 {
+		signals := make(chan os.Signal, 1)
+		signal.Notify(signals, profileSignal)
+		defer signal.Stop(signals)
+		watch.Go(func() { c.profileOnSignal(ctx, signals, log) })
+	}
 	for logged := ""; ; {
 		err := run()
 		if !isForLackOfSpace(err, final) {
