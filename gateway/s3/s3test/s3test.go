@@ -12,6 +12,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/http"
 	"testing"
 	"time"
 
@@ -25,10 +26,13 @@ import (
 // Server is an S3 server with its cluster. Both are stopped when the test finishes.
 type Server struct {
 	URL       string // the endpoint, such as http://127.0.0.1:40123
-	Addr      string // the URL field without the http:// prefix
+	Addr      string // the URL field without its scheme
 	AccessKey string // the root user's access key
 	SecretKey string
 	Region    string
+
+	HTTPClient *http.Client // a client that trusts the server's certificate
+	CertFile   string       // with [TLS], the file that holds the certificate in PEM format
 
 	// Cluster is the cluster that stores the buckets. It has one monitor and the OSDs osd.0, osd.1 and osd.2:
 	// Cluster.Kill stops one, and Cluster.Restart starts it again.
@@ -46,6 +50,7 @@ type Option func(*options)
 
 type options struct {
 	osds    int
+	tls     bool
 	cluster []zephtest.Option
 }
 
@@ -78,7 +83,10 @@ func Start(t testing.TB, opts ...Option) *Server {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	s.Addr = l.Addr().String()
-	s.URL = "http://" + s.Addr
+	s.URL, s.HTTPClient = "http://"+s.Addr, &http.Client{}
+	if o.tls {
+		l = s.useTLS(l)
+	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()
 	t.Cleanup(func() {
@@ -92,10 +100,14 @@ func Start(t testing.TB, opts ...Option) *Server {
 
 // Environ returns the environment variables that point the AWS CLI and SDKs at the server.
 func (s *Server) Environ() []string {
-	return []string{
+	env := []string{
 		"AWS_ENDPOINT_URL=" + s.URL, "AWS_ACCESS_KEY_ID=" + s.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s.SecretKey, "AWS_REGION=" + s.Region,
 		"AWS_DEFAULT_REGION=" + s.Region,
 	}
+	if s.CertFile != "" {
+		env = append(env, "AWS_CA_BUNDLE="+s.CertFile, "NODE_EXTRA_CA_CERTS="+s.CertFile)
+	}
+	return env
 }
 
 // User creates a cluster entity, such as client.app, and returns an access key for it. The osd argument holds the
