@@ -115,3 +115,9 @@ func (l *locked) Close() error {
 	defer l.mu.Unlock()
 	return l.st.Close()
 }
+
+func (l *locked) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.st.Kept(pg)
+}

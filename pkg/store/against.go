@@ -28,6 +28,11 @@ func (t *Txn) Against(s State) error {
 			return fmt.Errorf("operation %d, %v: %w", i, t.Ops[i].Kind, err)
 		}
 	}
+	if w, ok := t.Keeps(); ok {
+		if span, _ := j.span(t.keepOp().PG); !span.Has(w.Key) {
+			return fmt.Errorf("%v: object %v does not belong to pg %v: %w", OpKeep, w.Key, span.PG, ErrConflict)
+		}
+	}
 	return nil
 }
 
@@ -116,6 +121,11 @@ func (j *checker) addToObject(op *Op) error {
 	case OpRemove:
 		j.setAttrs(op.Key, nil)
 		j.setRows(op.Key, 0)
+	case OpClone:
+		j.setAttrs(op.Key, j.attrsOf(*op.Source))
+		j.setRows(op.Key, min(MaxPage, j.rowsOf(*op.Source)))
+	case OpCloneOmap:
+		j.setRows(op.Key, j.rowsOf(op.Key)+min(MaxPage, j.rowsOf(*op.Source)))
 	case OpSetAttr:
 		attrs := SetAttr(slices.Clone(j.attrsOf(op.Key)), op.Name, op.Data)
 		if n := attrBytes(attrs); n > MaxAttrs {

@@ -8,7 +8,7 @@ func (t *Txn) Check() error {
 	if len(t.Ops) > MaxTxnOps {
 		return fmt.Errorf("the transaction has %d operations, the limit is %d: %w", len(t.Ops), MaxTxnOps, ErrTooBig)
 	}
-	rows := 0
+	rows, clones := 0, 0
 	for i := range t.Ops {
 		op := &t.Ops[i]
 		if err := op.check(); err != nil {
@@ -17,7 +17,18 @@ func (t *Txn) Check() error {
 		if op.Kind == OpRemovePG && len(t.Ops) > 1 {
 			return fmt.Errorf("operation %d, %v: it must be the only one in its transaction: %w", i, op.Kind, ErrInvalid)
 		}
+		if op.Kind == OpKeep {
+			if err := t.checkKeep(op); err != nil {
+				return fmt.Errorf("operation %d, %v: %w", i, op.Kind, err)
+			}
+		}
+		if op.Kind == OpClone || op.Kind == OpCloneOmap {
+			clones++
+		}
 		rows += len(op.Rows) + len(op.Entries)
+	}
+	if clones > MaxTxnClones {
+		return fmt.Errorf("the transaction has %d clone operations, the limit is %d: %w", clones, MaxTxnClones, ErrTooBig)
 	}
 	if rows > MaxTxnRows {
 		return fmt.Errorf("the transaction has %d rows and log entries, the limit is %d: %w", rows, MaxTxnRows, ErrTooBig)
@@ -38,9 +49,12 @@ func (op *Op) check() error {
 		return fmt.Errorf("pg %v: its pool must be 1 or higher: %w", op.PG, ErrInvalid)
 	}
 	switch op.Kind {
-	case OpTouch, OpRemove, OpSetVersion, OpZero, OpRemoveAttr, OpDeleteOmap, OpDeleteRows, OpTrimLog, OpRewindLog:
+	case OpTouch, OpRemove, OpSetVersion, OpZero, OpRemoveAttr, OpDeleteOmap, OpDeleteRows, OpTrimLog, OpRewindLog,
+		OpKeep, OpUndo, OpSettle:
 		return nil
-	case OpWrite, OpWriteFull:
+	case OpClone, OpCloneOmap:
+		return op.checkClone()
+	case OpWrite, OpWriteFull, OpXor:
 		return op.checkWrite()
 	case OpTruncate:
 		return limit("an object", op.Len, MaxObject)

@@ -42,9 +42,16 @@
 //
 // # Order
 //
-// Within a pool, objects are ordered by bit-reversed hash, then namespace, then name. The order is the same on every
-// OSD, so two OSDs can be compared in a single merge pass. The objects of a PG are contiguous (see Span). Splitting a
-// PG divides its span in two without moving any objects.
+// Within a pool, objects are ordered by bit-reversed hash, then namespace, name and clone. The order is the same on
+// every OSD, so two OSDs can be compared in a single merge pass. The objects of a PG are contiguous (see Span).
+// Splitting a PG divides its span in two without moving any objects.
+//
+// # Kept writes and clones
+//
+// Erasure-coded pools must be able to undo a write that reached too few shards, so Txn.Keep retains what a transaction
+// replaces until Txn.Undo or Txn.Settle. Snapshots preserve an object's old state as a clone; see Txn.Clone. Neither
+// copies data: an object, its clones and their kept writes share the blocks that they have in common. A shared block
+// takes space once, and if it is corrupt, it is corrupt for all of them.
 //
 // # Corruption
 //
@@ -62,5 +69,6 @@
 //
 //   - store.go, txn.go, op.go, object.go: the Store interface, transactions, and what they contain
 //   - key.go, span.go, version.go, attr.go, page.go, digest.go: keys, PGs, versions and listings
+//   - keep.go, clone.go: kept writes and clones
 //   - errors.go, limits.go, check.go, against.go: errors, and transaction validation
 package store

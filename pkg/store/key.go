@@ -16,9 +16,21 @@ type Key struct {
 	Namespace string        // empty for the default namespace
 	// never empty for a real object; as a range bound, "" sorts before all objects with this hash
 	Name string
+	// Clone is zero for the object itself, its head. For a clone (see Txn.Clone), it is the version that the clone
+	// preserves. Clones are ordinary objects that sort directly after their head.
+	Clone Version
 }
 
-// Compare compares keys by pool, bit-reversed hash, namespace and name.
+// Head returns the key of the object that k is a clone of, or k itself if it is not a clone.
+func (k Key) Head() Key {
+	k.Clone = Version{}
+	return k
+}
+
+// IsClone reports whether k names a clone.
+func (k Key) IsClone() bool { return k.Clone != Version{} }
+
+// Compare compares keys by pool, bit-reversed hash, namespace, name and clone.
 func (k Key) Compare(other Key) int {
 	switch { // the hashes usually differ, so the strings rarely need to be compared
 	case k.Pool != other.Pool:
@@ -27,17 +39,23 @@ func (k Key) Compare(other Key) int {
 		return cmp.Compare(bits.Reverse32(k.Hash), bits.Reverse32(other.Hash))
 	case k.Namespace != other.Namespace:
 		return strings.Compare(k.Namespace, other.Namespace)
+	case k.Name != other.Name:
+		return strings.Compare(k.Name, other.Name)
 	}
-	return strings.Compare(k.Name, other.Name)
+	return k.Clone.Compare(other.Clone)
 }
 
 // Next returns the smallest key after k, which is where a listing resumes.
 func (k Key) Next() Key {
-	k.Name += "\x00"
+	if k.Clone == LastVersion {
+		k.Name, k.Clone = k.Name+"\x00", Version{}
+	} else if k.Clone.Seq++; k.Clone.Seq == 0 {
+		k.Clone.Epoch++
+	}
 	return k
 }
 
-// String returns the key for errors and logs, such as 3:1f2e3d4c:ns/name.
+// String returns the key for errors and logs, such as 3:1f2e3d4c:ns/name, or 3:1f2e3d4c:ns/name@12'345 for a clone.
 func (k Key) String() string {
 	name := k.Name
 	if k.Namespace != "" {
@@ -45,6 +63,9 @@ func (k Key) String() string {
 	}
 	if quoted := fmt.Sprintf("%q", name); len(quoted) != len(name)+2 {
 		name = quoted
+	}
+	if k.IsClone() {
+		name += "@" + k.Clone.String()
 	}
 	return fmt.Sprintf("%d:%08x:%s", k.Pool, k.Hash, name)
 }
@@ -54,6 +75,8 @@ func (k Key) check() error {
 	switch {
 	case k.Pool < 0:
 		return fmt.Errorf("pool %d: %w", k.Pool, ErrInvalid)
+	case k.Pool == 0 && k.IsClone():
+		return fmt.Errorf("pool 0 cannot have clones: %w", ErrInvalid)
 	case k.Name == "":
 		return fmt.Errorf("an object needs a name: %w", ErrInvalid)
 	case len(k.Name) > MaxName:

@@ -24,6 +24,11 @@ const (
 	MaxLogEntry  = 64 << 10
 	MaxInfo      = 1 << 20
 
+	MaxTxnClones = 8 // Clone and CloneOmap operations in a transaction
+	// MaxShardOmap is the largest Info.OmapBytes that a primary should allow, because Txn.Keep copies the entries that
+	// a write replaces. Stores do not enforce it, since a replica must not reject a write that its primary accepted.
+	MaxShardOmap = 8 << 20
+
 	CachedBytes = 64 << 10 // Store.Cached always serves reads up to this size if the data is in memory
 
 	MaxPage      = 1000    // maximum items in a page of a listing, even if more are requested

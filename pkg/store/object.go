@@ -8,6 +8,9 @@ type Info struct {
 	OmapRows uint64
 	Version  Version          // as set by the last SetVersion
 	Modified osdmap.UnixMilli // as set by the last SetVersion
+
+	Shard     uint8  // as set by the last SetShardVersion; 0 if the object is not a shard
+	OmapBytes uint64 // total length of a shard's omap keys and values; always 0 for other objects (see OmapBytes)
 }
 
 // Item is an object in a listing.
@@ -57,4 +60,6 @@ type PGStats struct {
 	Bytes      uint64 // sum of the objects' sizes, holes included
 	OmapRows   uint64 // omap entries of all objects
 	LogEntries uint64 // expected number of log entries; if the log has a different number, it is corrupt
+	Clones     uint64 // how many of Objects are clones
+	CloneBytes uint64 // how many of Bytes belong to clones, whether or not they share blocks
 }

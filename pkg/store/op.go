@@ -20,6 +20,8 @@ type Op struct {
 	Version  Version          // version of an object's last write, or of a log entry
 	Modified osdmap.UnixMilli // when the primary accepted the object's last write
 	Count    uint32           // pg_num for OpMakePG and OpSplitPG; object count for OpRemovePG
+	Shard    uint8            // for OpSetVersion: the shard number, or 0 for an object that is not erasure coded
+	Source   *Key             // for OpClone and OpCloneOmap: the object to copy from
 }
 
 // OpKind is the type of an operation. An operation on an object creates the object if necessary, except for the kinds
@@ -38,7 +40,7 @@ const (
 	OpRemoveAttr                   // removes the attribute Name ("removing")
 	OpSetOmap                      // sets Rows in the omap; they must be sorted
 	OpDeleteOmap                   // deletes a key range from the omap ("removing")
-	OpSetVersion                   // sets Version and Modified
+	OpSetVersion                   // sets Version, Modified and Shard
 	OpMakePG                       // creates the PG if it does not exist; Count is the pool's pg_num
 	OpSetInfo                      // replaces the PG's info with Data
 	OpAppendLog                    // appends Entries, which must be in order and newer than the log's head
@@ -49,6 +51,12 @@ const (
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
 	// splits the PG in two; Count is the pool's pg_num before the split, or any pg_num that gives the PG the same span
 	OpSplitPG
+	OpXor       // combines Data with the bytes at Off
+	OpKeep      // makes the transaction undoable, as the PG's kept write Version
+	OpUndo      // reverts the PG's kept writes after Version
+	OpSettle    // drops the PG's kept writes up to and including Version
+	OpClone     // replaces the object with a copy of Source
+	OpCloneOmap // copies the next slice of Source's omap ("removing")
 	opKinds
 )
 
@@ -57,7 +65,8 @@ var opNames = [opKinds]string{
 	OpRemove: "remove", OpSetAttr: "set attr", OpRemoveAttr: "remove attr", OpSetOmap: "set omap",
 	OpDeleteOmap: "delete omap", OpSetVersion: "set version", OpMakePG: "make pg", OpSetInfo: "set info",
 	OpAppendLog: "append log", OpTrimLog: "trim log", OpRewindLog: "rewind log", OpSetRows: "set rows",
-	OpDeleteRows: "delete rows", OpRemovePG: "remove pg", OpSplitPG: "split pg",
+	OpDeleteRows: "delete rows", OpRemovePG: "remove pg", OpSplitPG: "split pg", OpXor: "xor", OpKeep: "keep",
+	OpUndo: "undo", OpSettle: "settle", OpClone: "clone", OpCloneOmap: "clone omap",
 }
 
 // String returns the name of the operation.
@@ -69,12 +78,14 @@ func (k OpKind) String() string {
 }
 
 // OnObject reports whether the operation applies to an object rather than a PG.
-func (k OpKind) OnObject() bool { return k >= OpTouch && k <= OpSetVersion }
+func (k OpKind) OnObject() bool {
+	return k >= OpTouch && k <= OpSetVersion || k == OpXor || k == OpClone || k == OpCloneOmap
+}
 
 // Makes reports whether the operation creates its object if necessary.
 func (k OpKind) Makes() bool {
 	switch k {
-	case OpZero, OpRemove, OpRemoveAttr, OpDeleteOmap:
+	case OpZero, OpRemove, OpRemoveAttr, OpDeleteOmap, OpCloneOmap:
 		return false
 	}
 	return k.OnObject()

@@ -20,6 +20,12 @@ func (t *Txn) Write(k Key, off uint64, data []byte) {
 	t.add(Op{Kind: OpWrite, Key: k, Off: off, Data: data})
 }
 
+// Xor is like Write, but XORs data into the bytes that are already there. Holes, and bytes past the object's end, count
+// as zeros. A corrupt block stays corrupt, even if data covers all of it.
+func (t *Txn) Xor(k Key, off uint64, data []byte) {
+	t.add(Op{Kind: OpXor, Key: k, Off: off, Data: data})
+}
+
 // WriteFull replaces the data of an object. Its attributes and omap are kept.
 func (t *Txn) WriteFull(k Key, data []byte) { t.add(Op{Kind: OpWriteFull, Key: k, Data: data}) }
 
@@ -50,8 +56,15 @@ func (t *Txn) DeleteOmap(k Key, from, to string) {
 }
 
 // SetVersion records the version of the object's last write and the time at which the primary accepted that write.
+// It resets Info.Shard to 0.
 func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified})
+}
+
+// SetShardVersion is SetVersion for an object in an erasure-coded pool. It also records which shard the object's data
+// is, counting from 1. The holes of a shard take no space.
+func (t *Txn) SetShardVersion(k Key, v Version, modified osdmap.UnixMilli, shard uint8) {
+	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified, Shard: shard})
 }
 
 // MakePG creates an empty PG in a pool with pgNum PGs. A PG must exist before objects can be stored in it. If the PG
@@ -115,8 +128,9 @@ func (t *Txn) Bytes() uint64 {
 }
 
 // Growth returns an upper bound on the bytes that the transaction adds to objects. It is 0 for transactions that even a
-// full store accepts: removals, changes to a PG's log, info or key-value pairs, and writes of the OSD's own metadata.
-// That metadata is exempt because an OSD that could not store new osdmaps could not free space either.
+// full store accepts: removals, clones, Keep, Undo, Settle, changes to a PG's log, info or key-value pairs, and writes
+// of the OSD's own metadata. That metadata is exempt because an OSD that could not store new osdmaps could not free
+// space either.
 func (t *Txn) Growth() uint64 {
 	var sum uint64
 	for i := range t.Ops {
@@ -125,7 +139,7 @@ func (t *Txn) Growth() uint64 {
 			continue
 		}
 		switch op.Kind {
-		case OpTouch, OpWrite, OpWriteFull, OpSetAttr, OpSetOmap:
+		case OpTouch, OpWrite, OpWriteFull, OpXor, OpSetAttr, OpSetOmap:
 			sum += overhead + uint64(len(op.Key.Name)+len(op.Key.Namespace)+len(op.Name)+len(op.Data))
 			for _, row := range op.Rows {
 				sum += overhead + uint64(len(row.Key)+len(row.Value))

@@ -94,3 +94,8 @@ func (c *cachedReader) Verify(k store.Key) (store.Verified, error) {
 	v, err := c.Reader.Verify(k)
 	return v, c.note(err)
 }
+
+func (c *cachedReader) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
+	kept, err := store.Kept(c.Reader, pg)
+	return kept, c.note(err)
+}

@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/buffers"
 	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 )
 
@@ -242,6 +243,11 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 // OmapBytes implements store.OmapSizer by forwarding to the wrapped reader. Embedding store.Reader does not promote
 // this optional method.
 func (m *meteredReader) OmapBytes(k store.Key) (uint64, error) { return store.OmapBytes(m.Reader, k) }
+
+// Kept implements store.KeptLister by forwarding to the wrapped reader.
+func (m *meteredReader) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
+	return store.Kept(m.Reader, pg)
+}
 
 // take tries to reserve n bytes of memory, and reports whether it succeeded.
 func (m *meteredReader) take(n int) bool {

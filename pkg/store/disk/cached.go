@@ -116,3 +116,6 @@ func (cachedReader) Rows(osdmap.PGID, string, string, int) ([]store.Row, bool, e
 func (cachedReader) Verify(store.Key) (store.Verified, error) {
 	return store.Verified{}, store.ErrUncached
 }
+
+// Kept returns ErrUncached.
+func (cachedReader) Kept(osdmap.PGID) ([]store.KeptWrite, error) { return nil, store.ErrUncached }

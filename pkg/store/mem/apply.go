@@ -1,6 +1,7 @@
 package mem
 
 import (
+	"crypto/subtle"
 	"fmt"
 	"slices"
 
@@ -34,6 +35,11 @@ func (s *Store) apply(op *store.Op) {
 	case store.OpDeleteRows:
 		p.rows = deleteRows(p.rows, op.From, op.To)
 		p.damagedRows.healRange(op.From, op.To)
+	case store.OpKeep: // carryOut has saved the object before the first operation
+	case store.OpUndo:
+		s.undo(p, op.Version)
+	case store.OpSettle:
+		s.settle(p, op.Version)
 	case store.OpSplitPG:
 		s.splitPG(p)
 	case store.OpRemovePG:
@@ -55,15 +61,14 @@ func (s *Store) makePG(op *store.Op) {
 
 // removePG removes the first n objects of a PG, and the PG itself if no object is left.
 func (s *Store) removePG(p *pg, n int) {
+	s.settle(p, store.LastVersion)
 	from, to := p.state.Span.Bounds()
 	lo, _ := s.find(from)
 	hi, _ := s.find(to)
 	end := min(lo+n, hi)
-	for _, o := range s.objects[lo:end] {
-		p.count(o, -1)
-		s.used -= o.cost()
+	for i := end - 1; i >= lo; i-- {
+		s.applyObject(&store.Op{Kind: store.OpRemove, Key: s.objects[i].key})
 	}
-	s.objects = slices.Delete(s.objects, lo, end)
 	if end == hi {
 		at, _ := s.findPG(p.state.Span.PG)
 		s.pgs = slices.Delete(s.pgs, at, at+1)
@@ -72,45 +77,68 @@ func (s *Store) removePG(p *pg, n int) {
 
 // applyObject applies an operation to an object and updates the statistics.
 func (s *Store) applyObject(op *store.Op) {
-	at, found := s.find(op.Key)
-	if !found {
-		if !op.Kind.Makes() {
-			return
-		}
-		s.objects = slices.Insert(s.objects, at, &object{key: op.Key})
-	}
-	o, p := s.objects[at], s.owner(op.Key)
-	if found {
-		s.used -= o.cost()
-		if p != nil {
-			p.count(o, -1)
-		}
-	}
-	if op.Kind == store.OpRemove {
-		s.objects = slices.Delete(s.objects, at, at+1)
+	defer s.account(op.Key)()
+	o := s.object(op.Key)
+	switch {
+	case op.Kind == store.OpClone || op.Kind == store.OpCloneOmap:
+		s.cloneObject(op)
+		return
+	case op.Kind == store.OpRemove:
+		s.replace(op.Key, nil)
+		return
+	case o == nil && op.Kind.Makes():
+		o = &object{key: op.Key}
+		s.replace(op.Key, o)
+	case o == nil || o.broken:
 		return
 	}
-	if !o.broken {
-		o.apply(op)
+	if p := s.owner(op.Key); p != nil {
+		p.count(o, -1)
+		defer p.count(o, +1)
 	}
-	s.used += o.cost()
-	if p != nil {
-		p.count(o, +1)
+	s.writes++
+	o.apply(op, s.writes)
+}
+
+// replace stores o under a key, or removes the key's object if o is nil. It updates the statistics of the PG.
+func (s *Store) replace(k store.Key, o *object) {
+	at, found := s.find(k)
+	if p := s.owner(k); p != nil {
+		if found {
+			p.count(s.objects[at], -1)
+		}
+		if o != nil {
+			p.count(o, +1)
+		}
+	}
+	if found {
+		s.objects = slices.Delete(s.objects, at, at+1)
+	}
+	if o != nil {
+		s.objects = slices.Insert(s.objects, at, o)
 	}
 }
 
-func (o *object) apply(op *store.Op) {
+// apply changes the object. The blocks that the operation writes get the given id.
+func (o *object) apply(op *store.Op, id uint64) {
 	o.sums.known = false
 	switch op.Kind {
 	case store.OpTouch:
 	case store.OpWrite:
-		o.write(op.Off, op.Data)
+		if len(op.Data) > 0 {
+			o.heal(op.Off, op.Off+uint64(len(op.Data)))
+			copy(o.writable(op.Off, len(op.Data), id), op.Data)
+		}
+	case store.OpXor:
+		to := o.writable(op.Off, len(op.Data), id)
+		subtle.XORBytes(to, to, op.Data)
 	case store.OpWriteFull:
-		o.data, o.damagedBlocks = slices.Clone(op.Data), nil
+		o.data, o.tail, o.blocks, o.damagedBlocks = nil, 0, nil, nil
+		copy(o.writable(0, len(op.Data), id), op.Data)
 	case store.OpZero:
-		o.zero(op.Off, op.Len)
+		o.zero(op.Off, op.Len, id)
 	case store.OpTruncate:
-		o.truncate(op.Len)
+		o.truncate(op.Len, id)
 	case store.OpSetAttr:
 		o.attrs = store.SetAttr(o.attrs, op.Name, slices.Clone(op.Data))
 	case store.OpRemoveAttr:
@@ -122,7 +150,7 @@ func (o *object) apply(op *store.Op) {
 		o.omap = deleteRows(o.omap, op.From, op.To)
 		o.damagedRows.healRange(op.From, op.To)
 	case store.OpSetVersion:
-		o.info.Version, o.info.Modified = op.Version, op.Modified
+		o.info.Version, o.info.Modified, o.info.Shard = op.Version, op.Modified, op.Shard
 	default:
 		panic(fmt.Sprintf("mem: apply: %v", op.Kind))
 	}

@@ -5,12 +5,13 @@ import "slices"
 // Clone returns a new store that holds a copy of this store's durable state, like a disk image.
 func (s *Store) Clone() *Store {
 	c := New(s.cfg)
-	c.used = s.used
+	c.used, c.writes = s.used, s.writes
 	for _, o := range s.objects {
-		n := *o
-		n.data, n.attrs, n.omap = slices.Clone(o.data), slices.Clone(o.attrs), slices.Clone(o.omap)
-		n.damagedBlocks, n.damagedRows = slices.Clone(o.damagedBlocks), slices.Clone(o.damagedRows)
-		c.objects = append(c.objects, &n)
+		c.objects = append(c.objects, o.copy())
+	}
+	for _, w := range s.kept {
+		w.before = w.before.copy()
+		c.kept = append(c.kept, w)
 	}
 	for _, p := range s.pgs {
 		n := *p

@@ -35,19 +35,26 @@ func (s *Store) Restart() { s.dead, s.delivering = "", false }
 func (s *Store) SetSize(n uint64) { s.cfg.Size = n }
 
 // Damage corrupts the blocks that hold n bytes of an object, starting at off. It returns false if there are no such
-// blocks.
+// blocks. The holes of a shard are not stored, so they cannot be corrupted.
 func (s *Store) Damage(k store.Key, off, n uint64) bool {
 	o := s.object(k)
 	if o == nil || n == 0 || off >= o.size() {
 		return false
 	}
 	last := (off + min(n, o.size()-off) - 1) / store.BlockSize
+	done := false
 	for b := off / store.BlockSize; b <= last; b++ {
-		if at, found := slices.BinarySearch(o.damagedBlocks, b); !found {
-			o.damagedBlocks = slices.Insert(o.damagedBlocks, at, b)
+		for _, other := range s.sharers(k) {
+			if id := o.block(b); id == 0 && (other != o || o.info.Shard != 0) || other.block(b) != id {
+				continue
+			}
+			if at, found := slices.BinarySearch(other.damagedBlocks, b); !found {
+				other.damagedBlocks = slices.Insert(other.damagedBlocks, at, b)
+			}
+			done = true
 		}
 	}
-	return true
+	return done
 }
 
 // DamageRecord corrupts the record of an object. It returns false if there is no such object.
@@ -72,7 +79,7 @@ func (s *Store) DamageKey(k, as store.Key) bool {
 	if !none {
 		s.objects = slices.Insert(s.objects, to, &object{key: as, broken: true})
 	}
-	if len(o.data) == 0 && len(o.omap) == 0 { // with no data or omap, nothing remains under the original key
+	if o.size() == 0 && len(o.omap) == 0 { // with no data or omap, nothing remains under the original key
 		s.objects = slices.DeleteFunc(s.objects, func(other *object) bool { return other == o })
 	}
 	return true

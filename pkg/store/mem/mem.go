@@ -17,12 +17,14 @@ type Config struct {
 // Store keeps everything in memory.
 type Store struct {
 	cfg        Config
-	objects    []*object // sorted by key
-	pgs        []*pg     // sorted by id
-	waiting    []waiting // submitted transactions that are not durable, in order
-	delivering bool      // Commit is running done callbacks, so Submit only queues new transactions
+	objects    []*object   // sorted by key
+	pgs        []*pg       // sorted by id
+	kept       []keptWrite // kept writes of all PGs, sorted
+	waiting    []waiting   // submitted transactions that are not durable, in order
+	delivering bool        // Commit is running done callbacks, so Submit only queues new transactions
 
-	used    uint64 // total space used by all objects, in bytes; see object.cost
+	used    uint64 // total space used by all objects and kept writes, in bytes; see spaceOf
+	writes  uint64 // object operations applied so far; the source of block ids
 	queued  uint64 // bytes of all waiting transactions, see Txn.Bytes
 	growth  uint64 // upper bound on the bytes that the waiting transactions add; see Txn.Growth
 	txns    uint64 // transactions that became durable
@@ -108,8 +110,16 @@ func (s *Store) carryOut(t *store.Txn) error {
 	if err := t.Against(state{s}); err != nil {
 		return err
 	}
+	w, keeps := t.Keeps()
+	if keeps {
+		s.keep(w)
+	}
 	for i := range t.Ops {
-		s.apply(&t.Ops[i])
+		op := &t.Ops[i]
+		if op.Kind.OnObject() && !keeps {
+			s.dropKeptOf(op.Key)
+		}
+		s.apply(op)
 	}
 	s.txns++
 	return nil

@@ -9,8 +9,10 @@ import (
 // object is an object in memory. Reads copy from it, and writes copy into it.
 type object struct {
 	key           store.Key
-	info          store.Info // Size and OmapRows are not stored here; stat fills them in
+	info          store.Info // Size, OmapRows and OmapBytes are not stored here; stat fills them in
 	data          []byte
+	tail          uint64   // length of the hole that follows data
+	blocks        []uint64 // for each block of data, the id of the operation that last wrote it; 0 for a hole
 	attrs         []store.Attr
 	omap          []store.Row
 	damagedBlocks []uint64    // indexes of corrupt blocks, sorted
@@ -32,7 +34,7 @@ func (o *object) sum() *sums {
 	if s.known {
 		return s
 	}
-	*s = sums{known: true, data: store.Digest(0, o.data)}
+	*s = sums{known: true, data: store.Digest(store.Digest(0, o.data), make([]byte, o.tail))}
 	for _, a := range o.attrs {
 		s.attrs = store.DigestRow(s.attrs, a.Name, a.Value)
 	}
@@ -42,57 +44,112 @@ func (o *object) sum() *sums {
 	return s
 }
 
-func (o *object) size() uint64 { return uint64(len(o.data)) }
+func (o *object) size() uint64 { return uint64(len(o.data)) + o.tail }
 
 func (o *object) stat() store.Info {
 	info := o.info
 	info.Size, info.OmapRows = o.size(), uint64(len(o.omap))
+	if info.Shard != 0 {
+		info.OmapBytes = o.omapBytes()
+	}
 	return info
 }
 
-// cost returns how many bytes the object contributes to the store's usage.
-func (o *object) cost() uint64 {
-	sum := 128 + len(o.key.Name) + len(o.key.Namespace) + len(o.data)
+func (o *object) omapBytes() (sum uint64) {
+	for _, r := range o.omap {
+		sum += uint64(len(r.Key) + len(r.Value))
+	}
+	return sum
+}
+
+// metadataBytes returns how many bytes the object contributes to the store's usage, apart from its data.
+func (o *object) metadataBytes() uint64 {
+	sum := 128 + len(o.key.Name) + len(o.key.Namespace)
 	for _, a := range o.attrs {
 		sum += len(a.Name) + len(a.Value)
 	}
-	for _, r := range o.omap {
-		sum += len(r.Key) + len(r.Value)
-	}
-	return uint64(sum)
+	return uint64(sum) + o.omapBytes()
 }
 
-func (o *object) write(off uint64, data []byte) {
-	if len(data) == 0 {
-		return
+// copy returns an independent copy of the object, or nil if o is nil.
+func (o *object) copy() *object {
+	if o == nil {
+		return nil
 	}
-	end := off + uint64(len(data))
-	o.heal(off, end)
-	if end > o.size() {
-		o.truncate(end)
-	}
-	copy(o.data[off:], data)
+	n := *o
+	n.data, n.blocks = slices.Clone(o.data), slices.Clone(o.blocks)
+	n.attrs, n.omap = slices.Clone(o.attrs), slices.Clone(o.omap)
+	n.damagedBlocks, n.damagedRows = slices.Clone(o.damagedBlocks), slices.Clone(o.damagedRows)
+	return &n
 }
 
-func (o *object) truncate(size uint64) {
-	if size <= o.size() {
-		clear(o.data[size:]) // so that a later extension reads as zeros
-		o.data = o.data[:size]
-		blocks := (size + store.BlockSize - 1) / store.BlockSize
-		at, _ := slices.BinarySearch(o.damagedBlocks, blocks)
-		o.damagedBlocks = o.damagedBlocks[:at]
-		return
+// block returns the id of a block, or 0 for a hole.
+func (o *object) block(b uint64) uint64 {
+	if b >= uint64(len(o.blocks)) {
+		return 0
 	}
-	o.data = slices.Grow(o.data, int(size)-len(o.data))[:size]
+	return o.blocks[b]
 }
 
-func (o *object) zero(off, n uint64) {
+func blocksOf(size uint64) uint64 { return (size + store.BlockSize - 1) / store.BlockSize }
+
+// read appends the bytes in [off, end) to dst.
+func (o *object) read(dst []byte, off, end uint64) []byte {
+	stored := o.data[min(off, uint64(len(o.data))):min(end, uint64(len(o.data)))]
+	return append(append(dst, stored...), make([]byte, int(end-off)-len(stored))...)
+}
+
+// writable returns n bytes at off for the caller to change, extending the object if necessary. Their blocks get the
+// given id.
+func (o *object) writable(off uint64, n int, id uint64) []byte {
+	if n == 0 {
+		return nil
+	}
+	end := off + uint64(n)
+	if stored := uint64(len(o.data)); end > stored {
+		o.tail -= min(o.tail, end-stored)
+		o.data = append(o.data, make([]byte, end-stored)...)
+		o.blocks = append(o.blocks, make([]uint64, int(blocksOf(end))-len(o.blocks))...)
+	}
+	for b := off / store.BlockSize; b < blocksOf(end); b++ {
+		o.blocks[b] = id
+	}
+	return o.data[off:end]
+}
+
+func (o *object) truncate(size, id uint64) {
+	at, _ := slices.BinarySearch(o.damagedBlocks, blocksOf(size))
+	o.damagedBlocks = o.damagedBlocks[:at]
+	if stored := uint64(len(o.data)); size < stored {
+		o.punch(size, stored, id)
+		o.data, o.blocks = o.data[:size], o.blocks[:blocksOf(size)]
+	}
+	o.tail = size - uint64(len(o.data))
+}
+
+func (o *object) zero(off, n, id uint64) {
 	if off >= o.size() {
 		return
 	}
 	end := off + min(n, o.size()-off)
 	o.heal(off, end)
+	o.punch(off, min(end, uint64(len(o.data))), id)
+}
+
+// punch zeroes the stored bytes in [off, end). Blocks that are entirely in the range become holes, and the other stored
+// blocks that it touches get the given id.
+func (o *object) punch(off, end, id uint64) {
+	if off >= end {
+		return
+	}
 	clear(o.data[off:end])
+	for b := off / store.BlockSize; b < blocksOf(end); b++ {
+		if from := b * store.BlockSize; off <= from && end >= min(from+store.BlockSize, uint64(len(o.data))) {
+			o.blocks[b] = 0
+		} else if o.blocks[b] != 0 {
+			o.blocks[b] = id
+		}
+	}
 }
 
 // heal clears the corruption of blocks that are completely overwritten.

@@ -57,6 +57,12 @@ func (p *pg) count(o *object, n int) {
 	if !o.lost { // a lost object's record appears under a corrupt key, and is counted under that key instead
 		s.Objects += uint64(n)
 	}
+	if o.key.IsClone() {
+		s.CloneBytes += uint64(n) * o.size()
+		if !o.lost {
+			s.Clones += uint64(n)
+		}
+	}
 	s.Bytes += uint64(n) * o.size()
 	s.OmapRows += uint64(n) * uint64(len(o.omap))
 }

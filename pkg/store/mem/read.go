@@ -54,7 +54,7 @@ func (s *Store) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info
 		s.damaged++
 		return dst, store.Info{}, e
 	}
-	return append(dst, o.data[off:end]...), o.stat(), nil
+	return o.read(dst, off, end), o.stat(), nil
 }
 
 // Stat returns the Info of an object.

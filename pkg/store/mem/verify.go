@@ -63,6 +63,11 @@ func (s *Store) Fsck(_ context.Context, depth store.Depth, report func(store.Fin
 			report(store.Finding{Part: store.PartOmap, Key: o.key, Text: "row " + key + ": simulated"})
 		}
 	}
+	for _, w := range s.kept {
+		if w.corrupt {
+			report(store.Finding{Part: store.PartObject, Key: w.Key, Text: "kept write " + w.Version.String() + ": simulated"})
+		}
+	}
 	for _, p := range s.pgs {
 		s.fsckPG(p, report)
 	}

@@ -1,0 +1,101 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"zeph/pkg/osdmap"
+)
+
+// KeptWrite identifies a write that the store can still undo; see Txn.Keep.
+type KeptWrite struct {
+	Version Version
+	Key     Key // the object that the write changed
+}
+
+// Compare orders kept writes by version, then by key.
+func (w KeptWrite) Compare(other KeptWrite) int {
+	return cmp.Or(w.Version.Compare(other.Version), w.Key.Compare(other.Key))
+}
+
+// Keep makes the transaction undoable: the store retains whatever the transaction replaces in its object (data,
+// attributes, omap, Info and existence) as the kept write v, until Undo or Settle.
+//
+// Keep covers the whole transaction, wherever it appears. The transaction may change only one object outside pool 0,
+// which must belong to pg, and may not contain Undo, SplitPG or a second Keep. If it changes no object, nothing is kept.
+//
+// All kept writes of an object are dropped if a later transaction has an operation on that object but no Keep, or a Keep
+// whose version is not newer than theirs. Kept writes follow their objects in SplitPG, and RemovePG drops them all.
+//
+// Replaced omap entries are copied, so callers should limit the omap to MaxShardOmap.
+func (t *Txn) Keep(pg osdmap.PGID, v Version) { t.add(Op{Kind: OpKeep, PG: pg, Version: v}) }
+
+// Undo reverts the PG's kept writes that are newer than a version, newest first, and updates the PG's statistics. It
+// does not change the log.
+//
+// Undoing the write that created an object always removes the object. Otherwise the object's record is left corrupt if
+// the kept write is corrupt, or if the record was corrupt before or after the write.
+func (t *Txn) Undo(pg osdmap.PGID, after Version) { t.add(Op{Kind: OpUndo, PG: pg, Version: after}) }
+
+// Settle drops the PG's kept writes up to and including a version, and frees their space.
+func (t *Txn) Settle(pg osdmap.PGID, upTo Version) { t.add(Op{Kind: OpSettle, PG: pg, Version: upTo}) }
+
+// Keeps returns the kept write that the transaction creates. ok is false if the transaction has no Keep, changes no
+// object, or also settles that write.
+func (t *Txn) Keeps() (w KeptWrite, ok bool) {
+	keep := t.keepOp()
+	if keep == nil {
+		return KeptWrite{}, false
+	}
+	for i := range t.Ops {
+		switch op := &t.Ops[i]; {
+		case op.Kind.OnObject() && op.Key.Pool > 0:
+			w, ok = KeptWrite{keep.Version, op.Key}, true
+		case op.Kind == OpSettle && op.PG == keep.PG && op.Version.Compare(keep.Version) >= 0:
+			return KeptWrite{}, false
+		}
+	}
+	return w, ok
+}
+
+// keepOp returns the transaction's first OpKeep, or nil.
+func (t *Txn) keepOp() *Op {
+	for i := range t.Ops {
+		if t.Ops[i].Kind == OpKeep {
+			return &t.Ops[i]
+		}
+	}
+	return nil
+}
+
+// checkKeep returns an error if the transaction contains an operation that the given OpKeep cannot be combined with.
+func (t *Txn) checkKeep(keep *Op) error {
+	var object *Key
+	for i := range t.Ops {
+		switch op := &t.Ops[i]; {
+		case op.Kind == OpUndo || op.Kind == OpSplitPG || op.Kind == OpKeep && op != keep:
+			return fmt.Errorf("it cannot be combined with operation %d, %v: %w", i, op.Kind, ErrInvalid)
+		case !op.Kind.OnObject() || op.Key.Pool == 0:
+		case object == nil:
+			object = &op.Key
+		case *object != op.Key:
+			return fmt.Errorf("it covers one object, but both %v and %v change: %w", *object, op.Key, ErrInvalid)
+		}
+	}
+	return nil
+}
+
+// KeptLister is implemented by the Readers of stores that support Txn.Keep. A type that wraps a Reader must forward it.
+type KeptLister interface {
+	// Kept lists all kept writes of a PG, including corrupt ones, oldest first.
+	Kept(pg osdmap.PGID) ([]KeptWrite, error)
+}
+
+// Kept lists the kept writes of a PG, oldest first. Unless r is a KeptLister, the error wraps errors.ErrUnsupported.
+func Kept(r Reader, pg osdmap.PGID) ([]KeptWrite, error) {
+	if lister, ok := r.(KeptLister); ok {
+		return lister.Kept(pg)
+	}
+	return nil, fmt.Errorf("pg %v: a %T cannot list kept writes: %w", pg, r, errors.ErrUnsupported)
+}

@@ -1,0 +1,86 @@
+package mem
+
+import (
+	"slices"
+
+	"zeph/pkg/store"
+)
+
+// Kept writes and clones hold their own copy of an object's bytes, but behave as if they shared unchanged blocks, as
+// they do on disk: a shared block takes space once, and its corruption affects everything that uses it.
+
+// sharers returns every state that may share blocks with the object k: the head and its clones, including k itself, and
+// the states that their kept writes have saved.
+func (s *Store) sharers(k store.Key) []*object {
+	head := k.Head()
+	lo, _ := s.find(head)
+	hi := lo
+	for hi < len(s.objects) && s.objects[hi].key.Head() == head {
+		hi++
+	}
+	all := s.objects[lo:hi:hi]
+	for _, w := range s.kept {
+		if w.before != nil && w.Key.Head() == head {
+			all = append(all, w.before)
+		}
+	}
+	return all
+}
+
+// account measures the space used by an object with its clones and kept writes. The function that it returns measures
+// again, and updates the store's usage.
+func (s *Store) account(k store.Key) (done func()) {
+	before := spaceOf(s.sharers(k))
+	return func() { s.used += spaceOf(s.sharers(k)) - before }
+}
+
+// spaceOf returns how many bytes a set of sharers contributes to the store's usage.
+func spaceOf(sharers []*object) (sum uint64) {
+	for i, o := range sharers {
+		sum += o.metadataBytes()
+		if i == 0 && o.info.Shard == 0 { // only shards are sparse
+			sum += o.size()
+			continue
+		}
+		for b, id := range o.blocks {
+			if id != 0 && !slices.ContainsFunc(sharers[:i], func(other *object) bool { return other.block(uint64(b)) == id }) {
+				sum += uint64(min(store.BlockSize, len(o.data)-b*store.BlockSize))
+			}
+		}
+	}
+	return sum
+}
+
+// cloneObject applies store.OpClone or store.OpCloneOmap.
+func (s *Store) cloneObject(op *store.Op) {
+	from, to := s.object(*op.Source), s.object(op.Key).copy()
+	switch {
+	case op.Kind == store.OpCloneOmap:
+		if from == nil || from.broken || to == nil || to.broken {
+			return
+		}
+		to.cloneOmap(from)
+	case from == nil:
+		to = nil
+	case from.broken:
+		to = &object{key: op.Key, broken: true}
+	default:
+		to = from.copy()
+		to.key, to.omap, to.damagedRows = op.Key, nil, nil
+		to.cloneOmap(from)
+	}
+	s.replace(op.Key, to)
+}
+
+// cloneOmap copies the next slice of another object's omap.
+func (o *object) cloneOmap(from *object) {
+	start := ""
+	if len(o.omap) > 0 {
+		start = store.AfterRow(o.omap[len(o.omap)-1].Key)
+	}
+	slice, _ := pageOfRows(from.omap, start, "", 0)
+	o.omap, o.sums.known = append(o.omap, slice...), false
+	for _, key := range from.damagedRows {
+		o.damagedRows.add(slice, key)
+	}
+}
