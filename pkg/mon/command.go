@@ -41,7 +41,7 @@ func answerWith[T any](answer func(*soft.View) T) queryFunc {
 // commands holds all commands by name. Their reply types are in package status.
 var commands = join(
 	statusCommands, osdCommands, crushCommands, poolCommands, pgCommands, clusterCommands, monCommands, authCommands,
-	featureCommands, balancerCommands,
+	featureCommands, balancerCommands, profileCommands,
 )
 
 // IsCommand reports whether name is a monitor command, such as "osd out".
@@ -161,6 +161,11 @@ func (a args) existingOSDs(m *osdmap.Map) ([]osdmap.OSDID, error) {
 
 // notFound returns an error with the code NotFound.
 func notFound(format string, args ...any) error { return wire.NotFound.Errorf(format, args...) }
+
+// needsYes returns an error for a change that the operator can confirm with the "yes" argument.
+func needsYes(format string, args ...any) error {
+	return &wire.Error{Code: wire.Denied, Confirm: true, Text: fmt.Sprintf(format, args...) + "; confirm with --yes"}
+}
 
 // command handles an operator's command. A query is answered after a read barrier, so that the reply is never stale. A
 // mutating command is queued for the leader to propose.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"zeph/pkg/crush"
@@ -27,6 +28,7 @@ var crushCommands = map[string]command{
 
 	"crush rule ls":                {query: func(v *view, _ args) (any, error) { return query.Rules(v.Map), nil }},
 	"crush rule create-replicated": {args: "name root type class", change: ruleCreate},
+	"crush rule create-erasure":    {args: "name profile", change: erasureRuleCreate},
 	"crush rule rm":                {args: "name", change: ruleRemove},
 }
 
@@ -195,39 +197,61 @@ func crushRemove(_ *view, d *draft, a args) (outcome, error) {
 }
 
 func ruleCreate(_ *view, d *draft, a args) (outcome, error) {
-	name, err := a.required("name")
+	name, err := a.newRuleName(d.m.Crush())
 	if err != nil {
 		return outcome{}, err
 	}
-	m := d.m.Crush().Clone()
-	if r, ok := m.RuleNamed(name); ok {
-		return outcome{}, wire.Exists.Errorf("rule %q already exists, with id %d", name, r.ID)
-	}
 	root, kind := cmp.Or(a.text("root"), rootName), cmp.Or(a.text("type"), "host")
+	m, top, typ, err := ruleScope(d.m.Crush(), root, kind, a.text("class"))
+	if err != nil {
+		return outcome{}, err
+	}
+	text := fmt.Sprintf("rule %s puts each replica on a different %s below %s", name, kind, root)
+	return outcome{text: text}, d.addRule(m, replicatedRule(0, name, top, typ))
+}
+
+// newRuleName returns the "name" argument. It fails if a rule has that name.
+func (a args) newRuleName(m *crush.Map) (string, error) {
+	name, err := a.required("name")
+	if r, ok := m.RuleNamed(name); ok && err == nil {
+		return "", wire.Exists.Errorf("rule %q already exists, with id %d", name, r.ID)
+	}
+	return name, err
+}
+
+// ruleScope looks up a new rule's root bucket and failure domain. If a device class is given, the root is a shadow
+// bucket, and the returned map contains it.
+func ruleScope(m *crush.Map, root, kind, class string) (*crush.Map, crush.ItemID, crush.TypeID, error) {
 	top, ok := m.ItemNamed(root)
 	if !ok || !top.IsBucket() {
-		return outcome{}, notFound("root %q: the CRUSH map has no such bucket", root)
+		return nil, 0, 0, notFound("root %q: the CRUSH map has no such bucket", root)
 	}
 	typ, ok := m.TypeNamed(kind)
 	if !ok {
-		return outcome{}, notFound("type %q: the CRUSH map has no such bucket type", kind)
+		return nil, 0, 0, notFound("type %q: the CRUSH map has no such bucket type", kind)
 	}
-	if class := a.text("class"); class != "" {
-		if top, ok = m.RebuildShadows().ItemNamed(root + "~" + class); !ok {
-			return outcome{}, notFound("class %q: no OSD below %s has it", class, root)
-		}
+	if class != "" {
 		m = m.RebuildShadows()
+		if top, ok = m.ItemNamed(root + "~" + class); !ok {
+			return nil, 0, 0, notFound("class %q: no OSD below %s has it", class, root)
+		}
 	}
-	id := crush.RuleID(0)
+	return m, top, typ, nil
+}
+
+// addRule sets the draft's CRUSH map to m with one more rule, which gets the lowest free id.
+func (d *draft) addRule(m *crush.Map, r crush.Rule) error {
 	at := 0
-	for ; at < len(m.Rules) && m.Rules[at].ID == id; at++ {
-		id++
+	for at < len(m.Rules) && m.Rules[at].ID == crush.RuleID(at) {
+		at++
 	}
-	if id > crush.MaxRuleID {
-		return outcome{}, errors.New("the CRUSH map already has the maximum number of rules")
+	if at > crush.MaxRuleID {
+		return errors.New("the CRUSH map already has the maximum number of rules")
 	}
-	m.Rules = append(m.Rules[:at:at], append([]crush.Rule{replicatedRule(id, name, top, typ)}, m.Rules[at:]...)...)
-	return outcome{text: fmt.Sprintf("rule %s puts each replica on a different %s below %s", name, kind, root)}, d.setCrush(m)
+	r.ID = crush.RuleID(at)
+	m = m.Clone()
+	m.Rules = slices.Insert(slices.Clip(m.Rules), at, r)
+	return d.setCrush(m)
 }
 
 func ruleRemove(_ *view, d *draft, a args) (outcome, error) {
@@ -239,17 +263,24 @@ func ruleRemove(_ *view, d *draft, a args) (outcome, error) {
 	if !ok {
 		return outcome{}, notFound("rule %q does not exist", name)
 	}
-	for p := range d.m.Pools() {
-		if p.Rule == r.ID {
-			return outcome{}, fmt.Errorf("rule %s is in use by pool %s: choose another rule for it first (zeph pool set %s rule RULE)", name, p.Name, p.Name)
+	if pool := poolWithRule(d.m, r.ID); pool != "" {
+		return outcome{}, fmt.Errorf("rule %s is in use by pool %s: choose another rule for it first (zeph pool set %s rule RULE)", name, pool, pool)
+	}
+	return outcome{text: "rule " + name + " was removed"}, d.removeRule(r.ID)
+}
+
+// poolWithRule returns the name of the first pool that uses a rule, or "".
+func poolWithRule(m *osdmap.Map, id crush.RuleID) string {
+	for p := range m.Pools() {
+		if p.Rule == id {
+			return p.Name
 		}
 	}
+	return ""
+}
+
+func (d *draft) removeRule(id crush.RuleID) error {
 	m := d.m.Crush().Clone()
-	for i := range m.Rules {
-		if m.Rules[i].ID == r.ID {
-			m.Rules = append(m.Rules[:i:i], m.Rules[i+1:]...)
-			break
-		}
-	}
-	return outcome{text: "rule " + name + " was removed"}, d.setCrush(m.RebuildShadows())
+	m.Rules = slices.DeleteFunc(slices.Clone(m.Rules), func(r crush.Rule) bool { return r.ID == id })
+	return d.setCrush(m.RebuildShadows())
 }

@@ -18,7 +18,7 @@ import (
 var poolCommands = map[string]command{
 	"pool ls":     {query: poolList},
 	"pool get":    {args: "name", query: poolGet},
-	"pool create": {args: "name size min_size pg_num rule application read_lease_interval pg_autoscale_mode yes", change: poolCreate},
+	"pool create": {args: "name size min_size pg_num rule application read_lease_interval pg_autoscale_mode yes type profile", change: poolCreate},
 	"pool rm":     {args: "name name2 yes", change: poolRemove},
 	"pool set":    {args: "name key value yes size min_size pg_num pgp_num rule application read_lease_interval", change: poolSet},
 	"pool quota":  {args: "name bytes objects", change: poolQuota},
@@ -49,29 +49,25 @@ func poolCreate(v *view, d *draft, a args) (outcome, error) {
 	if p, ok := d.m.PoolNamed(name); ok {
 		return outcome{}, wire.Exists.Errorf("pool %s already exists, with id %d", name, p.ID)
 	}
-	size, err := a.number("size", d.st.number("osd_pool_default_size"))
+	kind, err := a.poolType()
 	if err != nil {
 		return outcome{}, err
-	}
-	least, err := a.number("min_size", d.st.number("osd_pool_default_min_size"))
-	if err != nil {
-		return outcome{}, err
-	}
-	if least == 0 {
-		least = size - size/2
 	}
 	pgs, err := a.number("pg_num", d.st.number("osd_pool_default_pg_num"))
 	if err != nil {
 		return outcome{}, err
 	}
-	rule, err := ruleNamed(d.m.Crush(), cmp.Or(a.text("rule"), ruleName))
-	if err != nil {
-		return outcome{}, err
-	}
 	p := osdmap.Pool{
-		ID: d.m.PoolMax() + 1, Name: name, Type: osdmap.Replicated, Size: uint32(size), MinSize: uint32(least), PGNum: uint32(pgs), PGPNum: uint32(pgs),
-		Rule: rule.ID, Flags: osdmap.PoolHashPSPool, ObjectHash: osdmap.HashRJenkins, Application: a.text("application"),
+		ID: d.m.PoolMax() + 1, Name: name, Type: kind, PGNum: uint32(pgs), PGPNum: uint32(pgs),
+		Flags: osdmap.PoolHashPSPool, ObjectHash: osdmap.HashRJenkins, Application: a.text("application"),
 		ReadLeaseMS: d.defaultLease(),
+	}
+	initPool := initReplicated
+	if kind == osdmap.Erasure {
+		initPool = initErasure
+	}
+	if err := initPool(d, &p, a); err != nil {
+		return outcome{}, err
 	}
 	if long := a.text(leaseKey); long != "" {
 		if err := d.setLease(&p, long, a.isTrue("yes")); err != nil {
@@ -81,9 +77,18 @@ func poolCreate(v *view, d *draft, a args) (outcome, error) {
 	if err := checkPool(d, &p); err != nil {
 		return outcome{}, err
 	}
-	text := fmt.Sprintf("pool %s was created: size %d, min_size %d, %s, rule %s",
-		name, p.Size, p.MinSize, units.CountText(int(p.PGNum), "PG"), rule.Name)
 	described := query.Pool(d.m, &p)
+	text := fmt.Sprintf("pool %s was created: %s, min_size %d, %s, rule %s",
+		name, described.SizeText(), p.MinSize, units.CountText(int(p.PGNum), "PG"), described.Rule)
+	if kind == osdmap.Erasure {
+		optIn, err := v.require(d, osdmap.FeatureErasure, a)
+		if err != nil {
+			return outcome{}, err
+		}
+		if optIn != "" {
+			text += "; " + optIn
+		}
+	}
 	if mode := a.text(autoscaleKey); mode != "" && mode != "off" {
 		set, err := setAutoscaleMode(v, d, &p, mode, a)
 		if err != nil {
@@ -94,14 +99,31 @@ func poolCreate(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{described}}}.withPool(d, p)
 }
 
-// withPool adds the pool to the draft, and adds a warning to the outcome if there are fewer failure domains than
-// replicas.
+// initReplicated sets a new replicated pool's size, min_size and rule.
+func initReplicated(d *draft, p *osdmap.Pool, a args) error {
+	size, err := a.number("size", d.st.number("osd_pool_default_size"))
+	if err != nil {
+		return err
+	}
+	least, err := a.number("min_size", d.st.number("osd_pool_default_min_size"))
+	if err != nil {
+		return err
+	}
+	p.Size, p.MinSize = uint32(size), uint32(cmp.Or(least, size-size/2))
+	return setPool(d, p, "rule", cmp.Or(a.text("rule"), ruleName), false)
+}
+
+// withPool adds the pool to the draft. It adds a warning to the outcome if there are too few failure domains, or if an
+// erasure pool may acknowledge writes that have no redundancy.
 func (o outcome) withPool(d *draft, p osdmap.Pool) (outcome, error) {
 	if err := d.editPool(p); err != nil {
 		return o, err
 	}
 	if warning := health.PoolWarning(d.m, &p); warning != "" {
 		o.warning = "; but " + warning
+	}
+	if p.MinSize == p.K {
+		o.warning += "; min_size equals k, so a write to a PG with only k shards is lost if one more disk fails"
 	}
 	return o, nil
 }
@@ -175,7 +197,7 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 	}
 	d.store(targetOf(p.ID), autoscaleKey, "")
 	d.store(targetOf(p.ID), omapQuotaKey, "")
-	return outcome{text: fmt.Sprintf("pool %s (id %d) was removed", name, p.ID)}, d.edit(func(c *osdmap.Change) {
+	err = d.edit(func(c *osdmap.Change) {
 		for i := range c.Pools {
 			if c.Pools[i].ID == p.ID {
 				c.Pools = append(c.Pools[:i:i], c.Pools[i+1:]...)
@@ -184,6 +206,10 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 		}
 		c.RemovedPools = append(c.RemovedPools, p.ID)
 	})
+	if err == nil {
+		err = d.removeOwnRule(&p)
+	}
+	return outcome{text: fmt.Sprintf("pool %s (id %d) was removed", name, p.ID)}, err
 }
 
 func poolSet(v *view, d *draft, a args) (outcome, error) {
@@ -246,8 +272,8 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}.withPool(d, p)
 }
 
-// setPool sets one property of a pool. A read lease that is too long for the heartbeat grace period is rejected unless
-// confirmed is true.
+// setPool sets one property of a pool. A read lease that is too long for the heartbeat grace period, or an erasure
+// pool's min_size of k, is rejected unless confirmed is true.
 func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error {
 	number := func() (uint32, error) {
 		n, err := strconv.ParseUint(value, 10, 32)
@@ -262,6 +288,13 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 		if err != nil {
 			return err
 		}
+		if p.K != 0 && n != p.Size {
+			return fmt.Errorf("size %d: an erasure pool's size is k+m, here %d+%d; another size needs a new pool "+
+				"with another profile", n, p.K, p.Size-p.K)
+		}
+		if p.K != 0 {
+			return nil
+		}
 		if p.Flags&osdmap.PoolNoSizeChange != 0 {
 			return fmt.Errorf("it has the nosizechange flag")
 		}
@@ -271,6 +304,9 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 		return nil
 	case "min_size":
 		n, err := number()
+		if p.K != 0 && err == nil {
+			return setErasureMinSize(p, n, confirmed)
+		}
 		p.MinSize = n
 		return err
 	case "pg_num", "pgp_num":
@@ -284,11 +320,19 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 		if err != nil {
 			return err
 		}
+		if r.Type.String() != p.Type.String() {
+			return fmt.Errorf("rule %s is for %v pools, not %v pools; zeph crush rule ls lists the rules",
+				r.Name, r.Type, p.Type)
+		}
 		p.Rule = r.ID
 		return nil
 	case "application":
 		p.Application = value
 		return nil
+	case "allow_ec_overwrites", "allow_ec_optimizations":
+		return checkErasureOption(p, key, value)
+	case "k", "m", profileKey:
+		return fmt.Errorf("%s cannot be changed; create a new pool and copy the objects to it", key)
 	case leaseKey:
 		return d.setLease(p, value, confirmed)
 	}

@@ -36,6 +36,8 @@ func (e *dumpObject) readZephPool() Pool {
 		Rule:        crush.RuleID(e.integer("rule_id", 0, crush.MaxRuleID)),
 		ObjectHash:  HashRJenkins, // Zeph's commands never create a pool with another hash
 		Application: e.tryText("application"),
+		K:           uint32(e.tryInteger("k", MaxShards)),
+		Profile:     e.tryText("erasure_code_profile"),
 		Created:     e.tryEpoch("created_epoch"),
 		LastChange:  e.tryEpoch("changed_epoch"),
 		ReadLeaseMS: uint32(e.tryInteger("read_lease_interval_ms", MaxReadLeaseMS)),

@@ -1,6 +1,10 @@
 package status
 
-import "zeph/pkg/osdmap"
+import (
+	"fmt"
+
+	"zeph/pkg/osdmap"
+)
 
 // DF shows the used and free space of the cluster and its pools.
 type DF struct {
@@ -77,6 +81,18 @@ type Pool struct {
 	PGNumTarget  uint32 `json:"pg_num_target,omitempty"`     // 0 if pg_num has reached its target
 	PGPNumTarget uint32 `json:"pgp_num_target,omitempty"`    // 0 if pgp_num has reached its target
 	Autoscale    string `json:"pg_autoscale_mode,omitempty"` // warn or on; empty for off
+
+	K       uint32 `json:"k,omitempty"`                    // number of data shards; 0 in a replicated pool
+	M       uint32 `json:"m,omitempty"`                    // number of parity shards
+	Profile string `json:"erasure_code_profile,omitempty"` // the profile that an erasure pool was created from
+}
+
+// SizeText describes the pool's redundancy, such as "size 3" or "erasure 4+2".
+func (p *Pool) SizeText() string {
+	if p.K != 0 {
+		return fmt.Sprintf("erasure %d+%d", p.K, p.M)
+	}
+	return fmt.Sprintf("size %d", p.Size)
 }
 
 // ClusterMap is the osdmap in a form meant for display. Clients that compute placement fetch the real osdmap with

@@ -50,12 +50,16 @@ func Pool(m *osdmap.Map, p *osdmap.Pool) status.Pool {
 	if r, ok := m.Crush().Rule(p.Rule); ok {
 		rule = r.Name
 	}
-	return status.Pool{
+	described := status.Pool{
 		ID: p.ID, Name: p.Name, Type: p.Type.String(), Size: p.Size, MinSize: p.MinSize, PGNum: p.PGNum, PGPNum: p.PGPNum,
 		Rule: rule, RuleID: int32(p.Rule), Flags: status.List(p.Flags.String()), QuotaBytes: p.Quota.MaxBytes, QuotaCount: p.Quota.MaxObjects,
 		ReadLeaseMS: p.LeaseMS(), Application: p.Application, Created: p.Created, Changed: p.LastChange,
 		PGNumTarget: p.PGNumTarget, PGPNumTarget: p.PGPNumTarget,
 	}
+	if p.K != 0 {
+		described.K, described.M, described.Profile = p.K, p.Size-p.K, p.Profile
+	}
+	return described
 }
 
 // Rules returns the CRUSH rules, and the pools that use each.
