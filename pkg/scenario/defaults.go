@@ -27,14 +27,14 @@ func (s *Scenario) Fill() {
 	s.End = cmp.Or(s.End, Healed)
 }
 
-// fillPools sets the pools' defaults. The scenario's top-level PGs, Size and MinSize fields apply to the first pool.
+// fillPools sets the pools' defaults. The scenario's top-level PGs, Size, MinSize and K apply to the first pool.
 func (s *Scenario) fillPools() {
 	for i := range s.Pools {
 		p := &s.Pools[i]
 		p.Name = cmp.Or(p.Name, []string{"sim", "sim" + strconv.Itoa(i+1)}[min(i, 1)])
 		p.PGs = cmp.Or(p.PGs, 8)
-		p.Size = cmp.Or(p.Size, 3)
-		p.MinSize = cmp.Or(p.MinSize, min(2, p.Size))
+		p.Size = cmp.Or(p.Size, defaultSize(p.K))
+		p.MinSize = cmp.Or(p.MinSize, defaultMinSize(p.K, p.Size))
 		p.Domain = cmp.Or(p.Domain, "host")
 	}
 	if len(s.Pools) > 0 {
@@ -42,20 +42,21 @@ func (s *Scenario) fillPools() {
 		s.PGs = cmp.Or(s.PGs, first.PGs)
 		s.Size = cmp.Or(s.Size, first.Size)
 		s.MinSize = cmp.Or(s.MinSize, first.MinSize)
+		s.K = cmp.Or(s.K, first.K)
 	}
 	s.PGs = cmp.Or(s.PGs, 8)
-	s.Size = cmp.Or(s.Size, 3)
-	s.MinSize = cmp.Or(s.MinSize, min(2, s.Size))
+	s.Size = cmp.Or(s.Size, defaultSize(s.K))
+	s.MinSize = cmp.Or(s.MinSize, defaultMinSize(s.K, s.Size))
 }
 
-// AllPools returns all pools. The first pool takes its values from PGs, Size and MinSize.
+// AllPools returns all pools. The first pool takes its values from PGs, Size, MinSize and K.
 func (s *Scenario) AllPools() []Pool {
 	first := Pool{Name: "sim", Domain: "host"}
 	var others []Pool
 	if len(s.Pools) > 0 {
 		first, others = s.Pools[0], s.Pools[1:]
 	}
-	first.PGs, first.Size, first.MinSize = s.PGs, s.Size, s.MinSize
+	first.PGs, first.Size, first.MinSize, first.K = s.PGs, s.Size, s.MinSize, s.K
 	return append([]Pool{first}, others...)
 }
 

@@ -16,7 +16,7 @@ func (s *Scenario) Format() []byte {
 	if len(s.Pools) > 0 {
 		short.Pools = s.AllPools()
 		// A file may set either these three values or a list of pools, but not both.
-		short.PGs, short.Size, short.MinSize = 0, 0, 0
+		short.PGs, short.Size, short.MinSize, short.K = 0, 0, 0, 0
 	}
 	// In swarm mode, default values must be written out, because omitted values would be generated from the seed.
 	if !s.Swarm {

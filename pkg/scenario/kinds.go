@@ -83,6 +83,7 @@ var Kinds = []Kind{
 	{Name: "stop", Where: everywhere, Doc: "an OSD shuts down gracefully (SIGTERM) and restarts"},
 	{Name: "straggle", Label: "delay-primary", Where: onlySim, Doc: "a primary's messages to its peers are delayed while it is marked down"},
 	{Name: "swizzle", Label: "rolling-partition", Where: onlySim, Doc: "several OSDs are partitioned one by one and reconnected in a different order"},
+	{Name: "torn", Label: "partial-write", Where: onlySim, OnlyOnRequest: true, Doc: "a write reaches only some members of a PG, and then the interval ends; picked by a seed only for erasure pools"},
 	{Name: "transfer", Where: onlySim, Doc: "an operator transfers monitor leadership"},
 	{Name: "turn", Label: "alternate-primaries", Where: onlySim, Doc: "a primary is partitioned; then its successor is partitioned instead, and the first returns"},
 	{Name: "twin", Where: notInContainers, Doc: "a second daemon starts from a copy of an OSD's directory and must wait for the first"},

@@ -93,7 +93,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 
 // checkWhole runs the checks that involve the entire scenario.
 func (d *decoder) checkWhole(s *Scenario) {
-	one := s.PGs != 0 || s.Size != 0 || s.MinSize != 0
+	one := s.PGs != 0 || s.Size != 0 || s.MinSize != 0 || s.K != 0
 	if one && len(s.Pools) > 0 {
 		d.problem(d.positionOf("cluster.pools"), "pools: expected either pools, or pg_num, size and min_size")
 	}

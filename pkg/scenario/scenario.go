@@ -28,7 +28,10 @@ type Scenario struct {
 	Size int `json:"size" yaml:"cluster.size"`
 	// Number of replicas that must be available to serve clients. Default 2.
 	MinSize int `json:"min_size" yaml:"cluster.min_size"`
-	// A list of pools, as an alternative to pg_num, size and min_size.
+	// Number of data shards, which makes the pool an erasure pool. Then size counts all shards and defaults to k+2, and
+	// min_size defaults to k+1, or to k if there is only one parity shard.
+	K int `json:"k,omitempty" yaml:"cluster.k"`
+	// A list of pools, as an alternative to pg_num, size, min_size and k.
 	Pools []Pool `json:"pools,omitempty" yaml:"cluster.pools"`
 	// Lease duration in all pools, which is how long a primary may serve reads without a reply from its replicas.
 	// Default 800ms, or 0.4 times osd_heartbeat_grace if that is less.
@@ -83,6 +86,8 @@ type Pool struct {
 	MinSize int `json:"min_size" yaml:"min_size"`
 	// The level at which replicas are separated: host (the default), rack or osd.
 	Domain string `json:"failure_domain,omitempty" yaml:"failure_domain"`
+	// Number of data shards, which makes this an erasure pool; see cluster.k.
+	K int `json:"k,omitempty" yaml:"k"`
 }
 
 // Workload describes what clients do.

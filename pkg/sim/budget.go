@@ -93,9 +93,9 @@ func notOlder(has, wanted store.Version) bool    { return has.Compare(wanted) >=
 // each of them may have been overwritten by an unacknowledged write that was later rolled back.
 func (c *Cluster) judgeDamagedCopies() {
 	for _, r := range c.damaged {
-		w, known := c.acked[r.key.Name]
-		if known && !w.removed && !c.existsElsewhere(slices.Index(c.osds, r.n), r.key, w.version, notOlder) {
-			c.exceedBudget(fmt.Sprintf("only %s has %s at %v, but that replica is corrupt", r.n.name, r.key.Name, w.version))
+		v, exists := c.mustSurvive(r.key.Name)
+		if exists && !c.existsElsewhere(slices.Index(c.osds, r.n), r.key, v, notOlder) {
+			c.exceedBudget(fmt.Sprintf("only %s has %s at %v, but that replica is corrupt", r.n.name, r.key.Name, v))
 		}
 	}
 }
@@ -105,7 +105,7 @@ func (c *Cluster) judgeDamagedCopies() {
 // to skip.
 func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool, without func(object string) bool) bool {
 	for _, name := range c.names {
-		if v, known := c.acked[name]; known && !v.removed && !without(name) && !c.existsElsewhere(id, c.keyOf(name), v.version, counts) {
+		if v, exists := c.mustSurvive(name); exists && !without(name) && !c.existsElsewhere(id, c.keyOf(name), v, counts) {
 			return false
 		}
 	}
@@ -132,8 +132,12 @@ func (c *Cluster) removedSince(object string, v wire.PGVersion) bool {
 	return w.removed && w.version.Compare(v) > 0
 }
 
-// existsElsewhere reports whether another OSD has the object at a version that the counts callback accepts.
+// existsElsewhere reports whether another OSD has the object at a version that the counts callback accepts. In an
+// erasure pool, the other OSDs must have k shards of that version.
 func (c *Cluster) existsElsewhere(except int, key store.Key, v wire.PGVersion, counts func(has, wanted store.Version) bool) bool {
+	if pool, _ := c.state().Map().Pool(key.Pool); pool.K > 0 {
+		return c.isDecodable(except, key, func(has store.Version) bool { return counts(has, store.Version(v)) })
+	}
 	for id, o := range c.osds {
 		if id != except && !c.gone[id] {
 			if info, err := o.Store().Stat(key); err == nil && counts(info.Version, store.Version(v)) {
@@ -168,7 +172,7 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 		pool, _ := c.state().Map().Pool(pgid.Pool)
 		mapping := c.mapping(pgid)
 		acting := slices.DeleteFunc(slices.Clone(mapping.Acting), func(o osdmap.OSDID) bool { return !c.state().Map().IsUp(o) })
-		if len(acting) >= int(pool.MinSize) && !c.hasOthers(acting, id) {
+		if len(acting) >= int(pool.MinSize) && !c.hasOthers(pgid, acting, id) {
 			return true
 		}
 		var past []wire.PGInterval
@@ -196,7 +200,7 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 					members = append(members, m.OSD)
 				}
 			}
-			return iv.Wrote && iv.Last >= started && slices.Contains(members, osdmap.OSDID(id)) && !c.hasOthers(members, id)
+			return iv.Wrote && iv.Last >= started && slices.Contains(members, osdmap.OSDID(id)) && !c.hasOthers(pgid, members, id)
 		})
 	})
 }
@@ -214,9 +218,11 @@ func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	return iv.Wrote && len(iv.Acting) >= int(iv.MinSize) && o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
-// hasOthers reports whether the list contains an OSD other than id that has not been removed permanently.
-func (c *Cluster) hasOthers(of []osdmap.OSDID, id int) bool {
-	return slices.ContainsFunc(of, func(o osdmap.OSDID) bool { return o >= 0 && int(o) != id && !c.gone[o] })
+// hasOthers reports whether a list of a PG's members has enough OSDs to read from, not counting id and any OSD that has
+// been removed permanently.
+func (c *Cluster) hasOthers(pgid osdmap.PGID, of []osdmap.OSDID, id int) bool {
+	others := slices.DeleteFunc(slices.Clone(of), func(o osdmap.OSDID) bool { return int(o) == id || c.gone[o] })
+	return len(others) >= c.readsNeed(pgid)
 }
 
 // pgHistory returns what an OSD knows about a PG's history, or nil. If the OSD is down, the history is read from its

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -224,7 +223,7 @@ func (cl *client) begin(kind history.Kind, object string, lane bool, timeout tim
 func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time.Duration) core.Event {
 	at := objecter.Object{Pool: objecter.Pool{Name: cl.c.poolOf(op.Object).Name}, Name: op.Object}
 	if op.Kind == history.Read {
-		steps := []wire.Step{{Op: wire.StepRead}}
+		steps := []wire.Step{cl.readStep(op)}
 		if strings.HasPrefix(op.Object, "reg.") {
 			steps = append(steps, wire.Step{Op: wire.StepGetXattr, Name: valueAttr})
 			if cl.c.useOmap {
@@ -236,8 +235,8 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 	write := objecter.Write{Token: token, Object: at, Timeout: timeout}
 	switch op.Kind {
 	case history.Append:
-		write.Steps = []wire.Step{{Op: wire.StepAppend, Length: uint64(len(op.Value))}}
-		write.Bulk = []byte(op.Value)
+		write.Bulk = cl.c.appended(op)
+		write.Steps = []wire.Step{{Op: wire.StepAppend, Length: uint64(len(write.Bulk))}}
 	case history.Remove:
 		write.Steps = []wire.Step{{Op: wire.StepExists}, {Op: wire.StepRemove}}
 	default:
@@ -253,13 +252,15 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 		steps = append(steps, wire.Step{Op: wire.StepExists}, wire.Step{Op: wire.StepIsXattr, Name: valueAttr, Length: uint64(len(op.Expected))})
 		bulk = append(bulk, op.Expected...)
 	}
-	times := 1 + repeats(op.Value)
-	steps = append(steps, wire.Step{Op: wire.StepWriteFull, Length: uint64(times * len(op.Value))},
-		wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
-	bulk = slices.Grow(bulk, (times+1)*len(op.Value))
-	for range times + 1 { // the payload holds the value one extra time, for the xattr
-		bulk = append(bulk, op.Value...)
+	if cl.c.poolOf(op.Object).K > 0 {
+		edits, payload := cl.c.stepsToEdit(op)
+		steps, bulk = append(steps, edits...), append(bulk, payload...)
+	} else {
+		data := strings.Repeat(op.Value, 1+repeats(op.Value))
+		steps, bulk = append(steps, wire.Step{Op: wire.StepWriteFull, Length: uint64(len(data))}), append(bulk, data...)
 	}
+	steps = append(steps, wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
+	bulk = append(bulk, op.Value...)
 	if cl.c.useOmap {
 		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: valueAttr, Length: uint64(len(op.Value))})
 		bulk = append(bulk, op.Value...)
@@ -290,6 +291,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 		return // the operation definitely had no effect, so leave it out of the history
 	}
 	cl.c.judgeSinglePrimary(op.Object)
+	cl.c.noteSeen(&op, &d)
 	if op.Outcome == history.Done && op.Kind != history.Remove {
 		cl.lastSeen[op.Object] = op.Value
 	}
@@ -304,6 +306,9 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 // parseValue extracts the value from a read reply and checks that data, xattr and omap agree.
 func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 	reply := d.Body.(*wire.ReadReply)
+	if len(reply.Results) < 2 && cl.c.poolOf(op.Object).K > 0 {
+		return cl.parseLog(op, d.Bulk)
+	}
 	if len(reply.Results) < 2 {
 		return string(d.Bulk)
 	}
@@ -316,7 +321,7 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 			cl.c.violation("torn object", fmt.Sprintf("%s read %s: the omap has %q, the attribute %q, version %v", cl.n.name, op.Object, row, attr, reply.Version), cl.c.objectSubject(op.Object))
 		}
 	}
-	if !isRepeated(data, attr) {
+	if !cl.isDataOf(op, data, attr) {
 		cl.c.violation("torn object", fmt.Sprintf("%s read %s: %d bytes starting with %.40q do not match the attribute %q, version %v",
 			cl.n.name, op.Object, len(data), data, attr, reply.Version), cl.c.objectSubject(op.Object))
 	}

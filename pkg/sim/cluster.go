@@ -106,6 +106,7 @@ type Cluster struct {
 	splits         splits
 	upmaps         upmaps
 	reached        map[string]int // number of times the daemons hit each rare code path, by name
+	coded
 }
 
 // ackedWrite is the newest acknowledged write of an object.
@@ -200,7 +201,8 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 		c.pools = append(c.pools, createdPool{Pool: p})
 	}
 	c.fsid = drawUUID(c.rand)
-	c.useOmap = cfg.hasFault("omap")
+	c.useOmap = cfg.hasFault("omap") || c.hasErasurePool()
+	c.coded = coded{make(map[string][]byte), make(map[string]ackedWrite), make(map[checkedShard]bool)}
 	c.log = c.w.NewLog(mon.Machine(), cfg.Log)
 	for i := range cfg.Mons {
 		name := string(rune('a' + i))
@@ -400,9 +402,10 @@ func (c *Cluster) startCluster() bool {
 	return true
 }
 
-// mapping returns a PG's mapping in the newest map.
+// mapping returns a PG's mapping in the newest map. Its up and acting sets have no holes.
 func (c *Cluster) mapping(id osdmap.PGID) placement.Mapping {
 	mapping, _ := c.table().PG(id)
+	mapping.Up, mapping.Acting = mapping.UpMembers(), mapping.ActingMembers()
 	return mapping
 }
 

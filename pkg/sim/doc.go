@@ -21,7 +21,7 @@
 //
 // Files:
 //
-//	run.go, settings.go              options, randomized settings, the phases of a run, its report
+//	run.go, settings*.go             options, randomized settings, the phases of a run, its report
 //	world.go, queue.go, clock.go     virtual time
 //	node.go, disk.go, log.go         machines, their disks, and the monitors' replicated log
 //	link.go, session.go, message.go  connections; index.go looks them up
@@ -30,6 +30,7 @@
 //	cluster.go, pools.go             the cluster; pg_state.go reports the state of its placement groups
 //	spans.go                         PGs that splits create, and replicas that have not split yet
 //	client.go, op.go, commands.go    client operations and operator commands
+//	client_erasure.go, coder.go      operations on erasure pools; the checkers' own erasure coder
 //	keys.go, tenants.go              authentication; clients with restricted caps
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
 //	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on

@@ -96,6 +96,7 @@ var strikeFuncs = map[string]func(*striker){
 	"stop":     (*striker).stop,
 	"straggle": (*striker).delayPrimary,
 	"swizzle":  (*striker).rollingPartition,
+	"torn":     (*striker).partialWrite,
 	"transfer": (*striker).transfer,
 	"turn":     (*striker).alternatePrimaries,
 	"twin":     (*striker).twin,
@@ -385,6 +386,9 @@ func (st *striker) pool() {
 		least = max(least, min(2, most))
 	}
 	size := least + st.rand.IntN(most-least+1)
+	if st.c.cfg.K > 0 {
+		size = most // an erasure pool's size is fixed
+	}
 	lease := st.c.cfg.Lease
 	if st.chance(50) {
 		lease = max(100*time.Millisecond, pick(st.rand, lease/4, lease/2, 2*lease))

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -67,11 +68,18 @@ func (st *striker) restrictToClass() {
 	for id := 1; id < c.cfg.OSDs; id++ {
 		ids = append(ids, strconv.Itoa(id))
 	}
-	st.commandsInTurn(
-		[]string{"crush set-device-class", "class", "ssd", "ids", strings.Join(ids, ",")},
-		[]string{"crush rule create-replicated", "name", "ssd_only", "class", "ssd"},
-		[]string{"pool set", "name", c.pools[0].Name, "rule", "ssd_only"},
-	)
+	rule := [][]string{{"crush rule create-replicated", "name", "ssd_only", "class", "ssd"}}
+	if c.cfg.K > 0 {
+		rule = [][]string{
+			{"osd erasure-code-profile set", "name", "ssd_only", "profile", "crush-device-class=ssd"},
+			{"crush rule create-erasure", "name", "ssd_only", "profile", "ssd_only"},
+		}
+	}
+	st.commandsInTurn(slices.Concat(
+		[][]string{{"crush set-device-class", "class", "ssd", "ids", strings.Join(ids, ",")}},
+		rule,
+		[][]string{{"pool set", "name", c.pools[0].Name, "rule", "ssd_only"}},
+	)...)
 }
 
 // commandsInTurn sends the commands one after another, waiting for each to complete. It stops when the fault phase

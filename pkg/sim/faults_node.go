@@ -121,11 +121,11 @@ func (d *disk) fail() {
 // losing its replica would then legitimately leave the PG down.
 func (st *striker) corruptPGMetadata() {
 	c := st.c
-	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
+	if !c.mayDestroy || !c.allIntact() || !c.alwaysRedundant() {
 		return
 	}
 	id, acting := st.drawActing()
-	if len(acting) < 3 {
+	if len(acting) < c.readsNeed(id)+2 {
 		return
 	}
 	o := acting[st.rand.IntN(len(acting))]

@@ -135,6 +135,9 @@ func (st *striker) recreate() {
 	c.recreating = true
 	again := func() { c.recreating = false }
 	pool := []string{"name", "tmp", "size", strconv.Itoa(c.cfg.Size), "min_size", strconv.Itoa(c.cfg.MinSize), "pg_num", "2"}
+	if c.cfg.K > 0 {
+		pool = append(pool, "profile", c.pools[0].Name, "yes", "true")
+	}
 	c.operator.command(func(d objecter.Done) {
 		if d.Err != nil {
 			again()

@@ -40,7 +40,7 @@ func (st *striker) rollbackDisk() {
 func (st *striker) blackout() {
 	c := st.c
 	_, acting := st.drawActing()
-	if len(acting) < 2 || c.smallestMinSize() < 2 {
+	if len(acting) < 2 || !c.alwaysRedundant() {
 		return
 	}
 	at := st.rand.IntN(len(acting))
@@ -108,8 +108,9 @@ func (st *striker) rollbackAllDisks() {
 	}
 }
 
-// neverTrustsOneCopy reports whether every pool has at least three replicas and never serves from a single one.
+// neverTrustsOneCopy reports whether every pool has at least three replicas or two parity shards, and never serves
+// without redundancy.
 func (c *Cluster) neverTrustsOneCopy() bool {
-	return !slices.ContainsFunc(c.cfg.AllPools(), func(p scenario.Pool) bool { return p.MinSize < 2 || p.Size < 3 }) &&
-		!c.cfg.hasFault("pool")
+	isFragile := func(p scenario.Pool) bool { return p.MinSize <= p.ReadsNeed() || p.Size < p.ReadsNeed()+2 }
+	return !slices.ContainsFunc(c.cfg.AllPools(), isFragile) && !c.cfg.hasFault("pool")
 }

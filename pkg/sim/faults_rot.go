@@ -33,9 +33,9 @@ func (st *striker) damageObject(damage func(*mem.Store, store.Key) bool) {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
 	}
-	// Require at least three replicas. With only two, a write that is never acknowledged could overwrite the only
-	// intact replica.
-	if pg, acting := st.drawActing(); len(acting) > 2 {
+	// Require at least three replicas, or two parity shards. With only two replicas, a write that is never acknowledged
+	// could overwrite the only intact one.
+	if pg, acting := st.drawActing(); len(acting) > st.c.readsNeed(pg)+1 {
 		st.damageObjectOn(acting[st.rand.IntN(len(acting))], pg, acting, damage)
 	}
 }
@@ -46,7 +46,7 @@ func (st *striker) corruptEachReplica() {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
 	}
-	if pg, acting := st.drawActing(); len(acting) > 2 {
+	if pg, acting := st.drawActing(); len(acting) > st.c.readsNeed(pg)+1 {
 		for _, o := range acting {
 			st.damageObjectOn(o, pg, acting, func(s *mem.Store, key store.Key) bool { return s.Damage(key, 0, 1) })
 		}

@@ -132,6 +132,7 @@ func (c *Cluster) judgeSinglePrimary(object string) {
 func (c *Cluster) runJudges() {
 	c.judgeStaleDisks()
 	c.judgeDamagedCopies()
+	c.judgeDecodable()
 	c.judgeMapsAndPrimaries()
 	c.trackCalm()
 	c.judgeCopies()

@@ -26,15 +26,15 @@ func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
 		c.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is not on %s, which is acting in interval %v", op.Kind, op.Object, v, without, interval), c.objectSubject(op.Object))
 		return
 	}
-	have, need := 0, c.minSize(op.Object)
+	have, need := holders{}, c.minSize(op.Object)
 	for _, o := range c.osds {
 		if info, err := o.Store().Stat(key); err == nil && info.Version.Compare(store.Version(v)) >= 0 {
-			if have++; have == need {
+			if have.add(&info); have.count() == need {
 				return
 			}
 		}
 	}
-	c.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have, need), c.objectSubject(op.Object))
+	c.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have.count(), need), c.objectSubject(op.Object))
 }
 
 // firstActingWithout returns an OSD that should have a write but does not: one that is in the acting set of the
@@ -87,10 +87,17 @@ func (c *Cluster) compareCopies() {
 				c.violation("copies differ (I8)", fmt.Sprintf("pg %v: %v\n%s%v\n%s", id, of, first, member, copy), subject{pg: id})
 			}
 		}
+		if pool.K > 0 {
+			c.judgeNumbers(id, from, to)
+		}
+	}
+	if c.hasErasurePool() {
+		c.judgeContents()
 	}
 }
 
-// contents formats one replica of a PG as text, with each object's digests.
+// contents formats one replica of a PG as text, with each object's digests. It omits the data digests of shards, which
+// judgeShards checks.
 func (c *Cluster) contents(member osdmap.OSDID, from, to store.Key) string {
 	s := c.osds[member].Store()
 	var b strings.Builder
@@ -101,6 +108,9 @@ func (c *Cluster) contents(member osdmap.OSDID, from, to store.Key) string {
 		}
 		for _, item := range items {
 			v, err := s.Verify(item.Key)
+			if item.Info.Shard != 0 {
+				v.Data = 0
+			}
 			fmt.Fprintf(&b, "  %v %v size %d data %08x attrs %08x omap %08x damage %d %v\n",
 				item.Key, item.Info.Version, item.Info.Size, v.Data, v.Attrs, v.Omap, len(v.Damage), err)
 			from = item.Key.Next()
@@ -153,10 +163,14 @@ func (c *Cluster) forgetRepaired() {
 	}
 }
 
-// isDamaged reports whether the object still exists and is corrupt.
+// isDamaged reports whether the object still exists and is corrupt, or may become so when a write is undone.
 func (d damagedObject) isDamaged() bool {
 	v, err := d.n.Store().Verify(d.key)
-	return !errors.Is(err, store.ErrNotFound) && (err != nil || len(v.Damage) > 0)
+	versions := len(d.n.Store().Versions(d.key))
+	if errors.Is(err, store.ErrNotFound) {
+		return versions > 0
+	}
+	return err != nil || len(v.Damage) > 0 || versions > 1
 }
 
 // keyOf returns an object's key in the stores.

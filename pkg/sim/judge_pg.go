@@ -28,6 +28,7 @@ type copies struct {
 type content struct {
 	verified store.Verified
 	node     *Node
+	object   string
 }
 
 // seenOSD is the state of an OSD when its PGs were last checked.
@@ -207,13 +208,15 @@ func (c *Cluster) ackedByPG() map[osdmap.PGID][]write {
 	return by
 }
 
+// lateOperation is the time after which an operation that has not taken effect never will.
+const lateOperation = 30 * time.Second
+
 // mayHaveBeenRemoved reports whether an object may have been removed. That is the case if a client tried to remove it
 // recently, or if a remove had an unknown outcome and no acknowledged write is known to have followed it.
 func (c *Cluster) mayHaveBeenRemoved(name string) bool {
-	const late = 30 * time.Second // an operation that has not taken effect this long after its start never will
 	at, ever := c.lastRemove[name]
 	began, unknown := c.unknownRemoves[name]
-	return ever && c.w.now < at+late || unknown && c.acked[name].begun < began+late
+	return ever && c.w.now < at+lateOperation || unknown && c.acked[name].begun < began+lateOperation
 }
 
 // judgeCopy checks one replica of a PG. If all is set, it also runs the expensive checks.
@@ -294,15 +297,15 @@ func (c *Cluster) judgeRemoval(id int, pgid osdmap.PGID, acked []write) {
 		return
 	}
 	for _, w := range acked {
-		key, have := c.keyOf(w.object), 0
+		key, have := c.keyOf(w.object), holders{}
 		for other, o := range c.osds {
 			if info, err := o.Store().Stat(key); other != id && err == nil && info.Version.Compare(store.Version(w.version)) >= 0 {
-				have++
+				have.add(&info)
 			}
 		}
-		if have < c.minSize(w.object) {
+		if have.count() < c.minSize(w.object) {
 			c.violation("a copy is removed that is needed (I10)", fmt.Sprintf("%s, pg %v: %v of %s is on %d other disks",
-				c.osds[id].name, pgid, w.version, w.object, have), subject{pg: pgid, object: w.object})
+				c.osds[id].name, pgid, w.version, w.object, have.count()), subject{pg: pgid, object: w.object})
 			return
 		}
 	}
@@ -351,14 +354,20 @@ func (c *Cluster) judgeContents() {
 				return
 			}
 			for _, other := range k.contents[i] {
-				if other.verified.Info.Version == v.Info.Version && (other.verified.Data != v.Data || other.verified.Attrs != v.Attrs || other.verified.Omap != v.Omap) {
+				otherData := other.verified.Data != v.Data && other.verified.Info.Shard == v.Info.Shard
+				if other.verified.Info.Version == v.Info.Version && (otherData || other.verified.Attrs != v.Attrs || other.verified.Omap != v.Omap) {
 					c.violation("one version, two contents (I9)", fmt.Sprintf("%s at %v: %s has data %08x attrs %08x, %s has data %08x attrs %08x",
 						key.Name, v.Info.Version, other.node.name, other.verified.Data, other.verified.Attrs, o.name, v.Data, v.Attrs), c.objectSubject(key.Name))
 					bad = true
 					return
 				}
 			}
-			k.contents[i] = append(k.contents[i], content{v, o})
+			k.contents[i] = append(k.contents[i], content{v, o, key.Name})
 		})
+	}
+	for i, name := range c.names {
+		if c.poolOf(name).K > 0 {
+			c.judgeShards(name, k.contents[i])
+		}
 	}
 }

@@ -97,6 +97,9 @@ func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
 	mapping, _ := t.PG(pg)
 	used := make(map[crush.ItemID]osdmap.OSDID)
 	for _, id := range t.Mapper().Upmapped(pg, mapping.Raw) {
+		if id == osdmap.NoOSD {
+			continue
+		}
 		domain, ok := domains[id]
 		if !ok {
 			return fmt.Sprintf("rule %s cannot choose %v", rule.Name, id)

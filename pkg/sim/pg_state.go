@@ -66,8 +66,8 @@ func (c *Cluster) allIntact() bool {
 	}
 	m := c.state().Map()
 	for _, id := range c.allPGs() {
-		// Treat a PG with a single replica as not intact, so that no fault destroys that replica.
-		if len(c.mapping(id).Acting) < 2 {
+		// Treat a PG without redundancy as not intact, so that no fault destroys its data.
+		if len(c.mapping(id).Acting) <= c.readsNeed(id) {
 			return false
 		}
 		for _, member := range c.mapping(id).Acting {
@@ -93,15 +93,9 @@ func (c *Cluster) uncleanPGs() string {
 
 // actingNodes returns a PG's acting set in the newest map, primary first.
 func (c *Cluster) actingNodes(id osdmap.PGID) []*Node {
-	mapping := c.mapping(id)
 	var acting []*Node
-	if mapping.ActingPrimary != osdmap.NoOSD {
-		acting = append(acting, c.osds[mapping.ActingPrimary])
-	}
-	for _, id := range mapping.Acting {
-		if id != osdmap.NoOSD && id != mapping.ActingPrimary {
-			acting = append(acting, c.osds[id])
-		}
+	for _, id := range c.mapping(id).Acting {
+		acting = append(acting, c.osds[id])
 	}
 	return acting
 }

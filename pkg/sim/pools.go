@@ -69,13 +69,7 @@ func (c *Cluster) pgIndex(id osdmap.PGID) int {
 func (c *Cluster) makePools() bool {
 	for i := range c.pools {
 		p := &c.pools[i]
-		args := []string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs),
-			"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // "yes" confirms a long lease
-		if p.Domain != "host" {
-			c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
-			args = append(args, "rule", "by-"+p.Domain)
-		}
-		c.runCommand("pool create", args...)
+		c.makePool(&p.Pool)
 		m := c.state().Map()
 		made, ok := m.PoolNamed(p.Name)
 		if p.id = made.ID; !ok {
@@ -84,6 +78,38 @@ func (c *Cluster) makePools() bool {
 	}
 	c.pool = c.pools[0].id
 	return true
+}
+
+func (c *Cluster) makePool(p *scenario.Pool) {
+	if p.K > 0 {
+		for _, do := range p.ErasureCommands("read_lease_interval", scenario.Millis(c.cfg.Lease)) {
+			c.runCommand(do.Name, do.Args...)
+		}
+		return
+	}
+	args := []string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs),
+		"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // "yes" confirms a long lease
+	if p.Domain != "host" {
+		c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
+		args = append(args, "rule", "by-"+p.Domain)
+	}
+	c.runCommand("pool create", args...)
+}
+
+func (c *Cluster) hasErasurePool() bool {
+	return slices.ContainsFunc(c.pools, func(p createdPool) bool { return p.K > 0 })
+}
+
+// readsNeed returns the number of OSDs that it takes to read an object of a PG.
+func (c *Cluster) readsNeed(id osdmap.PGID) int {
+	pool, _ := c.state().Map().Pool(id.Pool)
+	return int(pool.ReadsNeed())
+}
+
+// alwaysRedundant reports whether every acknowledged write survives the loss of one disk.
+func (c *Cluster) alwaysRedundant() bool {
+	return c.cfg.MinSize > c.pools[0].ReadsNeed() &&
+		!slices.ContainsFunc(c.pools[1:], func(p createdPool) bool { return p.MinSize <= p.ReadsNeed() })
 }
 
 // longestLease returns the longest lease that any pool may have granted so far.

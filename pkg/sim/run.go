@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -23,6 +24,9 @@ type Options struct {
 	Seconds  int      // duration of the fault phase, in virtual seconds
 	Faults   []string // kinds of random faults; if nil, chosen by the seed
 	End      scenario.End
+	// Erasure makes the first pool an erasure pool, with one of these codes chosen by the seed. It cannot be combined
+	// with Scenario.
+	Erasure []scenario.Code
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
 	Luck    uint64
@@ -54,6 +58,14 @@ func (o *Options) settings() settings {
 
 // Validate reports every problem with the options.
 func (o *Options) Validate() error {
+	if o.Scenario != nil && len(o.Erasure) > 0 {
+		return errors.New("erasure codes cannot be combined with a scenario; set cluster.k in the scenario instead")
+	}
+	for _, code := range o.Erasure { // check them all, because other seeds choose other codes
+		if o.OSDs != 0 && o.OSDs < code.K+code.M {
+			return fmt.Errorf("%d osds: the code %v needs at least %d", o.OSDs, code, code.K+code.M)
+		}
+	}
 	s := o.settings().Scenario
 	return s.Validate()
 }
@@ -214,6 +226,7 @@ func (c *Cluster) endAndJudge(st *striker) {
 	c.readBack("reader2", 20*time.Second)
 	if c.runUntil(10*time.Second, c.allClean) {
 		c.compareCopies()
+		c.judgeKept()
 	}
 }
 

@@ -106,6 +106,9 @@ func replayCommand(o *Options) string {
 		}
 		text += " --scenario " + path.Join("pkg/sim", file)
 	}
+	if o.Erasure != nil {
+		text += " --erasure " + listed(o.Erasure, scenario.Code.String)
+	}
 	if o.End != "" {
 		text += " --end " + string(o.End)
 	}

@@ -46,13 +46,16 @@ func drawSettings(o Options) settings {
 		s.Workload.Hot = scenario.Percent(pick(h, 50_00, 80_00))
 	}
 	s.drawFaults(core.RandFor(o.Seed, "draw/faults"), o.Faults)
+	if len(o.Erasure) > 0 {
+		s.drawErasure(&o)
+	}
 	s.End = pick(r, scenario.Healed, scenario.Healed, scenario.Lost, scenario.Lost, scenario.Few)
 	if o.End != "" {
 		s.End = o.End
 	}
 	if s.End == scenario.Lost && !s.hasSpareHosts() {
 		// The caller explicitly asked for an OSD to be lost at the end of the run.
-		if o.End == scenario.Lost && s.Hosts > 1 {
+		if o.End == scenario.Lost && s.Hosts > 1 && s.K == 0 {
 			s.Size = s.Hosts - 1
 			s.MinSize = min(s.MinSize, s.Size)
 			for i := range s.Pools {
@@ -113,7 +116,7 @@ func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2
 // seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer
 // kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
-	return slices.Contains([]string{"balance", "resize"}, k.Name)
+	return slices.Contains([]string{"balance", "resize", "torn"}, k.Name)
 })
 
 // drawFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are
@@ -145,6 +148,7 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 func scenarioSettings(o Options) settings {
 	given := *o.Scenario
 	if given.Swarm {
+		o.Erasure = codeOf(given)
 		s := drawSettings(o.withoutScenario())
 		s.Scenario = s.mergeScenario(&given)
 		return s.overridden(&o)
@@ -202,7 +206,9 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.Racks = cmp.Or(given.Racks, drawn.Racks)
 	drawn.PGs = cmp.Or(given.PGs, drawn.PGs)
 	drawn.Size = cmp.Or(given.Size, drawn.Size)
-	drawn.Size = min(drawn.Size, drawn.Hosts)
+	if drawn.K == 0 { // an erasure pool's size cannot be reduced to fit
+		drawn.Size = min(drawn.Size, drawn.Hosts)
+	}
 	drawn.MinSize = cmp.Or(given.MinSize, drawn.MinSize)
 	drawn.MinSize = min(drawn.MinSize, drawn.Size)
 	drawn.Heartbeat = cmp.Or(given.Heartbeat, drawn.Heartbeat)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,6 +46,12 @@ func locationOn(host string, racks int) string {
 // createPools creates a scenario's pools in order, so that the first one gets id 1.
 func createPools(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
 	for _, p := range s.AllPools() {
+		if p.K > 0 {
+			if err := createErasurePool(ctx, c, &p, s.Lease); err != nil {
+				return fmt.Errorf("pool %s: %w", p.Name, err)
+			}
+			continue
+		}
 		rule := "spread-" + p.Domain
 		_, err := c.MonCommand(ctx, "crush rule create-replicated", client.Args{"name": rule, "root": "default", "type": p.Domain})
 		if err != nil && !errors.Is(err, client.ErrExists) {
@@ -56,6 +63,19 @@ func createPools(ctx context.Context, c *client.Client, s *scenario.Scenario) er
 		})
 		if err != nil {
 			return fmt.Errorf("pool %s: %w", p.Name, err)
+		}
+	}
+	return nil
+}
+
+func createErasurePool(ctx context.Context, c *client.Client, p *scenario.Pool, lease time.Duration) error {
+	for _, do := range p.ErasureCommands("read_lease_interval", scenario.Millis(lease)) {
+		args := client.Args{}
+		for pair := range slices.Chunk(do.Args, 2) {
+			args[pair[0]] = pair[1]
+		}
+		if _, err := c.MonCommand(ctx, do.Name, args); err != nil {
+			return err
 		}
 	}
 	return nil

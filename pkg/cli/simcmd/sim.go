@@ -23,7 +23,7 @@ import (
 type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int
-	faults                   []string
+	faults, erasure          []string
 	end                      string
 	plan                     simPlan
 }
@@ -56,6 +56,7 @@ func (f *simFlags) add(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.seconds, "seconds", 0, "`number` of virtual seconds during which faults are injected")
 	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none")
 	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently) or few (too few OSDs are left for a while)")
+	cmd.Flags().StringSliceVar(&f.erasure, "erasure", nil, "use an erasure pool with one of these `CODES`, such as 2+1,2+2,4+2")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -91,6 +92,13 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 			o.Faults = []string{}
 		}
 	}
+	for _, text := range f.erasure {
+		code, err := scenario.ParseCode(text)
+		if err != nil {
+			return o, cmdline.Usagef(cmd, "--erasure %w", err)
+		}
+		o.Erasure = append(o.Erasure, code)
+	}
 	if err := f.plan.apply(&o); err != nil {
 		return o, cmdline.Usagef(cmd, "%w", err)
 	}
@@ -120,6 +128,9 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.faults != nil {
 		fmt.Fprintf(b, " --faults %s", strings.Join(f.faults, ","))
+	}
+	if f.erasure != nil {
+		fmt.Fprintf(b, " --erasure %s", strings.Join(f.erasure, ","))
 	}
 	if f.end != "" {
 		fmt.Fprintf(b, " --end %s", f.end)

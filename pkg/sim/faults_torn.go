@@ -1,0 +1,86 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// partialWrite lets the next write to a PG reach only j of its members, for a random j, and then ends the interval.
+// The primary is not always among the j, because its own disk may be the last to commit.
+func (st *striker) partialWrite() {
+	c := st.c
+	id, acting := st.drawActing()
+	if len(acting) < 2 || st.activePrimary(id) == nil {
+		return
+	}
+	primary := acting[0]
+	for i := range acting {
+		other := st.rand.IntN(i + 1)
+		acting[i], acting[other] = acting[other], acting[i]
+	}
+	j := 1 + st.rand.IntN(len(acting)-1)
+	reached, missed := acting[:j], acting[j:]
+	heal := c.w.inject(func() {
+		for _, o := range missed {
+			if o == primary {
+				o.Stick()
+			} else {
+				c.w.Cut(primary, o, wire.Classes(0).With(wire.Data))
+			}
+		}
+	})
+	st.after(2*time.Second, 4*time.Second, heal)
+	st.whenTrue(1500*time.Millisecond, func() bool { return isAhead(id, reached, missed) }, func() {
+		c.w.Note("nemesis", "partial write", fmt.Sprintf("pg %v: on %d of %d members", id, j, len(acting)))
+		c.countRareState(fmt.Sprintf("a write reaches only %d of %d members", j, len(acting)))
+		if slices.Contains(missed, primary) {
+			primary.Store().Crash(0) // an ordinary crash might make the write durable
+			st.kill(primary, 100*time.Millisecond, 4*time.Second)
+		}
+		st.endInterval(primary, reached, missed)
+	})
+}
+
+// isAhead reports whether the PG's log is longer on each of the first disks than on all of the others.
+func isAhead(id osdmap.PGID, first, others []*Node) bool {
+	ahead := true
+	eachPair(first, others, func(a, b *Node) {
+		ahead = ahead && storedReplicaOf(a.Store(), id).Head.Compare(storedReplicaOf(b.Store(), id).Head) > 0
+	})
+	return ahead
+}
+
+// endInterval crashes members after a partial write, so that the next peering sees both sides or only one of them.
+func (st *striker) endInterval(primary *Node, reached, missed []*Node) {
+	stop := func(all ...*Node) {
+		lo, hi := st.drawDowntime()
+		for _, o := range all {
+			st.kill(o, lo, hi)
+			st.c.operator.command(nil, "osd down", "id", idOf(o))
+		}
+	}
+	switch st.rand.IntN(4) {
+	case 0:
+		stop(primary)
+	case 1:
+		stop(reached...)
+	case 2:
+		stop(missed...)
+	default:
+		// Let the PG peer with the write and perhaps copy it to a spare OSD, then take away a member that has it.
+		stop(missed...)
+		if spare := idOf(missed[0]); st.chance(50) {
+			st.c.operator.command(nil, "osd out", "id", spare)
+			st.after(3*time.Second, 8*time.Second, func() { st.c.operator.command(nil, "osd in", "id", spare) })
+		}
+		st.after(50*time.Millisecond, time.Second, func() {
+			if !st.faultsEnded {
+				stop(pick(st.rand, reached...))
+			}
+		})
+	}
+}
