@@ -57,7 +57,7 @@ func fill(t *rapid.T, v reflect.Value, label string) {
 
 // bodies returns an empty body of each type.
 func bodies() []any {
-	all := []any{new(Error), new(Pairs), new(PGEntry)}
+	all := []any{new(Error), new(Pairs), new(PGEntry), new(PGDup)}
 	for t := range Type(len(types)) {
 		for _, f := range []Flags{0, Reply} {
 			if body := t.NewBody(f); body != nil {

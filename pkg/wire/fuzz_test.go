@@ -75,6 +75,8 @@ func FuzzHotReadReply(f *testing.F)     { fuzzHot(f, new(ReadReply)) }
 func FuzzHotSubWrite(f *testing.F)      { fuzzHot(f, new(SubWrite)) }
 func FuzzHotSubWriteReply(f *testing.F) { fuzzHot(f, new(SubWriteReply)) }
 func FuzzHotEntry(f *testing.F)         { fuzzHot(f, new(PGEntry)) }
+func FuzzHotDup(f *testing.F)           { fuzzHot(f, new(PGDup)) }
+func FuzzHotPairs(f *testing.F)         { fuzzHot(f, new(Pairs)) }
 
 // fuzzHot compares the hand-written codec for a body with the CBOR library. ParseCBOR must accept the same input as the
 // library and decode it to the same body, even into a reused struct. The fast path (scan) must accept nothing that the

@@ -29,6 +29,8 @@ func exampleHot() []hot {
 			Version: version, Object: PGObject{Hash: 0x1f0, Name: exampleTarget().Object}, Prior: last,
 			Asker: Asker{GID: 0x99aabbccddeeff00, Request: 77}, Modified: 1_700_000_000_000,
 		},
+		&PGDup{Asker: Asker{GID: 0x99aabbccddeeff00, Request: 77}, Version: version, Modified: 1_700_000_000_000, Hash: 0x1f0},
+		&Pairs{Pairs: []Pair{{Name: "zeph.kind", Value: []byte("plain")}, {Name: "empty"}}, More: true},
 	}
 }
 
@@ -80,7 +82,8 @@ func BenchmarkHeader(b *testing.B) {
 	}
 }
 
-// Decoding a body makes a single allocation, which all its strings share.
+// Decoding a body makes a single allocation, which all its strings share. Pairs instead get one for the list, and one
+// for each name and value.
 func TestHotAllocatesOnce(t *testing.T) {
 	for _, body := range exampleHot() {
 		buf, into := body.AppendCBOR(nil), fresh(body)
@@ -90,7 +93,11 @@ func TestHotAllocatesOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		if allocs > 1 {
+		want := 1.0
+		if _, ok := body.(*Pairs); ok {
+			want = 4
+		}
+		if allocs > want {
 			t.Errorf("%s: %v allocations", nameOf(body), allocs)
 		}
 	}

@@ -44,6 +44,40 @@ func (e *PGEntry) scan(b []byte) bool {
 	return s.done()
 }
 
+// AppendCBOR appends the result's encoding to b. It must be fast, because every replica stores a result for every log
+// entry that it trims.
+func (d *PGDup) AppendCBOR(b []byte) []byte {
+	m := appendMap(b)
+	m.asker(1, d.Asker)
+	m.version(2, d.Version)
+	m.unlessZero(3, uint64(d.Code))
+	m.intUnlessZero(4, int64(d.Modified))
+	m.unlessZero(5, uint64(d.Hash))
+	return m.b
+}
+
+func (d *PGDup) scan(b []byte) bool {
+	*d = PGDup{}
+	s := scanner{b: b}
+	for f := s.fields(); s.next(&f); {
+		switch f.key {
+		case 1:
+			d.Asker = s.asker()
+		case 2:
+			d.Version = s.version()
+		case 3:
+			d.Code = scanUint[Code](&s)
+		case 4:
+			d.Modified = osdmap.UnixMilli(s.int())
+		case 5:
+			d.Hash = scanUint[uint32](&s)
+		default:
+			s.decline()
+		}
+	}
+	return s.done()
+}
+
 func (m *mapAppender) object(k byte, o *PGObject) {
 	m.key(k)
 	one := appendMap(m.b)

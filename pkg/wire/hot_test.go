@@ -10,7 +10,10 @@ import (
 )
 
 func hotBodies() []hot {
-	return []hot{new(Write), new(WriteReply), new(Read), new(ReadReply), new(SubWrite), new(SubWriteReply), new(PGEntry)}
+	return []hot{
+		new(Write), new(WriteReply), new(Read), new(ReadReply), new(SubWrite), new(SubWriteReply),
+		new(PGEntry), new(PGDup), new(Pairs),
+	}
 }
 
 // TestHotBodiesIsComplete checks that hotBodies lists every body with a hand-written codec, so that the tests below

@@ -15,6 +15,7 @@ import (
 const (
 	majorUint  = 0 << 5
 	majorInt   = 1 << 5
+	majorBytes = 2 << 5
 	majorText  = 3 << 5
 	majorArray = 4 << 5
 	majorMap   = 5 << 5
@@ -193,21 +194,30 @@ func (s *scanner) bool() bool {
 	return s.b[s.at-1] == cborTrue
 }
 
+// content decodes a text or byte string, and returns it as a part of the input.
+func (s *scanner) content(major byte) []byte {
+	n := s.head(major)
+	if n > uint64(s.left()) {
+		s.decline()
+		return nil
+	}
+	s.at += int(n)
+	return s.b[s.at-int(n) : s.at]
+}
+
 // string decodes a string. All strings of a body share one allocation.
 func (s *scanner) string() string {
-	n := s.head(majorText)
-	if n > uint64(s.left()) || !utf8.Valid(s.b[s.at:s.at+int(n)]) {
+	b := s.content(majorText)
+	if !utf8.Valid(b) {
 		s.decline()
-		return ""
 	}
-	if n == 0 {
+	if s.declined || len(b) == 0 {
 		return ""
 	}
 	if s.text == "" {
 		s.text = string(s.b)
 	}
-	s.at += int(n)
-	return s.text[s.at-int(n) : s.at]
+	return s.text[s.at-len(b) : s.at]
 }
 
 // array decodes the length of an array. Each element takes at least one byte, so the length may not exceed the
