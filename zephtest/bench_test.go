@@ -2,6 +2,7 @@ package zephtest_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -62,8 +63,12 @@ func newUser(p client.Pool, size, threads int) *user {
 	return &user{pool: p, data: bytes.Repeat([]byte("0123456789abcdef"), size/16), threads: threads}
 }
 
+// write overwrites an object in one request, as zeph bench does. It creates the object if necessary.
 func (u *user) write(b *testing.B, name string) error {
-	_, err := u.pool.Put(b.Context(), name, bytes.NewReader(u.data), client.PutOptions{})
+	_, err := u.pool.Put(b.Context(), name, bytes.NewReader(u.data), client.PutOptions{IfExists: true})
+	if errors.Is(err, client.ErrNotFound) {
+		_, err = u.pool.Put(b.Context(), name, bytes.NewReader(u.data), client.PutOptions{})
+	}
 	return err
 }
 

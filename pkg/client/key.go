@@ -53,8 +53,7 @@ func (e *keyError) Unwrap() []error { return []error{e.refusal, e.missing} }
 // explainRefusal annotates an authentication error with the keyring paths that were searched, if the client found no
 // key.
 func (c *Client) explainRefusal(err error) error {
-	refused := (*wire.Error)(nil)
-	if c.noKey == nil || !errors.As(err, &refused) || !refused.Keys {
+	if refused, ok := errors.AsType[*wire.Error](err); c.noKey == nil || !ok || !refused.Keys {
 		return err
 	}
 	return &keyError{err, c.noKey}

@@ -18,7 +18,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string {
+	if len(m) == 0 { // the usual case in a put, for which the iterator would still allocate
+		return nil
+	}
+	return slices.Sorted(maps.Keys(m))
+}
 
 // Version identifies the last write to an object. An object's version never decreases, even if the object is removed
 // and recreated.
@@ -192,11 +197,11 @@ func readRange(off, n uint64) steps {
 
 // all concatenates lists of steps, copying each payload only once.
 func all(list ...steps) steps {
-	n := 0
+	count, size := 0, 0
 	for _, one := range list {
-		n += len(one.bulk)
+		count, size = count+len(one.steps), size+len(one.bulk)
 	}
-	joined := steps{bulk: make([]byte, 0, n)}
+	joined := steps{make([]wire.Step, 0, count), make([]byte, 0, size)}
 	for _, one := range list {
 		joined.steps = append(joined.steps, one.steps...)
 		joined.bulk = append(joined.bulk, one.bulk...)

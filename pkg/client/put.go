@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -170,7 +172,12 @@ func (o *PutOptions) reportProgress(n int) {
 }
 
 // sumOf returns the checksum of data in hexadecimal.
-func sumOf(data []byte) string { return fmt.Sprintf("%016x", xxhash.Sum64(data)) }
+func sumOf(data []byte) string { return sumText(xxhash.Sum64(data)) }
+
+// sumText formats a checksum as it is stored: 16 hexadecimal digits.
+func sumText(sum uint64) string {
+	return hex.EncodeToString(binary.BigEndian.AppendUint64(make([]byte, 0, 8), sum))
+}
 
 // blindBytes is the size in bytes up to which Put writes an object without first reading its record. Skipping the read
 // saves a round trip, but the data has to be resent if the OSD rejects the write.

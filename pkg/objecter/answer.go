@@ -60,7 +60,7 @@ func (o *Objecter) noteVersion(op *op, body any) {
 
 // settle completes the operation or prepares its next attempt, depending on the reply.
 func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
-	var failed *wire.Error
+	failed, rejected := errors.AsType[*wire.Error](ev.Err)
 	switch {
 	case ev.Err == nil:
 		if failed = op.stepError(ev.Body); failed == nil {
@@ -74,8 +74,7 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 			o.finish(op, Done{Body: ev.Body, Bulk: ev.Bulk, Took: ev.Took})
 			return
 		}
-	case errors.As(ev.Err, &failed):
-	default:
+	case !rejected:
 		o.unanswered(op, ev.Err)
 		return
 	}

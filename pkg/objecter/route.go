@@ -74,7 +74,7 @@ func (o *Objecter) route(op *op) route {
 	if stop != nil {
 		return *stop
 	}
-	if why, code := blockedBy(op, m, pool); why != "" {
+	if why, code := blockedBy(op, m, &pool); why != "" {
 		if o.cfg.RefuseQuota && op.sends == 0 && code == wire.Full && !m.Has(osdmap.FlagFull) && pool.Flags&osdmap.PoolFullQuota != 0 {
 			return route{err: wire.Full.Errorf("%s", why)}
 		}
@@ -84,12 +84,12 @@ func (o *Objecter) route(op *op) route {
 		return route{err: wire.Denied.Errorf("pool '%s' has only %s, so %v does not exist",
 			pool.Name, units.CountText(int(pool.PGNum), "PG"), op.pg)}
 	}
-	at := o.maps.mapping(pool, op.pg)
+	at := o.maps.mapping(&pool, op.pg)
 	if at.ActingPrimary == osdmap.NoOSD || !m.IsUp(at.ActingPrimary) {
 		return waiting("pg %v of pool '%s' has no OSD that is up", op.pg, pool.Name)
 	}
 	r := o.routeToOSD(at.ActingPrimary)
-	r.interval.Interval = placement.IntervalOfPG(pool, op.pg, &at)
+	r.interval.Interval = placement.IntervalOfPG(&pool, op.pg, &at)
 	return r
 }
 
@@ -104,38 +104,34 @@ func (o *Objecter) routeToOSD(id osdmap.OSDID) route {
 	case !osd.Up:
 		return waiting("%v is down", id)
 	}
-	e, err := wire.ParseEntity(id.String())
-	if err != nil {
-		panic(err)
-	}
 	return route{
-		to:       core.Dest{Peer: core.Peer{Entity: e, GID: wire.GID(osd.GID)}, Addrs: osd.Addrs},
+		to:       core.Dest{Peer: core.Peer{Entity: wire.Numbered(wire.OSD, int32(id)), GID: wire.GID(osd.GID)}, Addrs: osd.Addrs},
 		interval: pgInterval{Interval: placement.Interval{Primary: id}, gid: osd.GID},
 	}
 }
 
 // findPool returns an operation's pool. The caller must have called resolve. If the pool is not in the map, findPool
 // returns a route instead, which makes the operation wait if a newer map may contain the pool, and fail otherwise.
-func (o *Objecter) findPool(op *op) (*osdmap.Pool, *route) {
+func (o *Objecter) findPool(op *op) (osdmap.Pool, *route) {
 	if op.needEpoch > o.epoch() {
-		return nil, ptr(waiting("osdmap e%d is needed, the client has e%d: %s", op.needEpoch, o.epoch(), o.maps.describeSearch(o)))
+		return osdmap.Pool{}, ptr(waiting("osdmap e%d is needed, the client has e%d: %s", op.needEpoch, o.epoch(), o.maps.describeSearch(o)))
 	}
 	if op.pool.ID == 0 {
 		if o.maps.confirmedSince(op.begun) {
-			return nil, &route{err: wire.NoPool.Errorf("'%s'", op.pool.Name)}
+			return osdmap.Pool{}, &route{err: wire.NoPool.Errorf("'%s'", op.pool.Name)}
 		}
-		return nil, ptr(waiting("checking whether pool '%s' exists: %s", op.pool.Name, o.maps.describeSearch(o)))
+		return osdmap.Pool{}, ptr(waiting("checking whether pool '%s' exists: %s", op.pool.Name, o.maps.describeSearch(o)))
 	}
 	pool, ok := o.maps.m.Pool(op.pool.ID)
 	switch {
 	case ok:
-		return &pool, nil
+		return pool, nil
 	case op.pool.ID <= o.maps.m.PoolMax(): // pool ids are never reused
-		return nil, &route{err: wire.NoPool.Errorf("pool %d%s was removed", op.pool.ID, named(op.pool.Name))}
+		return osdmap.Pool{}, &route{err: wire.NoPool.Errorf("pool %d%s was removed", op.pool.ID, named(op.pool.Name))}
 	case o.maps.confirmedSince(op.begun):
-		return nil, &route{err: wire.NoPool.Errorf("pool %d%s does not exist", op.pool.ID, named(op.pool.Name))}
+		return osdmap.Pool{}, &route{err: wire.NoPool.Errorf("pool %d%s does not exist", op.pool.ID, named(op.pool.Name))}
 	}
-	return nil, ptr(waiting("checking whether pool %d exists: %s", op.pool.ID, o.maps.describeSearch(o)))
+	return osdmap.Pool{}, ptr(waiting("checking whether pool %d exists: %s", op.pool.ID, o.maps.describeSearch(o)))
 }
 
 func named(name string) string {

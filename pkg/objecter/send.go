@@ -71,7 +71,7 @@ func (o *Objecter) answerFromMap(op *op) {
 		pool, r := o.findPool(op)
 		switch {
 		case r == nil:
-			o.finish(op, Done{Body: pool})
+			o.finish(op, Done{Body: &pool})
 		case r.err != nil:
 			o.finish(op, Done{Err: r.err})
 		default:

@@ -84,8 +84,8 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	return c.out
 }
 
-func (c *Core) handle(ev core.Event) {
-	switch ev := ev.(type) {
+func (c *Core) handle(event core.Event) {
+	switch ev := event.(type) {
 	case core.Received:
 		c.received(ev)
 	case core.SessionReset:
@@ -94,15 +94,24 @@ func (c *Core) handle(ev core.Event) {
 	case core.Unreachable:
 		c.beats.unreachable(ev)
 	case core.Answered:
-		c.answered(ev)
+		if !c.toOwner(ev.Token, event) {
+			c.answered(ev)
+		}
 	case core.Durable:
-		c.durable(ev)
+		c.commits.noteDurable()
+		if !c.toOwner(ev.Token, event) {
+			c.durable(ev)
+		}
 	case core.ReadDone:
-		c.readDone(ev)
+		if !c.toOwner(ev.Token, event) {
+			c.readDone(ev)
+		}
 	case core.Fired:
 		c.fired(ev)
 	case core.Continue:
-		c.goOn(ev)
+		if !c.toOwner(ev.Token, event) {
+			c.goOn(ev)
+		}
 	case core.StoreStats:
 		c.stats = ev.Stats
 		c.space.SetOwn(ev.Stats)

@@ -8,17 +8,17 @@ import (
 
 // handlePGEffects forwards most of a PG's effects, and collects the ones that the OSD batches across PGs.
 func (c *Core) handlePGEffects(effects []core.Effect) {
-	for _, e := range effects {
-		switch e := e.(type) {
+	for _, effect := range effects {
+		switch e := effect.(type) { // emit effect, not e: converting e back to an interface would allocate
 		case core.Reply:
 			c.ops.replied(e)
-			c.emit(e)
+			c.emit(effect)
 		case core.Fail:
 			c.ops.end(e.To)
-			c.emit(e)
+			c.emit(effect)
 		case core.Drop:
 			c.ops.end(e.To)
-			c.emit(e)
+			c.emit(effect)
 		case core.Exit:
 			c.exit(e.Err)
 		case pg.SendLease:
@@ -39,12 +39,12 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 			c.gonePGs = append(c.gonePGs, e.PG)
 		case core.Call:
 			c.beats.usePath(&e.Send)
-			c.emit(e)
+			c.emit(effect)
 		case core.Send:
 			c.beats.usePath(&e)
-			c.emit(e)
+			c.emit(effect)
 		default:
-			c.emit(e)
+			c.emit(effect)
 		}
 	}
 }

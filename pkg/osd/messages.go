@@ -147,34 +147,21 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply) {
 	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 
-// answered passes the result of a call to the PG or the callback that is waiting for it.
+// answered passes the result of a call to the callback that is waiting for it.
 func (c *Core) answered(ev core.Answered) {
-	if ev.Token.PG != (osdmap.PGID{}) {
-		c.toOwner(ev.Token, ev)
-		return
-	}
 	if then := takeOut(c.answers, ev.Token); then != nil {
 		then(ev)
 	}
 }
 
-// durable handles a transaction that has become durable, or has failed.
+// durable handles a transaction of the OSD itself that has become durable, or has failed.
 func (c *Core) durable(ev core.Durable) {
-	c.commits.noteDurable()
-	if ev.Token.PG != (osdmap.PGID{}) {
-		c.toOwner(ev.Token, ev)
-		return
-	}
 	if then := takeOut(c.durables, ev.Token); then != nil {
 		then(ev.Err)
 	}
 }
 
 func (c *Core) readDone(ev core.ReadDone) {
-	if ev.Token.PG != (osdmap.PGID{}) {
-		c.toOwner(ev.Token, ev)
-		return
-	}
 	if then := takeOut(c.reads, ev.Token); then != nil {
 		then(ev.Result)
 	}
@@ -182,10 +169,6 @@ func (c *Core) readDone(ev core.ReadDone) {
 
 // goOn resumes work that was deferred with goOnLater.
 func (c *Core) goOn(ev core.Continue) {
-	if ev.Token.PG != (osdmap.PGID{}) {
-		c.toOwner(ev.Token, ev)
-		return
-	}
 	if then := takeOut(c.slices, ev.Token); then != nil && c.phase != stopping {
 		then()
 	}
@@ -198,11 +181,16 @@ func takeOut[F any](m map[core.Token]F, t core.Token) F {
 	return f
 }
 
-// toOwner passes an event to the PG that owns its token, unless the OSD is stopping.
-func (c *Core) toOwner(t core.Token, ev any) {
+// toOwner passes an event to the PG that owns its token, unless the OSD is stopping. It returns false if the token
+// belongs to the OSD itself.
+func (c *Core) toOwner(t core.Token, ev any) bool {
+	if t.PG == (osdmap.PGID{}) {
+		return false
+	}
 	if s := c.pgs.get(t.PG); s != nil && c.phase != stopping {
 		c.give(s, ev)
 	}
+	return true
 }
 
 // toAll passes an event to all PGs.

@@ -114,7 +114,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
 		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified,
 	}
-	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+3)} // capacity for the steps, version, log entry and trim
+	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+2)} // capacity for the steps, version and log entry
 	if how == logAndMissing {
 		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
 	}

@@ -123,7 +123,7 @@ func (h *host) transactionDurable(d core.Durable) {
 	}
 	h.took = d.Took
 	s := h.submitted[0]
-	h.submitted = h.submitted[1:]
+	h.submitted = dropFirst(h.submitted, 1)
 	if s.always != nil {
 		s.always()
 	}
@@ -135,6 +135,16 @@ func (h *host) transactionDurable(d core.Durable) {
 		h.durableWaiters = h.durableWaiters[1:]
 		w.then()
 	}
+}
+
+// dropFirst removes the first n elements of a queue. A queue that becomes empty keeps its storage, so that a PG with
+// one operation at a time does not allocate for each.
+func dropFirst[T any](queue []T, n int) []T {
+	clear(queue[:n])
+	if n == len(queue) {
+		return queue[:0]
+	}
+	return queue[n:]
 }
 
 // afterDurable runs the callback once everything submitted so far is durable (5.2), unless the interval has changed.

@@ -58,7 +58,9 @@ func common(own, other *pglog) (wire.PGVersion, bool) {
 }
 
 func logEntry(e wire.PGEntry) store.LogEntry {
-	return store.LogEntry{Version: store.Version(e.Version), Entry: wire.AppendBody(nil, &e)}
+	const fixed = 80 // typical size of an encoded entry without its object's name
+	b := make([]byte, 0, fixed+len(e.Object.Namespace)+len(e.Object.Name))
+	return store.LogEntry{Version: store.Version(e.Version), Entry: e.AppendCBOR(b)}
 }
 
 func logEntries(entries []wire.PGEntry) []store.LogEntry {

@@ -1,7 +1,8 @@
 package pg
 
 import (
-	"fmt"
+	"encoding/binary"
+	"encoding/hex"
 	"slices"
 
 	"zeph/pkg/osdmap"
@@ -73,7 +74,12 @@ func (s *missing) lowestNeed() (wire.PGVersion, bool) {
 
 // versionKey encodes a version as a key that sorts in version order. Missing-set entries are keyed by version because
 // object names can exceed the key length limit, and no two objects share a version.
-func versionKey(v wire.PGVersion) string { return fmt.Sprintf("%08x%016x", uint32(v.Epoch), v.Seq) }
+func versionKey(v wire.PGVersion) string {
+	var b [12]byte
+	binary.BigEndian.PutUint32(b[:], uint32(v.Epoch))
+	binary.BigEndian.PutUint64(b[4:], v.Seq)
+	return hex.EncodeToString(b[:])
+}
 
 // missingRow returns the key-value entry that records a missing object.
 func missingRow(m wire.PGMissing) store.Row {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -196,12 +197,16 @@ func (qu *queue) load(o *object) {
 		compared = head.write
 	}
 	bulk := head.bulk
-	k, span, pool := o.key, qu.own.span(), qu.pool
+	k, span := o.key, qu.own.span()
 	removes := qu.iv.Size == 1 && head.write != nil && !head.compares && startsWithRemoval(head.write.Steps)
+	var pool *osdmap.Pool
+	if removes {
+		pool = new(qu.pool) // a copy, because the read runs on another goroutine
+	}
 	qu.read(func(r store.Reader) any {
 		p, err := project(r, k)
 		if removes && isCorruptRecord(err) {
-			p.misplaced = findMisplaced(r, span, &pool, k)
+			p.misplaced = findMisplaced(r, span, pool, k)
 		}
 		got := loaded{p: p, err: err}
 		if err == nil && compared != nil {

@@ -34,7 +34,7 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 			qu.counts.readOps++
 			qu.counts.readBytes += uint64(len(a.bulk))
 			a.reply.Times = op.traced.result(qu.now)
-			qu.endOp(op, a.reply, a.bulk, nil)
+			qu.endOp(op, &a.reply, a.bulk, nil)
 		case qu.handleReadError(k, a.err):
 			op.started = false
 			o.queue = append([]*operation{op}, o.queue...) // retry after the repair

@@ -3,6 +3,7 @@ package pg
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -10,7 +11,7 @@ import (
 
 // readAnswer is the result of a read.
 type readAnswer struct {
-	reply *wire.ReadReply
+	reply wire.ReadReply
 	bulk  []byte
 	err   error // the store could not read the object
 }
@@ -19,6 +20,9 @@ type readAnswer struct {
 // in addition to a maximum-size payload.
 const resultSize = 8
 
+// pairOverhead is an upper bound on the size of an encoded wire.Pair without its name and value, in bytes.
+const pairOverhead = 16
+
 // readSteps executes a read's steps, including comparisons, against a stored object. It runs on a reader goroutine
 // outside the core, so it may only use the reader and immutable values.
 func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *readAnswer {
@@ -26,7 +30,8 @@ func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *rea
 	if err != nil {
 		return &readAnswer{err: err}
 	}
-	a := &readAnswer{reply: &wire.ReadReply{Version: p.version, Size: p.size, Modified: p.modified}}
+	a := &readAnswer{reply: wire.ReadReply{Version: p.version, Size: p.size, Modified: p.modified}}
+	a.reply.Results = make([]wire.Result, 0, len(steps))
 	for _, s := range steps {
 		var mine []byte
 		if s.Op.Uses()&wire.SendsBulk != 0 {
@@ -89,11 +94,12 @@ func (p *projected) get(dst []byte, r store.Reader, k store.Key, s wire.Step) ([
 		}
 		return dst, wire.NotFound, nil
 	case wire.StepListXattrs:
-		var all wire.Pairs
+		all, size := wire.Pairs{Pairs: make([]wire.Pair, 0, len(p.attrs))}, pairOverhead
 		for _, a := range p.attrs {
 			all.Pairs = append(all.Pairs, wire.Pair{Name: a.Name, Value: a.Value})
+			size += len(a.Name) + len(a.Value) + pairOverhead
 		}
-		return wire.AppendBody(dst, &all), 0, nil
+		return all.AppendCBOR(slices.Grow(dst, size)), 0, nil
 	case wire.StepGetOmap:
 		rows, _, err := r.Omap(k, s.Name, store.AfterRow(s.Name), 1)
 		if err != nil || len(rows) == 0 {
@@ -120,7 +126,6 @@ func (p *projected) get(dst []byte, r store.Reader, k store.Key, s wire.Step) ([
 
 // scanOmap reads successive pages of an omap until it has as many entries or bytes as the step requests.
 func scanOmap(r store.Reader, k store.Key, s wire.Step) (wire.Pairs, error) {
-	const pairOverhead = 16 // upper bound on the encoding of a pair, in addition to its name and value
 	entries, size := min(cmp.Or(s.Length, maxRows), maxRows), min(cmp.Or(s.Offset, store.MaxPageBytes), store.MaxWrite)
 	all, after, used := wire.Pairs{More: true}, s.Name, uint64(0)
 	for all.More && uint64(len(all.Pairs)) < entries && used < size {

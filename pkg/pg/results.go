@@ -123,5 +123,6 @@ func (c *localCopy) putResults(t *store.Txn) {
 
 // resultRow returns the key-value entry that stores a result.
 func resultRow(d wire.PGDup) store.Row {
-	return store.Row{Key: resultPrefix + versionKey(d.Version), Value: wire.AppendBody(nil, &d)}
+	const size = 64 // typical size of an encoded result
+	return store.Row{Key: resultPrefix + versionKey(d.Version), Value: d.AppendCBOR(make([]byte, 0, size))}
 }

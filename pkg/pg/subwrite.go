@@ -75,13 +75,13 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	}
 	switch {
 	case w.Version.Compare(sw.own.info.LastUpdate) <= 0: // a duplicate: acknowledge it again
-		sw.afterDurable(func() { sw.ackSubWrite(r, reply, w) })
+		sw.afterDurable(func() { sw.ackSubWrite(&r, reply, w) })
 	case w.Previous != sw.own.info.LastUpdate || sw.buggify(1):
 		sw.sometimes("pg asks for writes again")
 		reply.Ack, reply.Version = wire.AckResend, sw.own.info.LastUpdate
 		sw.answerSubWrite(r.Request, reply)
 	default:
-		sw.applyIfPriorMatches(r, reply, w)
+		sw.applyIfPriorMatches(&r, reply, w)
 	}
 }
 
@@ -93,7 +93,7 @@ type unstoredWrites struct {
 
 // applyIfPriorMatches applies a write if this replica has the object at the write's prior version (7.8). It checks the
 // version by reading the store, because bit rot and lost writes cannot be detected from in-memory state.
-func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
+func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
 	k, _ := sw.own.keyFor(&w.Target)
 	last, unstored := sw.unstored[k]
 	switch {
@@ -130,31 +130,24 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 // version. The primary is wrong if the log records a version other than prior, or if the log has no entry for the
 // object and the stored version is newer than prior.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
-	type version struct {
-		wire.PGVersion
-		err error
+	stat := func(r store.Reader) any {
+		info, err := r.Stat(k)
+		if errors.Is(err, store.ErrNotFound) {
+			return storedVersion{}
+		}
+		return storedVersion{wire.PGVersion(info.Version), err}
 	}
-	readVersion := func(then func(have version)) {
-		sw.read(func(r store.Reader) any {
-			info, err := r.Stat(k)
-			if errors.Is(err, store.ErrNotFound) {
-				return version{}
-			}
-			return version{wire.PGVersion(info.Version), err}
-		}, func(res any) { then(res.(version)) })
-	}
-	matches := func(have version) bool { return have.err == nil && have.PGVersion == prior }
-	readVersion(func(have version) {
-		if matches(have) {
+	sw.read(stat, func(res any) {
+		if res.(storedVersion).is(prior) {
 			then(fullWrite, wire.PGVersion{})
 			return
 		}
 		// Wait for in-flight writes to become durable, because they may be the cause of the mismatch.
 		sw.afterDurable(func() {
-			readVersion(func(have version) {
-				last := sw.own.lastLogged(k)
+			sw.read(stat, func(res any) {
+				have, last := res.(storedVersion), sw.own.lastLogged(k)
 				switch {
-				case matches(have):
+				case have.is(prior):
 					then(fullWrite, wire.PGVersion{})
 				case last != nil && versionAfter(last) != prior:
 					then(logAndMissing, last.Version)
@@ -169,8 +162,17 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 	})
 }
 
+// storedVersion is the result of reading an object's version from the store. The version is zero if there is no such
+// object.
+type storedVersion struct {
+	wire.PGVersion
+	err error
+}
+
+func (s storedVersion) is(v wire.PGVersion) bool { return s.err == nil && s.PGVersion == v }
+
 // applySubWrite applies a write and acknowledges it once it is durable.
-func (sw *subWriter) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
+func (sw *subWriter) applySubWrite(r *core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
 	k, _ := sw.own.keyFor(&w.Target)
 	sw.scrub.noteWrite(k)
 	if how == fullWrite {
@@ -200,8 +202,7 @@ func (sw *subWriter) applySubWrite(r core.Received, reply *wire.SubWriteReply, w
 }
 
 // ackSubWrite acknowledges a write that is durable.
-func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
-	ack := *reply
+func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *wire.SubWrite) {
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
 	// Tell the primary whether this replica is missing the object. This is unnecessary for a write without steps (see
@@ -213,7 +214,7 @@ func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *
 	ack.Times = sw.traced[r.Request].result(sw.now)
 	s := sw.ownSpace()
 	ack.Used, ack.Size, ack.Coming, ack.At = s.Used, s.Size, s.Coming, s.At
-	sw.answerSubWrite(r.Request, &ack)
+	sw.answerSubWrite(r.Request, ack)
 }
 
 // answerSubWrite replies to a sub-write. Requests still unanswered at the end of the interval are dropped by dropAll.

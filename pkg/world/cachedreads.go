@@ -11,8 +11,9 @@ import (
 // readCached tries to serve a read from the store's cache on the calling goroutine. It returns false, with no side
 // effects, if the read needs disk I/O or exceeds the memory budget.
 func (r *readers) readCached(e core.Read) bool {
-	c := &cachedReader{Reader: r.cached}
-	m := &meteredReader{Reader: c, r: r, readMemory: readMemory{budget: r.budgetOf(&e)}}
+	c, m := &r.onLoop.cached, &r.onLoop.metered
+	*c = cachedReader{Reader: r.cached}
+	*m = meteredReader{Reader: c, r: r, readMemory: readMemory{budget: r.budgetOf(&e)}}
 	result := e.Do(m)
 	r.mu.Lock()
 	if c.failed || m.lacking > 0 {
@@ -21,7 +22,7 @@ func (r *readers) readCached(e core.Read) bool {
 		return false
 	}
 	if m.bytes > 0 {
-		r.finished[e.Token] = &m.readMemory
+		r.finished[e.Token] = new(m.readMemory)
 	}
 	r.mu.Unlock()
 	r.w.box.put(core.ReadDone{Token: e.Token, Result: result, Took: r.w.measured.end(e.Token, r.w.cfg.Clock)})

@@ -43,21 +43,14 @@ type dataEffect struct {
 
 // stepRead passes the result of a read to the core. The read's memory is released once the resulting messages have been
 // sent. Memory that these messages do not use is released immediately.
-func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
+func (l *loop) stepRead(now core.Time, token core.Token, ev core.Event) {
 	from := len(l.effects)
 	l.effects = append(l.effects, l.core.Step(now, ev)...)
-	taken := l.readers.takeMemory(ev.Token)
+	taken := l.readers.takeMemory(token)
 	if taken == nil {
 		return
 	}
-	left := taken.bytes
-	last := -1
-	if taken.buffer != nil {
-		last = onlyUser(l.effects[from:], taken.buffer)
-		if last >= 0 {
-			last += from
-		}
-	}
+	left, last := taken.bytes, from+onlyUser(l.effects[from:], taken.buffer)
 	for i := from; i < len(l.effects); i++ {
 		n := 0
 		switch e := l.effects[i].(type) {
@@ -68,11 +61,12 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 		}
 		if n > 0 {
 			left -= n
+			size, owner := n, i == last
 			l.effects[i] = dataEffect{l.effects[i], func() {
-				if i == last {
+				if owner {
 					buffers.Put(taken.buffer)
 				}
-				l.readers.release(taken, n)
+				l.readers.release(taken, size)
 			}}
 		}
 	}

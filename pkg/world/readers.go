@@ -18,6 +18,10 @@ type readers struct {
 	w      *World
 	store  store.Reader
 	cached store.Reader // cache-only reader, for reads that run directly on the loop goroutine
+	onLoop struct {     // the wrappers around cached, which each such read reuses
+		cached  cachedReader
+		metered meteredReader
+	}
 
 	mu       sync.Mutex
 	more     sync.Cond

@@ -24,6 +24,7 @@ type World struct {
 	turnBegan atomic.Int64   // when the loop started its current batch of events; noTurn while it is idle
 	lastTurn  atomic.Int64   // when the loop started its latest batch of events
 	sending   messenger.Turn // messages sent during the current batch of events; used only by the loop
+	bodies    bodyArena      // used only by the loop
 	store     *storage       // nil if the core has no store
 	readers   *readers
 	measured  measured
