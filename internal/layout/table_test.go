@@ -116,7 +116,7 @@ zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,m
 
 gateway/s3/index     io    client                                            errgroup
 gateway/s3/bucket    io    gateway/s3/index                                  errgroup
-gateway/s3/api       io    gateway/s3/bucket                                 versitygw,fiber,fasthttp,aws,crc64nvme
+gateway/s3/api       io    gateway/s3/bucket                                 versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
 gateway/s3/clienttest      io  -                                             -
 gateway/s3/cmd/zeph-s3     io  gateway/s3/api,daemon                         cobra,pflag
@@ -156,6 +156,7 @@ var libraries = map[string]string{
 	"oauth2":     "golang.org/x/oauth2",
 	"oidc":       "github.com/coreos/go-oidc/v3",
 	"pflag":      "github.com/spf13/pflag", // cobra's flags
+	"sio":        "github.com/minio/sio",
 	"prometheus": "github.com/prometheus/client_golang",
 	"progress":   "github.com/cheggaaa/pb/v3",
 	"yaml":       "github.com/goccy/go-yaml",

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"crypto/aes"
 	"crypto/cipher"
 	"crypto/sha256"
 	"encoding/hex"
@@ -56,21 +55,19 @@ func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	}
 	ciphers := make(map[string]cipher.AEAD)
 	for _, key := range got.Keys {
-		block, err := aes.NewCipher(key)
-		if err == nil {
-			ciphers[poolKeyID(key)], err = cipher.NewGCMWithRandomNonce(block)
+		if len(key) != keySize {
+			return fmt.Errorf("auth pool-keys: got a key of %d bytes", len(key))
 		}
-		if err != nil {
-			return fmt.Errorf("auth pool-keys: %w", err)
-		}
+		ciphers[fingerprint(key)] = newGCM(key)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.current, p.ciphers = poolKeyID(got.Keys[0]), ciphers
+	p.current, p.ciphers = fingerprint(got.Keys[0]), ciphers
 	return nil
 }
 
-func poolKeyID(key []byte) string {
+// fingerprint identifies a key without revealing it.
+func fingerprint(key []byte) string {
 	sum := sha256.Sum256(key)
 	return hex.EncodeToString(sum[:8])
 }
@@ -89,11 +86,11 @@ func (p *poolKeys) currentID() string {
 	return p.current
 }
 
-// encrypt encrypts an access key's secret. The pool's keys must have been loaded.
-func (p *poolKeys) encrypt(key *Key) *encryptedSecret {
+// encrypt encrypts a secret and binds it to a label, such as its access key. The pool's keys must have been loaded.
+func (p *poolKeys) encrypt(secret, label []byte) *encryptedSecret {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	data := p.ciphers[p.current].Seal(nil, nil, []byte(key.SecretKey), []byte(key.AccessKey))
+	data := p.ciphers[p.current].Seal(nil, nil, secret, label)
 	return &encryptedSecret{p.current, data}
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -113,7 +114,7 @@ func (k Keys) seal(ctx context.Context, key Key) (*keyEntry, error) {
 	}
 	e := &keyEntry{Key: key}
 	if encrypts {
-		e.Secret, e.SecretKey = k.cipher.encrypt(&key), ""
+		e.Secret, e.SecretKey = k.cipher.encrypt([]byte(key.SecretKey), []byte(key.AccessKey)), ""
 	}
 	return e, nil
 }
@@ -246,36 +247,46 @@ func (k Keys) entries(ctx context.Context) ([]*keyEntry, error) {
 // change replaces a key with f's result, or removes the key if f returns nil. It may call f several times, because
 // other processes may change keys concurrently.
 func (k Keys) change(ctx context.Context, accessKey string, f func(old *keyEntry) (*keyEntry, error)) error {
-	for {
-		info, err := k.pool.Stat(ctx, keysObject)
-		absent := errors.Is(err, client.ErrNotFound)
-		if err != nil && !absent {
-			return err
+	return changeRow(ctx, k.pool, keysObject, accessKey, func(value []byte) (_ []byte, err error) {
+		var e *keyEntry
+		if value != nil {
+			if e, err = parseKey(client.Row{Key: accessKey, Value: value}); err != nil {
+				return nil, err
+			}
 		}
-		old, err := k.entry(ctx, accessKey)
-		if err != nil {
+		if e, err = f(e); err != nil || e == nil {
+			return nil, err
+		}
+		return e.encode()
+	})
+}
+
+// changeRow atomically replaces the value of an omap entry with f's result. A nil value stands for a missing entry. It
+// calls f again if another process has changed the object in the meantime.
+func changeRow(ctx context.Context, pool client.Pool, object, key string, f func([]byte) ([]byte, error)) error {
+	for {
+		w := new(client.Write)
+		var old []byte
+		info, err := pool.Stat(ctx, object)
+		if errors.Is(err, client.ErrNotFound) {
+			w.Absent()
+		} else if err == nil && key != "" {
+			w.IsVersion(info.Version)
+			old, err = pool.GetOmap(ctx, object, key)
+		}
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
 		now, err := f(old)
-		if err != nil || old == nil && now == nil {
+		if err != nil || bytes.Equal(old, now) {
 			return err
 		}
-		w := new(client.Write)
-		if absent {
-			w.Absent()
-		} else {
-			w.IsVersion(info.Version)
-		}
 		if now == nil {
-			w.RemoveOmap(accessKey)
+			w.RemoveOmap(key)
 		} else {
-			text, err := now.encode()
-			if err != nil {
-				return err
-			}
-			w.SetOmap(accessKey, text)
+			w.SetOmap(key, now)
 		}
-		_, err = k.pool.Apply(ctx, keysObject, w)
+		_, err = pool.Apply(ctx, object, w)
 		if !errors.Is(err, client.ErrMismatch) && !errors.Is(err, client.ErrExists) {
 			return err
 		}

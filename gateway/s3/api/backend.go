@@ -17,6 +17,7 @@ import (
 type s3Backend struct {
 	backend.BackendUnsupported
 	store *bucket.Store
+	kms   *kms
 
 	ctx  context.Context // canceled by Shutdown
 	stop context.CancelFunc

@@ -58,7 +58,11 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	// The destination never has a version ID, so equality also means that the source is the current version.
 	same := from == to
 	replace := in.MetadataDirective == types.MetadataDirectiveReplace
-	if same && !replace {
+	srcKey, err := b.unlock(ctx, from, &src, sourcePrefix)
+	if err != nil {
+		return none, err
+	}
+	if same && !replace && !mayReencrypt(ctx, target) {
 		return none, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
 	}
 
@@ -79,6 +83,10 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if o.Extra, err = b.extra(ctx, to.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
+	key, err := b.newKey(ctx, to, &o)
+	if err != nil {
+		return none, err
+	}
 
 	algorithm := algorithmOf(src.Checksums)
 	if algorithm == "" {
@@ -92,30 +100,32 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 			return none, err
 		}
 	}
-	if same && target.Versioning == "" && (wanted == "" || wanted == algorithm) {
+	if same && target.Versioning == "" && (wanted == "" || wanted == algorithm) && key.sameAs(srcKey) {
 		changed, err := b.describe(to, src, o, c)
 		if err != nil {
 			return none, err
 		}
 		result.ETag, result.LastModified = quoted(changed.ETag), &changed.Modified
-		setChecksums(result, changed.Checksums)
+		setChecksums(result, src.Checksums)
+		key.report(ctx)
 		return out, nil
 	}
 	if wanted != "" {
 		algorithm = wanted
 	}
-	r, err := b.store.Read(b.ctx, from.bucket, src, 0, src.Size)
+	r, err := b.read(from, src, srcKey, 0, src.Size)
 	if err != nil {
-		return none, apiError(err, from)
+		return none, err
 	}
 	defer r.Close()
-	stored, err := b.put(to, o, r, &struct{}{}, algorithm, &src.Size, c)
+	stored, err := b.put(to, o, key, r, &struct{}{}, algorithm, &src.Size, c)
 	if err != nil {
 		return none, err
 	}
 	result.ETag, result.LastModified = quoted(stored.ETag), &stored.Modified
 	setChecksums(result, stored.Checksums)
 	out.VersionId = optionalText(stored.Version)
+	key.report(ctx)
 	return out, nil
 }
 
@@ -135,7 +145,7 @@ func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditio
 			}
 		}
 		current.Headers, current.Meta, current.Tags, current.Owner = o.Headers, o.Meta, o.Tags, o.Owner
-		current.Extra, current.Modified = o.Extra, time.Now().UTC()
+		current.Extra, current.Modified = keepEnvelope(o.Extra, current.Extra), time.Now().UTC()
 		changed = *current
 		return nil
 	})
@@ -156,12 +166,16 @@ func (b *s3Backend) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInp
 		return none, err
 	}
 	length = min(length, src.Size-offset)
-	r, err := b.store.Read(b.ctx, from.bucket, src, offset, length)
+	srcKey, err := b.unlock(ctx, from, &src, sourcePrefix)
 	if err != nil {
-		return none, apiError(err, from)
+		return none, err
+	}
+	r, err := b.read(from, src, srcKey, offset, length)
+	if err != nil {
+		return none, err
 	}
 	defer r.Close()
-	p, shown, err := b.putPart(to, int(*in.PartNumber), r, &struct{}{}, &length, true)
+	p, shown, err := b.putPart(ctx, to, int(*in.PartNumber), r, &struct{}{}, &length, true)
 	if err != nil {
 		return none, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -45,17 +46,22 @@ func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.Cre
 	if in.ChecksumAlgorithm != "" {
 		o.Checksums = map[string]string{text(&in.ChecksumAlgorithm): "", checksumType: text(&in.ChecksumType)}
 	}
+	key, err := b.newKey(ctx, of, &o)
+	if err != nil {
+		return none, err
+	}
 	u, err := b.store.Begin(b.ctx, of.bucket, o)
 	if err != nil {
 		return none, apiError(err, of)
 	}
+	key.report(ctx)
 	return s3response.InitiateMultipartUploadResult{Bucket: of.bucket, Key: of.key, UploadId: u.ID}, nil
 }
 
 // UploadPart stores a part of an upload.
-func (b *s3Backend) UploadPart(_ context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
+func (b *s3Backend) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
-	p, shown, err := b.putPart(of, int(*in.PartNumber), in.Body, in, in.ContentLength, false)
+	p, shown, err := b.putPart(ctx, of, int(*in.PartNumber), in.Body, in, in.ContentLength, false)
 	if err != nil {
 		return nil, err
 	}
@@ -66,11 +72,17 @@ func (b *s3Backend) UploadPart(_ context.Context, in *s3.UploadPartInput) (*s3.U
 
 // putPart stores a part of a multipart upload. It returns the part and the checksum to include in the response. If
 // copied is set (UploadPartCopy), the client is not required to supply a checksum.
-func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, length *int64, copied bool) (bucket.Part, map[string]string, error) {
+func (b *s3Backend) putPart(
+	ctx context.Context, of subject, number int, r io.Reader, request any, length *int64, copied bool,
+) (bucket.Part, map[string]string, error) {
 	var none bucket.Part
 	u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 	if err != nil {
 		return none, nil, apiError(err, of)
+	}
+	key, err := b.uploadKey(ctx, of, &u.Object, true)
+	if err != nil {
+		return none, nil, err
 	}
 	wanted := algorithmOf(u.Checksums)
 	stored := wanted
@@ -95,13 +107,19 @@ func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, le
 			return none, nil, err
 		}
 	}
-	p, err := b.store.PutPart(b.ctx, of.bucket, of.key, of.upload, bucket.Part{Number: number}, kept, func(p *bucket.Part) error {
-		p.Checksums = map[string]string{stored: kept.sum()}
+	data, plain, err := key.encrypt(kept, number)
+	if err != nil {
+		return none, nil, err
+	}
+	p, err := b.store.PutPart(b.ctx, of.bucket, of.key, of.upload, bucket.Part{Number: number}, data, func(p *bucket.Part) error {
+		plain.describe(&p.Size, &p.ETag)
+		p.Checksums = key.sealChecksums(map[string]string{stored: kept.sum()})
 		return checkLength(p.Size, length)
 	})
 	if err != nil {
 		return none, nil, apiError(err, of)
 	}
+	key.report(ctx)
 	if read.chosen || wanted != "" {
 		return p, map[string]string{read.algorithm: read.sum()}, nil
 	}
@@ -109,7 +127,7 @@ func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, le
 }
 
 // CompleteMultipartUpload assembles the parts of an upload into an object.
-func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMultipartUploadInput) (s3response.CompleteMultipartUploadResult, string, error) {
+func (b *s3Backend) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput) (s3response.CompleteMultipartUploadResult, string, error) {
 	var none s3response.CompleteMultipartUploadResult
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
 	if in.MultipartUpload == nil || len(in.MultipartUpload.Parts) == 0 {
@@ -136,13 +154,20 @@ func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMu
 		if err := done.checkType(); err != nil {
 			return none, "", err
 		}
+		if done.key, err = b.uploadKey(ctx, of, &done.upload.Object, done.hasChecksums()); err != nil {
+			return none, "", err
+		}
 	}
 	o, err := b.store.Complete(b.ctx, of.bucket, of.key, of.upload, parts, c, func(o *bucket.Object, parts []bucket.Part) error {
 		if done == nil {
 			return bucket.ErrNoUpload
 		}
+		parts, err := b.openParts(of, done.key, parts)
+		if err != nil {
+			return err
+		}
 		sums, err := done.checksums(parts)
-		o.Checksums = sums
+		o.Checksums = done.key.sealChecksums(sums)
 		return err
 	})
 	if errors.Is(err, bucket.ErrPart) {
@@ -151,6 +176,14 @@ func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMu
 	if err != nil {
 		return none, "", writeError(err, of, c)
 	}
+	key, err := b.uploadKey(ctx, of, &o, false)
+	if err == nil {
+		o.Checksums, err = b.openChecksums(of, key, o.Checksums)
+	}
+	if err != nil {
+		return none, "", err
+	}
+	key.report(ctx)
 	out := s3response.CompleteMultipartUploadResult{Bucket: &of.bucket, Key: &of.key, ETag: quoted(o.ETag)}
 	setChecksums(&out, o.Checksums)
 	return out, o.Version, nil
@@ -199,6 +232,18 @@ func completedParts(list []types.CompletedPart) ([]bucket.Part, error) {
 type completion struct {
 	upload  *bucket.Upload
 	request *s3.CompleteMultipartUploadInput
+	key     *objectKey
+}
+
+// hasChecksums reports whether the upload or the request involves checksums. As on AWS, completing an SSE-C upload
+// requires its key only in that case.
+func (c *completion) hasChecksums() bool {
+	has := func(request any) bool {
+		algorithm, _, _ := givenChecksum(request)
+		return algorithm != ""
+	}
+	return algorithmOf(c.upload.Checksums) != "" || has(c.request) ||
+		slices.ContainsFunc(c.request.MultipartUpload.Parts, func(p types.CompletedPart) bool { return has(&p) })
 }
 
 // checkType rejects a request whose checksum type differs from the upload's.
@@ -231,6 +276,9 @@ func (c *completion) checksums(parts []bucket.Part) (map[string]string, error) {
 	}
 	if want := c.request.MpuObjectSize; want != nil && *want != total {
 		return nil, s3err.GetIncorrectMpObjectSizeErr(total, *want)
+	}
+	if c.key.locked() { // the parts' checksums cannot be decrypted
+		return nil, nil
 	}
 	all, err := combined(algorithm, kind, sums, sizes)
 	if err != nil {
@@ -331,7 +379,7 @@ func (b *s3Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipa
 }
 
 // ListParts lists the parts of an upload.
-func (b *s3Backend) ListParts(_ context.Context, in *s3.ListPartsInput) (s3response.ListPartsResult, error) {
+func (b *s3Backend) ListParts(ctx context.Context, in *s3.ListPartsInput) (s3response.ListPartsResult, error) {
 	var none s3response.ListPartsResult
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
 	after := 0
@@ -345,9 +393,16 @@ func (b *s3Backend) ListParts(_ context.Context, in *s3.ListPartsInput) (s3respo
 	if err != nil {
 		return none, apiError(err, of)
 	}
+	key, err := b.uploadKey(ctx, of, &u.Object, false)
+	if err != nil {
+		return none, err
+	}
 	limit := int(*in.MaxParts)
 	// Fetch one extra part to find out whether the list is truncated.
 	parts, err := b.store.Parts(b.ctx, of.bucket, of.key, of.upload, after, limit+1)
+	if err == nil {
+		parts, err = b.openParts(of, key, parts)
+	}
 	if err != nil {
 		return none, apiError(err, of)
 	}

@@ -105,28 +105,42 @@ func (b *s3Backend) PutObject(ctx context.Context, in s3response.PutObjectInput)
 	if err != nil {
 		return none, err
 	}
-	stored, err := b.put(of, o, in.Body, &in, algorithm, in.ContentLength, c)
+	key, err := b.newKey(ctx, of, &o)
 	if err != nil {
 		return none, err
 	}
+	stored, err := b.put(of, o, key, in.Body, &in, algorithm, in.ContentLength, c)
+	if err != nil {
+		return none, err
+	}
+	key.report(ctx)
 	out := s3response.PutObjectOutput{ETag: *quoted(stored.ETag), VersionID: stored.Version, Size: &stored.Size}
 	setChecksums(&out, stored.Checksums)
 	return out, nil
 }
 
 // put stores an object whose data comes from a request body or from another object.
-func (b *s3Backend) put(of subject, o bucket.Object, r io.Reader, request any, algorithm string, length *int64, c bucket.Conditions) (bucket.Object, error) {
+func (b *s3Backend) put(
+	of subject, o bucket.Object, key *objectKey, r io.Reader, request any, algorithm string, length *int64,
+	c bucket.Conditions,
+) (bucket.Object, error) {
 	body, err := newBody(r, request, algorithm)
 	if err != nil {
 		return bucket.Object{}, err
 	}
-	stored, err := b.store.Put(b.ctx, of.bucket, o, body, c, func(o *bucket.Object) error {
-		o.Checksums = body.checksums()
+	data, plain, err := key.encrypt(body, 0)
+	if err != nil {
+		return bucket.Object{}, err
+	}
+	stored, err := b.store.Put(b.ctx, of.bucket, o, data, c, func(o *bucket.Object) error {
+		plain.describe(&o.Size, &o.ETag)
+		o.Checksums = key.sealChecksums(body.checksums())
 		return checkLength(o.Size, length)
 	})
 	if err != nil {
 		return bucket.Object{}, writeError(err, of, c)
 	}
+	stored.Checksums = body.checksums()
 	return stored, nil
 }
 
@@ -152,6 +166,7 @@ type selected struct {
 	contentRange   *string // Content-Range header; nil if the whole object is selected
 	parts          *int32  // the object's part count, if the request asks for a single part
 	sums           map[string]string
+	key            *objectKey
 }
 
 // checkVersion rejects a malformed version ID.
@@ -223,6 +238,12 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 			s.contentRange = new(fmt.Sprintf("bytes %d-%d/%d", offset, offset+length-1, o.Size))
 		}
 	}
+	if err := checkReadEncryption(ctx, &o); err != nil {
+		return nil, err
+	}
+	if s.key, err = b.unlock(ctx, of, &o, customerPrefix); err != nil {
+		return nil, err
+	}
 	if sums && s.length == o.Size { // stored checksums are valid only for the whole object, not for a range
 		s.sums = o.Checksums
 	}
@@ -260,6 +281,7 @@ func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3
 	}
 	out.ObjectLockMode, out.ObjectLockRetainUntilDate, out.ObjectLockLegalHoldStatus = shownLocks(s.Extra)
 	setChecksums(out, s.sums)
+	s.key.report(ctx)
 	return out, nil
 }
 
@@ -275,9 +297,9 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 		}
 		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: &s.Modified, VersionId: new(versionOf(&s.Object))}, err
 	}
-	r, err := b.store.Read(b.ctx, of.bucket, s.Object, s.offset, s.length)
+	r, err := b.read(of, s.Object, s.key, s.offset, s.length)
 	if err != nil {
-		return nil, apiError(err, of)
+		return nil, err
 	}
 	out := &s3.GetObjectOutput{
 		Body:         r,
@@ -291,6 +313,7 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 	}
 	out.ObjectLockMode, out.ObjectLockRetainUntilDate, out.ObjectLockLegalHoldStatus = shownLocks(s.Extra)
 	setChecksums(out, s.sums)
+	s.key.report(ctx)
 	return out, nil
 }
 
@@ -313,8 +336,12 @@ func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAtt
 	if err != nil {
 		return none, err
 	}
+	key, err := b.unlock(ctx, of, &o, customerPrefix)
+	if err != nil {
+		return none, err
+	}
 	if r := requestOf(ctx); r != nil && o.Parts > 0 && r.wantsParts() {
-		if r.parts, err = b.objectParts(of, o, text(in.PartNumberMarker), in.MaxParts); err != nil {
+		if r.parts, err = b.objectParts(of, o, key, text(in.PartNumberMarker), in.MaxParts); err != nil {
 			return none, err
 		}
 	}
@@ -327,7 +354,9 @@ func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAtt
 }
 
 // objectParts returns one page of a multipart object's parts. A nil limit selects the default.
-func (b *s3Backend) objectParts(of subject, o bucket.Object, marker string, limit *int32) (*objectParts, error) {
+func (b *s3Backend) objectParts(
+	of subject, o bucket.Object, key *objectKey, marker string, limit *int32,
+) (*objectParts, error) {
 	page := &objectParts{PartsCount: o.Parts}
 	page.MaxParts = int(*cmp.Or(limit, new(int32(partsPerPage))))
 	if after := parseCount(marker); after != nil {
@@ -336,6 +365,9 @@ func (b *s3Backend) objectParts(of subject, o bucket.Object, marker string, limi
 	last := min(o.Parts, page.PartNumberMarker+page.MaxParts)
 	for number := page.PartNumberMarker + 1; number <= last; number++ {
 		_, p, err := b.store.PartOf(b.ctx, of.bucket, o, number)
+		if err == nil {
+			p.Checksums, err = b.openChecksums(of, key, p.Checksums)
+		}
 		if err != nil {
 			return nil, apiError(err, of)
 		}

@@ -21,7 +21,7 @@ import (
 const (
 	gatedFields = gatedHeaders + " " + gatedOnWrite + " redirect content-md5"
 	formFields  = "x-amz-algorithm x-amz-credential x-amz-date x-amz-signature x-amz-security-token x-amz-meta-* " +
-		"x-amz-checksum-* x-amz-website-redirect-location"
+		"x-amz-checksum-* x-amz-website-redirect-location" + sseInputs
 )
 
 // authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. It also sets the

@@ -73,11 +73,13 @@ const (
 	writeConditions = "if-match if-none-match "
 	newObjectInputs = "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location x-amz-object-lock-mode " +
 		"x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold content-type content-encoding " +
-		"content-disposition content-language cache-control "
+		"content-disposition content-language cache-control" + sseInputs
 	copyInputs = copySource + " x-amz-copy-source-if-match x-amz-copy-source-if-none-match " +
-		"x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since x-amz-source-expected-bucket-owner "
+		"x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since x-amz-source-expected-bucket-owner" +
+		sourceInputs
 	readInputs = "versionId partNumber x-amz-checksum-mode response-cache-control response-content-disposition " +
-		"response-content-encoding response-content-language response-content-type response-expires"
+		"response-content-encoding response-content-language response-content-type response-expires " +
+		sseHeader + " " + kmsKeyHeader + customerInputs
 	bypassHeader = "x-amz-bypass-governance-retention"
 )
 
@@ -103,6 +105,8 @@ var operations = []operation{
 
 	{"GetBucketAcl", "GET /bucket?acl", "", auth.GetBucketAclAction, noBody, nil, by(ctl.GetBucketAcl)},
 	{"GetBucketCors", "GET /bucket?cors", "", auth.GetBucketCorsAction, noBody, nil, by(ctl.GetBucketCors)},
+	{"GetBucketEncryption", "GET /bucket?encryption", "",
+		auth.GetEncryptionConfigurationAction, noBody, nil, (*request).getEncryption},
 	// minio-go always sends withUpdatedAt, which asks for an optional response header.
 	{"GetBucketLifecycleConfiguration", "GET /bucket?lifecycle", "withUpdatedAt",
 		auth.GetLifecycleConfigurationAction, noBody, nil, (*request).getLifecycle},
@@ -131,6 +135,8 @@ var operations = []operation{
 	{"PutBucketAcl", "PUT /bucket?acl", aclInputs,
 		auth.PutBucketAclAction, optionalBody, aclSchema, by(ctl.PutBucketAcl)},
 	{"PutBucketCors", "PUT /bucket?cors", "", auth.PutBucketCorsAction, summedBody, corsSchema, by(ctl.PutBucketCors)},
+	{"PutBucketEncryption", "PUT /bucket?encryption", "",
+		auth.PutEncryptionConfigurationAction, requiredBody, encryptionSchema, (*request).putEncryption},
 	{"PutBucketLifecycleConfiguration", "PUT /bucket?lifecycle", minimumSizeHeader,
 		auth.PutLifecycleConfigurationAction, requiredBody, lifecycleSchema, (*request).putLifecycle},
 	{"PutBucketOwnershipControls", "PUT /bucket?ownershipControls", "",
@@ -147,6 +153,8 @@ var operations = []operation{
 		auth.CreateBucketAction, optionalBody, bucketSchema, (*request).createBucket},
 
 	{"DeleteBucketCors", "DELETE /bucket?cors", "", auth.PutBucketCorsAction, noBody, nil, by(ctl.DeleteBucketCors)},
+	{"DeleteBucketEncryption", "DELETE /bucket?encryption", "",
+		auth.PutEncryptionConfigurationAction, noBody, nil, (*request).deleteEncryption},
 	{"DeleteBucketLifecycle", "DELETE /bucket?lifecycle", "",
 		auth.PutLifecycleConfigurationAction, noBody, nil, (*request).deleteLifecycle},
 	{"DeleteBucketOwnershipControls", "DELETE /bucket?ownershipControls", "",
@@ -162,7 +170,7 @@ var operations = []operation{
 	{"PostObject", "POST /bucket", "", auth.PutObjectAction, formBody, nil, (*request).postObject},
 
 	{"GetObjectAttributes", "GET /bucket/key?attributes",
-		"versionId x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker",
+		"versionId x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker" + customerInputs,
 		auth.GetObjectAttributesAction, noBody, nil, (*request).getAttributes},
 	{"GetObjectLegalHold", "GET /bucket/key?legal-hold", "versionId",
 		auth.GetObjectLegalHoldAction, noBody, nil, by(ctl.GetObjectLegalHold)},
@@ -170,7 +178,7 @@ var operations = []operation{
 		auth.GetObjectRetentionAction, noBody, nil, by(ctl.GetObjectRetention)},
 	{"GetObjectTagging", "GET /bucket/key?tagging", "versionId",
 		auth.GetObjectTaggingAction, noBody, nil, by(ctl.GetObjectTagging)},
-	{"ListParts", "GET /bucket/key?uploadId", "max-parts part-number-marker" + putEcho,
+	{"ListParts", "GET /bucket/key?uploadId", "max-parts part-number-marker" + putEcho + customerInputs,
 		auth.ListMultipartUploadPartsAction, noBody, nil, by(ctl.ListParts)},
 	{"GetObject", "GET /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.GetObject)},
 	{"HeadObject", "HEAD /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.HeadObject)},
@@ -181,9 +189,9 @@ var operations = []operation{
 		auth.PutObjectRetentionAction, summedBody, retentionSchema, by(ctl.PutObjectRetention)},
 	{"PutObjectTagging", "PUT /bucket/key?tagging", "versionId",
 		auth.PutObjectTaggingAction, requiredBody, taggingSchema, by(ctl.PutObjectTagging)},
-	{"UploadPartCopy", "PUT /bucket/key?uploadId&partNumber", copyInputs + "x-amz-copy-source-range",
+	{"UploadPartCopy", "PUT /bucket/key?uploadId&partNumber", copyInputs + "x-amz-copy-source-range" + sseInputs,
 		auth.PutObjectAction, noBody, nil, copying(ctl.UploadPartCopy)},
-	{"UploadPart", "PUT /bucket/key?uploadId&partNumber", uploadInputs,
+	{"UploadPart", "PUT /bucket/key?uploadId&partNumber", uploadInputs + sseInputs,
 		auth.PutObjectAction, streamBody, nil, by(ctl.UploadPart)},
 	{"CopyObject", "PUT /bucket/key", copyInputs + newObjectInputs + writeConditions +
 		"x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm" + sourceEcho,
@@ -199,7 +207,8 @@ var operations = []operation{
 		"versionId if-match x-amz-if-match-last-modified-time x-amz-if-match-size " + bypassHeader,
 		auth.DeleteObjectAction, noBody, nil, by(ctl.DeleteObject)},
 
-	{"CompleteMultipartUpload", "POST /bucket/key?uploadId", writeConditions + "x-amz-checksum-* x-amz-mp-object-size",
+	{"CompleteMultipartUpload", "POST /bucket/key?uploadId",
+		writeConditions + "x-amz-checksum-* x-amz-mp-object-size" + sseInputs,
 		auth.PutObjectAction, partsBody, completeSchema, by(ctl.CompleteMultipartUpload)},
 	{"CreateMultipartUpload", "POST /bucket/key?uploads", newObjectInputs +
 		"x-amz-checksum-algorithm x-amz-checksum-type x-amz-metadata-directive" + sourceEcho + putEcho,

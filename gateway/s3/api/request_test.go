@@ -36,6 +36,7 @@ const (
 type wire struct {
 	*testing.T
 	server  *Server
+	cluster *zephtest.Cluster
 	client  *http.Client // always dials the test server, regardless of the URL's host
 	bucket  string
 	user    string
@@ -95,7 +96,7 @@ func serve(t *testing.T) wire {
 		transport.CloseIdleConnections()
 		check(cmp.Or(s.Close(context.Background()), <-ended))
 	})
-	return wire{server: s, client: &http.Client{Transport: transport}, user: root}
+	return wire{server: s, cluster: cluster, client: &http.Client{Transport: transport}, user: root}
 }
 
 func (w wire) as(user string) *wire {
@@ -103,7 +104,7 @@ func (w wire) as(user string) *wire {
 	return &w
 }
 
-var errorCode = regexp.MustCompile(`<Error><Code>(\w+)`)
+var errorCode = regexp.MustCompile(`<Error><Code>([\w.]+)`)
 
 // send sends a request such as "PUT /key?query", with headers such as "If-Match: *".
 func (w *wire) send(line, body string, headers ...string) reply {
@@ -222,8 +223,7 @@ func testUnknownInputs(w *wire) {
 		}
 		for _, h := range []string{
 			"x-amz-write-offset-bytes: 8", "x-amz-rename-source: /a/b", "x-amz-future: 1", "x-minio-force-delete: true",
-			"x-amz-server-side-encryption-customer-algorithm: AES256", "x-amz-server-side-encryption: aws:kms",
-			"x-amz-copy-source-server-side-encryption-customer-key: k", "x-amz-acl: public-read", "x-amz-mfa: 1 2",
+			"x-amz-server-side-encryption-future: 1", "x-amz-acl: public-read", "x-amz-mfa: 1 2",
 			"x-amz-grant-read: id=alice", "x-amz-storage-class: GLACIER", "x-amz-copy-source-range: bytes=0-1",
 		} {
 			name, value, _ := strings.Cut(h, ": ")
@@ -327,7 +327,7 @@ func testDocuments(w *wire) {
 func testForms(w *wire) {
 	for _, w.virtual = range []bool{false, true} {
 		for _, field := range []string{
-			"acl=public-read", "x-amz-storage-class=GLACIER", "x-amz-server-side-encryption-customer-key=k",
+			"acl=public-read", "x-amz-storage-class=GLACIER", "x-amz-server-side-encryption-future=1",
 			"x-amz-object-lock-legal-hold=ON", "x-amz-tagging=a=1", "If-None-Match=*", "redirect=/done",
 		} {
 			w.post("NotImplemented", "key=k", field)

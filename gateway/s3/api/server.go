@@ -40,6 +40,8 @@ type Config struct {
 	Origin string       // origin (or "*") allowed to use buckets that have no CORS configuration; empty for none
 	Memory int64        // approximate memory budget for all requests, in bytes; if 0, only the request count is limited
 	Log    *slog.Logger // nil disables logging
+
+	Encryption *EncryptionConfig // nil for the defaults
 }
 
 // requests returns how many requests may be in flight.
@@ -91,6 +93,9 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{backend: &permitted{newBackend(cfg.Store), access}, root: cfg.Root.AccessKey, log: cfg.Log}
+	if s.backend.kms, err = openKMS(s.backend.ctx, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
+		return nil, err
+	}
 	first := []s3api.Option{s3api.WithMiddleware("/", closeAfterChunks)}
 	if cfg.Region == "" {
 		other := &regions{handlers: map[string]fasthttp.RequestHandler{}}

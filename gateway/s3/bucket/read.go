@@ -12,6 +12,26 @@ import (
 // Read returns a reader for a byte range of o, which must have come from Head. It blocks until the first bytes arrive.
 // The data stays readable until the reader is closed or exhausted, even if the object is replaced.
 func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, length int64) (io.ReadCloser, error) {
+	return s.ReadEncoded(ctx, bucket, o, func(size int64) int64 { return size }, offset, length)
+}
+
+// ReadEncoded is like Read for an object whose body was encoded, for example encrypted, and whose Size was set to the
+// decoded size by the finish callback of Put or PutPart. stored maps the Size of the object, or of a part, to the
+// number of bytes that were stored. The range refers to the stored bytes.
+func (s *Store) ReadEncoded(
+	ctx context.Context, bucket string, o Object, stored func(int64) int64, offset, length int64,
+) (io.ReadCloser, error) {
+	var parts []Part
+	if o.Size = stored(o.Size); o.Parts > 0 && length > 0 {
+		list, err := s.PartList(ctx, bucket, o)
+		if err != nil {
+			return nil, err
+		}
+		parts, o.Size = list, 0
+		for _, p := range parts {
+			o.Size += stored(p.Size)
+		}
+	}
 	if offset < 0 || length < 0 || length > o.Size-offset {
 		return nil, fmt.Errorf("read %s/%s: the range of %d bytes from %d is not within its %d bytes", bucket, o.Key, length, offset, o.Size)
 	}
@@ -27,12 +47,7 @@ func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, lengt
 	r := &reader{b: b, key: o.Key, ctx: ctx, extents: []extent{{o.Data, offset, length}}}
 	r.end = func() { cancel(); remove() }
 	if o.Parts > 0 {
-		parts, err := b.parts(ctx, o.Data)
-		if err != nil {
-			r.end()
-			return nil, fmt.Errorf("read %s/%s: %w", bucket, o.Key, err)
-		}
-		r.extents = extentsOf(parts, offset, length)
+		r.extents = extentsOf(parts, stored, offset, length)
 	}
 	if err := r.advance(); err != nil {
 		r.Close()
@@ -42,8 +57,9 @@ func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, lengt
 }
 
 // extentsOf maps a range of a multipart object to ranges of its data objects.
-func extentsOf(parts []Part, offset, length int64) (list []extent) {
+func extentsOf(parts []Part, stored func(int64) int64, offset, length int64) (list []extent) {
 	for _, p := range parts {
+		p.Size = stored(p.Size)
 		if from := max(offset, 0); from < p.Size && length > 0 {
 			n := min(length, p.Size-from)
 			list = append(list, extent{p.Data, from, n})
@@ -101,6 +117,19 @@ func (l *partLists) keep(name string, parts []Part) {
 	l.lists[name] = parts
 }
 
+// PartList returns the parts of a multipart object. The caller must not modify them.
+func (s *Store) PartList(ctx context.Context, bucket string, o Object) ([]Part, error) {
+	b, err := s.space(ctx, bucket)
+	if err != nil {
+		return nil, err
+	}
+	parts, err := b.parts(ctx, o.Data)
+	if err != nil {
+		return nil, fmt.Errorf("read %s/%s: %w", bucket, o.Key, err)
+	}
+	return parts, nil
+}
+
 // PartOf returns the offset, length and checksums of an object's part. Parts are numbered from 1, and an object that
 // was not uploaded in parts has exactly one. It returns ErrPart if there is no such part.
 func (s *Store) PartOf(ctx context.Context, bucket string, o Object, number int) (offset int64, p Part, err error) {
@@ -110,13 +139,9 @@ func (s *Store) PartOf(ctx context.Context, bucket string, o Object, number int)
 		}
 		return 0, Part{Number: 1, Size: o.Size, ETag: o.ETag, Modified: o.Modified, Checksums: o.Checksums}, nil
 	}
-	b, err := s.space(ctx, bucket)
+	parts, err := s.PartList(ctx, bucket, o)
 	if err != nil {
 		return 0, Part{}, err
-	}
-	parts, err := b.parts(ctx, o.Data)
-	if err != nil {
-		return 0, Part{}, fmt.Errorf("read %s/%s: %w", bucket, o.Key, err)
 	}
 	if number < 1 || number > len(parts) {
 		return 0, Part{}, ErrPart

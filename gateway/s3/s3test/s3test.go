@@ -52,6 +52,7 @@ type options struct {
 	osds    int
 	tls     bool
 	cluster []zephtest.Option
+	kmsKeys []string
 }
 
 // OSDs sets the number of OSDs. The default is 3.
@@ -60,6 +61,11 @@ func OSDs(n int) Option { return func(o *options) { o.osds = n } }
 // Cluster passes options to the cluster, such as zephtest.Disk().
 func Cluster(opts ...zephtest.Option) Option {
 	return func(o *options) { o.cluster = append(o.cluster, opts...) }
+}
+
+// KMSKeys creates keys with the given names for aws:kms encryption.
+func KMSKeys(names ...string) Option {
+	return func(o *options) { o.kmsKeys = append(o.kmsKeys, names...) }
 }
 
 // Start starts a cluster and an S3 server, and returns when both are ready.
@@ -78,6 +84,7 @@ func Start(t testing.TB, opts ...Option) *Server {
 	s := &Server{AccessKey: "test-access-key", SecretKey: "test-secret-key", Region: api.DefaultRegion, Cluster: cluster, t: t, keys: api.NewKeys(pool)}
 	server, err := api.New(api.Config{
 		Store: store, Client: cluster.Client(), Pool: Pool, Root: api.Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey}, Log: log,
+		Encryption: &api.EncryptionConfig{KMSKeys: o.kmsKeys},
 	})
 	check(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -27,6 +27,8 @@ type settings struct {
 	origin  string
 	buckets string
 	tls     certificate
+
+	kmsKeys, masterKeys []string
 }
 
 func runCommand() *cobra.Command {
@@ -52,6 +54,9 @@ func runCommand() *cobra.Command {
 	f.StringVar(&s.buckets, "buckets", "", "comma-separated `names` of buckets to create at startup; NAME:download makes one publicly readable")
 	f.StringVar(&s.tls.cert, "tls-cert", "", "`file` with the certificate for HTTPS, followed by its chain (default: HTTP)")
 	f.StringVar(&s.tls.key, "tls-key", "", "`file` with its private key")
+	f.StringSliceVar(&s.kmsKeys, "kms-key", nil, "`name` of a key for aws:kms encryption, which is created if it is missing; repeatable")
+	f.StringSliceVar(&s.masterKeys, "master-key", nil, "base64 `key` that protects the encryption keys, followed by any "+
+		"that it replaces; prefer $ZEPH_S3_MASTER_KEY_FILE (default: the monitors provide one)")
 	useEnvironment(cmd)
 	return cmd
 }
@@ -68,6 +73,10 @@ func (s *settings) run(cmd *cobra.Command) error {
 		}
 	}
 	if err := s.checkNames(); err != nil {
+		return daemon.Usage(err)
+	}
+	masterKeys, err := s.checkKeys()
+	if err != nil {
 		return daemon.Usage(err)
 	}
 	for _, name := range unknownVariables(cmd.Flags(), os.Environ()) {
@@ -98,6 +107,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 	defer closeStore(store, log)
 	server, err := api.New(api.Config{
 		Store: store, Client: c, Pool: s.pool, Root: s.root, Region: s.region, Domain: s.domain, Origin: s.origin, Memory: daemon.Memory(), Log: log,
+		Encryption: &api.EncryptionConfig{KMSKeys: s.kmsKeys, MasterKeys: masterKeys},
 	})
 	if err != nil {
 		return err
@@ -145,6 +155,23 @@ func (s *settings) checkNames() error {
 			"for several, give the bucket a CORS configuration", s.origin)
 	}
 	return nil
+}
+
+// checkKeys validates the flags for server-side encryption, and returns the master keys.
+func (s *settings) checkKeys() (masters []api.MasterKey, err error) {
+	for _, name := range s.kmsKeys {
+		if err := api.CheckKMSKeyName(name); err != nil {
+			return nil, fmt.Errorf("--kms-key: %w", err)
+		}
+	}
+	for _, text := range s.masterKeys {
+		key, err := api.ParseMasterKey(text)
+		if err != nil {
+			return nil, fmt.Errorf("--master-key: %w", err)
+		}
+		masters = append(masters, key)
+	}
+	return masters, nil
 }
 
 // endTimeout limits each of the two shutdown waits: first for in-flight requests, then for the store. Together they fit
