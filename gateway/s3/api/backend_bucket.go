@@ -1,10 +1,13 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
@@ -116,10 +120,35 @@ func (b *s3Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, 
 	err := b.store.Create(b.ctx, n)
 	if errors.Is(err, bucket.ErrBucketExists) {
 		if old, oldErr := b.store.Bucket(b.ctx, n.Name); oldErr == nil && old.Owner == n.Owner {
-			return s3err.GetBucketErr(s3err.ErrBucketAlreadyOwnedByYou, n.Name)
+			return b.recreate(requestOf(ctx), &n)
 		}
 	}
 	return apiError(err, subject{bucket: n.Name})
+}
+
+// recreate handles a request to create a bucket that the caller already owns. As on AWS, the request fails except in
+// us-east-1, where it resets the bucket's ACL. It also fails if it asks for a setting that the bucket does not have.
+func (b *s3Backend) recreate(r *request, n *bucket.Bucket) error {
+	owned := s3err.GetBucketErr(s3err.ErrBucketAlreadyOwnedByYou, n.Name)
+	if r == nil || utils.ContextKeyRegion.Get(r) != DefaultRegion {
+		return owned
+	}
+	grants := slices.ContainsFunc(strings.Fields(aclInputs), func(name string) bool {
+		return r.Get(name) != "" && r.Get(name) != string(types.BucketCannedACLPrivate)
+	})
+	return b.change(n.Name, func(e *bucket.Bucket) error {
+		differs := func(setting string) bool { return !bytes.Equal(n.Settings[setting], e.Settings[setting]) }
+		if e.Owner != n.Owner || grants && differs(settingACL) ||
+			r.has("x-amz-object-ownership") && differs(settingOwnership) ||
+			n.Settings[settingTags] != nil && differs(settingTags) ||
+			n.Settings[settingLock] != nil && e.Settings[settingLock] == nil {
+			return owned
+		}
+		if e.Settings = without(e.Settings, settingACL); n.Settings[settingACL] != nil {
+			e.Settings = with(e.Settings, settingACL, n.Settings[settingACL])
+		}
+		return nil
+	})
 }
 
 // DeleteBucket removes an empty bucket.
@@ -143,7 +172,9 @@ func (b *s3Backend) ChangeBucketOwner(ctx context.Context, name, owner string) e
 func (b *s3Backend) PutBucketVersioning(_ context.Context, name string, status types.BucketVersioningStatus) error {
 	return b.change(name, func(e *bucket.Bucket) error {
 		if _, locked := e.Settings[settingLock]; locked && status == types.BucketVersioningStatusSuspended {
-			return s3err.GetAPIError(s3err.ErrSuspendedVersioningNotAllowed)
+			err := s3err.GetAPIError(s3err.ErrSuspendedVersioningNotAllowed)
+			err.HTTPStatusCode = http.StatusConflict // the status that AWS documents; versitygw has 400
+			return err
 		}
 		e.Versioning = text(&status)
 		return nil

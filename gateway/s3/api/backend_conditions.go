@@ -3,9 +3,11 @@ package api
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"time"
 
+	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 
@@ -57,6 +59,32 @@ func checkRead(o *bucket.Object, c backend.PreConditions) error {
 	}
 	c.IfMatch, c.IfNoneMatch = pickETag(c.IfMatch, o.ETag, `" `), pickETag(c.IfNoneMatch, o.ETag, `" W/`)
 	return backend.EvaluatePreconditions(o.ETag, o.Modified.Truncate(time.Second), c)
+}
+
+// errNotModified is the result of a read whose If-None-Match or If-Modified-Since condition is false.
+var errNotModified = s3err.GetAPIError(s3err.ErrNotModified)
+
+// checkSource is like checkRead for the source of a copy, where every unmet condition is PreconditionFailed.
+func checkSource(o *bucket.Object, c backend.PreConditions) error {
+	if err := checkRead(o, c); !errors.Is(err, errNotModified) {
+		return err
+	}
+	return s3err.GetAPIError(s3err.ErrPreconditionFailed)
+}
+
+// describeUnmodified sets the headers that a cache needs to refresh its copy of an object, if err is errNotModified.
+func describeUnmodified(ctx context.Context, o *bucket.Object, err error) {
+	r := requestOf(ctx)
+	if r == nil || !errors.Is(err, errNotModified) {
+		return
+	}
+	r.Set(fiber.HeaderETag, *quoted(o.ETag))
+	r.Set(fiber.HeaderLastModified, o.Modified.UTC().Format(http.TimeFormat))
+	for _, name := range []string{headerCache, headerExpires} {
+		if value := o.Headers[name]; value != "" {
+			r.Set(name, value)
+		}
+	}
 }
 
 // pickETag returns etag if it appears in the comma-separated list; otherwise it returns the list unchanged. This is

@@ -35,7 +35,7 @@ func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backen
 	if err != nil {
 		return of, o, err
 	}
-	return of, o, cmp.Or(checkPrivate(ctx, of, &o), checkRead(&o, cond))
+	return of, o, cmp.Or(checkPrivate(ctx, of, &o), checkSource(&o, cond))
 }
 
 // CopyObject copies an object, or updates its metadata in place.
@@ -62,7 +62,7 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if err != nil {
 		return none, err
 	}
-	if same && !replace && !mayReencrypt(ctx, target) {
+	if same && !replace && header(ctx, classHeader) == "" && !mayReencrypt(ctx, target) {
 		return none, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
 	}
 

@@ -22,6 +22,13 @@ func invalid(code, format string, args ...any) error {
 	return s3err.APIError{Code: code, Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusBadRequest}
 }
 
+// forbidden returns an AccessDenied error with an explanation.
+func forbidden(format string, args ...any) error {
+	return s3err.APIError{
+		Code: "AccessDenied", Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusForbidden,
+	}
+}
+
 // notImplemented returns the error for a feature that the gateway does not support.
 func notImplemented(format string, args ...any) error {
 	return s3err.APIError{

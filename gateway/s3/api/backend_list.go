@@ -21,9 +21,12 @@ func encoder(ctx context.Context) (types.EncodingType, func(string) *string) {
 		return "", func(s string) *string { return &s }
 	}
 	return types.EncodingTypeUrl, func(s string) *string {
-		return new(strings.ReplaceAll(url.QueryEscape(s), "%2F", "/"))
+		return new(keyEscapes.Replace(url.QueryEscape(s)))
 	}
 }
+
+// keyEscapes adjusts Go's query escaping for listings. Every URL decoder understands %20, but only some understand "+".
+var keyEscapes = strings.NewReplacer("%2F", "/", "+", "%20")
 
 // tokenPrefix marks encoded continuation tokens.
 const tokenPrefix = "base64:"
@@ -73,7 +76,8 @@ func (b *s3Backend) list(name string, opt bucket.ListOptions, encode func(string
 	}
 	for _, o := range page.Objects {
 		shown := s3response.Object{
-			Key: encode(o.Key), ETag: quoted(o.ETag), Size: &o.Size, LastModified: &o.Modified, StorageClass: types.ObjectStorageClassStandard,
+			Key: encode(o.Key), ETag: quoted(o.ETag), Size: &o.Size, LastModified: &o.Modified,
+			StorageClass: types.ObjectStorageClass(classOf(&o)),
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)
 		if owners {
@@ -114,7 +118,8 @@ func (b *s3Backend) ListObjects(ctx context.Context, in *s3.ListObjectsInput) (s
 		return s3response.ListObjectsResult{}, err
 	}
 	out := s3response.ListObjectsResult{
-		Name: &name, Prefix: optionalText(*encode(opt.Prefix)), Delimiter: optionalText(*encode(opt.Delimiter)), Marker: optionalText(*encode(opt.After)), MaxKeys: in.MaxKeys,
+		Name: &name, Prefix: encode(opt.Prefix), Delimiter: optionalText(*encode(opt.Delimiter)), MaxKeys: in.MaxKeys,
+		Marker:   encode(opt.After),
 		Contents: l.objects, CommonPrefixes: l.prefixes, IsTruncated: &l.truncated, EncodingType: encoding,
 	}
 	if l.truncated {
@@ -134,10 +139,13 @@ func (b *s3Backend) ListObjectsV2(ctx context.Context, in *s3.ListObjectsV2Input
 		return s3response.ListObjectsV2Result{}, err
 	}
 	out := s3response.ListObjectsV2Result{
-		Name: &name, Prefix: optionalText(*encode(opt.Prefix)), Delimiter: optionalText(*encode(opt.Delimiter)), MaxKeys: in.MaxKeys,
-		ContinuationToken: optionalText(from), StartAfter: optionalText(*encode(start)),
-		Contents: l.objects, CommonPrefixes: l.prefixes, KeyCount: new(int32(len(l.objects) + len(l.prefixes))),
+		Name: &name, Prefix: encode(opt.Prefix), Delimiter: optionalText(*encode(opt.Delimiter)), MaxKeys: in.MaxKeys,
+		StartAfter: optionalText(*encode(start)),
+		Contents:   l.objects, CommonPrefixes: l.prefixes, KeyCount: new(int32(len(l.objects) + len(l.prefixes))),
 		IsTruncated: &l.truncated, EncodingType: encoding,
+	}
+	if r := requestOf(ctx); r != nil && r.has("continuation-token") { // S3 echoes even an empty token
+		out.ContinuationToken = &from
 	}
 	if l.truncated {
 		out.NextContinuationToken = new(token(l.next))
@@ -167,8 +175,8 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 		}
 	}
 	out := s3response.ListVersionsResult{
-		Name: &name, Prefix: optionalText(*encode(opt.Prefix)), Delimiter: optionalText(*encode(opt.Delimiter)), MaxKeys: in.MaxKeys,
-		KeyMarker: optionalText(*encode(opt.After)), VersionIdMarker: optionalText(opt.AfterID), IsTruncated: &page.More, EncodingType: encoding,
+		Name: &name, Prefix: encode(opt.Prefix), Delimiter: optionalText(*encode(opt.Delimiter)), MaxKeys: in.MaxKeys,
+		KeyMarker: encode(opt.After), VersionIdMarker: &opt.AfterID, IsTruncated: &page.More, EncodingType: encoding,
 		CommonPrefixes: commonPrefixes(page, encode),
 	}
 	if page.More {
@@ -176,10 +184,10 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 	}
 	owner := &types.Owner{ID: &e.Owner}
 	for _, o := range page.Objects {
-		id := o.Version
-		if id == "" {
-			id = nullVersion
+		if r := requestOf(ctx); r != nil {
+			r.markers = append(r.markers, o.Marker)
 		}
+		id := versionOf(&o)
 		if o.Marker {
 			out.DeleteMarkers = append(out.DeleteMarkers, types.DeleteMarkerEntry{
 				Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: &o.Modified, Owner: owner,
@@ -188,7 +196,7 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 		}
 		shown := s3response.ObjectVersion{
 			Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: &o.Modified, Owner: owner,
-			ETag: quoted(o.ETag), Size: &o.Size, StorageClass: types.ObjectVersionStorageClassStandard,
+			ETag: quoted(o.ETag), Size: &o.Size, StorageClass: types.ObjectVersionStorageClass(classOf(&o)),
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)
 		out.Versions = append(out.Versions, shown)

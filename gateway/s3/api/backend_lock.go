@@ -31,7 +31,7 @@ func (b *s3Backend) extra(
 	if acl := header(ctx, "x-amz-acl"); acl != "" {
 		extra = with(extra, extraACL, []byte(acl))
 	}
-	return extra, err
+	return withClass(ctx, extra), err
 }
 
 // locks returns the locks for a new object: the requested ones, or else the bucket's default retention.

@@ -199,6 +199,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 		return nil, err
 	}
 	if err := cmp.Or(checkPrivate(ctx, of, &o), checkRead(&o, cond)); err != nil {
+		describeUnmodified(ctx, &o, err)
 		return nil, err
 	}
 	s := &selected{Object: o, length: o.Size}
@@ -208,6 +209,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 	if !rangeApplies(header(ctx, "If-Range"), &o) {
 		ranges = ""
 	}
+	var partSums map[string]string
 	switch {
 	case part != nil && o.Parts == 0:
 		if *part > 1 {
@@ -228,6 +230,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 		if p.Size > 0 {
 			s.contentRange = new(fmt.Sprintf("bytes %d-%d/%d", offset, offset+p.Size-1, o.Size))
 		}
+		partSums = p.Checksums
 	default:
 		offset, length, ok, err := backend.ParseObjectRange(o.Size, ranges)
 		if err != nil {
@@ -244,7 +247,13 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 	if s.key, err = b.unlock(ctx, of, &o, customerPrefix); err != nil {
 		return nil, err
 	}
-	if sums && s.length == o.Size { // stored checksums are valid only for the whole object, not for a range
+	switch {
+	case sums && len(partSums) > 0:
+		s.sums, err = b.openChecksums(of, s.key, with(partSums, checksumType, o.Checksums[checksumType]))
+		if err != nil {
+			return nil, err
+		}
+	case sums && s.length == o.Size: // the object's checksums are not valid for a range
 		s.sums = o.Checksums
 	}
 	return s, nil
@@ -273,7 +282,7 @@ func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3
 	out := &s3.HeadObjectOutput{
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
 		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
-		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: types.StorageClassStandard,
+		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: classOf(&s.Object),
 		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
 		CacheControl: optional(s.Headers, headerCache), ExpiresString: optional(s.Headers, headerExpires),
@@ -305,7 +314,7 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 		Body:         r,
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
 		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
-		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: types.StorageClassStandard,
+		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: classOf(&s.Object),
 		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
 		CacheControl: optional(s.Headers, headerCache), ExpiresString: optional(s.Headers, headerExpires),
@@ -346,7 +355,7 @@ func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAtt
 		}
 	}
 	out := s3response.GetObjectAttributesResponse{
-		ETag: &o.ETag, ObjectSize: &o.Size, StorageClass: types.StorageClassStandard,
+		ETag: &o.ETag, ObjectSize: &o.Size, StorageClass: classOf(&o),
 		LastModified: new(o.Modified.UTC()), VersionId: id, Checksum: &types.Checksum{},
 	}
 	setChecksums(out.Checksum, o.Checksums)

@@ -231,6 +231,17 @@ func (b *s3Backend) PutObjectLockConfiguration(_ context.Context, name string, c
 	})
 }
 
+// GetObjectLockConfiguration returns a bucket's object lock configuration without its creation time. Given that time,
+// versitygw would apply the default retention to every version, including those that are older than the configuration.
+// The gateway instead records the default retention in each new version; see locks.
 func (b *s3Backend) GetObjectLockConfiguration(_ context.Context, name string) ([]byte, error) {
-	return b.get(name, settingLock, s3err.ErrObjectLockConfigurationNotFound)
+	config, err := b.lockConfig(strings.Clone(name))
+	if err != nil {
+		return nil, err
+	}
+	if config == nil {
+		return nil, s3err.GetBucketErr(s3err.ErrObjectLockConfigurationNotFound, name)
+	}
+	config.CreatedAt = nil
+	return json.Marshal(config)
 }

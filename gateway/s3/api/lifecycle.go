@@ -18,7 +18,7 @@ const (
 )
 
 // lifecycleName is the name of a lifecycle document's root element.
-var lifecycleName = xml.Name{Space: "http://s3.amazonaws.com/doc/2006-03-01/", Local: "LifecycleConfiguration"}
+var lifecycleName = xml.Name{Space: s3Namespace, Local: "LifecycleConfiguration"}
 
 // lifecycle is a bucket's lifecycle configuration: the rules that expire objects by age.
 type lifecycle struct {
@@ -120,8 +120,11 @@ func parseLifecycle(doc []byte) (*lifecycle, error) {
 // check returns an error if a rule is invalid or needs a feature that Zeph does not support.
 func (r *rule) check() error {
 	malformed := s3err.GetAPIError(s3err.ErrMalformedXML)
-	if r.Status != "Enabled" && r.Status != "Disabled" || r.Prefix != nil && r.Filter != nil || len(r.ID) > 255 {
+	if r.Status != "Enabled" && r.Status != "Disabled" || r.Prefix != nil && r.Filter != nil {
 		return malformed
+	}
+	if len(r.ID) > 255 {
+		return invalid("InvalidArgument", "ID length should not exceed allowed limit of 255")
 	}
 	if r.Expiration == nil && r.Noncurrent == nil && r.Abort == nil {
 		return invalid("InvalidRequest", "At least one action needs to be specified in a rule")

@@ -24,6 +24,7 @@ type router struct {
 	region     string
 	domain     string // Config.Domain
 	origin     string // Config.Origin
+	anyRegion  bool   // Config.Region is empty
 }
 
 // request is an S3 request in flight. It presents itself to versitygw as a path-style request that was matched by
@@ -35,6 +36,7 @@ type request struct {
 	bucket, key string
 	meta        map[string]string // x-amz-meta-* parameters of the URL, by lowercase name
 	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
+	markers     []bool            // set by the backend: whether each entry of ListObjectVersions is a delete marker
 }
 
 // response is the result of an operation. If the operation also returns an error, only the response's headers are used.
@@ -98,7 +100,7 @@ func (r *request) resolve() error {
 		return s3err.GetAPIError(s3err.ErrInvalidURI)
 	}
 	path := strings.Clone(strings.TrimPrefix(r.Ctx.Path(), "/"))
-	if name, _, ok := strings.Cut(string(r.Request().Host()), "."+r.domain); ok && r.domain != "" && name != "" {
+	if name := r.hostBucket(); name != "" {
 		r.bucket, r.key = name, path
 	} else {
 		r.bucket, r.key, _ = strings.Cut(path, "/")
@@ -110,6 +112,14 @@ func (r *request) resolve() error {
 		return s3err.GetBucketErr(s3err.ErrInvalidBucketName, r.bucket)
 	}
 	return middlewares.BucketObjectNameValidator()(r)
+}
+
+// hostBucket returns the bucket that a virtual-hosted request names in its host, or "" for a path-style request.
+func (r *request) hostBucket() string {
+	if name, _, ok := strings.Cut(string(r.Request().Host()), "."+r.domain); ok && r.domain != "" {
+		return name
+	}
+	return ""
 }
 
 // applyCORS sets the CORS response headers. It runs early in request processing, so that a web page can read error
@@ -133,6 +143,9 @@ func (r *request) authenticate() error {
 	}
 	if !r.signed() {
 		return nil
+	}
+	if r.signedV2() {
+		return r.authenticateV2()
 	}
 	stream := r.op.body == streamBody
 	if err := middlewares.VerifyPresignedV4Signature(r.root, r.backend.access, r.region, stream)(r); err != nil {

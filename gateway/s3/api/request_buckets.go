@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/xml"
 
+	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
@@ -15,6 +16,11 @@ var noRegion = []byte("<LocationConstraint>aws-global</LocationConstraint>")
 
 func (r *request) createBucket() (*response, error) {
 	r.Request().SetBody(bytes.Replace(r.BodyRaw(), noRegion, nil, 1))
+	// A version 2 signature names no region, so the bucket's location decides.
+	var config struct{ LocationConstraint string }
+	if r.anyRegion && r.signedV2() && xml.Unmarshal(r.BodyRaw(), &config) == nil && config.LocationConstraint != "" {
+		utils.ContextKeyRegion.Set(r, config.LocationConstraint)
+	}
 	return r.controller.CreateBucket(r)
 }
 

@@ -3,11 +3,12 @@ package api
 import (
 	"bytes"
 	"cmp"
-	"io"
+	"crypto/hmac"
+	"encoding/base64"
+	"encoding/json"
 	"mime"
-	"mime/multipart"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/auth"
@@ -21,30 +22,51 @@ import (
 const (
 	gatedFields = gatedHeaders + " " + gatedOnWrite + " redirect content-md5"
 	formFields  = "x-amz-algorithm x-amz-credential x-amz-date x-amz-signature x-amz-security-token x-amz-meta-* " +
-		"x-amz-checksum-* x-amz-website-redirect-location" + sseInputs
+		"x-amz-checksum-* x-amz-website-redirect-location " + classHeader + sseInputs
 )
 
+// The fields that make up a form's signature, by signature version.
+const (
+	fieldsV2 = "awsaccesskeyid signature policy"
+	fieldsV4 = "policy x-amz-algorithm x-amz-credential x-amz-date x-amz-signature"
+)
+
+// formKey is the key of the *formFile among the request's values.
+type formKey struct{}
+
 // authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. It also sets the
-// request's key from the form.
+// request's key from the form. versitygw's controller evaluates the form's policy, including its expiration.
 func (r *request) authenticateForm() error {
 	if err := r.checkQuery(); err != nil { // reject other operations that also POST to a bucket
 		return err
 	}
-	if err := r.rewriteForm(); err != nil {
+	kind, params, err := mime.ParseMediaType(r.Get(fiber.HeaderContentType))
+	if err != nil || kind != fiber.MIMEMultipartForm {
+		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
+	}
+	fields, file, err := readForm(r.bodyReader(), params["boundary"])
+	if err != nil {
 		return err
 	}
-	if err := middlewares.AuthorizePostObject(r.root, r.backend.access, r.region)(r); err != nil {
+	r.Locals(formKey{}, file) // the HTTP server closes the file at the end of the request
+	if r.key = fields["key"]; r.key == "" {
+		return s3err.PostAuth.MissingField("key")
+	}
+	if !utils.IsObjectNameValid(r.key) {
+		return s3err.GetAPIError(s3err.ErrBadRequest)
+	}
+	if err := r.verifyForm(fields); err != nil {
 		return err
 	}
-	fields := r.fields()
-	r.key = fields["key"]
+	utils.ContextKeyObjectPostResult.Set(r,
+		middlewares.PostObjectResult{Fields: fields, FileRdr: file, ContentLength: file.size})
 	for name, value := range fields {
 		var err error
 		switch {
 		case name == "acl":
 			err = r.checkInput("form field", "x-amz-acl", value, false)
 		case name == "bucket" && value != r.bucket:
-			err = invalid("InvalidArgument", "The form names the bucket %s, but was sent to %s.", value, r.bucket)
+			err = forbidden("The form names the bucket %s, but was sent to %s.", value, r.bucket)
 		case name == "tagging":
 			err = taggingSchema.check([]byte(value))
 		case lists(gatedFields, name):
@@ -66,97 +88,99 @@ func (r *request) fields() map[string]string {
 	return form.Fields
 }
 
-// rewriteForm rebuilds the request body so that all form fields come before the file. This is needed because versitygw
-// treats everything after the start of the file as file content. It also expands ${filename}, which versitygw does not.
-func (r *request) rewriteForm() error {
-	req := r.Request()
-	if kind, _, err := mime.ParseMediaType(r.Get(fiber.HeaderContentType)); err != nil || kind != fiber.MIMEMultipartForm {
-		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
+// verifyForm verifies a form's signature, if it has one, and prepares its fields for the evaluation of its policy.
+func (r *request) verifyForm(fields map[string]string) error {
+	has := func(name string) bool { _, ok := fields[name]; return ok }
+	required, verify := fieldsV4, r.verifyFormV4
+	if has("awsaccesskeyid") {
+		required, verify = fieldsV2, r.verifyFormV2
 	}
-	// If the body is still unparsed, close the connection afterwards, because the form parser may leave trailing bytes
-	// unread.
-	if req.BodyStream() != nil {
-		r.Response().SetConnectionClose()
+	signed, missing := false, ""
+	for name := range strings.FieldsSeq(required) {
+		if has(name) {
+			signed = true
+		} else {
+			missing = cmp.Or(missing, name)
+		}
 	}
-	form, err := req.MultipartForm()
-	if err != nil {
-		return s3err.GetAPIError(s3err.ErrMalformedPOSTRequest)
+	if !signed {
+		return nil
 	}
-	file, err := openFormFile(form)
+	if missing != "" {
+		return s3err.PostAuth.MissingField(missing)
+	}
+	account, err := verify(fields)
 	if err != nil {
 		return err
 	}
-	var head bytes.Buffer
-	w := multipart.NewWriter(&head)
-	if err := writeFields(w, form, file.name); err != nil {
-		file.Close()
-		return err
-	}
-	tail := "\r\n--" + w.Boundary() + "--\r\n"
-	size := head.Len() + int(file.size) + len(tail)
-	file.Reader = io.MultiReader(&head, file.Reader, strings.NewReader(tail))
-	req.SetBodyStream(file, size) // the HTTP server closes the file
-	req.Header.SetContentType(w.FormDataContentType())
+	r.logIn(account)
+	fields["policy"] = lowerOperators(fields["policy"])
 	return nil
 }
 
-// writeFields writes the fields of a form and the header of its file.
-func writeFields(w *multipart.Writer, form *multipart.Form, filename string) error {
-	seen := inputSet{}
-	for name, values := range form.Value {
-		name = strings.ToLower(name)
-		if name == "file" {
-			continue
-		}
-		for _, value := range values {
-			if lists(gatedFields+" key acl tagging content-* cache-control expires success_action_*", name) {
-				if err := seen.add(name, value); err != nil {
-					return err
-				}
-				value = strings.ReplaceAll(value, "${filename}", filename)
-			}
-			if err := w.WriteField(name, value); err != nil {
-				return err
-			}
-		}
+func (r *request) verifyFormV2(fields map[string]string) (auth.Account, error) {
+	accessKey, policy, signature := fields["awsaccesskeyid"], fields["policy"], fields["signature"]
+	account, _, err := r.signer(accessKey, fields["x-amz-security-token"], "", r.region)
+	if err == nil && !validV2(account.Secret, policy, signature) {
+		err = s3err.GetSignatureDoesNotMatchErr(accessKey, policy, signature, utils.HexBytes(policy), "", "")
 	}
-	_, err := w.CreateFormFile("file", "file")
-	return err
+	// A policy must have a condition for every field except these.
+	delete(fields, "awsaccesskeyid")
+	delete(fields, "signature")
+	return account, err
 }
 
-// formFile is the file of an upload form.
-type formFile struct {
-	io.Reader
-	io.Closer
-	name string // base name of the file; empty if the client sent none
-	size int64
-}
-
-// openFormFile opens the single file in an upload form. The file may also be an ordinary field without a file name,
-// which is how some scripts send it.
-func openFormFile(form *multipart.Form) (*formFile, error) {
-	var files []*multipart.FileHeader
-	var inline []string
-	for _, headers := range form.File {
-		files = append(files, headers...)
+// verifyFormV4 replaces versitygw's check, which rejects a form an hour after it was signed, whatever its policy says.
+func (r *request) verifyFormV4(fields map[string]string) (auth.Account, error) {
+	var none auth.Account
+	if algorithm := fields["x-amz-algorithm"]; algorithm != "AWS4-HMAC-SHA256" {
+		return none, s3err.GetInvalidArgumentErr(s3err.InvalidArgOnlyAws4HmacSha256, algorithm)
 	}
-	for name, values := range form.Value {
-		if strings.EqualFold(name, "file") {
-			inline = append(inline, values...)
-		}
+	if _, err := time.Parse("20060102T150405Z", fields["x-amz-date"]); err != nil {
+		return none, s3err.GetInvalidArgumentErr(s3err.InvalidArgDateHeader, fields["x-amz-date"])
 	}
-	if len(files)+len(inline) != 1 {
-		return nil, s3err.GetInvalidArgumentErr(s3err.InvalidArgPOSTFileRequired, strconv.Itoa(len(files)+len(inline)))
-	}
-	if len(inline) == 1 {
-		return &formFile{strings.NewReader(inline[0]), io.NopCloser(nil), "", int64(len(inline[0]))}, nil
-	}
-	f, err := files[0].Open()
+	credential, policy, signature := fields["x-amz-credential"], fields["policy"], fields["x-amz-signature"]
+	scope, err := utils.ParseCredentials(credential, s3err.PostAuth)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
-	path := files[0].Filename
-	return &formFile{f, f, path[strings.LastIndexByte(path, '\\')+1:], files[0].Size}, nil
+	if scope.Region != r.region && !r.anyRegion {
+		return none, s3err.PostAuth.IncorrectRegion(credential, r.region, scope.Region)
+	}
+	account, key, err := r.signer(scope.Access, fields["x-amz-security-token"], scope.Date, scope.Region)
+	if err != nil {
+		return none, err
+	}
+	want, err := utils.SignPostPolicy(policy, key)
+	if err == nil && !hmac.Equal([]byte(want), []byte(signature)) {
+		err = s3err.GetSignatureDoesNotMatchErr(scope.Access, policy, signature, utils.HexBytes(policy), "", "")
+	}
+	return account, err
+}
+
+// lowerOperators returns a form's base64-encoded policy with operators such as "Starts-With" in lowercase, because S3
+// ignores their case and versitygw does not. It returns an invalid policy unchanged, so that versitygw rejects it.
+func lowerOperators(encoded string) string {
+	doc, err := base64.StdEncoding.DecodeString(encoded)
+	var policy map[string]json.RawMessage
+	var conditions []json.RawMessage
+	if err != nil || json.Unmarshal(doc, &policy) != nil || json.Unmarshal(policy["conditions"], &conditions) != nil {
+		return encoded
+	}
+	changed := false
+	for i, c := range conditions {
+		var list []json.RawMessage
+		if json.Unmarshal(c, &list) == nil && len(list) > 0 && !bytes.Equal(list[0], bytes.ToLower(list[0])) {
+			conditions[i], changed = bytes.Replace(c, list[0], bytes.ToLower(list[0]), 1), true
+		}
+	}
+	if policy["conditions"], err = json.Marshal(conditions); err == nil {
+		doc, err = json.Marshal(policy)
+	}
+	if err != nil || !changed {
+		return encoded
+	}
+	return base64.StdEncoding.EncodeToString(doc)
 }
 
 // postObject stores the file from an upload form. It does its own authorization, because versitygw would check access

@@ -17,7 +17,7 @@ import (
 // Inputs that every operation accepts.
 const (
 	signatureParameters = "X-Amz-Algorithm X-Amz-Credential X-Amz-Date X-Amz-Expires X-Amz-SignedHeaders " +
-		"X-Amz-Signature X-Amz-Security-Token X-Amz-Content-Sha256"
+		"X-Amz-Signature X-Amz-Security-Token X-Amz-Content-Sha256 " + v2Parameters
 
 	// x-amz-user-agent, x-amz-api-version and x-amz-cf-id only describe the client or its CDN. x-amz-te offers a
 	// transfer encoding, which a server is free to decline.
@@ -133,7 +133,7 @@ func (r *request) checkInputs() error {
 	if lines := r.Request().Header.PeekAll(fiber.HeaderContentEncoding); len(lines) > 1 {
 		r.Request().Header.SetBytesV(fiber.HeaderContentEncoding, bytes.Join(lines, []byte(",")))
 	}
-	return nil
+	return r.checkClass()
 }
 
 // checkInput checks one header, query parameter or form field. taken says whether the operation understands it.

@@ -73,7 +73,7 @@ const (
 	writeConditions = "if-match if-none-match "
 	newObjectInputs = "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location x-amz-object-lock-mode " +
 		"x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold content-type content-encoding " +
-		"content-disposition content-language cache-control" + sseInputs
+		"content-disposition content-language cache-control " + classHeader + sseInputs
 	copyInputs = copySource + " x-amz-copy-source-if-match x-amz-copy-source-if-none-match " +
 		"x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since x-amz-source-expected-bucket-owner" +
 		sourceInputs
@@ -97,11 +97,25 @@ var operations = []operation{
 	{"RestoreObject", "POST /bucket/key?restore", "versionId", auth.RestoreObjectAction, optionalBody, nil, unimplemented},
 	{"SelectObjectContent", "POST /bucket/key?select&select-type=2", "",
 		auth.GetObjectAction, optionalBody, nil, unimplemented},
-	{"GetBucketWebsite", "GET /bucket?website", "", auth.GetBucketWebsiteAction, noBody, nil, by(ctl.GetBucketWebsite)},
 	{"PutBucketWebsite", "PUT /bucket?website", "",
 		auth.PutBucketWebsiteAction, requiredBody, nil, by(ctl.PutBucketWebsite)},
+
+	// The following operations concern features that no bucket has; see request_unconfigured.go.
+	{"GetBucketAccelerateConfiguration", "GET /bucket?accelerate", "",
+		auth.GetAccelerateConfigurationAction, noBody, nil, constant("AccelerateConfiguration", "")},
+	{"GetBucketLogging", "GET /bucket?logging", "",
+		auth.GetBucketLoggingAction, noBody, nil, constant("BucketLoggingStatus", "")},
+	{"GetBucketNotificationConfiguration", "GET /bucket?notification", "",
+		auth.GetBucketNotificationAction, noBody, nil, constant("NotificationConfiguration", "")},
+	{"GetBucketRequestPayment", "GET /bucket?requestPayment", "", auth.GetBucketRequestPaymentAction,
+		noBody, nil, constant("RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>")},
+	{"GetBucketReplication", "GET /bucket?replication", "",
+		auth.GetReplicationConfigurationAction, noBody, nil, absent(errNoReplication)},
+	{"GetBucketWebsite", "GET /bucket?website", "", auth.GetBucketWebsiteAction, noBody, nil, absent(errNoWebsite)},
+	{"DeleteBucketReplication", "DELETE /bucket?replication", "",
+		auth.PutReplicationConfigurationAction, noBody, nil, (*request).deleteAbsent},
 	{"DeleteBucketWebsite", "DELETE /bucket?website", "",
-		auth.DeleteBucketWebsiteAction, noBody, nil, by(ctl.DeleteBucketWebsite)},
+		auth.DeleteBucketWebsiteAction, noBody, nil, (*request).deleteAbsent},
 
 	{"GetBucketAcl", "GET /bucket?acl", "", auth.GetBucketAclAction, noBody, nil, by(ctl.GetBucketAcl)},
 	{"GetBucketCors", "GET /bucket?cors", "", auth.GetBucketCorsAction, noBody, nil, by(ctl.GetBucketCors)},
@@ -117,11 +131,12 @@ var operations = []operation{
 	{"GetBucketPolicy", "GET /bucket?policy", "", auth.GetBucketPolicyAction, noBody, nil, (*request).getPolicy},
 	{"GetBucketPolicyStatus", "GET /bucket?policyStatus", "",
 		auth.GetBucketPolicyStatusAction, noBody, nil, by(ctl.GetBucketPolicyStatus)},
-	{"GetBucketTagging", "GET /bucket?tagging", "", auth.GetBucketTaggingAction, noBody, nil, by(ctl.GetBucketTagging)},
+	{"GetBucketTagging", "GET /bucket?tagging", "",
+		auth.GetBucketTaggingAction, noBody, nil, sortedTags(ctl.GetBucketTagging)},
 	{"GetBucketVersioning", "GET /bucket?versioning", "",
 		auth.GetBucketVersioningAction, noBody, nil, by(ctl.GetBucketVersioning)},
 	{"GetObjectLockConfiguration", "GET /bucket?object-lock", "",
-		auth.GetBucketObjectLockConfigurationAction, noBody, nil, by(ctl.GetObjectLockConfiguration)},
+		auth.GetBucketObjectLockConfigurationAction, noBody, nil, (*request).getLockConfiguration},
 	{"ListMultipartUploads", "GET /bucket?uploads", listInputs + "key-marker upload-id-marker max-uploads",
 		auth.ListBucketMultipartUploadsAction, noBody, nil, by(ctl.ListMultipartUploads)},
 	{"ListObjectVersions", "GET /bucket?versions", listInputs + "key-marker version-id-marker max-keys",
@@ -177,7 +192,7 @@ var operations = []operation{
 	{"GetObjectRetention", "GET /bucket/key?retention", "versionId",
 		auth.GetObjectRetentionAction, noBody, nil, by(ctl.GetObjectRetention)},
 	{"GetObjectTagging", "GET /bucket/key?tagging", "versionId",
-		auth.GetObjectTaggingAction, noBody, nil, by(ctl.GetObjectTagging)},
+		auth.GetObjectTaggingAction, noBody, nil, sortedTags(ctl.GetObjectTagging)},
 	{"ListParts", "GET /bucket/key?uploadId", "max-parts part-number-marker" + putEcho + customerInputs,
 		auth.ListMultipartUploadPartsAction, noBody, nil, by(ctl.ListParts)},
 	{"GetObject", "GET /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.GetObject)},
@@ -289,14 +304,22 @@ func (r *request) checkID() error {
 
 // takes reports whether the operation accepts the named query parameter or header. Header names must be in lowercase.
 func (op *operation) takes(name string) bool {
+	if op.selectedBy(name) {
+		return true
+	}
+	document := slices.Contains([]bodyKind{optionalBody, requiredBody, summedBody}, op.body)
+	return lists(op.inputs, name) || document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name)
+}
+
+// selectedBy reports whether a query parameter is part of the operation's route.
+func (op *operation) selectedBy(name string) bool {
 	_, query, _ := strings.Cut(op.route, "?")
 	for selector := range strings.SplitSeq(query, "&") {
 		if selector, _, _ = strings.Cut(selector, "="); selector == name && name != "" {
 			return true
 		}
 	}
-	document := slices.Contains([]bodyKind{optionalBody, requiredBody, summedBody}, op.body)
-	return lists(op.inputs, name) || document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name)
+	return false
 }
 
 // lists reports whether name matches an entry in inputs, a space-separated list in which a trailing * is a wildcard.

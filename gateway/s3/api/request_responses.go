@@ -3,6 +3,8 @@ package api
 import (
 	"bytes"
 	"encoding/xml"
+	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,10 +29,12 @@ type (
 		LastModified string
 	}
 	listedVersion struct {
+		XMLName xml.Name `xml:"Version"`
 		plainVersion
 		LastModified string
 	}
 	listedMarker struct {
+		XMLName xml.Name `xml:"DeleteMarker"`
 		types.DeleteMarkerEntry
 		LastModified string
 	}
@@ -44,15 +48,17 @@ func listed(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (
 		case s3response.ListObjectsResult:
 			res.Data = struct {
 				s3response.ListObjectsResult
-				Contents []listedObject
-			}{list, listedObjects(list.Contents)}
+				Contents     []listedObject
+				EncodingType types.EncodingType `xml:",omitempty"`
+			}{list, listedObjects(list.Contents), list.EncodingType}
 		case s3response.ListObjectsV2Result:
 			res.Data = struct {
 				s3response.ListObjectsV2Result
-				Contents []listedObject
-			}{list, listedObjects(list.Contents)}
+				Contents     []listedObject
+				EncodingType types.EncodingType `xml:",omitempty"`
+			}{list, listedObjects(list.Contents), list.EncodingType}
 		case s3response.ListVersionsResult:
-			res.Data = listedVersions(list)
+			res.Data = listedVersions(list, r.markers)
 		}
 		return res, err
 	}
@@ -66,19 +72,46 @@ func listedObjects(objects []s3response.Object) []listedObject {
 	return all
 }
 
-func listedVersions(list s3response.ListVersionsResult) any {
-	out := struct {
+// listedVersions interleaves versions and delete markers in listing order, as S3 does. markers gives the kind of each
+// entry.
+func listedVersions(list s3response.ListVersionsResult, markers []bool) any {
+	var entries []any
+	for _, marker := range markers {
+		if marker {
+			m := list.DeleteMarkers[0]
+			list.DeleteMarkers = list.DeleteMarkers[1:]
+			entries = append(entries, listedMarker{DeleteMarkerEntry: m, LastModified: listTime(m.LastModified)})
+		} else {
+			v := list.Versions[0]
+			list.Versions = list.Versions[1:]
+			entries = append(entries, listedVersion{plainVersion: plainVersion(v), LastModified: listTime(v.LastModified)})
+		}
+	}
+	return struct {
 		s3response.ListVersionsResult
-		DeleteMarker []listedMarker
-		Version      []listedVersion
-	}{ListVersionsResult: list}
-	for _, m := range list.DeleteMarkers {
-		out.DeleteMarker = append(out.DeleteMarker, listedMarker{m, listTime(m.LastModified)})
+		EncodingType types.EncodingType `xml:",omitempty"`
+		Entries      []any
+	}{list, list.EncodingType, entries}
+}
+
+// sortedTags wraps a versitygw controller that returns tags in random order, and sorts them by key.
+func sortedTags(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
+	return func(r *request) (*response, error) {
+		res, err := controller(r.controller, r)
+		if doc, ok := res.Data.(s3response.Tagging); ok {
+			slices.SortFunc(doc.TagSet.Tags, func(a, b s3response.Tag) int { return strings.Compare(a.Key, b.Key) })
+		}
+		return res, err
 	}
-	for _, v := range list.Versions {
-		out.Version = append(out.Version, listedVersion{plainVersion(v), listTime(v.LastModified)})
+}
+
+// getLockConfiguration removes the empty <Rule> that versitygw reports for a bucket without a default retention.
+func (r *request) getLockConfiguration() (*response, error) {
+	res, err := r.controller.GetObjectLockConfiguration(r)
+	if config, _ := res.Data.(*types.ObjectLockConfiguration); config != nil && config.Rule.DefaultRetention == nil {
+		config.Rule = nil
 	}
-	return out
+	return res, err
 }
 
 // objectParts is the ObjectParts attribute. It replaces versitygw's type, which is missing the total part count.
@@ -101,6 +134,9 @@ func (r *request) getAttributes() (*response, error) {
 	r.Request().Header.Del(name)
 	r.Request().Header.Set(name, list)
 	res, err := r.controller.GetObjectAttributes(r)
+	if modified := parseDate(text(res.Headers["Last-Modified"])); modified != nil { // versitygw uses an obsolete format
+		res.Headers["Last-Modified"] = new(modified.Format(http.TimeFormat))
+	}
 	if attributes, ok := res.Data.(s3response.GetObjectAttributesResponse); ok {
 		res.Data = struct {
 			XMLName xml.Name `xml:"GetObjectAttributesResponse"`

@@ -224,7 +224,7 @@ func testUnknownInputs(w *wire) {
 		for _, h := range []string{
 			"x-amz-write-offset-bytes: 8", "x-amz-rename-source: /a/b", "x-amz-future: 1", "x-minio-force-delete: true",
 			"x-amz-server-side-encryption-future: 1", "x-amz-acl: public-read", "x-amz-mfa: 1 2",
-			"x-amz-grant-read: id=alice", "x-amz-storage-class: GLACIER", "x-amz-copy-source-range: bytes=0-1",
+			"x-amz-grant-read: id=alice", "x-amz-copy-source-range: bytes=0-1",
 		} {
 			name, value, _ := strings.Cut(h, ": ")
 			w.want("NotImplemented", "PUT /k", "new", h)
@@ -327,7 +327,7 @@ func testDocuments(w *wire) {
 func testForms(w *wire) {
 	for _, w.virtual = range []bool{false, true} {
 		for _, field := range []string{
-			"acl=public-read", "x-amz-storage-class=GLACIER", "x-amz-server-side-encryption-future=1",
+			"acl=public-read", "x-amz-server-side-encryption-future=1",
 			"x-amz-object-lock-legal-hold=ON", "x-amz-tagging=a=1", "If-None-Match=*", "redirect=/done",
 		} {
 			w.post("NotImplemented", "key=k", field)
@@ -356,7 +356,7 @@ func testWriteConditions(w *wire) {
 		}
 	}
 	w.want("NoSuchKey", "PUT /missing", "", w.source("from"), "If-Match: *")
-	w.want("304", "PUT /k", "", w.source("from"), "x-amz-copy-source-if-modified-since: "+future)
+	w.want("PreconditionFailed", "PUT /k", "", w.source("from"), "x-amz-copy-source-if-modified-since: "+future)
 	w.want("InvalidArgument", "PUT /k", "", w.source("from"), "x-amz-copy-source-if-unmodified-since: yesterday")
 	for _, h := range []string{"If-Match: 0123", "x-amz-if-match-size: 1", "x-amz-if-match-last-modified-time: " + future} {
 		w.want("PreconditionFailed", "DELETE /k", "", h)

@@ -96,7 +96,7 @@ func New(cfg Config) (*Server, error) {
 	if s.backend.kms, err = openKMS(s.backend.ctx, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
 		return nil, err
 	}
-	first := []s3api.Option{s3api.WithMiddleware("/", closeAfterChunks)}
+	first := []s3api.Option{s3api.WithMiddleware("/", closeAfterChunks), s3api.WithMiddleware("/", newHealth(&cfg).handle)}
 	if cfg.Region == "" {
 		other := &regions{handlers: map[string]fasthttp.RequestHandler{}}
 		other.build = func(region string) (*fiber.App, error) { return s.newApp(&cfg, region) }
@@ -107,6 +107,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.app.Server().Name = "Zeph" // for the Server response header
 	s.app.Server().IdleTimeout = idleTimeout
+	s.app.Server().DisablePreParseMultipartForm = true // an object may itself have the content type of a form
 	return s, nil
 }
 
@@ -114,13 +115,10 @@ func New(cfg Config) (*Server, error) {
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
 	controller := controllers.New(s.backend, s.backend.access, nil, nil, nil, false, false, cfg.Domain, 0)
-	requests := &router{s.backend, controller, root, region, cfg.Domain, cfg.Origin}
-	presigned := &oldPresigned{s.backend.access, region}
+	requests := &router{s.backend, controller, root, region, cfg.Domain, cfg.Origin, cfg.Region == ""}
 	options := append(more,
 		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
-		s3api.WithMiddleware("/", s.backend.access.simplify), s3api.WithMiddleware("/", presigned.handle),
-		s3api.WithMiddleware("/", requests.handle))
-	options = append(options, healthChecks()...)
+		s3api.WithMiddleware("/", s.backend.access.simplify), s3api.WithMiddleware("/", requests.handle))
 	if cfg.Origin != "" {
 		options = append(options, s3api.WithCORSAllowOrigin(cfg.Origin))
 	}
@@ -143,18 +141,6 @@ func closeAfterChunks(ctx fiber.Ctx) error {
 		ctx.Response().Header.SetConnectionClose()
 	}
 	return err
-}
-
-// healthChecks serves MinIO's health endpoints, which many Docker Compose files probe. The paths cannot collide with a
-// bucket name, because no bucket can be named minio/health.
-func healthChecks() []s3api.Option {
-	var all []s3api.Option
-	for _, check := range []string{"live", "ready", "cluster"} {
-		for _, method := range []string{fiber.MethodGet, fiber.MethodHead} {
-			all = append(all, s3api.WithRoute(method, "/minio/health/"+check, func(ctx fiber.Ctx) error { return ctx.SendStatus(fiber.StatusOK) }))
-		}
-	}
-	return all
 }
 
 // appOf extracts the unexported HTTP server from versitygw, so that the gateway can serve on its own listener.

@@ -50,19 +50,23 @@ var groups = []func(*integration.TestState){
 	integration.TestPutObjectLegalHold, integration.TestGetObjectLegalHold, integration.TestAccessControl, integration.TestRouter,
 	integration.TestPostObject, integration.TestUnsignedStreaminPayloadTrailer, integration.TestSignedStreaminPayload,
 	integration.TestSignedStreaminPayloadTrailer, integration.TestPublicBuckets, integration.TestVersioning,
-	integration.TestGatewayIAM, integration.TestServer,
+	integration.TestGatewayIAM, integration.TestServer, integration.TestCORSMiddleware,
 }
 
 // runFlow runs versitygw's tests with limited parallelism. The versitygw command offers only one test at a time, which
 // is slow because some tests sleep for seconds, or a hundred at a time, which would overload a busy machine until
 // requests hit their 10 s timeout.
 func runFlow() {
-	state := integration.NewTestState(context.Background(), integration.NewS3Conf(
+	conf := integration.NewS3Conf(
 		integration.WithEndpoint(os.Getenv("URL")), integration.WithRegion(os.Getenv("AWS_DEFAULT_REGION")),
 		integration.WithAccess(os.Getenv("AWS_ACCESS_KEY_ID")), integration.WithSecret(os.Getenv("AWS_SECRET_ACCESS_KEY")),
 		integration.WithVersioningEnabled(),
-	), false)
+	)
+	// The tests that count buckets run first, because a test that is expected to fail may leave its bucket behind.
+	state := integration.NewTestState(context.Background(), conf, false)
 	integration.TestListBuckets(state)
+	state.Wait()
+	state = integration.NewTestState(context.Background(), conf, false)
 	var flows errgroup.Group
 	flows.SetLimit(6)
 	for _, group := range groups {

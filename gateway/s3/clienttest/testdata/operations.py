@@ -78,7 +78,11 @@ def buckets():
     call("GetBucketLifecycle", lambda a: a["Rules"][0]["Expiration"] == {"Days": 7})
     call("DeleteBucketLifecycle")
     call("PutBucketWebsite", WebsiteConfiguration={"IndexDocument": {"Suffix": "index.html"}})
-    call("GetBucketWebsite", lambda a: a["IndexDocument"]["Suffix"] == "index.html")
+    for operation, code in (("GetBucketWebsite", "NoSuchWebsiteConfiguration"),
+                            ("GetBucketReplication", "ReplicationConfigurationNotFoundError")):
+        call(operation, lambda a: False)
+        if results[operation] == code:
+            results[operation] = "yes"
     call("DeleteBucketWebsite")
 
 

@@ -1,0 +1,331 @@
+package api
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/sha1"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/signer"
+	"github.com/versity/versitygw/auth"
+)
+
+func TestDetails(t *testing.T) {
+	base := serve(t)
+	for name, test := range map[string]func(*wire){
+		"v2-headers": testV2Headers, "v2-urls": testV2URLs, "signed-forms": testSignedForms, "listings": testListings,
+		"storage-classes": testStorageClasses, "part-checksums": testPartChecksums, "create-again": testCreateAgain,
+		"default-retention": testDefaultRetention, "unconfigured": testUnconfigured, "health": testHealth,
+		"responses": testResponses,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := base
+			w.T, w.bucket = t, name
+			w.want("200", "PUT /", "")
+			w.want("200", "PUT /k", "precious")
+			test(&w)
+		})
+	}
+}
+
+// signV2 returns the version 2 signature of a string to sign, given as its lines.
+func signV2(lines ...string) string {
+	mac := hmac.New(sha1.New, []byte(testSecret))
+	io.WriteString(mac, strings.Join(lines, "\n"))
+	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
+
+func testV2Headers(w *wire) {
+	now, path := time.Now().UTC().Format(http.TimeFormat), "/"+w.bucket
+	date := "Date: " + now
+	by := func(user string, lines ...string) string {
+		return "Authorization: AWS " + user + ":" + signV2(lines...)
+	}
+	for _, w.virtual = range []bool{false, true} {
+		c := w.as(nobody)
+		c.want("200", "PUT /a%20b", "hi", date, "Content-Type: text/plain", "X-Amz-Meta-B: 2", "x-amz-meta-a: 1",
+			"x-amz-meta-b: 3", by(root, "PUT", "", "text/plain", now, "x-amz-meta-a:1", "x-amz-meta-b:2,3", path+"/a%20b"))
+		w.has(w.send("GET /a%20b", "").header.Get("x-amz-meta-b"), "2,3")
+		c.want("200", "GET /?versions&prefix=a", "", "x-amz-date: "+now,
+			by(root, "GET", "", "", "", "x-amz-date:"+now, path+"/?versions"))
+		for _, query := range []string{"", "?attributes"} { // clients disagree about newer subresources
+			c.want("200", "GET /k?attributes", "", date, "x-amz-object-attributes: ETag",
+				by(root, "GET", "", "", now, "x-amz-object-attributes:ETag", path+"/k"+query))
+		}
+		put := by(root, "PUT", "", "", now, path+"/k")
+		c.want("SignatureDoesNotMatch", "PUT /k", "new", date, put, "x-amz-tagging: a=1")
+		c.want("SignatureDoesNotMatch", "PUT /k?x-amz-tagging=a", "new", date, put)
+		c.want("SignatureDoesNotMatch", "PUT /k?tagging", "new", date, put)
+		c.want("RequestTimeTooSkewed", "PUT /k", "new", "Date: Mon, 01 Jan 2001 00:00:00 GMT", put)
+		c.want("AccessDenied", "PUT /k", "new", put)
+		c.want("AccessDenied", "PUT /k", "new", date, by(alice, "PUT", "", "", now, path+"/k"))
+		c.want("InvalidAccessKeyId", "PUT /k", "new", date, by("bob"))
+		c.want("InvalidArgument", "PUT /k", "new", date, "Authorization: AWS root")
+		hash := "x-amz-content-sha256:" + strings.Repeat("0", 64)
+		c.want("XAmzContentSHA256Mismatch", "PUT /k", "new", date, hash, by(root, "PUT", "", "", now, hash, path+"/k"))
+	}
+	w.intact()
+}
+
+func testV2URLs(w *wire) {
+	presign := func(left time.Duration, method, kind string, rest ...string) string {
+		expires := fmt.Sprint(time.Now().Add(left).Unix())
+		signature := signV2(append([]string{method, "", kind, expires}, rest...)...)
+		return "AWSAccessKeyId=root&Expires=" + expires + "&Signature=" + url.QueryEscape(signature)
+	}
+	const year = 365 * 24 * time.Hour
+	for _, w.virtual = range []bool{false, true} {
+		c, path := w.as(nobody), "/"+w.bucket
+		put := "PUT /a?content-type=image/png&x-amz-meta-a=1&" + presign(year, "PUT", "image/png", "x-amz-meta-a:1", path+"/a")
+		c.want("200", put, "hi", "Content-Type: image/png", "x-amz-meta-a: 1")
+		c.want("200", put, "hi")
+		w.has(fmt.Sprint(w.send("HEAD /a", "").header), "[image/png]", "X-Amz-Meta-A:[1]")
+		c.want("SignatureDoesNotMatch", put, "hi", "Content-Type: text/html")
+		c.want("SignatureDoesNotMatch", put, "hi", "x-amz-meta-a: 2")
+		plain := "PUT /k?" + presign(year, "PUT", "", path+"/k")
+		c.want("SignatureDoesNotMatch", plain+"&Content-Type=text/html", "new")
+		c.want("SignatureDoesNotMatch", plain+"&X-Amz-Copy-Source="+w.bucket+"/a", "")
+		c.want("AccessDenied", plain+"&legal-hold", "")
+		c.want("AccessDenied", "PUT /k?"+presign(-time.Minute, "PUT", "", path+"/k"), "new")
+		c.want("200", "GET /?list-type=2&prefix=a&"+presign(year, "GET", "", path+"/"), "")
+	}
+	w.intact()
+}
+
+// formBytes returns a form with the boundary "cut". A field named file gets the file name a.txt.
+func formBytes(fields ...string) []byte {
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body) // writes to a buffer cannot fail
+	_ = form.SetBoundary("cut")
+	for _, f := range fields {
+		if name, value, _ := strings.Cut(f, "="); name == "file" {
+			file, _ := form.CreateFormFile(name, "a.txt")
+			_, _ = io.WriteString(file, value)
+		} else {
+			_ = form.WriteField(name, value)
+		}
+	}
+	_ = form.Close()
+	return body.Bytes()
+}
+
+const formType = "Content-Type: multipart/form-data; boundary=cut"
+
+func testSignedForms(w *wire) {
+	policy := func(expiration, more string) string {
+		return base64.StdEncoding.EncodeToString([]byte(`{"expiration":"` + expiration + `-01-01T00:00:00Z","conditions":[` +
+			`{"bucket":"` + w.bucket + `"},["Starts-With","$key","up/a"],["content-length-range",1,2000000]` + more + `]}`))
+	}
+	v2 := func(expiration string) []string {
+		p := policy(expiration, "")
+		return []string{"AWSAccessKeyId=root", "policy=" + p, "signature=" + signV2(p)}
+	}
+	v4 := func(expiration string) []string { // signed long ago, for another region
+		at := time.Now().UTC().AddDate(0, 0, -3)
+		p := policy(expiration, `,["starts-with","$x-amz-algorithm",""],["starts-with","$x-amz-date",""],`+
+			`["starts-with","$x-amz-credential",""]`)
+		return []string{
+			"x-amz-algorithm=AWS4-HMAC-SHA256", "x-amz-date=" + at.Format("20060102T150405Z"),
+			"x-amz-credential=" + signer.GetCredential(root, "mars-1", at, "s3"), "policy=" + p,
+			"x-amz-signature=" + signer.PostPresignSignatureV4(p, at, testSecret, "mars-1"),
+		}
+	}
+	post := func(result string, signature []string, fields ...string) {
+		w.Helper()
+		w.as(nobody).want(result, "POST /", string(formBytes(append(signature, fields...)...)), formType)
+	}
+	for i, sign := range []func(string) []string{v2, v4} {
+		large := strings.Repeat(fmt.Sprint(i), fileMemory+1)
+		post("204", sign("2200"), "key=up/${filename}", "file="+large, "submit=Upload")
+		if got := w.send("GET /up/a.txt", "").body; got != large {
+			w.Errorf("the object has %d bytes, want %d", len(got), len(large))
+		}
+		post("AccessDenied", sign("2001"), "key=up/a", "file=new")
+		post("AccessDenied", sign("2200"), "key=k", "file=new")
+		post("AccessDenied", sign("2200"), "key=up/a", "x-amz-meta-a=1", "file=new")
+		post("EntityTooSmall", sign("2200"), "key=up/a", "file=")
+		fields := sign("2200")
+		fields[len(fields)-1] += "0"
+		post("SignatureDoesNotMatch", fields, "key=up/a", "file=new")
+		post("InvalidArgument", fields[:len(fields)-1], "key=up/a", "file=new")
+	}
+	truncated := strings.TrimSuffix(string(formBytes("key=k", "file=new")), "\r\n--cut--\r\n")
+	w.as(nobody).want("MalformedPOSTRequest", "POST /", truncated, formType)
+	w.intact()
+
+	// PutObject stores a form as it is.
+	form := string(formBytes("file=data"))
+	w.want("200", "PUT /form", form, formType)
+	w.has(w.send("GET /form", "").body, form)
+}
+
+func testListings(w *wire) {
+	w.has(w.want("200", "GET /", "").body, "<Prefix></Prefix>", "<Marker></Marker>")
+	w.has(w.want("200", "GET /?list-type=2&continuation-token=", "").body, "<Prefix></Prefix>", "<ContinuationToken></")
+	w.want("200", "PUT /?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+	w.want("204", "DELETE /k", "")
+	w.want("200", "PUT /k", "")
+	w.want("200", "PUT /l%20m+", "")
+	doc := w.want("200", "GET /?versions&encoding-type=url", "").body
+	w.has(doc, "<Key>l%20m%2B</Key>", "<KeyMarker></KeyMarker>")
+	order := regexp.MustCompile("<(Version|DeleteMarker)>").FindAllString(doc, -1)
+	w.has(strings.Join(order, ""), "<Version><DeleteMarker><Version><Version>")
+}
+
+func testStorageClasses(w *wire) {
+	const class = classHeader + ": GLACIER"
+	w.want("InvalidStorageClass", "PUT /k", "new", classHeader+": COLD")
+	w.post("InvalidStorageClass", "key=k", classHeader+"=COLD")
+	w.want("200", "PUT /put", "hi", class)
+	w.post("204", "key=posted", classHeader+"=GLACIER")
+	w.want("200", "PUT /k", "", w.source("k"), class)
+	w.want("200", "PUT /copy", "", w.source("k"))
+	upload := "/parts?uploadId=" + w.element(w.want("200", "POST /parts?uploads", "", class).body, "UploadId")
+	for _, line := range []string{"GET /?prefix=put", "GET /?versions&prefix=put", "GET /?uploads", "GET " + upload} {
+		w.has(w.want("200", line, "").body, "<StorageClass>GLACIER<")
+	}
+	w.complete(upload, "")
+	for key, want := range map[string]string{"put": "GLACIER", "posted": "GLACIER", "k": "GLACIER", "parts": "GLACIER", "copy": "STANDARD"} {
+		w.has(w.want("200", "GET /"+key, "").header.Get(classHeader), want)
+		w.has(w.want("200", "GET /"+key+"?attributes", "", "x-amz-object-attributes: StorageClass").body, want)
+	}
+	w.intact()
+}
+
+// complete uploads "hi" as the only part of an upload, and completes it. more is added to the part's XML element.
+func (w *wire) complete(upload, more string, headers ...string) {
+	etag := w.want("200", "PUT "+upload+"&partNumber=1", "hi", headers...).header.Get("ETag")
+	w.want("200", "POST "+upload, "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"+etag+"</ETag>"+more+
+		"</Part></CompleteMultipartUpload>")
+}
+
+func testPartChecksums(w *wire) {
+	const sum = "2JMqrA=="
+	for _, encryption := range []string{"", "AES256"} {
+		begun := w.want("200", "POST /p?uploads", "", "x-amz-checksum-algorithm: CRC32", sseHeader+": "+encryption)
+		w.complete("/p?uploadId="+w.element(begun.body, "UploadId"), "<ChecksumCRC32>"+sum+"</ChecksumCRC32>",
+			"x-amz-checksum-crc32: "+sum)
+		w.has(fmt.Sprint(w.want("206", "GET /p?partNumber=1", "", "x-amz-checksum-mode: ENABLED").header),
+			"Crc32:["+sum+"]", "[COMPOSITE]")
+		w.has(w.want("200", "GET /p", "", "x-amz-checksum-mode: ENABLED").header.Get("x-amz-checksum-crc32"), "-1")
+	}
+}
+
+func testCreateAgain(w *wire) {
+	w.want("200", "PUT /", "")
+	w.want("BucketAlreadyOwnedByYou", "PUT /", "", "x-amz-bucket-object-lock-enabled: true")
+	w.want("BucketAlreadyOwnedByYou", "PUT /", "", "x-amz-object-ownership: ObjectWriter")
+	w.intact()
+	w.bucket += "-public"
+	for range 2 {
+		w.want("200", "PUT /", "", "x-amz-object-ownership: ObjectWriter", "x-amz-acl: public-read")
+	}
+	w.as(nobody).want("200", "GET /", "")
+	w.want("200", "PUT /", "")
+	w.as(nobody).want("AccessDenied", "GET /", "")
+}
+
+func testDefaultRetention(w *wire) {
+	w.bucket += "-locked"
+	w.want("200", "PUT /", "", "x-amz-bucket-object-lock-enabled: true")
+	if doc := w.want("200", "GET /?object-lock", "").body; strings.Contains(doc, "Rule") {
+		w.Errorf("a bucket without a default retention has %s", doc)
+	}
+	put := func() string { return w.want("200", "PUT /k", "").header.Get("x-amz-version-id") }
+	first, second := put(), put()
+	w.want("200", "PUT /?object-lock", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>"+
+		"<DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
+	w.want("AccessDenied", "DELETE /k?versionId="+put(), "")
+	w.want("204", "DELETE /k?versionId="+first, "")
+	w.want("200", "POST /?delete", "<Delete><Object><Key>k</Key><VersionId>"+second+"</VersionId></Object></Delete>")
+}
+
+func testUnconfigured(w *wire) {
+	for line, result := range map[string]string{
+		"GET /?accelerate": "200", "GET /?logging": "200", "GET /?notification": "200", "GET /?requestPayment": "200",
+		"GET /?website": "NoSuchWebsiteConfiguration", "GET /?replication": "ReplicationConfigurationNotFoundError",
+		"GET /?cors": "NoSuchCORSConfiguration", "GET /?object-lock": "ObjectLockConfigurationNotFoundError",
+		"GET /?tagging": "NoSuchTagSet", "DELETE /?website": "204", "DELETE /?replication": "204",
+	} {
+		w.want(result, line, "")
+		w.as(alice).want("AccessDenied", line, "")
+	}
+	w.has(w.send("GET /?requestPayment", "").body, "<Payer>BucketOwner</Payer>")
+	w.want("NotImplemented", "PUT /?logging", "<BucketLoggingStatus/>")
+	w.intact()
+}
+
+func testHealth(w *wire) {
+	w.bucket = "minio"
+	for _, check := range []string{"live", "ready", "cluster", "cluster/read"} {
+		w.as(nobody).want("200", "GET /health/"+check, "")
+	}
+	w.want("NoSuchBucket", "GET /health/live", "")
+}
+
+func testResponses(w *wire) {
+	etag := w.want("200", "PUT /k", "", "x-amz-tagging: d=&c=&b=&a=&e=", "Cache-Control: max-age=1").header.Get("ETag")
+	keys := regexp.MustCompile("<Key>(.)").FindAllString(w.send("GET /k?tagging", "").body, -1)
+	w.has(strings.ReplaceAll(strings.Join(keys, ""), "<Key>", ""), "abcde")
+	w.has(fmt.Sprint(w.want("304", "GET /k", "", "If-None-Match: "+etag).header), etag, "max-age=1", "Last-Modified")
+	w.want("PreconditionFailed", "PUT /copy", "", w.source("k"), "x-amz-copy-source-if-none-match: "+etag)
+}
+
+func FuzzForm(f *testing.F) {
+	f.Add(formBytes("key=${filename}", "X-Amz-Meta-A=1", "x-amz-meta-a=2", "file=data", "submit=1"))
+	f.Add(formBytes("file=1", "file=2"))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		fields, file, err := readForm(bytes.NewReader(body), "cut")
+		if err != nil {
+			return
+		}
+		defer file.Close()
+		data, err := io.ReadAll(file)
+		if err != nil || int64(len(data)) != file.size || !bytes.Contains(body, data) {
+			t.Errorf("got a file of %d bytes with %q, %v", file.size, data, err)
+		}
+		for name := range fields {
+			if name == "file" || name != strings.ToLower(name) {
+				t.Errorf("got the field %q", name)
+			}
+		}
+	})
+}
+
+// FuzzFormPolicy checks that lowerOperators does not change the meaning of a policy that is already valid.
+func FuzzFormPolicy(f *testing.F) {
+	for _, operator := range []string{"eq", "EQ", `\u0065q`, `\u006A`} {
+		f.Add(`{"expiration":"2200-01-01T00:00:00Z","conditions":[{"bucket":"b"},["`+operator+`","$key","K"]]}`, "K")
+	}
+	f.Fuzz(func(t *testing.T, doc, key string) {
+		allows := func(encoded string) (valid, allowed bool) {
+			p, err := auth.ParsePOSTPolicyBase64(encoded)
+			return err == nil, err == nil && p.Evaluate(auth.PostPolicyEvalInput{Bucket: "b", Key: key}) == nil
+		}
+		encoded := base64.StdEncoding.EncodeToString([]byte(doc))
+		valid, before := allows(encoded)
+		if _, after := allows(lowerOperators(encoded)); valid && before != after {
+			t.Errorf("the result changed from %v to %v", before, after)
+		}
+	})
+}
+
+func FuzzAuthorizationV2(f *testing.F) {
+	f.Add("AWS a:b:c")
+	f.Add("AWS :")
+	f.Fuzz(func(t *testing.T, header string) {
+		key, signature, err := parseAuthorizationV2(header)
+		if err == nil && (key == "" || signature == "" || !strings.Contains(header, key+":"+signature)) {
+			t.Errorf("got %q and %q", key, signature)
+		}
+	})
+}

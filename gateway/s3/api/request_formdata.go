@@ -1,0 +1,151 @@
+package api
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"mime/multipart"
+	"os"
+	"strings"
+
+	"github.com/versity/versitygw/s3err"
+)
+
+const (
+	// s3Fields are the form fields that have a meaning in S3.
+	s3Fields = gatedFields + " " + fieldsV2 + " bucket key acl tagging content-* cache-control expires success_action_*"
+
+	maxFields  = 1 << 20 // total bytes in the names and values of a form's fields
+	fileMemory = 1 << 20 // a larger file is buffered on disk
+)
+
+// readForm reads the body of a form upload. It returns the fields by lowercase name, with ${filename} expanded, and the
+// file, which the caller must close.
+//
+// S3 ignores everything that follows the file. readForm does so only for fields that mean nothing to S3, such as a
+// submit button, because some clients send the file first.
+func readForm(body io.Reader, boundary string) (fields map[string]string, file *formFile, err error) {
+	f := &form{fields: inputSet{}, budget: maxFields}
+	parts := multipart.NewReader(body, boundary)
+	for err == nil {
+		var part *multipart.Part
+		if part, err = parts.NextRawPart(); err == nil {
+			err = f.add(part)
+		}
+	}
+	if err == io.EOF && f.file != nil {
+		if err = f.expand(); err == nil {
+			return f.fields, f.file, nil
+		}
+	}
+	if f.file != nil {
+		f.file.Close()
+	}
+	var rejected s3err.S3Error
+	var disk *fs.PathError
+	switch {
+	case err == io.EOF:
+		err = s3err.GetInvalidArgumentErr(s3err.InvalidArgPOSTFileRequired, "0")
+	case errors.As(err, &disk):
+		err = fmt.Errorf("buffer the file of a form: %w", err)
+	case !errors.As(err, &rejected):
+		err = s3err.GetAPIError(s3err.ErrMalformedPOSTRequest)
+	}
+	return nil, nil, err
+}
+
+var errFieldsTooLarge = invalid("MaxPostPreDataLengthExceededError", "The fields of the form exceed %d bytes.", maxFields)
+
+// form is an upload form that is being read.
+type form struct {
+	fields inputSet
+	file   *formFile // nil until the file has been reached
+	budget int       // bytes left for further fields
+}
+
+// add reads one part of the form. The file may be an ordinary field without a file name, which is how some scripts send
+// it. Python's requests library, on the other hand, can give every field its own name as a file name.
+func (f *form) add(part *multipart.Part) error {
+	name, filename := strings.ToLower(part.FormName()), part.FileName()
+	switch {
+	case name == "":
+		return s3err.GetAPIError(s3err.ErrMalformedPOSTRequest)
+	case name == "file" || filename != "" && filename != part.FormName():
+		if f.file != nil {
+			return s3err.GetInvalidArgumentErr(s3err.InvalidArgPOSTFileRequired, "2")
+		}
+		f.file = &formFile{name: filename[strings.LastIndexByte(filename, '\\')+1:]}
+		return f.file.fill(part)
+	}
+	data, err := io.ReadAll(io.LimitReader(part, int64(f.budget)+1))
+	if err != nil {
+		return err
+	}
+	if f.budget -= len(name) + len(data); f.budget < 0 {
+		return errFieldsTooLarge
+	}
+	value := string(data)
+	if earlier, ok := f.fields[name]; ok && strings.HasPrefix(name, "x-amz-meta-") {
+		value = earlier + "," + value
+	}
+	if lists(s3Fields, name) {
+		return f.fields.add(name, value)
+	}
+	if f.file == nil {
+		f.fields[name] = value
+	}
+	return nil
+}
+
+// expand replaces ${filename} in the fields.
+func (f *form) expand() error {
+	const variable = "${filename}"
+	for name, value := range f.fields {
+		if f.budget -= strings.Count(value, variable) * len(f.file.name); f.budget < 0 {
+			return errFieldsTooLarge
+		}
+		f.fields[name] = strings.ReplaceAll(value, variable, f.file.name)
+	}
+	return nil
+}
+
+// formFile is the file of an upload form. It is buffered, because the form's policy needs its size in advance.
+type formFile struct {
+	io.Reader
+	name string // base name of the file; empty if the client sent none
+	size int64
+	disk *os.File // holds the data beyond fileMemory; nil for a small file
+}
+
+// fill buffers the file's data.
+func (f *formFile) fill(data io.Reader) error {
+	head, err := io.ReadAll(io.LimitReader(data, fileMemory))
+	if f.Reader, f.size = bytes.NewReader(head), int64(len(head)); err != nil || f.size < fileMemory {
+		return err
+	}
+	if f.disk, err = os.CreateTemp("", "zeph-s3-form-"); err != nil {
+		return err
+	}
+	if err := os.Remove(f.disk.Name()); err != nil { // the open file stays usable, and a crash leaves nothing behind
+		return err
+	}
+	n, err := io.Copy(f.disk, io.LimitReader(data, maxUpload-f.size+1))
+	if f.size += n; f.size > maxUpload {
+		return s3err.GetEntityTooLargeErr(f.size, maxUpload)
+	}
+	f.Reader = io.MultiReader(f.Reader, io.NewSectionReader(f.disk, 0, n))
+	return err
+}
+
+// Length returns the file's size.
+func (f *formFile) Length() int64 { return f.size }
+
+// Close releases the file's disk space.
+func (f *formFile) Close() error {
+	if f.disk == nil {
+		return nil
+	}
+	return f.disk.Close()
+}

@@ -1,0 +1,124 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/gofiber/fiber/v3"
+
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// healthPrefix starts the paths of MinIO's health checks, which many Compose files and load balancers probe.
+const healthPrefix = "/minio/health/"
+
+const (
+	healthAge     = time.Second     // how long a result is reused, because anyone can request a check
+	healthTimeout = 5 * time.Second // how long the cluster has to respond
+)
+
+// health serves MinIO's health checks.
+type health struct {
+	domain string // Config.Domain
+	state  recent[poolHealth]
+}
+
+// poolHealth holds the reason why each check fails, or nil if it passes.
+type poolHealth struct{ ready, read, write error }
+
+func newHealth(cfg *Config) *health {
+	h := &health{domain: cfg.Domain}
+	h.state.read = func(ctx context.Context) (poolHealth, error) { return checkPool(ctx, cfg.Client, cfg.Pool), nil }
+	return h
+}
+
+// handle is a middleware that serves health checks. Signed and virtual-hosted requests for the same paths are S3
+// requests for objects.
+func (h *health) handle(ctx fiber.Ctx) error {
+	check, ok := strings.CutPrefix(ctx.Path(), healthPrefix)
+	if !ok {
+		return ctx.Next()
+	}
+	if r := (&request{Ctx: ctx, router: &router{domain: h.domain}}); !r.reads() || r.signed() || r.hostBucket() != "" {
+		return ctx.Next()
+	}
+	state := func() poolHealth {
+		s, _ := h.state.get(time.Now().Add(-healthAge)) // the read never fails
+		return s
+	}
+	var err error
+	switch check {
+	case "live":
+	case "ready":
+		err = state().ready
+	case "cluster":
+		err = state().write
+	case "cluster/read":
+		err = state().read
+	default:
+		return ctx.Next()
+	}
+	if err != nil {
+		return ctx.Status(http.StatusServiceUnavailable).SendString(err.Error() + "; see zeph status\n")
+	}
+	return ctx.Status(http.StatusOK).Send(nil)
+}
+
+// checkPool determines whether a pool can serve requests. It reads from the pool as well as consulting the osdmap,
+// because the monitors are slow to notice when all OSDs fail at once.
+func checkPool(ctx context.Context, c *client.Client, name string) poolHealth {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	defer cancel()
+	pool, err := c.Pool(ctx, name)
+	if err == nil {
+		_, err = pool.Stat(ctx, "buckets")
+	}
+	if err != nil && !errors.Is(err, client.ErrNotFound) {
+		err = errors.New("the pool does not respond")
+		return poolHealth{err, err, err}
+	}
+	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	if err != nil {
+		err = errors.New("the monitors do not respond")
+	} else {
+		err = checkPGs(m, name)
+	}
+	if err == nil && (pool.IsFull() || m.Has(osdmap.FlagPauseWrite)) {
+		return poolHealth{write: errors.New("the pool is full, or writes are paused")}
+	}
+	return poolHealth{read: err, write: err}
+}
+
+// checkPGs returns an error if a PG of the pool has too few OSDs to serve clients.
+func checkPGs(m *osdmap.Map, name string) error {
+	pool, ok := m.PoolNamed(name)
+	if !ok {
+		return errors.New("the pool does not exist")
+	}
+	table, err := placement.NewTable(m)
+	if err != nil {
+		return err
+	}
+	inactive := 0
+	for _, pg := range table.Pool(pool.ID) {
+		up := uint32(0)
+		for _, id := range pg.Acting {
+			if id != osdmap.NoOSD {
+				up++
+			}
+		}
+		if up < pool.MinSize {
+			inactive++
+		}
+	}
+	if inactive > 0 {
+		return fmt.Errorf("%d of the pool's %d PGs have too few OSDs", inactive, pool.PGNum)
+	}
+	return nil
+}
