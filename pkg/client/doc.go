@@ -50,6 +50,7 @@
 //	input.go       reads the input of a Put without blocking past its deadline
 //	striping.go    striped puts
 //	get.go         Stat, Get and ReadAt
+//	chunk.go       ReadChunk
 //	write.go       Apply, and the writes that use it
 //	attrs.go       attributes and the omap
 //	state.go       State: attributes and parts of the omap as of one version

@@ -10,6 +10,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -187,6 +188,8 @@ func expect(steps []wire.Step) int {
 			n += value
 		case s.Op == wire.StepListXattrs:
 			n += value + value/4 // allow for the encoded name and value lengths
+		case s.Op == wire.StepListOmap && s.Length > 0 && s.Length < page/value:
+			n += int(s.Length) * (value + 2*store.MaxRowKey) // allow for the key and the encoded lengths
 		case s.Op.Uses()&wire.GetsBulk != 0:
 			n += page + value
 		}

@@ -79,7 +79,8 @@ func apiError(err error, of subject) error {
 		return invalid("MetadataTooLarge", "%v", err)
 	case errors.Is(err, bucket.ErrOlderGateway):
 		return notImplemented("Cannot %v. Upgrade or stop that gateway, then retry.", err)
-	case errors.Is(err, io.ErrUnexpectedEOF): // returned by the request body when the client's connection breaks
+	case errors.Is(err, bucket.ErrBodyTooLong),
+		errors.Is(err, io.ErrUnexpectedEOF): // returned by the request body when the client's connection breaks
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)
 	case errors.Is(err, client.ErrFull):
 		return s3err.GetAPIError(s3err.ErrNoSpaceLeftOnDevice)

@@ -111,7 +111,8 @@ func (b *s3Backend) putPart(
 	if err != nil {
 		return none, nil, err
 	}
-	p, err := b.store.PutPart(b.ctx, of.bucket, of.key, of.upload, bucket.Part{Number: number}, data, func(p *bucket.Part) error {
+	p := bucket.Part{Number: number, MaxSize: key.storedSize(length)}
+	p, err = b.store.PutPart(b.ctx, of.bucket, of.key, of.upload, p, data, func(p *bucket.Part) error {
 		plain.describe(&p.Size, &p.ETag)
 		p.Checksums = key.sealChecksums(map[string]string{stored: kept.sum()})
 		return checkLength(p.Size, length)

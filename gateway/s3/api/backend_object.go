@@ -132,6 +132,7 @@ func (b *s3Backend) put(
 	if err != nil {
 		return bucket.Object{}, err
 	}
+	o.MaxSize = key.storedSize(length)
 	stored, err := b.store.Put(b.ctx, of.bucket, o, data, c, func(o *bucket.Object) error {
 		plain.describe(&o.Size, &o.ETag)
 		o.Checksums = key.sealChecksums(body.checksums())

@@ -24,6 +24,17 @@ const (
 // encryptedSize returns the size of the stream that holds size bytes of plaintext.
 func encryptedSize(size int64) int64 { return size + (size+packageData-1)/packageData*packageOverhead }
 
+// storedSize returns how many bytes are stored for a body of the given length, or 0 if length is nil.
+func (k *objectKey) storedSize(length *int64) int64 {
+	switch {
+	case length == nil:
+		return 0
+	case k == nil:
+		return *length
+	}
+	return encryptedSize(*length)
+}
+
 // stream returns the configuration for a part, or for a single-part object if number is 0. Each part has its own key,
 // so parts cannot be swapped.
 func (k *objectKey) stream(number int) sio.Config {

@@ -23,6 +23,7 @@ func TestStore(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *Store){
 		"objects": testObjects, "conditions": testConditions, "versions": testVersions, "upload": testUpload, "garbage": testGarbage,
 		"list": testList, "null": testListNull, "catalogue": testCatalogue, "removal": testInterruptedRemoval,
+		"inline": testInline,
 	} {
 		pool := cluster.Pool(name)
 		t.Run(name, func(t *testing.T) {
@@ -33,6 +34,7 @@ func TestStore(t *testing.T) {
 		})
 	}
 	t.Run("format", func(t *testing.T) { testFormat(t, cluster.Pool("format")) })
+	t.Run("data pool", func(t *testing.T) { testDataPool(t, cluster) })
 	t.Run("full", func(t *testing.T) { testFull(t, cluster) })
 }
 
@@ -45,6 +47,9 @@ func put(t *testing.T, s *Store, key, body string) Object {
 	}
 	return o
 }
+
+// large pads a text to a size that is not stored inline.
+func large(text string) string { return text + strings.Repeat(" ", maxInline) }
 
 // get returns the content of an object version, or the error text if the read fails.
 func get(t *testing.T, s *Store, key, version string) string {
@@ -107,6 +112,17 @@ func testObjects(t *testing.T, s *Store) {
 	o, _ := s.Head(ctx, "b", "a", "")
 	if got := read(t, s, o, client.PieceSize-1, 3); string(got) != "zzz" {
 		t.Errorf("a range across two pieces is %q", got)
+	}
+	for range sharedChunks { // other readers have used up the shared limit
+		s.ahead <- struct{}{}
+	}
+	r, err := s.Read(ctx, "b", o, 1, o.Size-1)
+	want(t, "read", err, nil)
+	if n, err := io.Copy(io.Discard, r); n != o.Size-1 || err != nil {
+		t.Errorf("a read in small chunks returned %d bytes, %v", n, err)
+	}
+	for range sharedChunks {
+		<-s.ahead
 	}
 
 	err = s.Edit(ctx, "b", "a", "", func(o *Object) error { o.Tags = map[string]string{"x": "y"}; o.Size = 7; return nil })
@@ -205,6 +221,9 @@ func testVersions(t *testing.T, s *Store) {
 		t.Fatal(err)
 	}
 	check("null removed", map[string]string{"": "two", "null": ErrNoVersion.Error()})
+	if n := checkBodies(t, s); n != 1 {
+		t.Errorf("%d inline versions remain", n)
+	}
 }
 
 // testUpload runs a multipart upload, and checks each validation rule that applies when the upload is completed.

@@ -229,6 +229,9 @@ func (s *Store) Create(ctx context.Context, b Bucket) error {
 	if err == nil && b.Name == "" {
 		err = client.ErrName
 	}
+	if err == nil {
+		b.DataPool, err = s.newDataPool(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("create the bucket %q: %w", b.Name, err)
 	}
@@ -261,7 +264,7 @@ func (s *Store) Change(ctx context.Context, name string, f func(*Bucket) error) 
 		}
 		now := *old
 		err := f(&now.Bucket)
-		now.Name, now.Created, now.Shards = old.Name, old.Created, old.Shards
+		now.Name, now.Created, now.Shards, now.DataPool = old.Name, old.Created, old.Shards, old.DataPool
 		return &now, err
 	})
 }

@@ -96,7 +96,7 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	cut.start(50+rand.IntN(500), func() { c.Close() })
 	for ctx.Err() == nil && !cut.isCut() {
 		key := fmt.Sprint(u.name, "/", rand.IntN(4))
-		text := strings.Repeat(randomText(10), 1+rand.IntN(1000))
+		text := strings.Repeat(randomText(10), 1+rand.IntN(maxInline/5)) // half of them fit inline
 		if rand.IntN(4) == 0 {
 			text = ErrNoKey.Error()
 		}

@@ -22,6 +22,8 @@ type garbage struct {
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
 	Needed string    `json:"needed,omitempty"` // for an upload, the name of the part list whose parts must be kept
 	After  time.Time `json:"after"`
+	// Unstarted is set if Data is an upload object that never got an index entry, and so has no parts.
+	Unstarted bool `json:"unstarted,omitempty"`
 	// ID of the gateway incarnation (run) that is responsible for the removal; another gateway takes over if it dies
 	Run string `json:"run"`
 }
@@ -189,10 +191,17 @@ func (b *space) remove(ctx context.Context, row index.Row, g *garbage) error {
 }
 
 func (b *space) removeGarbage(ctx context.Context, g *garbage) error {
-	switch {
-	case g.Upload:
+	if g.Upload {
 		return b.removeUpload(ctx, g)
-	case g.Listed:
+	}
+	pool, err := b.poolOf(ctx, g.Unstarted)
+	if errors.Is(err, client.ErrNoPool) {
+		return nil // the data was removed with its pool
+	}
+	if err != nil {
+		return err
+	}
+	if g.Listed {
 		parts, err := b.parts(ctx, g.Data)
 		if errors.Is(err, client.ErrNotFound) {
 			return nil // a gateway removed the data but exited before deleting the garbage entry
@@ -201,12 +210,12 @@ func (b *space) removeGarbage(ctx context.Context, g *garbage) error {
 			return err
 		}
 		for _, p := range parts {
-			if err := removeData(ctx, b.pool, p.Data); err != nil {
+			if err := removeData(ctx, pool, p.Data); err != nil {
 				return err
 			}
 		}
 	}
-	return removeData(ctx, b.pool, g.Data)
+	return removeData(ctx, pool, g.Data)
 }
 
 // removeData removes a data object if it exists.
@@ -226,6 +235,13 @@ func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	_, err := b.pool.Apply(ctx, g.Data, new(client.Write).Exists().SetXattr(attrState, []byte(uploadEnded)))
 	if errors.Is(err, client.ErrNotFound) {
 		return nil
+	}
+	if err != nil {
+		return err
+	}
+	pool, err := b.dataPool(ctx)
+	if errors.Is(err, client.ErrNoPool) { // the parts were removed with their pool
+		return removeData(ctx, b.pool, g.Data)
 	}
 	if err != nil {
 		return err
@@ -258,7 +274,7 @@ func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 			name = p.Data
 		}
 		if !needed[name] {
-			if err := removeData(ctx, b.pool, name); err != nil {
+			if err := removeData(ctx, pool, name); err != nil {
 				return err
 			}
 		}

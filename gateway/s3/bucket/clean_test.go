@@ -131,9 +131,16 @@ func waitClean(t *testing.T, s *Store) {
 		}
 	})
 	wait(t, "the removal of garbage", func() bool {
-		has, wants = stored(t, s.cfg.Pool), needed(t, s)
+		pools, err := s.allPools(t.Context())
+		want(t, "list the pools", err, nil)
+		has, wants = nil, needed(t, s)
+		for _, pool := range pools {
+			has = append(has, stored(t, pool)...)
+		}
+		slices.Sort(has)
 		return slices.Equal(has, wants)
 	})
+	checkBodies(t, s)
 }
 
 // upload stores an object as a multipart upload with one part.
@@ -164,6 +171,7 @@ func upload(t *testing.T, s *Store, key, body string) Object {
 // testGarbage checks that unreferenced data is removed, and that other data is kept.
 func testGarbage(t *testing.T, s *Store) {
 	pool, ctx := s.cfg.Pool, t.Context()
+	s.shardInline = 0 // inline objects leave no garbage
 	put(t, s, "a", "one")
 	put(t, s, "a", "two")
 	upload(t, s, "b", "one")
@@ -215,8 +223,8 @@ func testGarbage(t *testing.T, s *Store) {
 	// If a gateway exits with garbage still pending, another gateway collects that garbage.
 	slow = openFor(t, pool, time.Second)
 	want(t, "create", slow.Create(ctx, Bucket{Name: "b"}), nil)
-	put(t, slow, "a", "one")
-	put(t, slow, "a", "two")
+	put(t, slow, "a", large("one"))
+	put(t, slow, "a", large("two"))
 	want(t, "close", slow.Close(), nil)
 	waitClean(t, s)
 
@@ -247,8 +255,9 @@ func testFull(t *testing.T, cluster *zephtest.Cluster) {
 	ctx := t.Context()
 	want(t, "create", s.Create(ctx, Bucket{Name: "b"}), nil)
 	for _, key := range []string{"a", "b"} {
-		put(t, s, key, strings.Repeat("x", 5000))
+		put(t, s, key, large("x"))
 	}
+	put(t, s, "inline", "x")
 	quota := func(bytes string, full bool) {
 		t.Helper()
 		cluster.Command(nil, "pool quota", client.Args{"name": "full", "bytes": bytes})
@@ -263,6 +272,10 @@ func testFull(t *testing.T, cluster *zephtest.Cluster) {
 	want(t, "a change in a full pool", err, client.ErrFull)
 	_, err = s.Delete(ctx, "b", "a", "", Conditions{})
 	want(t, "delete in a full pool", err, nil)
+	_, err = s.Put(ctx, "b", Object{Key: "c"}, strings.NewReader("x"), Conditions{}, nil)
+	want(t, "an inline put in a full pool", err, client.ErrFull)
+	_, err = s.Delete(ctx, "b", "inline", "", Conditions{})
+	want(t, "delete an inline object in a full pool", err, nil)
 	if names := stored(t, pool); len(names) != 1 {
 		t.Errorf("the pool has the data %q after a delete", names)
 	}

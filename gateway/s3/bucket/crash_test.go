@@ -21,8 +21,23 @@ import (
 // gateway must remove the unreferenced data.
 func TestCrashes(t *testing.T) {
 	t.Parallel()
+	for name, dataPool := range map[string]string{"one pool": "", "data pool": "data"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testCrashes(t, dataPool)
+		})
+	}
+}
+
+func testCrashes(t *testing.T, dataPool string) {
 	cluster := zephtest.Start(t, 1, 1)
-	s := openQuick(t, cluster.Pool("s3"))
+	if dataPool != "" {
+		cluster.Pool(dataPool)
+	}
+	s, err := open(t.Context(), Config{Pool: cluster.Pool("s3"), DataPool: dataPool, Shards: 2, Grace: time.Millisecond}, quick)
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer s.Close()
 	want(t, "create", s.Create(t.Context(), Bucket{Name: "b"}), nil)
 	last := map[string]int{} // maps each key to its last acknowledged step
@@ -37,25 +52,18 @@ func TestCrashes(t *testing.T) {
 	for key, step := range last {
 		got := get(t, s, key, "")
 		if got != contentAfter(step) && got != contentAfter(step+1) {
-			t.Errorf("%s has %q after step %d", key, got, step)
+			t.Errorf("%s has %.20q after step %d", key, got, step)
 		}
 	}
 	waitClean(t, s)
 }
 
 // crashSteps lists the operations that a gateway executes until it crashes, each with the object's resulting content.
-var crashSteps = []struct {
-	content string
-	do      func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error
-}{
-	{"one", func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error {
-		_, err := s.Put(ctx, "b", Object{Key: key}, strings.NewReader("one"), Conditions{}, nil)
-		return err
-	}},
-	{"two", func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error {
-		_, err := s.Put(ctx, "b", Object{Key: key}, strings.NewReader("two"), Conditions{}, nil)
-		return err
-	}},
+var crashSteps = []crashStep{
+	putStep(large("one")),
+	putStep(large("two")),
+	putStep("one"), // inline
+	putStep("two"),
 	{"two", func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error {
 		begun, err := s.Begin(ctx, "b", Object{Key: key})
 		if err == nil {
@@ -75,6 +83,18 @@ var crashSteps = []struct {
 		_, err := s.Delete(ctx, "b", key, "", Conditions{})
 		return err
 	}},
+}
+
+type crashStep struct {
+	content string
+	do      func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error
+}
+
+func putStep(content string) crashStep {
+	return crashStep{content, func(ctx context.Context, s *Store, key string, u *Upload, p *Part) error {
+		_, err := s.Put(ctx, "b", Object{Key: key}, strings.NewReader(content), Conditions{}, nil)
+		return err
+	}}
 }
 
 // contentAfter returns the content of an object after a number of steps.
@@ -180,6 +200,7 @@ func TestSweptTooEarly(t *testing.T) {
 	slow, err := open(t.Context(), Config{Pool: pool, Shards: 1}, times{beat: time.Hour, dead: quick.dead})
 	want(t, "open", err, nil)
 	defer slow.Close()
+	slow.shardInline = 0 // only data objects can be swept
 	want(t, "create", slow.Create(t.Context(), Bucket{Name: "b"}), nil)
 	s := openQuick(t, pool)
 	defer s.Close()

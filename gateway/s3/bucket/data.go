@@ -1,15 +1,15 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
+	"maps"
 	"strings"
-	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -53,109 +53,85 @@ func (r *run) newName(ctx context.Context, bucket, key string) (string, error) {
 
 // data describes a stored request body.
 type data struct {
-	name string // empty if the body was empty, in which case nothing was stored
-	size int64
-	md5  string
+	name   string // empty if no data object is needed, because the body is empty or inline
+	inline []byte // the body, if it belongs in the index
+	size   int64
+	md5    string
 }
 
-// storeData writes a body to a new Zeph object. The object's xattrs are the S3 key plus any given in attrs.
-func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs map[string][]byte) (data, error) {
-	in := &bodyReader{r: body, sum: md5.New()}
-	in.peek()
-	if in.err != nil && in.err != io.EOF {
-		return data{}, in.err
+// storeObject stores the body of an S3 object, unless it is small enough for the caller to store it inline.
+func (b *space) storeObject(ctx context.Context, o *Object, body io.Reader) (data, error) {
+	in, err := readAhead(body, o.MaxSize)
+	if err != nil {
+		return data{}, err
 	}
-	d := data{}
-	if in.peeked {
-		name, err := b.store.run.newName(ctx, b.Name, key)
-		if err != nil {
-			return data{}, err
-		}
-		all := map[string][]byte{attrKey: []byte(key)}
-		for name, value := range attrs {
-			all[name] = value
-		}
-		d.name = name
-		if _, err := b.pool.Put(ctx, d.name, in, client.PutOptions{Xattrs: all}); err != nil {
-			in.stop()
-			// The outcome of the Put is unknown, so it may still take effect after dropData has run. Request a later
-			// sweep to catch that case.
-			if errors.Is(err, client.ErrUnknown) {
-				b.store.run.leave()
-			}
-			b.dropData(ctx, d.name)
-			if in.err != nil && in.err != io.EOF {
-				err = in.err // return the reader's error unwrapped, so that the caller can branch on it
-			}
-			return data{}, err
+	if in.ended() && in.size > 0 && in.size <= maxInline {
+		if ok, err := b.mayInline(ctx, o.Key); ok || err != nil {
+			return data{inline: in.head, size: in.size, md5: md5Of(in.head)}, err
 		}
 	}
-	d.size, d.md5 = in.size, hex.EncodeToString(in.sum.Sum(nil))
-	return d, nil
+	return b.storeInput(ctx, o.Key, in, nil)
 }
 
-// dropData removes data that no index entry has ever referenced. If the removal fails, a later sweep removes the data.
-func (b *space) dropData(ctx context.Context, name string) {
-	if name == "" {
-		return
+// storeData writes a body of at most maxSize bytes to a new Zeph object. A maxSize of 0 means unknown. The object's
+// xattrs are the S3 key plus any given in attrs.
+func (b *space) storeData(
+	ctx context.Context, key string, body io.Reader, maxSize int64, attrs map[string][]byte,
+) (data, error) {
+	in, err := readAhead(body, maxSize)
+	if err != nil {
+		return data{}, err
 	}
+	return b.storeInput(ctx, key, in, attrs)
+}
+
+// storeInput is like storeData, for a body whose start has already been read.
+func (b *space) storeInput(ctx context.Context, key string, in *input, attrs map[string][]byte) (data, error) {
+	if in.size == 0 {
+		return data{md5: md5Of(nil)}, nil
+	}
+	pool, err := b.dataPool(ctx)
+	if err != nil {
+		return data{}, err
+	}
+	body, release, err := b.store.uploads.admit(ctx, in)
+	defer release()
+	if err != nil {
+		return data{}, err
+	}
+	name, err := b.store.run.newName(ctx, b.Name, key)
+	if err != nil {
+		return data{}, err
+	}
+	all := map[string][]byte{attrKey: []byte(key)}
+	maps.Copy(all, attrs)
+	hashed := newHashingReader(body, in.maxSize())
+	_, err = pool.Put(ctx, name, hashed, client.PutOptions{Xattrs: all})
+	sum := hashed.stop()
+	if err == nil {
+		return data{name: name, size: in.size, md5: sum}, nil
+	}
+	// The outcome of the Put is unknown, so it may still take effect after drop has run. Request a later sweep to
+	// catch that case.
+	if errors.Is(err, client.ErrUnknown) {
+		b.store.run.leave()
+	}
+	b.drop(ctx, pool, name)
+	return data{}, cmp.Or(in.failure(), err) // return the reader's error unwrapped, so that the caller can branch on it
+}
+
+// md5Of returns the MD5 of a body, in hex.
+func md5Of(body []byte) string {
+	sum := md5.Sum(body)
+	return hex.EncodeToString(sum[:])
+}
+
+// drop removes an object that no index entry has ever referenced. If the removal fails, a later sweep removes it.
+func (b *space) drop(ctx context.Context, pool client.Pool, name string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), dropTimeout)
 	defer cancel()
-	if err := b.pool.Remove(ctx, name); err != nil && !errors.Is(err, client.ErrNotFound) {
+	if err := removeData(ctx, pool, name); err != nil {
 		b.store.run.leave()
 		b.store.cfg.Log.Warn("cannot remove the data of a failed request; it will be removed after the gateway exits", "bucket", b.Name, "data", name, "err", err)
 	}
-}
-
-// bodyReader counts and hashes the bytes that are read through it. It records the underlying reader's error.
-type bodyReader struct {
-	mu      sync.Mutex // held during Read
-	stopped bool
-	r       io.Reader
-	sum     hash.Hash
-	size    int64
-	err     error
-	first   [1]byte
-	peeked  bool // true if the field first holds a byte that was read from r but not yet returned
-}
-
-// peek reads the first byte, to find out whether the body is empty.
-func (b *bodyReader) peek() {
-	for b.err == nil && !b.peeked {
-		var n int
-		n, b.err = b.r.Read(b.first[:])
-		b.peeked = n > 0
-	}
-}
-
-// stop waits for any Read in progress and rejects further reads. This is needed because a canceled Put may return while
-// its last Read is still running, and the HTTP server reuses the body as soon as the handler returns.
-func (b *bodyReader) stop() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.stopped = true
-}
-
-func (b *bodyReader) Read(p []byte) (n int, err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	switch {
-	case b.stopped:
-		return 0, io.ErrClosedPipe
-	case len(p) == 0:
-		return 0, nil
-	case b.peeked:
-		b.peeked = false
-		n = copy(p, b.first[:])
-	case b.err != nil:
-		return 0, b.err
-	default:
-		n, b.err = b.r.Read(p)
-	}
-	b.sum.Write(p[:n])
-	b.size += int64(n)
-	if n > 0 {
-		return n, nil
-	}
-	return 0, b.err
 }

@@ -45,7 +45,9 @@ func testFormat(t *testing.T, pool client.Pool) {
 	register(`{"last":"2026-01-02T03:04:05Z"}`)
 	want(t, "enable beside an older gateway", s.Require(ctx, FeatureEncryptedObjects), ErrOlderGateway)
 	want(t, "create", s.Create(ctx, Bucket{Name: "b"}), nil)
-	put(t, s, "before", "data")
+	if o := put(t, s, "before", "data"); o.Inline != 0 {
+		t.Error("an object was stored inline beside an older gateway")
+	}
 	wantFormat("1")
 	if record, entry := parseOld("before"); record != nil || entry != nil {
 		t.Errorf("release 0.2 fails before any feature is enabled: %v, %v", record, entry)
@@ -55,7 +57,9 @@ func testFormat(t *testing.T, pool client.Pool) {
 	want(t, "enable", s.Require(ctx, FeatureEncryptedObjects), nil)
 	want(t, "enable another feature", s.Require(ctx, FeatureACLs), nil)
 	wantFormat("1+acls+encrypted-objects")
+	s.retryInline.Store(nil)
 	put(t, s, "after", "data")
+	wantFormat("1+acls+encrypted-objects+inline")
 	want(t, "change", s.Change(ctx, "b", func(*Bucket) error { return nil }), nil)
 	record, entry := parseOld("after")
 	for _, err := range []error{record, entry} {

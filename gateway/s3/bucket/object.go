@@ -25,11 +25,12 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	if err != nil {
 		return Object{}, err
 	}
-	d, err := b.storeData(ctx, o.Key, body, nil)
+	d, err := b.storeObject(ctx, &o, body)
 	if err != nil {
 		return Object{}, fmt.Errorf("store %s/%s: %w", bucket, o.Key, err)
 	}
 	o.Marker, o.Parts, o.Data, o.Size = false, 0, d.name, d.size
+	o.Inline, o.body, o.MaxSize = len(d.inline), d.inline, 0
 	if o.ETag == "" {
 		o.ETag = d.md5
 	}
@@ -54,11 +55,15 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 // dropUnnamed removes data that is unreferenced because its index update failed with err. If the outcome of the update
 // is unknown, it keeps the data for a later sweep to check.
 func (b *space) dropUnnamed(ctx context.Context, name string, err error) {
-	if errors.Is(err, client.ErrUnknown) {
+	if name == "" {
+		return
+	}
+	pool, noPool := b.dataPool(context.WithoutCancel(ctx))
+	if noPool != nil || errors.Is(err, client.ErrUnknown) {
 		b.store.run.leave()
 		return
 	}
-	b.dropData(ctx, name)
+	b.drop(ctx, pool, name)
 }
 
 // checkKey returns an error if a key cannot be used.
@@ -119,7 +124,7 @@ func (s *Store) Head(ctx context.Context, bucket, key, version string) (Object, 
 func (b *space) head(ctx context.Context, key, version string) (*Object, error) {
 	before := ""
 	for {
-		now, err := b.current(ctx, key)
+		now, err := b.entry(ctx, kindCurrent, key, "", version)
 		if err != nil {
 			return nil, err
 		}
@@ -133,13 +138,12 @@ func (b *space) head(ctx context.Context, key, version string) (*Object, error) 
 		if place == "" {
 			return &now.Object, nil
 		}
-		value, err := b.index.Get(ctx, kindOlder, key, place)
+		older, err := b.entry(ctx, kindOlder, key, place, version)
 		if err != nil {
 			return nil, err
 		}
-		if value != nil {
-			o, err := parseObject(index.Row{Kind: kindOlder, Key: key, Sub: place, Value: value})
-			return &o, err
+		if older != nil {
+			return &older.Object, nil
 		}
 		// The requested version may have become current between the reads of the current and noncurrent entries, so
 		// retry until the current version stops changing.
@@ -179,7 +183,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 		if place != "" || changed.Modified.Before(o.Modified) {
 			changed.Modified = o.Modified
 		}
-		changed.Size, changed.Parts, changed.Data = o.Size, o.Parts, o.Data
+		changed.Size, changed.Parts, changed.Data, changed.Inline = o.Size, o.Parts, o.Data, o.Inline
 		s.guard(&changed.Guard)
 		if place != "" {
 			return v.set(kindOlder, place, changed)

@@ -38,13 +38,20 @@ func (s *Store) ReadEncoded(
 	if length == 0 {
 		return io.NopCloser(strings.NewReader("")), nil
 	}
+	if o.Inline > 0 {
+		return s.readInline(ctx, bucket, o, offset, length)
+	}
 	b, err := s.space(ctx, bucket)
+	if err != nil {
+		return nil, err
+	}
+	pool, err := b.dataPool(ctx)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	remove := s.readers.add(o.Data)
-	r := &reader{b: b, key: o.Key, ctx: ctx, extents: []extent{{o.Data, offset, length}}}
+	r := &reader{b: b, pool: pool, key: o.Key, ctx: ctx, extents: []extent{{o.Data, offset, length}}}
 	r.end = func() { cancel(); remove() }
 	if o.Parts > 0 {
 		r.extents = extentsOf(parts, stored, offset, length)
@@ -75,7 +82,11 @@ func (b *space) parts(ctx context.Context, name string) ([]Part, error) {
 	if parts := b.store.lists.get(name); parts != nil {
 		return parts, nil
 	}
-	text, _, err := b.pool.Get(ctx, name)
+	pool, err := b.dataPool(ctx)
+	if err != nil {
+		return nil, err
+	}
+	text, _, err := pool.Get(ctx, name)
 	var parts []Part
 	if err == nil {
 		err = json.Unmarshal(text, &parts)

@@ -6,17 +6,17 @@ import (
 	"io"
 	"sync"
 
-	"zeph/pkg/buffers"
 	"zeph/pkg/client"
 )
 
-// A reader prefetches chunks, so that cluster reads overlap with sending data to the client. Every reader may always
-// have one chunk in flight. Further chunks count against a shared limit, because thousands of readers would otherwise
-// exhaust memory.
+// A reader prefetches chunks, so that cluster reads overlap with sending data to the client. Chunks count against a
+// shared limit, because thousands of readers would otherwise exhaust memory. A reader that has no chunk may always read
+// a small one, so slow clients cannot stall the others.
 const (
 	chunkSize    = client.PieceSize
-	chunksAhead  = 3  // per reader, in addition to the chunk being received
-	sharedChunks = 48 // across all readers, in addition to each one's first chunk
+	smallChunk   = 256 << 10
+	chunksAhead  = 3  // per reader, in addition to the chunk being sent
+	sharedChunks = 48 // across all readers
 )
 
 // extent is a range of a data object.
@@ -30,6 +30,7 @@ type reader struct {
 	ctx     context.Context
 	end     func() // cancels reads in flight and unpins the data, so that the cleaner may remove it
 	b       *space
+	pool    client.Pool // the namespace of the data objects
 	key     string
 	extents []extent // not yet requested
 	chunks  []*chunk // already requested, in order
@@ -39,10 +40,11 @@ type reader struct {
 
 // chunk is a piece of an extent for which a read has been issued.
 type chunk struct {
-	data   []byte
-	done   chan struct{} // closed when the data has arrived or err is set
-	err    error
-	shared bool // counts against the shared limit
+	data    []byte
+	release func()        // recycles the buffer of data; valid if err is nil
+	done    chan struct{} // closed when the data has arrived or err is set
+	err     error
+	shared  bool // counts against the shared limit
 }
 
 // Read returns the next bytes.
@@ -55,6 +57,21 @@ func (r *reader) Read(p []byte) (int, error) {
 	n := copy(p, r.left)
 	r.left = r.left[n:]
 	return n, nil
+}
+
+// WriteTo writes the remaining bytes to w, straight from the buffers that they were received in.
+func (r *reader) WriteTo(w io.Writer) (total int64, _ error) {
+	for {
+		n, err := w.Write(r.left)
+		if total, r.left = total+int64(n), r.left[n:]; err != nil {
+			return total, err
+		}
+		if err := r.advance(); err == io.EOF {
+			return total, nil
+		} else if err != nil {
+			return total, err
+		}
+	}
 }
 
 // advance waits for the next chunk, and prefetches further chunks.
@@ -80,18 +97,22 @@ func (r *reader) advance() error {
 // request starts fetching as many chunks as the prefetch limits allow.
 func (r *reader) request() {
 	for len(r.extents) > 0 && len(r.chunks) < chunksAhead {
-		c := &chunk{done: make(chan struct{}), shared: r.now != nil || len(r.chunks) > 0}
-		if c.shared {
-			select {
-			case r.b.store.ahead <- struct{}{}:
-			default:
-				return
-			}
-		}
 		e := &r.extents[0]
 		// Do not let a read cross a boundary between the chunks into which the cluster splits a large object.
 		n := min(e.length, chunkSize-e.offset%chunkSize)
-		c.data = buffers.Get(int(n))
+		idle := r.now == nil && len(r.chunks) == 0
+		c := &chunk{done: make(chan struct{})}
+		if !idle || n > smallChunk {
+			select {
+			case r.b.store.ahead <- struct{}{}:
+				c.shared = true
+			default:
+				if !idle {
+					return
+				}
+				n = smallChunk
+			}
+		}
 		name, offset := e.name, uint64(e.offset)
 		r.chunks = append(r.chunks, c)
 		if e.offset, e.length = e.offset+n, e.length-n; e.length == 0 {
@@ -99,11 +120,10 @@ func (r *reader) request() {
 		}
 		go func() {
 			defer close(c.done)
-			got, err := r.b.pool.ReadAt(r.ctx, name, c.data, offset)
-			if err == io.EOF {
-				err = fmt.Errorf("%w: %s ends after %d bytes", client.ErrDamaged, name, offset+uint64(got))
+			c.data, c.release, c.err = r.pool.ReadChunk(r.ctx, name, offset, int(n))
+			if c.err == io.EOF || c.err == nil && int64(len(c.data)) < n {
+				c.err = fmt.Errorf("%w: %s ends before byte %d", client.ErrDamaged, name, offset+uint64(n))
 			}
-			c.err = err
 		}()
 	}
 }
@@ -114,7 +134,9 @@ func (r *reader) free(c *chunk) {
 		return
 	}
 	<-c.done
-	buffers.Put(c.data)
+	if c.err == nil {
+		c.release()
+	}
 	if c.shared {
 		<-r.b.store.ahead
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,9 @@ type Config struct {
 	Log    *slog.Logger  // nil disables logging
 	Shards int           // number of index shards for new buckets; default 16
 	Grace  time.Duration // how long replaced data is kept so that reads in progress can finish; default 5 min
+
+	DataPool string // pool for the data of new buckets; default Pool
+	Memory   int64  // the process's memory limit in bytes, which shrinks the buffers if it is low; 0 for none
 }
 
 // Store provides access to all buckets in a pool.
@@ -33,6 +37,10 @@ type Store struct {
 	readers   readers
 	lists     partLists
 	minPart   int64 // minPartSize, except in tests
+	uploads   *uploadBudget
+
+	shardInline int64                     // the constant shardInline, except in tests
+	retryInline atomic.Pointer[time.Time] // when to check again whether the older gateways have stopped
 
 	features sync.Map    // the set of Features for which Require has succeeded
 	guarded  atomic.Bool // Require has succeeded at least once; see guardText
@@ -52,8 +60,11 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Store{cfg: cfg, run: newRun(cfg.Pool, t), spaces: map[string]*space{}, ahead: make(chan struct{}, sharedChunks), readers: readers{byData: map[string]int{}}, minPart: minPartSize}
-	s.cleaner = newCleaner(s)
+	s := &Store{cfg: cfg, run: newRun(cfg.Pool, t), spaces: map[string]*space{}, readers: readers{byData: map[string]int{}}, minPart: minPartSize}
+	s.cleaner, s.shardInline = newCleaner(s), shardInline
+	memory := cmp.Or(cfg.Memory, math.MaxInt64)
+	s.ahead = make(chan struct{}, min(memory/4/chunkSize, sharedChunks))
+	s.uploads = newUploadBudget(min(memory/4, uploadMemory), cfg.Log)
 	if err := raiseFormat(ctx, cfg.Pool); err != nil {
 		return nil, fmt.Errorf("open the buckets: %w", err)
 	}
@@ -99,7 +110,7 @@ func (s *Store) Close() error {
 type space struct {
 	Bucket
 	store *Store
-	pool  client.Pool // the namespace of the bucket
+	pool  client.Pool // the namespace of the index; see also dataPool
 	index *index.Index
 }
 

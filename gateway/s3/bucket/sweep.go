@@ -76,13 +76,19 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 		}
 	}
 	if !row.Ended {
-		if err := s.findData(ctx, id, row); err != nil {
+		pools, err := s.allPools(ctx)
+		if err != nil {
 			return err
 		}
-		// A large object that the dead gateway was still writing has chunks but no head object yet, so collect those
-		// orphaned chunks.
-		if _, err := s.cfg.Pool.GC(ctx, client.GCOptions{Prefix: id + "-"}); err != nil {
-			return err
+		for _, pool := range pools {
+			if err := s.findData(ctx, pool, id, row); err != nil {
+				return err
+			}
+			// A large object that the dead gateway was still writing has chunks but no head object yet, so collect
+			// those orphaned chunks.
+			if _, err := pool.GC(ctx, client.GCOptions{Prefix: id + "-"}); err != nil {
+				return err
+			}
 		}
 	}
 	for _, bucket := range buckets {
@@ -96,11 +102,11 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 // older data (runRow.Left). The value must exceed both the duration of any index request and any clock skew.
 const unnamedFor = time.Hour
 
-// findData finds a dead run's unreferenced data and marks it as garbage.
-func (s *Store) findData(ctx context.Context, id string, row runRow) error {
+// findData finds a dead run's unreferenced data in a pool and marks it as garbage.
+func (s *Store) findData(ctx context.Context, pool client.Pool, id string, row runRow) error {
 	team, ctx := errgroup.WithContext(ctx)
 	team.SetLimit(cleanParallel)
-	for info, err := range s.cfg.Pool.List(ctx, client.ListOptions{Prefix: id + "-", AllNamespaces: true}) {
+	for info, err := range pool.List(ctx, client.ListOptions{Prefix: id + "-", AllNamespaces: true}) {
 		if err != nil {
 			return errors.Join(err, team.Wait())
 		}
@@ -108,17 +114,7 @@ func (s *Store) findData(ctx context.Context, id string, row runRow) error {
 			continue
 		}
 		team.Go(func() error {
-			b, err := s.space(ctx, info.Namespace)
-			if err == nil {
-				err = b.checkData(ctx, info)
-			}
-			if errors.Is(err, ErrNoBucket) { // the bucket was removed while the run was storing the data
-				var pool client.Pool
-				if pool, err = s.cfg.Pool.Namespace(info.Namespace); err == nil {
-					err = removeData(ctx, pool, info.Name)
-				}
-			}
-			if err != nil {
+			if err := s.sweepData(ctx, pool, info); err != nil {
 				return fmt.Errorf("data %s of the bucket %s: %w", info.Name, info.Namespace, err)
 			}
 			return nil
@@ -127,14 +123,42 @@ func (s *Store) findData(ctx context.Context, id string, row runRow) error {
 	return team.Wait()
 }
 
-// checkData marks data as garbage if no index entry references it.
-func (b *space) checkData(ctx context.Context, info client.Info) error {
-	attrs, err := b.pool.Xattrs(ctx, info.Name)
+// sweepData removes an object that a dead run wrote, or schedules its removal, unless its bucket references it.
+func (s *Store) sweepData(ctx context.Context, pool client.Pool, info client.Info) error {
+	pool, err := pool.Namespace(info.Namespace)
+	if err != nil {
+		return err
+	}
+	b, err := s.space(ctx, info.Namespace)
+	if err == nil {
+		err = b.checkData(ctx, pool, info)
+	}
+	if errors.Is(err, ErrNoBucket) { // the bucket was removed while the run was storing the data
+		return removeData(ctx, pool, info.Name)
+	}
+	return err
+}
+
+// checkData marks an object in pool as garbage if no index entry references it. It returns ErrNoBucket if the object
+// belongs to an earlier bucket of the same name that had another data pool.
+func (b *space) checkData(ctx context.Context, pool client.Pool, info client.Info) error {
+	attrs, err := pool.Xattrs(ctx, info.Name)
 	if errors.Is(err, client.ErrNotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
+	}
+	_, tracksUpload := attrs[attrState]
+	expected, err := b.poolOf(ctx, tracksUpload)
+	if errors.Is(err, client.ErrNoPool) {
+		return nil // the pool may have been renamed, so keep the data to be safe
+	}
+	if err != nil {
+		return err
+	}
+	if expected.ID() != pool.ID() {
+		return ErrNoBucket
 	}
 	key, upload := string(attrs[attrKey]), string(attrs[attrUpload])
 	if upload != "" {
@@ -151,7 +175,7 @@ func (b *space) checkData(ctx context.Context, info client.Info) error {
 		if err != nil || named {
 			return err
 		}
-		return v.discardData(garbage{Data: info.Name, After: time.Now().UTC()})
+		return v.discardData(garbage{Data: info.Name, Unstarted: tracksUpload, After: time.Now().UTC()})
 	})
 }
 

@@ -2,7 +2,8 @@
 //
 // A bucket's index is the source of truth: an object version exists if and only if the index has an entry (a "row") for
 // it. The entry references the Zeph objects that hold the data. Those objects are written before the entry is added and
-// removed after it is deleted, so a crash can at worst leave unreferenced objects, which a sweep removes.
+// removed after it is deleted, so a crash can at worst leave unreferenced objects, which a sweep removes. The data
+// of a small object is stored in the index itself.
 package bucket
 
 import (
@@ -24,6 +25,7 @@ var (
 	ErrPartOrder    = errors.New("the parts are not in order")
 	ErrPartTooSmall = errors.New("a part that is not the last one is smaller than 5 MiB")
 	ErrTooLarge     = errors.New("the metadata of the object are too large")
+	ErrBodyTooLong  = errors.New("the body is longer than announced")
 	ErrKeyTooLong   = errors.New("the key has more than 1000 bytes")
 )
 
@@ -40,6 +42,8 @@ type Bucket struct {
 	Created    time.Time `json:"created"`
 	Versioning string    `json:"versioning,omitempty"` // "", Enabled or Suspended
 	Shards     int       `json:"shards"`
+	// DataPool is the pool that holds the data objects, or empty for the Store's own pool. Create sets it.
+	DataPool string `json:"data_pool,omitempty"`
 	// Documents that the gateway stores for the bucket, by name: acl, policy, cors, tags, lifecycle, ….
 	Settings map[string][]byte `json:"settings,omitempty"`
 	// Guard is set by the Store to keep release 0.2 from parsing the record. See Store.Require.
@@ -67,8 +71,14 @@ type Object struct {
 	Parts  int               `json:"parts,omitempty"`  // number of parts; 0 unless it was a multipart upload
 	Upload string            `json:"upload,omitempty"` // ID of the multipart upload
 	// Data is the name of the Zeph object that holds the data or, for a multipart object, the part list. It is empty if
-	// Size is 0.
+	// Size is 0 or the data is inline.
 	Data string `json:"data,omitempty"`
+	// Inline is the number of bytes of data that are stored in the index, or 0 if the data is not inline.
+	Inline int    `json:"inline,omitempty"`
+	body   []byte // the inline data; nil in a listing
+	// MaxSize is an input to Put: an upper bound on the size of the body, or 0 if none is known. A bound lets Put reserve
+	// less memory. A longer body fails with ErrBodyTooLong.
+	MaxSize int64 `json:"-"`
 	// Guard is set by the Store to keep release 0.2 from parsing the index entry. See Store.Require.
 	Guard string `json:"Modified,omitempty"`
 }
@@ -94,6 +104,7 @@ type Part struct {
 	Modified  time.Time         `json:"modified"`
 	Checksums map[string]string `json:"checksums,omitempty"`
 	Data      string            `json:"data"` // the Zeph object with the data
+	MaxSize   int64             `json:"-"`    // an input to PutPart; see Object.MaxSize
 }
 
 // ListOptions selects the range of a listing.

@@ -46,22 +46,26 @@ func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, er
 	if err != nil {
 		return nil, err
 	}
-	o.Modified = time.Now().UTC()
+	o.Modified, o.Inline, o.body = time.Now().UTC(), 0, nil
 	s.guard(&o.Guard)
 	u := &Upload{ID: newUploadID(o.Modified), Begun: o.Modified, Object: o}
 	w := new(client.Write).Absent().SetXattr(attrState, []byte(uploadOpen)).SetXattr(attrKey, []byte(o.Key))
 	if _, err := b.pool.Apply(ctx, o.Data, w); err != nil {
-		b.dropData(ctx, o.Data)
+		b.drop(ctx, b.pool, o.Data)
 		return nil, fmt.Errorf("start an upload of %s/%s: %w", bucket, o.Key, err)
 	}
 	err = b.change(ctx, o.Key, func(v *versions) error {
-		if err := v.confirm(ctx, o.Data); err != nil {
+		if err := v.confirm(ctx, o.Data, true); err != nil {
 			return err
 		}
 		return v.set(kindUpload, u.ID, o)
 	})
+	if errors.Is(err, client.ErrUnknown) {
+		s.run.leave()
+	} else if err != nil {
+		b.drop(ctx, b.pool, o.Data)
+	}
 	if err != nil {
-		b.dropUnnamed(ctx, o.Data, err)
 		return nil, err
 	}
 	return u, nil
@@ -114,11 +118,11 @@ func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, bod
 	if err != nil {
 		return Part{}, err
 	}
-	d, err := b.storeData(ctx, key, body, map[string][]byte{attrUpload: []byte(u.Data)})
+	d, err := b.storeData(ctx, key, body, p.MaxSize, map[string][]byte{attrUpload: []byte(u.Data)})
 	if err != nil {
 		return Part{}, fmt.Errorf("store part %d of %s/%s: %w", p.Number, bucket, key, err)
 	}
-	p.Data, p.Size, p.Modified = d.name, d.size, time.Now().UTC()
+	p.Data, p.Size, p.Modified, p.MaxSize = d.name, d.size, time.Now().UTC(), 0
 	if p.ETag == "" {
 		p.ETag = d.md5
 	}
@@ -257,7 +261,7 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 	if err != nil {
 		return Object{}, err
 	}
-	d, err := b.storeData(ctx, key, bytes.NewReader(text), nil)
+	d, err := b.storeData(ctx, key, bytes.NewReader(text), int64(len(text)), nil)
 	if err != nil {
 		return Object{}, fmt.Errorf("store the list of parts of %s/%s: %w", bucket, key, err)
 	}

@@ -112,7 +112,7 @@ func (v *versions) set(kind byte, sub string, value any) error {
 
 // name makes o the current version, after confirming that its data still exists.
 func (v *versions) name(ctx context.Context, o *Object) error {
-	if err := v.confirm(ctx, o.Data); err != nil {
+	if err := v.confirm(ctx, o.Data, false); err != nil {
 		return err
 	}
 	return v.add(o)
@@ -121,8 +121,9 @@ func (v *versions) name(ctx context.Context, o *Object) error {
 // confirm returns an error if a data object was removed before an index entry could reference it. That can happen if
 // this gateway was paused for so long that another gateway declared it dead. The check cannot race with the removal,
 // because the other gateway marks the data as garbage in the index before removing it: either that mark makes this
-// update fail and retry, or the other gateway sees the new entry and keeps the data.
-func (v *versions) confirm(ctx context.Context, data string) error {
+// update fail and retry, or the other gateway sees the new entry and keeps the data. upload is set for the
+// object that tracks a multipart upload.
+func (v *versions) confirm(ctx context.Context, data string, upload bool) error {
 	if data == "" || v.b.store.run.owns(data) {
 		return nil
 	}
@@ -131,7 +132,11 @@ func (v *versions) confirm(ctx context.Context, data string) error {
 		return err
 	}
 	if value == nil {
-		if _, err = v.b.pool.Stat(ctx, data); !errors.Is(err, client.ErrNotFound) {
+		pool, err := v.b.poolOf(ctx, upload)
+		if err != nil {
+			return err
+		}
+		if _, err = pool.Stat(ctx, data); !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
 	}
@@ -176,6 +181,7 @@ func (v *versions) add(o *Object) error {
 		v.rows.Set(kindOlder, null, nil)
 		null = ""
 	}
+	v.setBody(o)
 	return v.set(kindCurrent, "", current{*o, null})
 }
 
@@ -194,10 +200,11 @@ func (v *versions) older(place string) (*Object, error) {
 
 // discard marks the data of a version for removal after the grace period.
 func (v *versions) discard(o *Object) error {
+	v.removeBody(o)
 	if o.Data == "" {
 		return nil
 	}
-	return v.discardData(garbage{Data: o.Data, Listed: o.Parts > 0, After: time.Now().Add(v.b.store.cfg.Grace).UTC()})
+	return v.discardData(garbage{Data: o.Data, Listed: o.Parts > 0, After: time.Now().Add(v.b.grace()).UTC()})
 }
 
 // discardData schedules data for removal. A full cluster cannot store the garbage entry, so in that case the data is

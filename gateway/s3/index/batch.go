@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,12 +33,13 @@ type batch struct {
 	mark    string                // the shard's removal marker (see attrMark); empty if no removal is in progress
 	writers map[string][]byte     // shard attributes that record each Index's last write
 
-	many   bool                         // the shard is at its row limit and has rejected a write
-	full   bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
-	unread map[string]bool              // omap keys for which the next row must still be fetched into the read map
-	writes map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
-	rows   int                          // number of rows in writes
-	bytes  int                          // total size of the rows in writes
+	many    bool                         // the shard is at its row limit and has rejected a write
+	full    bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
+	unread  map[string]bool              // omap keys for which the next row must still be fetched into the read map
+	writes  map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
+	rows    int                          // number of rows in writes
+	bytes   int                          // total size of the rows in writes
+	payload int64                        // by how much the writes change the payload total
 }
 
 // run calls each change's function and writes the results. It returns an error if the results could not be written.
@@ -63,7 +65,7 @@ func (b *batch) run(ctx context.Context) error {
 func (b *batch) prepare(ctx context.Context) error {
 	for {
 		b.full = b.many || b.shard.x.pool.IsFull()
-		b.unread, b.writes, b.rows, b.bytes = map[string]bool{}, map[string]map[string][]byte{}, 0, 0
+		b.unread, b.writes, b.rows, b.bytes, b.payload = map[string]bool{}, map[string]map[string][]byte{}, 0, 0, 0
 		for i, c := range b.changes {
 			if !b.call(c) {
 				b.rest = append(slices.Clone(b.changes[i:]), b.rest...)
@@ -109,6 +111,7 @@ func (b *batch) call(c *change) bool {
 	}
 	b.rows += len(r.mine)
 	b.bytes += size
+	b.payload += r.payload
 	if r.earlier == nil {
 		b.writes[c.key] = r.mine
 	} else {
@@ -155,6 +158,8 @@ func (b *batch) fetch(ctx context.Context) error {
 // setAttrs updates the batch's fields from the shard's xattrs.
 func (b *batch) setAttrs(attrs map[string][]byte) {
 	b.mark, b.writers = string(attrs[attrMark]), map[string][]byte{}
+	payload, _ := strconv.ParseInt(string(attrs[attrPayload]), 10, 64) // 0 if the xattr is missing
+	b.shard.payload.Store(payload)
 	for name, value := range attrs {
 		if strings.HasPrefix(name, attrWriter) {
 			b.writers[name] = value
@@ -184,6 +189,7 @@ func (b *batch) write(ctx context.Context) (done bool, err error) {
 	w := new(client.Write).IsVersion(b.version)
 	if !b.full {
 		w.SetXattr(s.x.writer, note)
+		b.setPayload(w)
 	}
 	if b.mark != "" {
 		w.RemoveXattr(attrMark)

@@ -7,14 +7,16 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"zeph/pkg/client"
 )
 
 // shard is a Zeph object that holds a subset of the rows.
 type shard struct {
-	x    *Index
-	name string
+	x       *Index
+	name    string
+	payload atomic.Int64 // the value of attrPayload when the writer goroutine last read it
 
 	mu      sync.Mutex
 	waiting []*change

@@ -22,6 +22,7 @@
 //	change.go   Change: collects the changes to a shard
 //	batch.go    reads what a group of changes needs, and writes their results
 //	rows.go     Rows: what a change sees of the index
+//	payload.go  object data that the caller keeps in rows
 //	remove.go   removal
 //	scan.go     Scan: merges the rows of all shards
 package index

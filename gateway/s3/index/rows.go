@@ -20,6 +20,7 @@ type Rows struct {
 	mine     map[string][]byte // like earlier, but for the entries written by this change
 	unread   bool              // the change requested a row that has not been read yet
 	borrowed bool              // the change requested a row that an earlier change in the batch has written
+	payload  int64             // sum of the calls to AddPayload
 }
 
 // Get returns a row's value, or nil if the row does not exist.

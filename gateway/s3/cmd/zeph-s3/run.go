@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"strings"
@@ -29,6 +30,7 @@ type settings struct {
 	tls     certificate
 
 	kmsKeys, masterKeys []string
+	dataPool            string
 }
 
 func runCommand() *cobra.Command {
@@ -52,6 +54,7 @@ func runCommand() *cobra.Command {
 	f.StringVar(&s.domain, "domain", "", "`name` of this server, to let clients also address a bucket as BUCKET.NAME")
 	f.StringVar(&s.origin, "cors-origin", "", "`origin` allowed to use buckets that have no CORS configuration; * allows all (default: none)")
 	f.StringVar(&s.buckets, "buckets", "", "comma-separated `names` of buckets to create at startup; NAME:download makes one publicly readable")
+	f.StringVar(&s.dataPool, "data-pool", "", "existing `pool` for the object data of new buckets, such as an erasure-coded one (default: --pool)")
 	f.StringVar(&s.tls.cert, "tls-cert", "", "`file` with the certificate for HTTPS, followed by its chain (default: HTTP)")
 	f.StringVar(&s.tls.key, "tls-key", "", "`file` with its private key")
 	f.StringSliceVar(&s.kmsKeys, "kms-key", nil, "`name` of a key for aws:kms encryption, which is created if it is missing; repeatable")
@@ -100,7 +103,10 @@ func (s *settings) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	store, err := bucket.Open(ctx, bucket.Config{Pool: pool, Log: log})
+	if err := s.checkDataPool(ctx, c); err != nil {
+		return err
+	}
+	store, err := bucket.Open(ctx, bucket.Config{Pool: pool, DataPool: s.dataPool, Memory: daemon.Memory(), Log: log})
 	if err != nil {
 		return err
 	}
@@ -204,6 +210,24 @@ func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Poo
 		log.Warn("there is no access key yet: create one with zeph-s3 key add client.NAME, or set ZEPH_S3_ACCESS_KEY and ZEPH_S3_SECRET_KEY for a root user")
 	}
 	return err
+}
+
+// checkDataPool returns an error if --data-pool names a pool that does not exist or that the gateway may not read.
+func (s *settings) checkDataPool(ctx context.Context, c *client.Client) error {
+	if s.dataPool == "" {
+		return nil
+	}
+	pool, err := c.Pool(ctx, s.dataPool)
+	if errors.Is(err, client.ErrNoPool) {
+		return fmt.Errorf("--data-pool: %w; create it with: zeph pool create %s", err, s.dataPool)
+	}
+	if err == nil {
+		_, err = pool.Stat(ctx, "probe")
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("--data-pool: %w; the gateway needs the OSD caps 'allow rw pool=%s'", err, s.dataPool)
+	}
+	return nil // other errors are temporary, and must not keep the gateway from serving the other buckets
 }
 
 // findPool returns the pool that holds the buckets, creating it if necessary.
