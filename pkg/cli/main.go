@@ -14,15 +14,17 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/daemon"
 )
 
 // Main runs zeph with the process's arguments and returns the exit code. When invoked under a daemon's name it runs
 // that daemon, so a single binary is a complete installation. When invoked as ceph or rados it accepts their command
 // lines.
 func Main() int {
-	if daemon := daemons[filepath.Base(os.Args[0])]; daemon != nil {
-		return daemon()
+	if main := daemons[filepath.Base(os.Args[0])]; main != nil {
+		return main()
 	}
+	daemon.AddHeapHeadroom()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal kills the process immediately
 	return run(ctx, calledAs(os.Args[0], os.Args[1:]), os.Stdout, os.Stderr)

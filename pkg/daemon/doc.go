@@ -23,7 +23,7 @@
 //   - folder.go, private.go, monmap.go: the data directory while the daemon uses it, and the last known monitors
 //   - fulldisk.go, dup_unix.go, dup_other.go: how a daemon survives a full disk
 //   - check.go: querying a running daemon
-//   - memory.go: the memory limit of the process
+//   - memory.go, headroom.go: the memory limit of the process, and how often it collects garbage
 //   - profile.go, profile_unix.go, profile_other.go: CPU and heap profiles of a running daemon
 //   - crash.go: deliberate crashes, for tests
 package daemon

@@ -53,6 +53,7 @@ authentication.`,
 // run runs the OSD until ctx is done or something fails.
 func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
+	daemon.AddHeapHeadroom()
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return err
