@@ -1,4 +1,4 @@
-// Package buffers pools the buffers of large payloads for reuse. Newly allocated memory has to be zeroed first, which
+// Package buffers pools the buffers of payloads for reuse. Newly allocated memory has to be zeroed first, which
 // takes about as long as receiving the data from a socket or from the page cache.
 //
 // A buffer has one owner at a time. Get transfers ownership to the caller, and Put returns it to the pool. Forgetting
@@ -11,7 +11,7 @@ import (
 	"unsafe"
 )
 
-// Shortest is the minimum length in bytes of a pooled buffer.
+// Shortest is the minimum length in bytes of a large buffer, which is page-aligned.
 const Shortest = 32 << 10
 
 const (
@@ -27,7 +27,7 @@ var shared pool
 // Get returns a buffer of n bytes with undefined contents. It is page-aligned if n is at least Shortest.
 func Get(n int) []byte {
 	if n < Shortest {
-		return make([]byte, n)
+		return getSmall(n)
 	}
 	if b := shared.take(n); b != nil {
 		return b[:n]
@@ -36,9 +36,11 @@ func Get(n int) []byte {
 }
 
 // Put releases a buffer that Get returned. b may have been resliced to any length within its capacity, but must start
-// at the same address as the original buffer. Put ignores buffers that are small or not page-aligned.
+// at the same address as the original buffer. Put ignores buffers of a size or alignment that it does not pool.
 func Put(b []byte) {
-	if b = b[:cap(b)]; len(b) < Shortest || pageOffset(b) != 0 {
+	b = b[:cap(b)]
+	large := len(b) >= Shortest && pageOffset(b) == 0
+	if !large && !isSmall(len(b)) {
 		return
 	}
 	if Poison.Load() {
@@ -46,7 +48,11 @@ func Put(b []byte) {
 			b[i] = 0xDB
 		}
 	}
-	shared.keep(b)
+	if large {
+		shared.keep(b)
+	} else {
+		putSmall(b)
+	}
 }
 
 // pool holds released buffers until they are reused.

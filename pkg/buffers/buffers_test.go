@@ -63,10 +63,12 @@ func TestPool(t *testing.T) {
 func TestPoison(t *testing.T) {
 	Poison.Store(true)
 	defer Poison.Store(false)
-	b := Get(Shortest)
-	b[5] = 1
-	if Put(b); b[5] != 0xDB {
-		t.Error("memory that came back was not overwritten")
+	for _, n := range []int{pageSize, pageSize + smallSlack + 1, 7*pageSize + smallSlack, Shortest} {
+		b := Get(n)
+		b[5] = 1
+		if Put(b); b[5] != 0xDB {
+			t.Errorf("%d bytes that came back were not overwritten", n)
+		}
 	}
 }
 

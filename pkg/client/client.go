@@ -210,8 +210,13 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 	c.lastTok++
 	tok := core.Token{N: c.lastTok}
 	c.waiting[tok] = &waiter{done: done}
+	alone := len(c.waiting) == 1
 	c.mu.Unlock()
-	c.world.Post(event(tok, timeout))
+	if alone { // there is nothing to batch this operation with
+		c.world.PostAndRun(event(tok, timeout))
+	} else {
+		c.world.Post(event(tok, timeout))
+	}
 	select {
 	case d := <-done:
 		d.Err = withDeadline(d.Err)

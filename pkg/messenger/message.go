@@ -1,7 +1,6 @@
 package messenger
 
 import (
-	"bytes"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -123,8 +122,8 @@ func (m *Message) Release() {
 // flow-control credit until Release. The caller must hold the only reference to the message.
 func (m *Message) TakeBulk() []byte {
 	bulk := m.long
-	if bulk == nil { // the bulk data has no buffer of its own to hand over, so copy it
-		bulk = bytes.Clone(m.Bulk)
+	if bulk == nil && m.Bulk != nil { // the bulk data has no buffer of its own to hand over, so copy it
+		bulk = append(buffers.Get(len(m.Bulk))[:0], m.Bulk...)
 	}
 	m.Bulk, m.long = nil, nil
 	return bulk

@@ -1,6 +1,10 @@
 package messenger
 
-import "time"
+import (
+	"time"
+
+	"zeph/pkg/wire"
+)
 
 // maxInline is the largest number of outstanding calls for which the sending goroutine writes to the socket itself.
 // With more calls, it is faster to leave the writing to the session's flusher goroutine, which combines several
@@ -184,8 +188,12 @@ func (s *Session) cork() {
 	s.mu.Unlock()
 }
 
-func (s *Session) uncork() {
+func (s *Session) uncork(idle bool) {
 	s.mu.Lock()
 	s.corked, s.received = false, s.in.arrivals
 	s.unlockAndWrite(true)
+	if s.in.delivered && s.class == wire.Data && s.m.cfg.AfterBurst != nil {
+		s.m.cfg.AfterBurst(idle)
+	}
+	s.in.delivered = false
 }

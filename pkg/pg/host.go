@@ -256,9 +256,9 @@ func (h *host) answerJSON(to core.Request, text string, v any) {
 	h.emit(core.Reply{To: to, Epoch: h.Epoch(), Body: &wire.CommandReply{Text: text, Epoch: h.Epoch(), Size: uint64(len(b))}, Bulk: b})
 }
 
-// recycle releases a write's payload buffer for reuse. Small buffers are not worth recycling.
+// recycle releases a write's payload buffer for reuse. Buffers below a page are not worth recycling.
 func (h *host) recycle(bulk []byte) {
-	if len(bulk) >= 32<<10 {
+	if len(bulk) >= 4<<10 {
 		h.emit(core.Recycle{Bulk: bulk})
 	}
 }

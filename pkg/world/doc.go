@@ -7,8 +7,9 @@
 //	log ────── applied ─────▶   │         ▼
 //	timers ───── due ───────────┘   messenger, store, readers, log, slog
 //
-// The loop is the only goroutine that uses the core. In each iteration it dequeues a bounded batch of events and then
-// reads the clock once. It passes the events to the core and executes the resulting effects in order. The loop never
+// Only the loop uses the core. It has its own goroutine, but while it is idle, a goroutine that has just queued an event
+// may run it instead (see borrow.go). In each iteration the loop dequeues a bounded batch of events and then reads the
+// clock once. It passes the events to the core and executes the resulting effects in order. The loop never
 // blocks on the network, the store or the log: their results come back as events. Message bodies are decoded on the
 // goroutines that read the sessions. Pings are handled there too, and the reply reports how long the loop and the disk
 // have been busy with their current work. A hung daemon therefore still replies to pings, and its replies reveal the
@@ -40,8 +41,7 @@
 // # Files
 //
 //   - world.go, config.go, run.go: the World, its configuration, and the messengers of each incarnation of the daemon
-//   - loop.go, mailbox.go, timers.go, clock.go: the goroutine that owns the core, its queue,
-//     timers and time
+//   - loop.go, borrow.go, mailbox.go, timers.go, clock.go: the loop that owns the core, its queue, timers and time
 //   - receive.go, send.go, links.go, listener.go, probe.go, monmap.go, tap.go: messages, connections and
 //     subscriptions
 //   - storage.go, readers.go, memory.go: transactions, reads, and the memory that messages and

@@ -13,32 +13,41 @@ import (
 // mailbox holds the events that are waiting for the loop, and keeps received messages until the core has processed
 // them. It is safe for concurrent use, and its methods do not block.
 type mailbox struct {
-	wake chan struct{} // signaled when an event is added; its capacity is 1
+	wake chan struct{} // wakes the loop's goroutine; its capacity is 1
 
 	mu   sync.Mutex
 	in   core.Inbox
 	held map[core.Request]*messenger.Message // received messages that the core has not processed yet
 	last core.Request                        // number of the newest message
 	mark core.Request                        // value of the field "last" at the previous call to takeStanding
+
+	claimed bool // a goroutine holds the loop, and checks for new events when it releases the loop
+	wanted  bool // the loop's own goroutine woke up while another held the loop
 }
 
 // oneWay is the bit that is set in the core.Request number of a one-way message. Such numbers are internal to the
 // mailbox and are never passed to the core.
 const oneWay core.Request = 1 << 63
 
+// newMailbox returns a mailbox whose loop is claimed, so that nobody borrows the loop before it has started.
 func newMailbox() *mailbox {
-	return &mailbox{wake: make(chan struct{}, 1), held: make(map[core.Request]*messenger.Message)}
+	return &mailbox{wake: make(chan struct{}, 1), held: make(map[core.Request]*messenger.Message), claimed: true}
 }
 
-// put queues an event.
+// put queues an event, and makes sure that it will be handled.
 func (b *mailbox) put(ev core.Event) {
-	b.mu.Lock()
-	b.in.Put(ev)
-	b.mu.Unlock()
-	b.wakeLoop()
+	b.add(ev)
+	b.wakeIfIdle()
 }
 
-// receive queues r for the core, and holds on to the underlying message m until it is released or replied to.
+// add queues an event. The caller must later call wakeIfIdle or try to claim the loop.
+func (b *mailbox) add(ev core.Event) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.in.Put(ev)
+}
+
+// receive queues r like add, and holds on to the underlying message m until it is released or replied to.
 func (b *mailbox) receive(r core.Received, m *messenger.Message) {
 	b.mu.Lock()
 	b.last++
@@ -50,7 +59,40 @@ func (b *mailbox) receive(r core.Received, m *messenger.Message) {
 	b.held[r.Request] = m
 	b.in.Put(r)
 	b.mu.Unlock()
-	b.wakeLoop()
+}
+
+// claim gives the caller the exclusive use of the loop, or returns false if another goroutine holds it. own is true for
+// the loop's own goroutine, which is then woken again when the loop is released.
+func (b *mailbox) claim(own bool) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.claimed {
+		b.wanted = b.wanted || own
+		return false
+	}
+	b.claimed = true
+	return true
+}
+
+// release ends a claim. It wakes the loop's own goroutine if wake is set, or if there is work for it.
+func (b *mailbox) release(wake bool) {
+	b.mu.Lock()
+	wake = wake || b.wanted || b.in.Len() > 0
+	b.claimed, b.wanted = false, false
+	b.mu.Unlock()
+	if wake {
+		b.wakeLoop()
+	}
+}
+
+// wakeIfIdle wakes the loop's own goroutine if events are waiting and no goroutine holds the loop.
+func (b *mailbox) wakeIfIdle() {
+	b.mu.Lock()
+	wake := !b.claimed && b.in.Len() > 0
+	b.mu.Unlock()
+	if wake {
+		b.wakeLoop()
+	}
 }
 
 func (b *mailbox) wakeLoop() {

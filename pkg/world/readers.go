@@ -230,11 +230,11 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	if !m.take(int(n)) {
 		return dst, store.Info{}, store.ErrBusy
 	}
-	if n < buffers.Shortest || m.budget != &m.r.budgets[0] || m.buffer != nil {
+	if n < store.BlockSize || m.budget != &m.r.budgets[0] || m.buffer != nil {
 		return m.Reader.Read(dst, k, off, n)
 	}
-	// leave extra room, because stores read whole blocks
-	into := append(buffers.Get(len(dst) + int(n) + 2*store.BlockSize)[:0], dst...)
+	blocks := (off%store.BlockSize + n + store.BlockSize - 1) / store.BlockSize // stores read whole blocks
+	into := append(buffers.Get(len(dst) + int(blocks)*store.BlockSize)[:0], dst...)
 	got, info, err := m.Reader.Read(into, k, off, n)
 	if err != nil {
 		buffers.Put(into)

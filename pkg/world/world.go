@@ -21,6 +21,7 @@ type World struct {
 	listeners *sharedListeners
 	identity  *identity // nil if Config.Auth is nil
 	box       *mailbox
+	running   *loop          // nil before Run; used only by a goroutine that has claimed the loop
 	turnBegan atomic.Int64   // when the loop started its current batch of events; noTurn while it is idle
 	lastTurn  atomic.Int64   // when the loop started its latest batch of events
 	sending   messenger.Turn // messages sent during the current batch of events; used only by the loop
