@@ -14,9 +14,6 @@ import (
 	"zeph/pkg/client"
 )
 
-// maxKey is the maximum length of a key in bytes.
-const maxKey = 1000
-
 // invalid returns the error for an invalid request.
 func invalid(code, format string, args ...any) error {
 	return s3err.APIError{Code: code, Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusBadRequest}
@@ -72,7 +69,7 @@ func apiError(err error, of subject) error {
 	case errors.Is(err, bucket.ErrPartTooSmall):
 		return s3err.GetAPIError(s3err.ErrEntityTooSmall)
 	case errors.Is(err, bucket.ErrKeyTooLong):
-		return s3err.GetKeyTooLongErr(int64(len(of.key)), maxKey)
+		return s3err.GetKeyTooLongErr(int64(len(of.key)), index.MaxLongKey)
 	case errors.Is(err, index.ErrKey):
 		return s3err.GetAPIError(s3err.ErrInvalidURI)
 	case errors.Is(err, bucket.ErrTooLarge):

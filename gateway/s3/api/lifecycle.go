@@ -20,10 +20,12 @@ const (
 // lifecycleName is the name of a lifecycle document's root element.
 var lifecycleName = xml.Name{Space: s3Namespace, Local: "LifecycleConfiguration"}
 
-// lifecycle is a bucket's lifecycle configuration: the rules that expire objects by age.
+// lifecycle is a bucket's lifecycle configuration: the rules that expire objects or change their storage class by age.
 type lifecycle struct {
 	XMLName xml.Name // should equal lifecycleName, but some clients omit the namespace
 	Rules   []rule   `xml:"Rule"`
+
+	minimumSize string // one of minimumSizes; set by lifecycleOf
 }
 
 // rule is a lifecycle rule. Absent elements are nil, so that GET returns exactly what the client sent in its PUT.
@@ -35,6 +37,9 @@ type rule struct {
 	Expiration *expiration `xml:"Expiration"` // applies to current versions
 	Noncurrent *noncurrent `xml:"NoncurrentVersionExpiration"`
 	Abort      *abort      `xml:"AbortIncompleteMultipartUpload"`
+
+	Transitions      []transition `xml:"Transition"`
+	OlderTransitions []transition `xml:"NoncurrentVersionTransition"`
 }
 
 // ruleFilter selects objects. It holds either a single condition or an And of several.
@@ -126,7 +131,7 @@ func (r *rule) check() error {
 	if len(r.ID) > 255 {
 		return invalid("InvalidArgument", "ID length should not exceed allowed limit of 255")
 	}
-	if r.Expiration == nil && r.Noncurrent == nil && r.Abort == nil {
+	if r.Expiration == nil && r.Noncurrent == nil && r.Abort == nil && !r.transitions() {
 		return invalid("InvalidRequest", "At least one action needs to be specified in a rule")
 	}
 	_, tags, above, below := r.filter()
@@ -182,7 +187,7 @@ func (r *rule) check() error {
 			return invalid("InvalidArgument", "The number of days for the action %s must be from 1 to %d", action, maxDays)
 		}
 	}
-	return nil
+	return r.checkTransitions()
 }
 
 // filter returns the conditions of a rule. Absent ones are empty or nil.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
 	"zeph/gateway/s3/bucket"
 )
 
@@ -133,15 +135,16 @@ func (l *lifecycle) scope(has func(*rule) bool) (prefix string, ok bool) {
 	return prefix, ok
 }
 
-// removal is a version to remove. An empty ID means the current version of an object.
+// removal is a version to remove, or to move out of its storage class.
 type removal struct {
 	bucket.Object
-	id string
+	id string             // empty for the current version of an object
+	to types.StorageClass // the new storage class; empty to remove the version
 }
 
-// versions expires object versions.
+// versions expires and transitions object versions.
 func (p *pass) versions(ctx context.Context) error {
-	prefix, ok := p.rules.scope(func(r *rule) bool { return r.Expiration != nil || r.Noncurrent != nil })
+	prefix, ok := p.rules.scope(func(r *rule) bool { return r.Expiration != nil || r.Noncurrent != nil || r.transitions() })
 	if !ok {
 		return nil
 	}
@@ -160,7 +163,7 @@ func (p *pass) versions(ctx context.Context) error {
 	}
 	settle := func() {
 		if marker != nil && p.rules.expiresMarker(marker, p.now) {
-			batch = append(batch, removal{*marker, versionOf(marker)})
+			batch = append(batch, removal{Object: *marker, id: versionOf(marker)})
 		}
 		marker = nil
 	}
@@ -175,14 +178,18 @@ func (p *pass) versions(ctx context.Context) error {
 			if o.Marker {
 				marker = &o
 			} else if p.rules.expiresCurrent(&o, p.now) {
-				batch = append(batch, removal{o, ""})
+				batch = append(batch, removal{Object: o})
+			} else if to := p.rules.nextClass(&o, o.Modified, 0, p.now); to != "" {
+				batch = append(batch, removal{o, versionOf(&o), to})
 			}
 		case o.Key != last.Key || o.Modified.After(last.Modified):
 			// The key's versions changed during the listing, so they arrived out of order. Leave them to the next pass.
 		default:
 			marker = nil
 			if p.rules.expiresOlder(&o, last.Modified, older, p.now) && !isLocked(o, p.now, false) {
-				batch = append(batch, removal{o, versionOf(&o)})
+				batch = append(batch, removal{Object: o, id: versionOf(&o)})
+			} else if to := p.rules.nextClass(&o, last.Modified, older, p.now); to != "" {
+				batch = append(batch, removal{o, versionOf(&o), to})
 			}
 			older++
 		}
@@ -227,23 +234,35 @@ func (p *pass) list(ctx context.Context, prefix string) iter.Seq2[bucket.Object,
 	}
 }
 
-// remove deletes a batch of versions concurrently and returns any errors.
+// remove deletes or transitions a batch of versions concurrently and returns any errors.
 func (p *pass) remove(ctx context.Context, batch []removal) []error {
 	results := make([]error, len(batch))
 	inParallel(len(batch), deletesAtOnce, func(i int) {
 		r := batch[i]
+		changed := func(now *bucket.Object) bool { return !now.Modified.Equal(r.Modified) || !maps.Equal(now.Tags, r.Tags) }
+		if r.to != "" {
+			results[i] = p.store.Edit(ctx, p.bucket, r.Key, r.id, func(now *bucket.Object) error {
+				if changed(now) {
+					return errChanged
+				}
+				now.Extra = with(now.Extra, extraClass, []byte(r.to))
+				return nil
+			})
+			return
+		}
 		_, results[i] = p.store.DeleteIf(ctx, p.bucket, r.Key, r.id, func(now bucket.Object) error {
-			if !now.Modified.Equal(r.Modified) || !maps.Equal(now.Tags, r.Tags) || r.id != "" && isLocked(now, p.now, false) {
+			if changed(&now) || r.id != "" && isLocked(now, p.now, false) {
 				return errChanged
 			}
 			return nil
 		})
 	})
 	var errs []error
-	for _, err := range results {
+	for i, err := range results {
 		switch {
-		case err == nil:
+		case err == nil && batch[i].to == "":
 			p.removed++
+		case err == nil, errors.Is(err, bucket.ErrMarker):
 		// Ignore the errors that mean that a client deleted or changed the object after it was listed.
 		case !isMissing(err) && !errors.Is(err, errChanged):
 			errs = append(errs, err)

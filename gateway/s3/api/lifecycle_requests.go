@@ -12,8 +12,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// minimumSizeHeader affects only storage class transitions, which the gateway does not support. Its value is stored
-// anyway, because Terraform polls the lifecycle configuration until the response includes this header.
+// minimumSizeHeader says to which storage classes small objects may transition; see lifecycle.allowsSize.
 const minimumSizeHeader = "x-amz-transition-default-minimum-object-size"
 
 // minimumSizes are the valid values of minimumSizeHeader. The first is the default.
@@ -84,7 +83,7 @@ func lifecycleOf(e *bucket.Bucket) (*lifecycle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bucket %s: read its lifecycle: %w", e.Name, err)
 	}
-	var l lifecycle
+	l := lifecycle{minimumSize: string(e.Settings[settingMinimumSize])}
 	if err := xml.Unmarshal(doc, &l); err != nil {
 		return nil, fmt.Errorf("bucket %s: read its lifecycle: %w", e.Name, err)
 	}

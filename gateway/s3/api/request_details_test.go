@@ -25,7 +25,7 @@ func TestDetails(t *testing.T) {
 		"v2-headers": testV2Headers, "v2-urls": testV2URLs, "signed-forms": testSignedForms, "listings": testListings,
 		"storage-classes": testStorageClasses, "part-checksums": testPartChecksums, "create-again": testCreateAgain,
 		"default-retention": testDefaultRetention, "unconfigured": testUnconfigured, "health": testHealth,
-		"responses": testResponses,
+		"responses": testResponses, "transitions": testTransitions, "long-keys": testLongKeys,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base
@@ -278,6 +278,61 @@ func testResponses(w *wire) {
 	w.has(strings.ReplaceAll(strings.Join(keys, ""), "<Key>", ""), "abcde")
 	w.has(fmt.Sprint(w.want("304", "GET /k", "", "If-None-Match: "+etag).header), etag, "max-age=1", "Last-Modified")
 	w.want("PreconditionFailed", "PUT /copy", "", w.source("k"), "x-amz-copy-source-if-none-match: "+etag)
+}
+
+func testTransitions(w *wire) {
+	move := func(kind, when, class string) string {
+		return "<" + kind + "Transition>" + when + "<StorageClass>" + class + "</StorageClass></" + kind + "Transition>"
+	}
+	put := func(result string, actions ...string) {
+		w.Helper()
+		w.want(result, "PUT /?lifecycle", "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>"+
+			strings.Join(actions, "")+"</Rule></LifecycleConfiguration>", minimumSizeHeader+": "+minimumSizes[1])
+	}
+	put("InvalidArgument", move("", "<Days>1</Days>", "STANDARD_IA"))
+	put("InvalidArgument", move("", "<Date>2030-01-01T01:00:00Z</Date>", "GLACIER"))
+	put("MalformedXML", move("", "<Days>1</Days>", "STANDARD"))
+	put("MalformedXML", move("NoncurrentVersion", "", "GLACIER"))
+	actions := []string{
+		move("", "<Days>60</Days>", "GLACIER"), move("", "<Days>30</Days>", "STANDARD_IA"),
+		move("NoncurrentVersion", "<NoncurrentDays>1</NoncurrentDays>", "DEEP_ARCHIVE"),
+	}
+	put("200", actions...)
+	w.has(w.send("GET /?lifecycle", "").body, actions...)
+	w.want("200", "PUT /?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+	w.want("200", "PUT /k", strings.Repeat("x", smallObject))
+	w.want("200", "PUT /small", "x")
+	for _, step := range []struct {
+		days    int
+		classes string // of the two versions of k, and of small
+	}{{10, "STANDARD DEEP_ARCHIVE STANDARD"}, {40, "STANDARD_IA DEEP_ARCHIVE STANDARD"}, {70, "GLACIER DEEP_ARCHIVE GLACIER"}} {
+		p := pass{store: w.server.backend.store, bucket: w.bucket, now: time.Now().AddDate(0, 0, step.days)}
+		if err := p.run(w.Context()); err != nil {
+			w.Fatal(err)
+		}
+		got := regexp.MustCompile(`<StorageClass>\w+`).FindAllString(w.send("GET /?versions", "").body, -1)
+		if got := strings.ReplaceAll(strings.Join(got, " "), "<StorageClass>", ""); got != step.classes {
+			w.Errorf("after %d days: got %s, want %s", step.days, got, step.classes)
+		}
+	}
+}
+
+func testLongKeys(w *wire) {
+	w.bucket += "-versioned"
+	w.want("200", "PUT /", "", "x-amz-bucket-object-lock-enabled: true")
+	key := strings.Repeat("%C3%A4", 512)
+	w.want("KeyTooLongError", "PUT /"+key+"x", "")
+	first := w.want("200", "PUT /"+key, "first").header.Get("x-amz-version-id")
+	upload := "/" + key + "?uploadId=" + w.begin(key)
+	w.has(w.send("GET /?uploads&encoding-type=url", "").body, key)
+	w.complete(upload, "")
+	second := w.want("200", "GET /"+key, "").header.Get("x-amz-version-id")
+	w.has(w.send("GET /?versions&key-marker="+key+"&version-id-marker="+second, "").body, "<VersionId>"+first)
+	w.want("204", "DELETE /"+key+"?versionId="+second, "")
+	w.has(w.send("GET /"+key, "").body, "first")
+	w.want("BucketNotEmpty", "DELETE /", "")
+	w.want("204", "DELETE /"+key+"?versionId="+first, "")
+	w.want("204", "DELETE /", "")
 }
 
 func FuzzForm(f *testing.F) {

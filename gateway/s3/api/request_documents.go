@@ -57,8 +57,8 @@ var (
 		"Expiration":                     leaves("Days", "Date", "ExpiredObjectDeleteMarker"),
 		"NoncurrentVersionExpiration":    leaves("NoncurrentDays", "NewerNoncurrentVersions"),
 		"AbortIncompleteMultipartUpload": leaves("DaysAfterInitiation"),
-		"Transition!":                    nil,
-		"NoncurrentVersionTransition!":   nil,
+		"Transition*":                    leaves("Days", "Date", "StorageClass"),
+		"NoncurrentVersionTransition*":   leaves("NoncurrentDays", "NewerNoncurrentVersions", "StorageClass"),
 	}}}
 	lockSchema = schema{"ObjectLockConfiguration": {
 		"ObjectLockEnabled": nil, "Rule": {"DefaultRetention": leaves("Mode", "Days", "Years")},

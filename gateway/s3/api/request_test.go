@@ -296,7 +296,7 @@ func testDocuments(w *wire) {
 	}
 	for _, c := range []struct{ line, doc, result string }{
 		{"PUT /?lifecycle", rule("<Filter><prefix>a</prefix></Filter>"), "MalformedXML"},
-		{"PUT /?lifecycle", rule("<Transition><Days>1</Days></Transition>"), "NotImplemented"},
+		{"PUT /?lifecycle", rule("<Transition><Days>1</Days></Transition>"), "MalformedXML"},
 		{"PUT /?tagging", "<Tagging><TagSet><tag/></TagSet></Tagging>", "MalformedXML"},
 		{"PUT /k?tagging", "<Tagging><TagSet/><TagSet/></Tagging>", "MalformedXML"},
 		{"PUT /?cors", "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin>" +

@@ -27,6 +27,7 @@ const (
 	FeatureEncryptedKeys    Feature = "encrypted-keys"    // encrypted secret keys
 	FeatureEncryptedObjects Feature = "encrypted-objects" // server-side encryption
 	FeatureInline           Feature = "inline"            // small objects stored in the index
+	FeatureLongKeys         Feature = "long-keys"         // keys of more than 1000 bytes
 )
 
 // knownFeatures lists the features that this release supports.
@@ -36,6 +37,7 @@ var knownFeatures = []Feature{
 	FeatureEncryptedKeys,
 	FeatureEncryptedObjects,
 	FeatureInline,
+	FeatureLongKeys,
 }
 
 // ErrOlderGateway is returned when a feature cannot be enabled because a gateway that does not support it may be

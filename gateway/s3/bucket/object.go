@@ -68,7 +68,7 @@ func (b *space) dropUnnamed(ctx context.Context, name string, err error) {
 
 // checkKey returns an error if a key cannot be used.
 func checkKey(key string) error {
-	if len(key) > index.MaxKey {
+	if len(key) > index.MaxLongKey {
 		return fmt.Errorf("%w: it has %d", ErrKeyTooLong, len(key))
 	}
 	return index.CheckKey(key)

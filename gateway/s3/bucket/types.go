@@ -26,7 +26,7 @@ var (
 	ErrPartTooSmall = errors.New("a part that is not the last one is smaller than 5 MiB")
 	ErrTooLarge     = errors.New("the metadata of the object are too large")
 	ErrBodyTooLong  = errors.New("the body is longer than announced")
-	ErrKeyTooLong   = errors.New("the key has more than 1000 bytes")
+	ErrKeyTooLong   = errors.New("the key has more than 1024 bytes")
 )
 
 // A bucket's versioning states. The state is empty if versioning was never enabled.

@@ -34,6 +34,11 @@ type current struct {
 
 // change updates the versions of a key atomically. It may call f several times.
 func (b *space) change(ctx context.Context, key string, f func(*versions) error) error {
+	if len(key) > index.MaxKey {
+		if err := b.store.Require(ctx, FeatureLongKeys); err != nil {
+			return err
+		}
+	}
 	var due time.Time
 	var now []garbage
 	err := b.index.Change(ctx, key, func(rows *index.Rows) error {

@@ -19,6 +19,7 @@
 //
 //	index.go    Index: creation, and reading a row
 //	key.go      the keys of rows in the omaps, and positions between them
+//	long.go     keys that do not fit into an omap key
 //	change.go   Change: collects the changes to a shard
 //	batch.go    reads what a group of changes needs, and writes their results
 //	rows.go     Rows: what a change sees of the index
@@ -75,7 +76,7 @@ func New(pool client.Pool, shards int) *Index {
 
 // Row is a row of an index. Kind separates rows that serve different purposes: a scan returns only one kind.
 type Row struct {
-	Kind  byte   // an ASCII character
+	Kind  byte   // a printable ASCII character
 	Key   string // the S3 object's key
 	Sub   string // distinguishes rows of the same kind and key, such as versions; may be empty
 	Value []byte
@@ -107,7 +108,7 @@ func (x *Index) Get(ctx context.Context, kind byte, key, sub string) ([]byte, er
 		return nil, err
 	}
 	s := x.shard(key)
-	value, err := x.pool.GetOmap(ctx, s.name, rowKey(kind, key, sub))
+	value, err := x.pool.GetOmap(ctx, s.name, storedKey(kind, key, sub))
 	if errors.Is(err, client.ErrNotFound) {
 		_, err = s.state(ctx) // distinguish a missing row from a missing shard
 		return nil, err

@@ -24,7 +24,7 @@ func TestIndex(t *testing.T) {
 	all := zephtest.Start(t, 1, 1).Pool("s3")
 	for name, test := range map[string]func(*testing.T, client.Pool){
 		"scan": testScan, "rows": testRows, "many": testMany, "leave": testLeave, "faults": testFaults, "remove": testRemove, "race": testRace,
-		"full": testFull,
+		"full": testFull, "long-keys": testLongKeys,
 	} {
 		t.Run(name, func(t *testing.T) {
 			pool, err := all.Namespace(name)
@@ -116,7 +116,7 @@ func testScan(t *testing.T, pool client.Pool) {
 	if want := []string{"a", "a\x01", "a/1", "é"}; !slices.Equal(got, want) {
 		t.Errorf("a scan with a skip returned %q, want %q", got, want)
 	}
-	for _, key := range []string{"", "a\x00", "\xff", strings.Repeat("x", MaxKey+1)} {
+	for _, key := range []string{"", "a\x00", "\xff", strings.Repeat("x", MaxLongKey+1)} {
 		if err := x.Change(t.Context(), key, set("v")); !errors.Is(err, ErrKey) {
 			t.Errorf("change of the key %.10q returned %v", key, err)
 		}

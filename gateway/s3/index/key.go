@@ -12,9 +12,10 @@ import (
 
 // Row size limits, in bytes.
 const (
-	MaxKey   = 1000
-	MaxSub   = store.MaxRowKey - MaxKey - 3 // 3 bytes for the kind and the zero bytes after key and sub
-	MaxValue = store.MaxRowValue
+	MaxKey     = 1000                         // longest key that release 0.2 can read
+	MaxLongKey = 1024                         // longest key; see long.go
+	MaxSub     = store.MaxRowKey - MaxKey - 3 // 3 bytes for the kind and the zero bytes after key and sub
+	MaxValue   = store.MaxRowValue
 )
 
 // ErrKey is returned for a key that cannot be stored in the index.
@@ -23,15 +24,16 @@ var ErrKey = errors.New("the key cannot be used")
 // CheckKey returns an error that wraps ErrKey if key cannot be stored in the index.
 func CheckKey(key string) error {
 	switch {
-	case len(key) > MaxKey:
-		return fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrKey, len(key), MaxKey)
+	case len(key) > MaxLongKey:
+		return fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrKey, len(key), MaxLongKey)
 	case key == "" || strings.Contains(key, "\x00") || !utf8.ValidString(key):
 		return fmt.Errorf("%w: %q is empty, has a zero byte, or is not UTF-8", ErrKey, key)
 	}
 	return nil
 }
 
-// rowKey returns a row's omap key within its shard. Omap keys must be UTF-8.
+// rowKey returns the string by which a row sorts, which is also its omap key unless the key is long (see storedKey).
+// Omap keys must be UTF-8.
 //
 // The result ends with a zero byte, which cannot occur in key or sub. Dropping that byte gives the string that sorts
 // immediately before the row's key, so a read of the rows after that string starts with this row.
@@ -78,7 +80,7 @@ func (p Position) from(kind byte) string {
 // possible returns the longest prefix of text that is valid in a row key. It is needed because S3 clients may pass an
 // arbitrary string as the start of a listing.
 func possible(text string) string {
-	text, _, _ = strings.Cut(text[:min(len(text), MaxKey)], "\x00")
+	text, _, _ = strings.Cut(text[:min(len(text), MaxLongKey)], "\x00")
 	for i, r := range text {
 		if r == utf8.RuneError && !strings.HasPrefix(text[i:], string(utf8.RuneError)) {
 			return text[:i]

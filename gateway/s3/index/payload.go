@@ -36,8 +36,8 @@ func (x *Index) GetWith(ctx context.Context, kind byte, key, sub string, other R
 	from := func(omapKey string) client.OmapRange {
 		return client.OmapRange{After: strings.TrimSuffix(omapKey, "\x00"), Limit: 1}
 	}
-	k := rowKey(kind, key, sub)
-	now, err := x.shard(key).state(ctx, from(k), from(rowKey(other.Kind, key, other.Sub)))
+	k := storedKey(kind, key, sub)
+	now, err := x.shard(key).state(ctx, from(k), from(storedKey(other.Kind, key, other.Sub)))
 	if err != nil {
 		return nil, Row{}, err
 	}
@@ -46,9 +46,9 @@ func (x *Index) GetWith(ctx context.Context, kind byte, key, sub string, other R
 		value = rows[0].Value
 	}
 	rows := now.Omap[1].Rows
-	if len(rows) == 0 || !strings.HasPrefix(rows[0].Key, rowKey(other.Kind, key, "")) {
+	if len(rows) == 0 {
 		return value, Row{}, nil
 	}
-	first, err := parseRow(rows[0].Key, rows[0].Value)
+	first, err := parseStored(other.Kind, key, rows[0])
 	return value, first, err
 }

@@ -25,7 +25,7 @@ type Rows struct {
 
 // Get returns a row's value, or nil if the row does not exist.
 func (r *Rows) Get(kind byte, sub string) ([]byte, error) {
-	k := rowKey(kind, r.key, sub)
+	k := storedKey(kind, r.key, sub)
 	if value, ok := r.written(k); ok {
 		return value, nil
 	}
@@ -38,7 +38,7 @@ func (r *Rows) Get(kind byte, sub string) ([]byte, error) {
 
 // First returns the first row of a kind after sub, or a Row with no value if there is none.
 func (r *Rows) First(kind byte, sub string) (Row, error) {
-	after, prefix := rowKey(kind, r.key, sub), rowKey(kind, r.key, "")
+	after, prefix := storedKey(kind, r.key, sub), storedKey(kind, r.key, "")
 	row, err := r.next(after)
 	for err == nil && strings.HasPrefix(row.Key, prefix) {
 		if _, ok := r.written(row.Key); !ok {
@@ -49,7 +49,7 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 	if err != nil {
 		return Row{}, err
 	}
-	if !strings.HasPrefix(row.Key, prefix) {
+	if !strings.HasPrefix(row.Key, prefix) || isPointer(row.Key) {
 		row = client.Row{}
 	}
 	for _, rows := range []map[string][]byte{r.earlier, r.mine} {
@@ -60,10 +60,7 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 			}
 		}
 	}
-	if row.Key == "" {
-		return Row{}, nil
-	}
-	return parseRow(row.Key, row.Value)
+	return parseStored(kind, r.key, row)
 }
 
 // Full reports whether the cluster or the shard is out of space, in which case a change can succeed only if it does
@@ -71,7 +68,12 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 func (r *Rows) Full() bool { return r.batch.full }
 
 // Set sets a row. A nil value removes it.
-func (r *Rows) Set(kind byte, sub string, value []byte) { r.mine[rowKey(kind, r.key, sub)] = value }
+func (r *Rows) Set(kind byte, sub string, value []byte) {
+	r.mine[storedKey(kind, r.key, sub)] = value
+	if len(r.key) > MaxKey {
+		r.mine[pointerKey(kind, r.key, sub)] = value[:0:0] // nil if value is nil, and otherwise empty
+	}
+}
 
 // written returns the pending value of a row written by this change or an earlier one in the batch.
 func (r *Rows) written(omapKey string) (value []byte, ok bool) {

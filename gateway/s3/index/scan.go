@@ -29,15 +29,19 @@ const (
 type Scan struct {
 	ctx    context.Context
 	kind   byte
-	prefix string // omap key prefix, which starts with the kind
-	from   string // omap key of the current position; rows after it have not been returned yet
-	skips  int    // number of SkipTo calls so far
-	parts  []*part
+	prefix string  // omap key prefix, which starts with the kind
+	from   string  // omap key of the current position; rows after it have not been returned yet
+	skips  int     // number of SkipTo calls so far
+	parts  []*part // one for each shard, followed by another for each shard if head is set
+	shards int
+	head   string // head of the long keys that are being merged in (see long.go); empty if none
+	jumped bool   // from has moved other than by returning a row, so it may be among the keys of another head
 }
 
 // part is a scan's state for one shard.
 type part struct {
 	shard *shard
+	head  string       // if set, the part reads the rows of long keys with this head
 	rows  []client.Row // read but not yet returned
 	ended bool         // the shard has no more rows after those buffered
 	page  int          // size of the next page
@@ -47,12 +51,13 @@ type part struct {
 // Scan returns, in key order, the rows of a kind that have the given key prefix and follow the given position. The
 // caller can skip ahead with SkipTo.
 func (x *Index) Scan(ctx context.Context, kind byte, prefix string, after Position) *Scan {
-	s := &Scan{ctx: ctx, kind: kind, prefix: string(rune(kind)) + prefix}
+	s := &Scan{ctx: ctx, kind: kind, prefix: string(rune(kind)) + prefix, jumped: true}
 	s.from = max(after.from(kind), s.prefix)
 	if utf8.ValidString(prefix) && !strings.Contains(prefix, "\x00") { // no key can match an invalid prefix
 		for _, shard := range x.shards {
 			s.parts = append(s.parts, &part{shard: shard, page: firstPage})
 		}
+		s.shards = len(x.shards)
 	}
 	return s
 }
@@ -69,6 +74,7 @@ func (s *Scan) Expect(rows int) *Scan {
 func (s *Scan) SkipTo(p Position) {
 	s.from = max(s.from, p.from(s.kind))
 	s.skips++
+	s.jumped = true
 }
 
 // Rows returns the remaining rows. It stops at the first error.
@@ -90,6 +96,11 @@ func (s *Scan) Rows() iter.Seq2[Row, error] {
 			}
 			next := first.rows[0]
 			first.rows, s.from = first.rows[1:], next.Key
+			if isPointer(next.Key) {
+				head, _, _ := strings.Cut(next.Key, "\x00")
+				s.from, s.jumped = head+"\x01", true // skip the head's other pointers
+				continue
+			}
 			row, err := parseRow(next.Key, next.Value)
 			if !yield(row, err) || err != nil {
 				return
@@ -100,6 +111,7 @@ func (s *Scan) Rows() iter.Seq2[Row, error] {
 
 // fill drops rows that were skipped, and reads more from the shards that have no buffered rows left.
 func (s *Scan) fill() error {
+	s.followHead()
 	var empty []*part
 	for _, p := range s.parts {
 		for len(p.rows) > 0 && p.rows[0].Key <= s.from {
@@ -112,20 +124,42 @@ func (s *Scan) fill() error {
 	return each(empty, func(p *part) error { return s.read(p) })
 }
 
+// followHead drops the parts of a head that the scan has left, and adds the parts of a head that it has jumped to.
+func (s *Scan) followHead() {
+	key := s.from[1:]
+	if s.head != "" && !strings.HasPrefix(key, s.head) {
+		s.head, s.parts = "", s.parts[:s.shards]
+	}
+	if s.jumped && s.head == "" {
+		key, _, _ = strings.Cut(key, "\x00")
+		if s.head = headOf(key); s.head != "" {
+			for _, p := range s.parts[:s.shards] {
+				s.parts = append(s.parts, &part{shard: p.shard, head: s.head, page: firstPage, skips: s.skips})
+			}
+		}
+	}
+	s.jumped = false
+}
+
 // read reads the next page of a shard.
 func (s *Scan) read(p *part) error {
 	if p.skips != s.skips {
 		p.page = max(p.page/4, 1)
 	}
 	p.skips = s.skips
-	now, err := p.shard.state(s.ctx, client.OmapRange{After: s.from, Limit: p.page})
+	stored, sorted := "", "" // the prefix of the part's omap keys, and what replaces it in the keys that the scan sorts
+	if p.head != "" {
+		stored, sorted = headPrefix(s.kind, p.head), string(rune(s.kind))+p.head
+	}
+	now, err := p.shard.state(s.ctx, client.OmapRange{After: stored + s.from[len(sorted):], Limit: p.page})
 	if err != nil {
 		return err
 	}
 	p.page = min(2*p.page, maxPage)
 	p.rows, p.ended = now.Omap[0].Rows, !now.Omap[0].More
 	for i, row := range p.rows {
-		if !strings.HasPrefix(row.Key, s.prefix) {
+		rest, ok := strings.CutPrefix(row.Key, stored)
+		if p.rows[i].Key = sorted + rest; !ok || !strings.HasPrefix(p.rows[i].Key, s.prefix) {
 			p.rows, p.ended = p.rows[:i], true
 			break
 		}
