@@ -116,7 +116,8 @@ zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,m
 
 gateway/s3/index     io    client                                            errgroup
 gateway/s3/bucket    io    gateway/s3/index                                  errgroup
-gateway/s3/api       io    gateway/s3/bucket                                 versitygw,fiber,fasthttp,aws,crc64nvme,sio
+gateway/s3/internal/authz  io    -                                           -
+gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
 gateway/s3/clienttest      io  -                                             -
 gateway/s3/cmd/zeph-s3     io  gateway/s3/api,daemon                         cobra,pflag

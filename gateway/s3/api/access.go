@@ -11,20 +11,19 @@ import (
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/s3err"
 
-	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/authz"
 	"zeph/pkg/caps"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
 
 // access authenticates the sender of a request and determines what the caps (capabilities) of the sender's cluster
-// entity permit. versitygw additionally permits whatever the bucket's policy or ACL allows.
+// entity permit. Package authz combines that with the bucket's policy and ACLs.
 //
 // The versitygw account of a cluster entity is named after the entity rather than its access key, so that the entity
 // keeps its bucket grants when its keys are rotated. A gateway user has no entity, so its account is named after its
 // access key.
 type access struct {
-	store    *bucket.Store
 	pool     string
 	root     Credentials
 	keys     Keys
@@ -48,10 +47,7 @@ type entity struct {
 	admin bool // has full access to the cluster, including the monitors
 }
 
-var (
-	_ auth.IAMService      = (*access)(nil)
-	_ auth.PolicyEvaluator = (*access)(nil)
-)
+var _ auth.IAMService = (*access)(nil)
 
 func newAccess(cfg *Config) (*access, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -60,7 +56,7 @@ func newAccess(cfg *Config) (*access, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &access{store: cfg.Store, pool: cfg.Pool, root: cfg.Root, keys: NewKeys(pool), known: map[string]*knownKey{}}
+	a := &access{pool: cfg.Pool, root: cfg.Root, keys: NewKeys(pool), known: map[string]*knownKey{}}
 	a.entities.read = func(ctx context.Context) (map[string]entity, error) { return readEntities(ctx, cfg.Client) }
 	a.encrypter = encrypter{keys: a.keys, log: cfg.Log}
 	ctx, cancel = context.WithTimeout(ctx, encryptFirst)
@@ -159,72 +155,21 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	return account, nil
 }
 
-// EvaluatePolicy returns what the caps of an account permit. versitygw permits a request if either the caps or the
-// bucket's policy or ACL allow it.
-func (a *access) EvaluatePolicy(account, _ string, actions []auth.Action, resources []string, _ map[string][]string) (auth.PolicyEvaluation, error) {
-	var all auth.PolicyEvaluation
-	decide, err := a.decider(account)
-	if err != nil {
-		return all, err
-	}
-	fill(&all.Decisions, len(resources), len(actions), func(r, i int) decision {
-		bucket, key, _ := strings.Cut(strings.TrimPrefix(resources[r], auth.ResourceArnPrefix), "/")
-		return decide(actions[i], bucket, strings.ReplaceAll(key, literalStar, "*"))
-	})
-	return all, nil
-}
-
-// decision mirrors versitygw's unexported policy decision type.
-type decision int
-
-const (
-	undecided decision = iota // the bucket's policy or ACL decides
-	allowed
-	denied // denied even if the bucket's policy or ACL allows it
-)
-
-// fill populates a decision matrix by calling at for each cell.
-func fill[D ~int](matrix *[][]D, rows, columns int, at func(row, column int) decision) {
-	*matrix = make([][]D, rows)
-	for r := range *matrix {
-		(*matrix)[r] = make([]D, columns)
-		for c := range columns {
-			(*matrix)[r][c] = D(at(r, c))
-		}
-	}
-}
-
-// decider returns the function that decides what an account may do.
-func (a *access) decider(account string) (func(action auth.Action, bucket, key string) decision, error) {
+// caps returns what the caps of an account say about an action.
+func (a *access) caps(account string, action auth.Action, of subject) (authz.Caps, error) {
 	if !isEntity(account) {
-		user, err := a.GetUserAccount(account)
-		return func(action auth.Action, _, _ string) decision { return decideUser(user.Role, action) }, err
+		return authz.NoCaps, nil
 	}
 	e, ok, err := a.entity(account, time.Time{})
-	if err != nil {
-		return nil, apiError(err, subject{})
+	switch {
+	case err != nil:
+		return authz.CapsInsufficient, apiError(err, subject{})
+	case !ok: // the entity was removed after the request was authenticated
+		return authz.CapsInsufficient, s3err.GetInvalidAccessKeyIdErr(account)
+	case permits(e.osd, a.pool, action, of.bucket, of.key):
+		return authz.CapsPermit, nil
 	}
-	if !ok {
-		// the entity was removed after the request was authenticated
-		return nil, s3err.GetInvalidAccessKeyIdErr(account)
-	}
-	return func(action auth.Action, bucket, key string) decision {
-		switch {
-		case action == auth.ListAllMyBucketsAction, permits(e.osd, a.pool, action, bucket, key):
-			return allowed
-		case a.owns(account, bucket):
-			return denied // the caps forbid the action, and owning the bucket must not override them
-		}
-		return undecided
-	}, nil
-}
-
-// decideUser returns what a gateway user may do, ignoring bucket grants.
-func decideUser(role auth.Role, action auth.Action) decision {
-	if action == auth.ListAllMyBucketsAction || action == auth.CreateBucketAction && role == auth.RoleUserPlus {
-		return allowed
-	}
-	return undecided
+	return authz.CapsInsufficient, nil
 }
 
 // permits reports whether an entity's caps permit an action. A bucket maps to a namespace, and a key to an object name
@@ -238,14 +183,10 @@ func permits(c *caps.Caps, pool string, action auth.Action, bucket, key string) 
 		perm = caps.All
 	case strings.HasPrefix(verb, "Get"), strings.HasPrefix(verb, "List"):
 		perm = caps.Read
+	case key != "" && strings.HasSuffix(verb, "Acl"): // otherwise a write-only client could grant itself read access
+		perm = caps.Read | caps.Write
 	}
 	return c.AllowsOSD(perm, &caps.Scope{Pool: pool, Namespace: bucket, Object: key, Everything: key == ""})
-}
-
-// owns reports whether the account created the named bucket.
-func (a *access) owns(account, name string) bool {
-	b, err := a.store.Bucket(context.Background(), name)
-	return err == nil && b.Owner == account
 }
 
 // isEntity reports whether an account belongs to a cluster entity.

@@ -89,7 +89,7 @@ func refused(t *testing.T, what string, err error) {
 }
 
 func TestAccess(t *testing.T) {
-	s := s3test.Start(t)
+	s := s3test.Start(t, s3test.ACLs())
 	root := connect(t, s, api.Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey})
 	for _, bucket := range []string{"photos", "private", "shared"} {
 		permitted(t, "root creates a bucket", root.create(bucket))
@@ -118,6 +118,10 @@ func TestAccess(t *testing.T) {
 		permitted(t, "write with the prefix", part.put("photos", "user/b"))
 		refused(t, "write without the prefix", part.put("photos", "b"))
 		refused(t, "list with a prefix in the caps", part.list("photos"))
+
+		blind := connect(t, s, s.User("client.blind", "allow w pool=s3 namespace=photos"))
+		permitted(t, "a write-only client writes", blind.put("photos", "c"))
+		refused(t, "a write-only client reads its own object", blind.read("photos", "c"))
 
 		other := connect(t, s, s.User("client.other", "allow rw pool=other"))
 		refused(t, "caps for another pool", other.read("photos", "user/a"))

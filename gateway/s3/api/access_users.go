@@ -3,18 +3,16 @@ package api
 import (
 	"context"
 	"errors"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/auth"
-	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 )
 
-// Gateway users are created through versitygw's admin API. They are not cluster entities, so only bucket ACLs and
-// policies determine what they may do.
+// Gateway users are created with "zeph-s3 key add --user" or versitygw's admin API. They are not cluster entities, so only
+// ownership, ACLs and policies determine what they may do.
 
 // account returns the account of a gateway user.
 func (k *Key) account() auth.Account {
@@ -96,30 +94,4 @@ func (a *access) ListUserAccounts() ([]auth.Account, error) {
 		}
 	}
 	return users, err
-}
-
-// noPolicy matches the message with which versitygw denies a request that no identity-based policy allows.
-var noPolicy = regexp.MustCompile(`User: [^<]* because no identity-based policy allows the (s3:\w+) action`)
-
-// simplify is a middleware that rewrites access-denied responses for gateway users. The noPolicy message would mislead
-// them, because they have no identity-based policies, so it is replaced with the message that versitygw sends when such
-// policies are not in use.
-func (a *access) simplify(ctx fiber.Ctx) error {
-	err := ctx.Next()
-	r := ctx.Response()
-	if err != nil || r.IsBodyStream() || r.StatusCode() != fiber.StatusForbidden && ctx.Method() != fiber.MethodPost {
-		return err
-	}
-	account, _ := utils.ContextKeyAccount.Get(ctx).(auth.Account)
-	if isEntity(account.Access) {
-		return nil
-	}
-	r.SetBody(noPolicy.ReplaceAllFunc(r.Body(), func(message []byte) []byte {
-		code := s3err.ErrAccessDenied
-		if strings.Contains(string(message), string(auth.BypassGovernanceRetentionAction)) {
-			code = s3err.ErrObjectLocked
-		}
-		return []byte(s3err.GetAPIError(code).Description)
-	}))
-	return nil
 }

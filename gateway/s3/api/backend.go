@@ -18,6 +18,8 @@ type s3Backend struct {
 	backend.BackendUnsupported
 	store *bucket.Store
 	kms   *kms
+	rules ruleCache
+	acls  bool // Config.ACLs
 
 	ctx  context.Context // canceled by Shutdown
 	stop context.CancelFunc

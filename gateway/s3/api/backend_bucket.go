@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/utils"
@@ -20,6 +20,7 @@ import (
 	"github.com/versity/versitygw/s3response"
 
 	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/authz"
 )
 
 // bucketsPerPage is the number of buckets that are read from the store at a time.
@@ -89,10 +90,19 @@ func (b *s3Backend) bucket(name string) (*bucket.Bucket, error) {
 func (b *s3Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, acl []byte) error {
 	owner, _ := ctx.Value("bucket-owner").(auth.Account)
 	n := bucket.Bucket{Name: text(in.Bucket), Owner: strings.Clone(owner.Access), Settings: map[string][]byte{}}
-	for name, doc := range map[string][]byte{settingACL: acl, settingOwnership: []byte(text(&in.ObjectOwnership))} {
-		if len(doc) > 0 {
-			n.Settings[name] = pack(doc)
-		}
+	grants, _, err := decodeACL(acl, n.Owner)
+	if err != nil {
+		return fmt.Errorf("create bucket %s: read its ACL: %w", n.Name, err)
+	}
+	if r := requestOf(ctx); r != nil && r.acl != nil {
+		grants = *r.acl
+	}
+	n.Settings[settingACL] = pack(encodeACL(grants))
+	if rc, ok := ctx.(*fasthttp.RequestCtx); ok && b.acls && len(rc.Request.Header.Peek(ownershipHeader)) == 0 {
+		in.ObjectOwnership = types.ObjectOwnershipObjectWriter
+	}
+	if in.ObjectOwnership != "" {
+		n.Settings[settingOwnership] = []byte(in.ObjectOwnership)
 	}
 	if in.CreateBucketConfiguration != nil {
 		tags, err := backend.ParseCreateBucketTags(in.CreateBucketConfiguration.Tags)
@@ -117,7 +127,7 @@ func (b *s3Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, 
 		n.Versioning = string(types.BucketVersioningStatusEnabled) // object lock requires versioning
 	}
 
-	err := b.store.Create(b.ctx, n)
+	err = b.store.Create(b.ctx, n)
 	if errors.Is(err, bucket.ErrBucketExists) {
 		if old, oldErr := b.store.Bucket(b.ctx, n.Name); oldErr == nil && old.Owner == n.Owner {
 			return b.recreate(requestOf(ctx), &n)
@@ -133,21 +143,20 @@ func (b *s3Backend) recreate(r *request, n *bucket.Bucket) error {
 	if r == nil || utils.ContextKeyRegion.Get(r) != DefaultRegion {
 		return owned
 	}
-	grants := slices.ContainsFunc(strings.Fields(aclInputs), func(name string) bool {
-		return r.Get(name) != "" && r.Get(name) != string(types.BucketCannedACLPrivate)
-	})
 	return b.change(n.Name, func(e *bucket.Bucket) error {
 		differs := func(setting string) bool { return !bytes.Equal(n.Settings[setting], e.Settings[setting]) }
-		if e.Owner != n.Owner || grants && differs(settingACL) ||
-			r.has("x-amz-object-ownership") && differs(settingOwnership) ||
+		if e.Owner != n.Owner || r.acl != nil && differs(settingACL) ||
+			r.has(ownershipHeader) && differs(settingOwnership) ||
 			n.Settings[settingTags] != nil && differs(settingTags) ||
 			n.Settings[settingLock] != nil && e.Settings[settingLock] == nil {
 			return owned
 		}
-		if e.Settings = without(e.Settings, settingACL); n.Settings[settingACL] != nil {
+		// Release 0.2 rejected this request, so resetting an ACL that it stored would take access away on upgrade.
+		rules, err := aclRules(e)
+		if err == nil && !rules.LegacyACL {
 			e.Settings = with(e.Settings, settingACL, n.Settings[settingACL])
 		}
-		return nil
+		return err
 	})
 }
 
@@ -163,9 +172,14 @@ func (b *s3Backend) DeleteBucket(_ context.Context, name string) error {
 	return apiError(err, subject{bucket: name})
 }
 
-// ChangeBucketOwner transfers a bucket to a new owner and revokes everyone else's access.
-func (b *s3Backend) ChangeBucketOwner(ctx context.Context, name, owner string) error {
-	return auth.UpdateBucketACLOwner(ctx, b, name, strings.Clone(owner))
+// ChangeBucketOwner transfers a bucket to a new owner and resets its ACL and policy.
+func (b *s3Backend) ChangeBucketOwner(_ context.Context, name, owner string) error {
+	return b.change(name, func(e *bucket.Bucket) error {
+		e.Owner = strings.Clone(owner)
+		setSetting(e, settingACL, encodeACL(authz.Private(e.Owner)))
+		removePolicy(e)
+		return nil
+	})
 }
 
 // PutBucketVersioning enables or suspends versioning.

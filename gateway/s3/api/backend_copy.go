@@ -1,9 +1,7 @@
 package api
 
 import (
-	"cmp"
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -31,11 +29,11 @@ func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backen
 			return of, bucket.Object{}, s3err.GetAPIError(s3err.ErrAccessDenied)
 		}
 	}
-	o, err := b.head(of)
+	o, err := b.authorized(ctx, of)
 	if err != nil {
 		return of, o, err
 	}
-	return of, o, cmp.Or(checkPrivate(ctx, of, &o), checkSource(&o, cond))
+	return of, o, checkSource(&o, cond)
 }
 
 // CopyObject copies an object, or updates its metadata in place.
@@ -138,11 +136,7 @@ func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditio
 			return writeError(bucket.ErrCondition, of, c)
 		}
 		if current.ETag != old.ETag || !current.Modified.Equal(old.Modified) {
-			return s3err.APIError{
-				Code:           "OperationAborted",
-				Description:    "Another request has changed the object at the same time. Please try again.",
-				HTTPStatusCode: http.StatusConflict,
-			}
+			return errConcurrentChange
 		}
 		current.Headers, current.Meta, current.Tags, current.Owner = o.Headers, o.Meta, o.Tags, o.Owner
 		current.Extra, current.Modified = keepEnvelope(o.Extra, current.Extra), time.Now().UTC()

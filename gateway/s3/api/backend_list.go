@@ -81,7 +81,7 @@ func (b *s3Backend) list(name string, opt bucket.ListOptions, encode func(string
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)
 		if owners {
-			shown.Owner = &types.Owner{ID: &e.Owner}
+			shown.Owner = shownOwner(e, &o)
 		}
 		l.objects = append(l.objects, shown)
 	}
@@ -182,8 +182,8 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 	if page.More {
 		out.NextKeyMarker, out.NextVersionIdMarker = encode(page.Next), optionalText(page.NextAfter)
 	}
-	owner := &types.Owner{ID: &e.Owner}
 	for _, o := range page.Objects {
+		owner := shownOwner(e, &o)
 		if r := requestOf(ctx); r != nil {
 			r.markers = append(r.markers, o.Marker)
 		}

@@ -19,8 +19,7 @@ import (
 const (
 	extraRetention = "retention" // JSON of types.ObjectLockRetention
 	extraHold      = "hold"      // 1 if the object has a legal hold, 0 if the hold was released
-	// the canned ACL that the client sent; none of the accepted values grants access to other users
-	extraACL = "acl"
+	extraACL       = "grants"    // JSON of authz.ACL; see encodeObjectACL
 )
 
 // extra builds the Extra map for a new object.
@@ -28,8 +27,8 @@ func (b *s3Backend) extra(
 	ctx context.Context, name string, mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus,
 ) (map[string][]byte, error) {
 	extra, err := b.locks(name, mode, until, hold)
-	if acl := header(ctx, "x-amz-acl"); acl != "" {
-		extra = with(extra, extraACL, []byte(acl))
+	if r := requestOf(ctx); r != nil && r.acl != nil {
+		extra = with(extra, extraACL, encodeObjectACL(r.target, *r.acl))
 	}
 	return withClass(ctx, extra), err
 }
@@ -224,9 +223,8 @@ func (b *s3Backend) PutObjectTagging(_ context.Context, name, key, id string, ta
 }
 
 // GetObjectTagging returns the tags of a version.
-func (b *s3Backend) GetObjectTagging(_ context.Context, name, key, id string) (map[string]string, error) {
-	of := version(name, key, id)
-	o, err := b.head(of)
+func (b *s3Backend) GetObjectTagging(ctx context.Context, name, key, id string) (map[string]string, error) {
+	o, err := b.authorized(ctx, version(name, key, id))
 	return o.Tags, err
 }
 

@@ -372,7 +372,8 @@ func (b *s3Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipa
 	for _, u := range uploads {
 		out.Uploads = append(out.Uploads, s3response.Upload{
 			Key: *encode(u.Key), UploadID: u.ID, Initiated: u.Begun, StorageClass: classOf(&u.Object),
-			Owner: s3response.Owner{ID: u.Owner}, Initiator: s3response.Initiator{ID: u.Owner},
+			Owner:             s3response.Owner{ID: u.Owner, DisplayName: u.Owner},
+			Initiator:         s3response.Initiator{ID: u.Owner, DisplayName: u.Owner},
 			ChecksumAlgorithm: types.ChecksumAlgorithm(algorithmOf(u.Checksums)), ChecksumType: types.ChecksumType(u.Checksums[checksumType]),
 		})
 	}
@@ -409,7 +410,8 @@ func (b *s3Backend) ListParts(ctx context.Context, in *s3.ListPartsInput) (s3res
 	}
 	out := s3response.ListPartsResult{
 		Bucket: of.bucket, Key: of.key, UploadID: of.upload, PartNumberMarker: after, MaxParts: limit, StorageClass: classOf(&u.Object),
-		Owner: s3response.Owner{ID: u.Owner}, Initiator: s3response.Initiator{ID: u.Owner}, IsTruncated: len(parts) > limit,
+		Owner:     s3response.Owner{ID: u.Owner, DisplayName: u.Owner},
+		Initiator: s3response.Initiator{ID: u.Owner, DisplayName: u.Owner}, IsTruncated: len(parts) > limit,
 		ChecksumAlgorithm: "null", ChecksumType: "null",
 	}
 	algorithm := algorithmOf(u.Checksums)

@@ -192,14 +192,14 @@ func (b *s3Backend) head(of subject) (bucket.Object, error) {
 // find returns the object version and byte range that a GET or HEAD request selects. For a delete marker it returns
 // both the marker and an error.
 func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreConditions, ranges string, part *int32, sums bool) (*selected, error) {
-	o, err := b.head(of)
+	o, err := b.authorized(ctx, of)
 	if err != nil {
 		if o.Marker {
 			return &selected{Object: o}, err
 		}
 		return nil, err
 	}
-	if err := cmp.Or(checkPrivate(ctx, of, &o), checkRead(&o, cond)); err != nil {
+	if err := checkRead(&o, cond); err != nil {
 		describeUnmodified(ctx, &o, err)
 		return nil, err
 	}
@@ -332,14 +332,11 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
 	var none s3response.GetObjectAttributesResponse
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
-	o, err := b.head(of)
+	o, err := b.authorized(ctx, of)
 	if err != nil && o.Marker {
 		return s3response.GetObjectAttributesResponse{DeleteMarker: new(true), VersionId: new(versionOf(&o))}, s3err.GetAPIError(s3err.ErrNoSuchKey)
 	}
 	if err != nil {
-		return none, err
-	}
-	if err := checkPrivate(ctx, of, &o); err != nil {
 		return none, err
 	}
 	id, err := b.versionID(of.bucket, o)

@@ -7,10 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/s3err"
@@ -20,7 +18,7 @@ import (
 
 // Keys of a bucket's settings map. They are persisted, so they must not change.
 const (
-	settingACL         = "acl"          // JSON of auth.ACL
+	settingACL         = "acl"          // JSON of storedACL
 	settingPolicy      = "policy"       // JSON, as the client sent it
 	settingCORS        = "cors"         // XML, as the client sent it
 	settingOwnership   = "ownership"    // one of types.ObjectOwnership
@@ -29,6 +27,10 @@ const (
 	settingLifecycle   = "lifecycle"    // the lifecycle struct, encoded as XML
 	settingMinimumSize = "minimum-size" // value of minimumSizeHeader sent with the lifecycle; absent for the default
 	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
+
+	settingPublicBlock = "public-access-block" // JSON of authz.Block
+	// The policy's SHA-256 in hex. If it is absent or does not match, release 0.2 stored the policy.
+	settingPolicySum = "policy-sha256"
 )
 
 // packFrom is the size threshold in bytes for compressing documents. All of a bucket's settings share one 64 KiB omap
@@ -102,50 +104,6 @@ func (b *s3Backend) get(name, setting string, missing s3err.ErrorCode) ([]byte, 
 	return doc, nil
 }
 
-func (b *s3Backend) PutBucketAcl(_ context.Context, name string, acl []byte) error {
-	parsed, err := auth.ParseACL(acl)
-	if err != nil {
-		return err
-	}
-	return b.change(name, func(e *bucket.Bucket) error {
-		setSetting(e, settingACL, acl)
-		e.Owner = parsed.Owner
-		return nil
-	})
-}
-
-// GetBucketAcl returns a bucket's ACL. A bucket without an ACL is private to its owner.
-func (b *s3Backend) GetBucketAcl(_ context.Context, in *s3.GetBucketAclInput) ([]byte, error) {
-	e, err := b.bucket(text(in.Bucket))
-	if err != nil {
-		return nil, err
-	}
-	if stored, ok := e.Settings[settingACL]; ok {
-		return unpack(stored)
-	}
-	return json.Marshal(auth.ACL{Owner: e.Owner})
-}
-
-func (b *s3Backend) PutBucketPolicy(_ context.Context, name string, policy []byte) error {
-	if err := checkPolicy(policy, name); err != nil {
-		return err
-	}
-	return b.set(name, settingPolicy, policy)
-}
-
-// GetBucketPolicy returns the policy that versitygw enforces.
-func (b *s3Backend) GetBucketPolicy(_ context.Context, name string) ([]byte, error) {
-	doc, err := b.get(name, settingPolicy, s3err.ErrNoSuchBucketPolicy)
-	if err != nil {
-		return nil, err
-	}
-	return enforceable(doc, name)
-}
-
-func (b *s3Backend) DeleteBucketPolicy(_ context.Context, name string) error {
-	return b.set(name, settingPolicy, nil)
-}
-
 func (b *s3Backend) PutBucketCors(_ context.Context, name string, cors []byte) error {
 	return b.set(name, settingCORS, cors)
 }
@@ -162,16 +120,11 @@ func (b *s3Backend) DeleteBucketCors(_ context.Context, name string) error {
 // bucket's ACL has grants, because those grants would remain in effect.
 func (b *s3Backend) PutBucketOwnershipControls(_ context.Context, name string, o types.ObjectOwnership) error {
 	return b.change(name, func(e *bucket.Bucket) error {
-		doc, err := unpack(e.Settings[settingACL])
+		rules, err := aclRules(e)
 		if err != nil {
 			return err
 		}
-		acl, err := auth.ParseACL(doc)
-		if err != nil {
-			return err
-		}
-		shared := slices.ContainsFunc(acl.Grantees, func(g auth.Grantee) bool { return g.Access != acl.Owner })
-		if shared && o == types.ObjectOwnershipBucketOwnerEnforced {
+		if rules.ACL.GrantsBeyond(e.Owner) && o == types.ObjectOwnershipBucketOwnerEnforced {
 			return s3err.GetAPIError(s3err.ErrInvalidBucketAclWithObjectOwnership)
 		}
 		setSetting(e, settingOwnership, []byte(o))

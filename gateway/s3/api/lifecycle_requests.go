@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3err"
 
 	"zeph/gateway/s3/bucket"
@@ -19,9 +18,6 @@ const minimumSizeHeader = "x-amz-transition-default-minimum-object-size"
 var minimumSizes = []string{"all_storage_classes_128K", "varies_by_storage_class"}
 
 func (r *request) putLifecycle() (*response, error) {
-	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-		return nil, err
-	}
 	parsed, err := parseLifecycle(r.BodyRaw())
 	if err != nil {
 		return nil, err
@@ -36,9 +32,6 @@ func (r *request) putLifecycle() (*response, error) {
 }
 
 func (r *request) getLifecycle() (*response, error) {
-	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-		return nil, err
-	}
 	e, err := r.backend.bucket(r.bucket)
 	if err != nil {
 		return nil, err
@@ -56,11 +49,7 @@ func (r *request) getLifecycle() (*response, error) {
 }
 
 func (r *request) deleteLifecycle() (*response, error) {
-	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-		return nil, err
-	}
-	return &response{MetaOpts: &controllers.MetaOptions{Status: http.StatusNoContent}},
-		r.backend.setLifecycle(r.bucket, nil, nil)
+	return noContent(), r.backend.setLifecycle(r.bucket, nil, nil)
 }
 
 // setLifecycle replaces the lifecycle of a bucket, or removes it if doc is nil. The next pass becomes due immediately.

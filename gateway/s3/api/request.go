@@ -32,6 +32,7 @@ type router struct {
 type request struct {
 	fiber.Ctx
 	*router
+	admission
 	op          *operation
 	bucket, key string
 	meta        map[string]string // x-amz-meta-* parameters of the URL, by lowercase name
@@ -84,8 +85,7 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 // after authenticate may rewrite it.
 func (r *request) serve() (*response, error) {
 	for _, step := range []func() error{
-		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.loadACL,
-		r.checkStar, r.checkStarInConditions,
+		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.admitSigned,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -160,14 +160,6 @@ func (r *request) authenticate() error {
 	}
 	utils.ContextKeyAuthenticated.Set(r, true)
 	return nil
-}
-
-// loadACL reads the ACL of the bucket for the controllers, and checks the request's expected bucket owner.
-func (r *request) loadACL() error {
-	if r.bucket == "" || r.op.action == auth.CreateBucketAction {
-		return nil
-	}
-	return middlewares.ParseAcl(r.backend)(r)
 }
 
 // account returns the caller's account, or the zero Account for an anonymous request.

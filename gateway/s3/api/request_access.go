@@ -1,13 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/middlewares"
@@ -15,11 +13,29 @@ import (
 	"github.com/versity/versitygw/s3err"
 
 	"zeph/gateway/s3/bucket"
+	"zeph/gateway/s3/internal/authz"
 )
+
+// admission is the state of a request's authorization.
+type admission struct {
+	admin  bool           // the caller is the root user or has full caps, so no rules apply
+	target *bucket.Bucket // the bucket in the URL; nil for ListBuckets and CreateBucket
+	acl    *authz.ACL     // the ACL to store with a new bucket or object; nil for the default
+	seen   *lookup        // the last object that a decision depended on
+}
+
+// lookup is the result of reading an object version from the index.
+type lookup struct {
+	of     subject
+	object bucket.Object
+	err    error
+}
 
 // versionActions maps an action to the one that replaces it when a request names a version.
 var versionActions = map[auth.Action]auth.Action{
 	auth.GetObjectAction:           auth.GetObjectVersionAction,
+	auth.GetObjectAclAction:        "s3:GetObjectVersionAcl",
+	auth.PutObjectAclAction:        "s3:PutObjectVersionAcl",
 	auth.GetObjectAttributesAction: auth.GetObjectVersionAttributesAction,
 	auth.GetObjectTaggingAction:    auth.GetObjectVersionTaggingAction,
 	auth.PutObjectTaggingAction:    auth.PutObjectVersionTaggingAction,
@@ -27,11 +43,12 @@ var versionActions = map[auth.Action]auth.Action{
 	auth.DeleteObjectTaggingAction: auth.DeleteObjectVersionTaggingAction,
 }
 
-// headerActions maps each upload header to the action that it requires in addition to s3:PutObject.
-var headerActions = map[string]auth.Action{
-	"x-amz-tagging":                auth.PutObjectTaggingAction,
-	"x-amz-object-lock-legal-hold": auth.PutObjectLegalHoldAction,
-	"x-amz-object-lock-mode":       auth.PutObjectRetentionAction,
+// inputActions maps each input of an upload to the action that it requires in addition to s3:PutObject.
+var inputActions = map[string]auth.Action{
+	"x-amz-tagging":                       auth.PutObjectTaggingAction,
+	"x-amz-object-lock-legal-hold":        auth.PutObjectLegalHoldAction,
+	"x-amz-object-lock-mode":              auth.PutObjectRetentionAction,
+	"x-amz-object-lock-retain-until-date": auth.PutObjectRetentionAction,
 }
 
 // subject returns the target named by the request's URL.
@@ -39,36 +56,10 @@ func (r *request) subject() subject {
 	return subject{bucket: r.bucket, key: r.key, version: r.Query("versionId")}
 }
 
-// actions returns all actions that a policy must allow on the bucket or object named in the request's URL. The first
-// action is the main one.
-func (r *request) actions() []auth.Action {
-	all := []auth.Action{r.op.action}
-	if action, ok := versionActions[r.op.action]; ok && r.subject().version != "" {
-		all[0] = action
-	}
-	for name, action := range headerActions {
-		if r.Get(name) != "" {
-			all = append(all, action)
-		}
-	}
-	return all
-}
-
-// permission returns the permission that a bucket's ACL must grant for an action on its objects.
-func permission(action auth.Action) auth.Permission {
-	switch {
-	case action == auth.GetObjectAclAction:
-		return auth.PermissionReadAcp
-	case lists("s3:Get* s3:List*", string(action)):
-		return auth.PermissionRead
-	}
-	return auth.PermissionWrite
-}
-
 // anonymous reports whether the request is missing a valid signature. It is meaningful only after authenticate.
 func (r *request) anonymous() bool { return !utils.ContextKeyAuthenticated.IsSet(r) }
 
-// admitAnonymous authorizes an anonymous request, because versitygw's controllers authorize only signed requests.
+// admitAnonymous authorizes an anonymous request before its body is read.
 func (r *request) admitAnonymous() error {
 	if !r.anonymous() {
 		return nil
@@ -78,161 +69,212 @@ func (r *request) admitAnonymous() error {
 	if r.bucket == "" || r.signed() {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
-	actions := r.actions()
-	err := middlewares.AuthorizePublicBucketAccess(r.backend, "s3_"+r.op.name, actions[0], permission(actions[0]),
-		r.region, r.op.body == streamBody)(r)
-	if err != nil {
-		return err
-	}
-	return r.authorize(r.backend, r.subject(), actions[1:]...)
+	return middlewares.AuthorizePublicBucketAccess(verdict{r: r}, "s3_"+r.op.name, r.op.action, "", r.region,
+		r.op.body == streamBody)(r)
 }
 
-// literalStar is substituted for each asterisk in an object key during policy evaluation. Otherwise versitygw would
-// match a pattern's wildcard against the key's asterisk as a literal character, so that secret/* would not match the
-// key secret/*a. The substitute is a byte that no policy can contain.
-const literalStar = "\xff"
+// verdict presents the result of admit as a bucket policy. It lets the gateway use versitygw's middleware for anonymous
+// requests, which also rejects the operations that always need a signature and decodes the body.
+type verdict struct {
+	backend.BackendUnsupported
+	r *request
+}
 
-// checkStar authorizes a request whose key contains an asterisk, because versitygw's controllers can overlook a Deny
-// statement that applies to such a key; see literalStar.
-func (r *request) checkStar() error {
-	if !strings.Contains(r.key, "*") {
+func (v verdict) GetBucketPolicy(context.Context, string) ([]byte, error) {
+	const all = `{"Statement":[{"Effect":"Allow","Principal":["*"],"Action":["s3:*"],"Resource":["arn:aws:s3:::*"]}]}`
+	return []byte(all), v.r.admit()
+}
+
+// admitSigned authorizes a signed request.
+func (r *request) admitSigned() error {
+	if r.anonymous() {
 		return nil
 	}
-	return r.authorize(r.backend, r.subject(), r.actions()...)
+	return r.admit()
 }
 
-// checkStarInConditions rejects a request if one of its condition values, such as the Referer, contains an asterisk and
-// the bucket's policy matches that value against a pattern. versitygw's StringLike operator mishandles such values (see
-// literalStar), and the gateway cannot substitute the asterisks as it does for object keys.
-func (r *request) checkStarInConditions() error {
-	for _, in := range [][2]string{
-		{"aws:Referer", r.Get(fiber.HeaderReferer)}, {"aws:UserAgent", r.Get(fiber.HeaderUserAgent)},
-		{"s3:prefix", r.Query("prefix")}, {"s3:delimiter", r.Query("delimiter")},
-	} {
-		if r.bucket == "" || !strings.Contains(in[1], "*") {
-			continue
-		}
-		doc, err := r.backend.GetBucketPolicy(r.RequestCtx(), r.bucket)
-		if errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchBucketPolicy)) || errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchBucket)) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		if parsePolicy(doc).hasPatternFor(in[0]) {
-			return notImplemented("The bucket's policy cannot match %s against a pattern if it contains an asterisk.", in[0])
-		}
+// admit authorizes a request. It is the only place where that happens, except that DeleteObjects and governance
+// bypasses call authorize for each object.
+func (r *request) admit() error {
+	account := r.account()
+	r.admin = account.Role == auth.RoleAdmin
+	// versitygw's controllers skip their own checks for the root user, and their bypass check for an administrator.
+	utils.ContextKeyIsRoot.Set(r, true)
+	if r.Get(bypassHeader) != "" {
+		account.Role = auth.RoleAdmin
+		utils.ContextKeyAccount.Set(r, account)
 	}
-	return nil
+	if r.bucket == "" {
+		return nil
+	}
+	if r.op.action == auth.CreateBucketAction {
+		return r.admitCreation()
+	}
+	var err error
+	if r.target, err = r.backend.bucket(r.bucket); err != nil {
+		return err
+	}
+	owner := cmp.Or(r.target.Owner, r.root.Access)
+	if r.Get("x-amz-expected-bucket-owner", owner) != owner {
+		return s3err.GetAPIError(s3err.ErrAccessDenied)
+	}
+	utils.ContextKeyParsedAcl.Set(r, auth.ACL{Owner: owner})
+	switch {
+	case r.op.name == "DeleteObjects":
+		return nil
+	case r.op.action == auth.PutObjectAction:
+		return r.admitUpload()
+	}
+	return r.authorize(r.subject(), r.op.action)
 }
 
-// authorize returns an error unless all the actions are allowed by the caller's caps or by the bucket's policy or ACL.
-// It reads the policy and the ACL from the given backend.
-func (r *request) authorize(be backend.Backend, of subject, actions ...auth.Action) error {
-	ctx := versionQuery{r, of.version}
-	of.key = strings.ReplaceAll(of.key, "*", literalStar)
-	if r.anonymous() {
-		for _, action := range actions {
-			if err := auth.VerifyPublicAccess(ctx, be, action, permission(action), of.bucket, of.key); err != nil {
+// admitCreation authorizes CreateBucket.
+func (r *request) admitCreation() error {
+	caps, err := r.caps(r.subject(), r.op.action)
+	if err != nil || caps == authz.CapsPermit || r.account().Role == auth.RoleUserPlus {
+		return err
+	}
+	return r.denial(authz.NotAllowed, r.subject(), r.op.action)
+}
+
+// admitUpload authorizes a request that writes an object or a part, including the read of a copy's source.
+func (r *request) admitUpload() error {
+	of := r.subject()
+	if err := r.authorize(of, r.op.action); err != nil {
+		return err
+	}
+	if r.stage() == authz.Creating {
+		for name, action := range inputActions {
+			if r.admin || r.option(name) == "" {
+				continue
+			}
+			if err := r.authorize(of, action); err != nil {
 				return err
 			}
 		}
+		if err := r.chooseObjectACL(); err != nil {
+			return err
+		}
+	}
+	if !r.op.takes(copySource) {
 		return nil
 	}
-	if r.account().Role == auth.RoleAdmin {
-		return nil
+	from, err := r.copySubject()
+	if err == nil && from.version != "" {
+		err = r.decide(from, auth.GetObjectAction, authz.Existing)
 	}
-	doc, err := be.GetBucketAcl(r.RequestCtx(), &s3.GetBucketAclInput{Bucket: &of.bucket})
 	if err != nil {
 		return err
 	}
-	acl, err := auth.ParseACL(doc)
-	if err != nil {
+	return r.decide(from, versioned(auth.GetObjectAction, from), authz.Existing)
+}
+
+// copySubject returns the source of a copy.
+func (r *request) copySubject() (subject, error) {
+	path := strings.TrimPrefix(r.Get(copySource), "/")
+	if err := utils.ValidateCopySource(path); err != nil {
+		return subject{}, err
+	}
+	name, key, id, err := backend.ParseCopySource(path)
+	return version(name, key, id), err
+}
+
+// stage returns the request's place in an upload.
+func (r *request) stage() authz.Stage {
+	switch {
+	case r.op.action != auth.PutObjectAction:
+		return authz.Existing
+	case strings.Contains(r.op.route, "uploadId"):
+		return authz.Continuing
+	}
+	return authz.Creating
+}
+
+// versioned returns the form of an action that applies to the subject.
+func versioned(action auth.Action, of subject) auth.Action {
+	if of.version == "" {
+		return action
+	}
+	return cmp.Or(versionActions[action], action)
+}
+
+// authorize returns an error unless the caller may perform an action in the request's bucket.
+func (r *request) authorize(of subject, action auth.Action) error {
+	return r.decide(of, versioned(action, of), r.stage())
+}
+
+// decide returns an error unless the caller may perform exactly the given action, in any bucket.
+func (r *request) decide(of subject, action auth.Action, stage authz.Stage) error {
+	if r.admin {
+		return nil
+	}
+	f := &facts{r: r, of: of}
+	decision, err := f.decide(action, stage)
+	if err != nil || decision == authz.Allowed {
 		return err
 	}
-	return auth.VerifyAccess(ctx, be, auth.AccessOptions{
-		Acl: acl, AclPermission: permission(actions[0]), Acc: r.account(), Iam: r.backend.access,
-		Bucket: of.bucket, Object: of.key, Actions: actions,
-	})
-}
-
-// versionQuery supplies the condition key s3:VersionId when the version is not named in the request's URL.
-type versionQuery struct {
-	fiber.Ctx
-	version string
-}
-
-func (q versionQuery) Query(name string, otherwise ...string) string {
-	if name == "versionId" {
-		return q.version
+	// A caller who may list a key is also told that it does not exist.
+	if decision == authz.NotAllowed && of.key != "" && strings.HasPrefix(string(action), "s3:GetObject") {
+		listing := &facts{r: r, of: subject{bucket: of.bucket}, prefix: of.key}
+		if d, err := listing.decide(auth.ListBucketAction, authz.Existing); err == nil && d == authz.Allowed {
+			if _, err := r.lookup(of); isAbsent(err) {
+				return err
+			}
+		}
 	}
-	return q.Ctx.Query(name, otherwise...)
+	return r.denial(decision, of, action)
 }
 
-// withoutACLs is a backend in which no bucket's ACL grants anything, so that only caps and policies count.
-type withoutACLs struct{ backend.Backend }
-
-func (withoutACLs) GetBucketAcl(context.Context, *s3.GetBucketAclInput) ([]byte, error) {
-	return json.Marshal(auth.ACL{})
-}
-
-// authorized calls a versitygw controller for a request that authorize has already allowed. The controller's own access
-// check would use the wrong object key, so the request is marked as coming from the root user, which skips that check.
-func (r *request) authorized(controller func(ctl, fiber.Ctx) (*response, error)) (*response, error) {
-	utils.ContextKeyIsRoot.Set(r, true)
-	return controller(r.controller, r)
-}
-
-// copying wraps a versitygw controller to serve copy requests. The wrapper is needed because versitygw's access check
-// would treat the whole copy source, "KEY?versionId=ID", as the object key.
-func copying(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
-	return func(r *request) (*response, error) {
-		path := strings.TrimPrefix(r.Get(copySource), "/")
-		if err := utils.ValidateCopySource(path); err != nil {
-			return nil, err
-		}
-		name, key, id, err := backend.ParseCopySource(path)
-		if err != nil {
-			return nil, err
-		}
-		read := []auth.Action{auth.GetObjectAction}
-		if id != "" {
-			read = append(read, auth.GetObjectVersionAction)
-		}
-		if err := r.authorize(r.backend, r.subject(), r.actions()...); err != nil {
-			return nil, err
-		}
-		if err := r.authorize(r.backend, version(name, key, id), read...); err != nil {
-			return nil, err
-		}
-		return r.authorized(controller)
+// denial returns the error for a request that is not allowed.
+func (r *request) denial(decision authz.Decision, of subject, action auth.Action) error {
+	who, arn := r.account().Access, auth.ResourceArnPrefix+of.bucket
+	if of.key != "" {
+		arn += "/" + of.key
 	}
+	switch {
+	case who != "" && decision == authz.Denied:
+		return s3err.GetExplicitDenyAccessErr(who, string(action), arn, "a resource-based policy")
+	case isEntity(who):
+		return s3err.GetImplicitDenyAccessErr(who, string(action), arn)
+	}
+	return s3err.GetAPIError(s3err.ErrAccessDenied)
+}
+
+// caps returns what the caller's caps say about an action.
+func (r *request) caps(of subject, action auth.Action) (authz.Caps, error) {
+	if r.admin {
+		return authz.CapsPermit, nil
+	}
+	return r.backend.access.caps(r.account().Access, action, of)
+}
+
+// lookup reads an object version for a decision, at most once.
+func (r *request) lookup(of subject) (bucket.Object, error) {
+	if r.seen == nil || r.seen.of != of {
+		r.seen = &lookup{of: version(of.bucket, of.key, of.version)}
+		r.seen.object, r.seen.err = r.backend.head(r.seen.of)
+	}
+	return r.seen.object, r.seen.err
+}
+
+// isAbsent reports whether an error from head means that there is no such object version, or only a delete marker.
+func isAbsent(err error) bool {
+	e, ok := errors.AsType[s3err.S3Error](err)
+	return ok && lists("NoSuchKey NoSuchVersion MethodNotAllowed", e.BaseError().Code)
+}
+
+// authorized is like head, but if the request's authorization depended on the object, it returns the version that was
+// checked. This saves an index read, and a concurrent overwrite cannot expose a version with a different ACL.
+func (b *s3Backend) authorized(ctx context.Context, of subject) (bucket.Object, error) {
+	if r := requestOf(ctx); r != nil && r.seen != nil && r.seen.of == of {
+		return r.seen.object, r.seen.err
+	}
+	return b.head(of)
 }
 
 // mayBypass reports whether a request asks to override governance retention, and is allowed to.
 func mayBypass(ctx context.Context, of subject) bool {
 	r := requestOf(ctx)
 	return r != nil && strings.EqualFold(r.Get(bypassHeader), "true") &&
-		r.authorize(withoutACLs{r.backend}, of, auth.BypassGovernanceRetentionAction) == nil
-}
-
-// checkPrivate returns an error if an object was stored with a private ACL and the caller has access only through the
-// bucket's ACL.
-func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
-	r := requestOf(ctx)
-	if r == nil || o.Extra[extraACL] == nil {
-		return nil
-	}
-	e, err := r.backend.bucket(of.bucket)
-	if err != nil {
-		return err
-	}
-	if who := r.account().Access; who != "" && (who == o.Owner || who == e.Owner) {
-		return nil
-	}
-	// This default also applies to write requests, which read an object only as the source of a copy.
-	action := auth.GetObjectAction
-	if r.reads() {
-		action = r.actions()[0]
-	}
-	return r.authorize(withoutACLs{r.backend}, of, action)
+		r.authorize(of, auth.BypassGovernanceRetentionAction) == nil
 }

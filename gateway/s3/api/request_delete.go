@@ -2,11 +2,9 @@ package api
 
 import (
 	"encoding/xml"
-	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 )
@@ -44,22 +42,10 @@ func (r *request) deleteObjects() (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	acl, _ := utils.ContextKeyParsedAcl.Get(r).(auth.ACL)
-	errs, err := auth.VerifyObjectsAccess(r, r.backend, auth.AccessOptions{
-		Acl: acl, AclPermission: auth.PermissionWrite, Acc: r.account(), Iam: r.backend.access, Bucket: r.bucket,
-	}, objects, auth.BypassModeForRequest(strings.EqualFold(r.Get(bypassHeader), "true")))
-	if err != nil {
-		return nil, err
-	}
+	errs := make([]error, len(objects))
 	var allowed []types.ObjectIdentifier
 	for i, o := range objects {
-		// authorize each version separately, because a policy may have conditions on s3:VersionId
-		if id := text(o.VersionId); errs[i] == nil && id != "" {
-			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, id), auth.DeleteObjectVersionAction)
-			// versitygw mishandles keys with an asterisk; see literalStar
-		} else if errs[i] == nil && strings.Contains(*o.Key, "*") {
-			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, ""), auth.DeleteObjectAction)
-		}
+		errs[i] = r.authorize(version(r.bucket, *o.Key, text(o.VersionId)), r.op.action)
 		if errs[i] == nil {
 			allowed = append(allowed, o)
 		}

@@ -34,7 +34,7 @@ var (
 	aclSchema = schema{"AccessControlPolicy": {
 		"Owner": ownerSchema,
 		"AccessControlList": {
-			"Grant*": {"Grantee": leaves("ID", "DisplayName", "URI!", "EmailAddress!"), "Permission": nil},
+			"Grant*": {"Grantee": leaves("ID", "DisplayName", "URI", "EmailAddress"), "Permission": nil},
 		},
 	}}
 	bucketSchema = schema{"CreateBucketConfiguration": {

@@ -22,7 +22,7 @@ import (
 const (
 	gatedFields = gatedHeaders + " " + gatedOnWrite + " redirect content-md5"
 	formFields  = "x-amz-algorithm x-amz-credential x-amz-date x-amz-signature x-amz-security-token x-amz-meta-* " +
-		"x-amz-checksum-* x-amz-website-redirect-location " + classHeader + sseInputs
+		"x-amz-checksum-* x-amz-website-redirect-location " + classHeader + sseInputs + aclInputs
 )
 
 // The fields that make up a form's signature, by signature version.
@@ -63,8 +63,6 @@ func (r *request) authenticateForm() error {
 	for name, value := range fields {
 		var err error
 		switch {
-		case name == "acl":
-			err = r.checkInput("form field", "x-amz-acl", value, false)
 		case name == "bucket" && value != r.bucket:
 			err = forbidden("The form names the bucket %s, but was sent to %s.", value, r.bucket)
 		case name == "tagging":
@@ -75,9 +73,6 @@ func (r *request) authenticateForm() error {
 		if err != nil {
 			return err
 		}
-	}
-	if acl := cmp.Or(fields["acl"], fields["x-amz-acl"]); acl != "" {
-		r.Request().Header.Set("x-amz-acl", acl) // policy conditions and the backend read the ACL from this header
 	}
 	return nil
 }
@@ -181,17 +176,4 @@ func lowerOperators(encoded string) string {
 		return encoded
 	}
 	return base64.StdEncoding.EncodeToString(doc)
-}
-
-// postObject stores the file from an upload form. It does its own authorization, because versitygw would check access
-// to the bucket rather than to the object key.
-func (r *request) postObject() (*response, error) {
-	actions := r.actions()
-	if r.fields()["tagging"] != "" {
-		actions = append(actions, auth.PutObjectTaggingAction)
-	}
-	if err := r.authorize(r.backend, r.subject(), actions...); err != nil {
-		return nil, err
-	}
-	return r.authorized(ctl.POSTObject)
 }

@@ -71,7 +71,8 @@ const (
 	uploadInputs = "x-amz-checksum-* x-amz-sdk-checksum-algorithm x-amz-trailer x-amz-decoded-content-length " +
 		"content-md5 "
 	writeConditions = "if-match if-none-match "
-	newObjectInputs = "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location x-amz-object-lock-mode " +
+	newObjectInputs = aclInputs +
+		"x-amz-meta-* x-amz-tagging x-amz-website-redirect-location x-amz-object-lock-mode " +
 		"x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold content-type content-encoding " +
 		"content-disposition content-language cache-control " + classHeader + sseInputs
 	copyInputs = copySource + " x-amz-copy-source-if-match x-amz-copy-source-if-none-match " +
@@ -91,9 +92,6 @@ var operations = []operation{
 
 	// The following operations return NotImplemented, but only after the access checks and validation that S3 would
 	// perform first.
-	{"GetObjectAcl", "GET /bucket/key?acl", "versionId", auth.GetObjectAclAction, noBody, nil, unimplemented},
-	{"PutObjectAcl", "PUT /bucket/key?acl", aclInputs + "versionId",
-		auth.PutObjectAclAction, optionalBody, nil, unimplemented},
 	{"RestoreObject", "POST /bucket/key?restore", "versionId", auth.RestoreObjectAction, optionalBody, nil, unimplemented},
 	{"SelectObjectContent", "POST /bucket/key?select&select-type=2", "",
 		auth.GetObjectAction, optionalBody, nil, unimplemented},
@@ -117,7 +115,7 @@ var operations = []operation{
 	{"DeleteBucketWebsite", "DELETE /bucket?website", "",
 		auth.DeleteBucketWebsiteAction, noBody, nil, (*request).deleteAbsent},
 
-	{"GetBucketAcl", "GET /bucket?acl", "", auth.GetBucketAclAction, noBody, nil, by(ctl.GetBucketAcl)},
+	{"GetBucketAcl", "GET /bucket?acl", "", auth.GetBucketAclAction, noBody, nil, (*request).getBucketACL},
 	{"GetBucketCors", "GET /bucket?cors", "", auth.GetBucketCorsAction, noBody, nil, by(ctl.GetBucketCors)},
 	{"GetBucketEncryption", "GET /bucket?encryption", "",
 		auth.GetEncryptionConfigurationAction, noBody, nil, (*request).getEncryption},
@@ -130,13 +128,15 @@ var operations = []operation{
 		auth.GetBucketOwnershipControlsAction, noBody, nil, by(ctl.GetBucketOwnershipControls)},
 	{"GetBucketPolicy", "GET /bucket?policy", "", auth.GetBucketPolicyAction, noBody, nil, (*request).getPolicy},
 	{"GetBucketPolicyStatus", "GET /bucket?policyStatus", "",
-		auth.GetBucketPolicyStatusAction, noBody, nil, by(ctl.GetBucketPolicyStatus)},
+		auth.GetBucketPolicyStatusAction, noBody, nil, (*request).getPolicyStatus},
 	{"GetBucketTagging", "GET /bucket?tagging", "",
 		auth.GetBucketTaggingAction, noBody, nil, sortedTags(ctl.GetBucketTagging)},
 	{"GetBucketVersioning", "GET /bucket?versioning", "",
 		auth.GetBucketVersioningAction, noBody, nil, by(ctl.GetBucketVersioning)},
 	{"GetObjectLockConfiguration", "GET /bucket?object-lock", "",
 		auth.GetBucketObjectLockConfigurationAction, noBody, nil, (*request).getLockConfiguration},
+	{"GetPublicAccessBlock", "GET /bucket?publicAccessBlock", "",
+		auth.GetBucketPublicAccessBlockAction, noBody, nil, (*request).getPublicBlock},
 	{"ListMultipartUploads", "GET /bucket?uploads", listInputs + "key-marker upload-id-marker max-uploads",
 		auth.ListBucketMultipartUploadsAction, noBody, nil, by(ctl.ListMultipartUploads)},
 	{"ListObjectVersions", "GET /bucket?versions", listInputs + "key-marker version-id-marker max-keys",
@@ -148,7 +148,7 @@ var operations = []operation{
 	{"HeadBucket", "HEAD /bucket", "", auth.ListBucketAction, noBody, nil, by(ctl.HeadBucket)},
 
 	{"PutBucketAcl", "PUT /bucket?acl", aclInputs,
-		auth.PutBucketAclAction, optionalBody, aclSchema, by(ctl.PutBucketAcl)},
+		auth.PutBucketAclAction, optionalBody, aclSchema, (*request).putBucketACL},
 	{"PutBucketCors", "PUT /bucket?cors", "", auth.PutBucketCorsAction, summedBody, corsSchema, by(ctl.PutBucketCors)},
 	{"PutBucketEncryption", "PUT /bucket?encryption", "",
 		auth.PutEncryptionConfigurationAction, requiredBody, encryptionSchema, (*request).putEncryption},
@@ -164,6 +164,8 @@ var operations = []operation{
 		auth.PutBucketVersioningAction, requiredBody, versioningSchema, (*request).putVersioning},
 	{"PutObjectLockConfiguration", "PUT /bucket?object-lock", "",
 		auth.PutBucketObjectLockConfigurationAction, summedBody, lockSchema, by(ctl.PutObjectLockConfiguration)},
+	{"PutPublicAccessBlock", "PUT /bucket?publicAccessBlock", "",
+		auth.PutBucketPublicAccessBlockAction, requiredBody, publicBlockSchema, (*request).putPublicBlock},
 	{"CreateBucket", "PUT /bucket", aclInputs + "x-amz-bucket-object-lock-enabled x-amz-object-ownership",
 		auth.CreateBucketAction, optionalBody, bucketSchema, (*request).createBucket},
 
@@ -175,15 +177,18 @@ var operations = []operation{
 	{"DeleteBucketOwnershipControls", "DELETE /bucket?ownershipControls", "",
 		auth.PutBucketOwnershipControlsAction, noBody, nil, by(ctl.DeleteBucketOwnershipControls)},
 	{"DeleteBucketPolicy", "DELETE /bucket?policy", "",
-		auth.PutBucketPolicyAction, noBody, nil, by(ctl.DeleteBucketPolicy)},
+		auth.DeleteBucketPolicyAction, noBody, nil, (*request).deletePolicy},
 	{"DeleteBucketTagging", "DELETE /bucket?tagging", "",
 		auth.PutBucketTaggingAction, noBody, nil, by(ctl.DeleteBucketTagging)},
+	{"DeletePublicAccessBlock", "DELETE /bucket?publicAccessBlock", "",
+		auth.PutBucketPublicAccessBlockAction, noBody, nil, (*request).deletePublicBlock},
 	{"DeleteBucket", "DELETE /bucket", "", auth.DeleteBucketAction, noBody, nil, by(ctl.DeleteBucket)},
 
 	{"DeleteObjects", "POST /bucket?delete", bypassHeader,
 		auth.DeleteObjectAction, summedBody, deleteSchema, (*request).deleteObjects},
-	{"PostObject", "POST /bucket", "", auth.PutObjectAction, formBody, nil, (*request).postObject},
+	{"PostObject", "POST /bucket", "", auth.PutObjectAction, formBody, nil, by(ctl.POSTObject)},
 
+	{"GetObjectAcl", "GET /bucket/key?acl", "versionId", auth.GetObjectAclAction, noBody, nil, (*request).getObjectACL},
 	{"GetObjectAttributes", "GET /bucket/key?attributes",
 		"versionId x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker" + customerInputs,
 		auth.GetObjectAttributesAction, noBody, nil, (*request).getAttributes},
@@ -198,6 +203,8 @@ var operations = []operation{
 	{"GetObject", "GET /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.GetObject)},
 	{"HeadObject", "HEAD /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.HeadObject)},
 
+	{"PutObjectAcl", "PUT /bucket/key?acl", aclInputs + "versionId",
+		auth.PutObjectAclAction, optionalBody, aclSchema, (*request).putObjectACL},
 	{"PutObjectLegalHold", "PUT /bucket/key?legal-hold", "versionId",
 		auth.PutObjectLegalHoldAction, summedBody, holdSchema, by(ctl.PutObjectLegalHold)},
 	{"PutObjectRetention", "PUT /bucket/key?retention", "versionId " + bypassHeader,
@@ -205,12 +212,12 @@ var operations = []operation{
 	{"PutObjectTagging", "PUT /bucket/key?tagging", "versionId",
 		auth.PutObjectTaggingAction, requiredBody, taggingSchema, by(ctl.PutObjectTagging)},
 	{"UploadPartCopy", "PUT /bucket/key?uploadId&partNumber", copyInputs + "x-amz-copy-source-range" + sseInputs,
-		auth.PutObjectAction, noBody, nil, copying(ctl.UploadPartCopy)},
+		auth.PutObjectAction, noBody, nil, by(ctl.UploadPartCopy)},
 	{"UploadPart", "PUT /bucket/key?uploadId&partNumber", uploadInputs + sseInputs,
 		auth.PutObjectAction, streamBody, nil, by(ctl.UploadPart)},
 	{"CopyObject", "PUT /bucket/key", copyInputs + newObjectInputs + writeConditions +
 		"x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm" + sourceEcho,
-		auth.PutObjectAction, noBody, nil, copying(ctl.CopyObject)},
+		auth.PutObjectAction, noBody, nil, by(ctl.CopyObject)},
 	{"PutObject", "PUT /bucket/key", uploadInputs + newObjectInputs + writeConditions,
 		auth.PutObjectAction, streamBody, nil, by(ctl.PutObject)},
 

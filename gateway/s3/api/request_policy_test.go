@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/versity/versitygw/auth"
+
+	"zeph/gateway/s3/internal/authz"
 )
 
 // policyOf returns a policy document with the given statements, replacing the placeholder "ARN" with the bucket's ARN.
@@ -62,7 +64,7 @@ func testDeny(w *wire) {
 	w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"s3:ListBucket","Resource":"ARN",`+
 		`"Condition":{"StringLike":{"s3:prefix":"secret/*"}}}`)
 	w.as(alice).want("AccessDenied", "GET /?prefix=secret%2Fa", "")
-	w.as(alice).want("NotImplemented", "GET /?prefix=secret%2F%2Aa", "")
+	w.as(alice).want("AccessDenied", "GET /?prefix=secret%2F%2Aa", "")
 	w.as(alice).want("200", "GET /?prefix=open&delimiter=%2A", "")
 	w.want("204", "DELETE /?policy", "")
 	w.want("200", "GET /?prefix=%2A", "")
@@ -73,7 +75,7 @@ func testDeny(w *wire) {
 	w.want("204", "PUT /?policy", "\ufeff"+strings.ReplaceAll(policyOf(w.bucket, allowAll), ",", ",\r\n\u00a0"))
 	w.as(alice).post("204", "key=down/a")
 	w.want("MalformedPolicy", "PUT /?policy",
-		policyOf(w.bucket, `{"Effect":"Deny","NotPrincipal":{"AWS":"alice"},"Action":"s3:*","Resource":"ARN/*"}`))
+		policyOf(w.bucket, `{"Effect":"Deny","Principal":{"AWS":"arn:aws:iam::1:user/bob"},"Action":"*","Resource":"ARN/*"}`))
 }
 
 // testStoredPolicy checks how stored policies are enforced when they contain unsupported elements that release 0.2
@@ -90,6 +92,7 @@ func testStoredPolicy(w *wire) {
 		{[]string{allowAll, `{"Effect":"Deny","Principal":"*",` + get + `,"Resource":"ARN/*",` +
 			`"Condition":{"StringEquals":{"aws:username":"alice"}}}`}, "AccessDenied"},
 		{[]string{`{"Effect":"Allow","Principal":"*",` + get + `,"Resource":"ARN/*","Conditions":{}}`}, "AccessDenied"},
+		{[]string{`{"Effect":"Allow","Principal":"*","NotAction":"s3:PutObject","Resource":"ARN/*"}`}, "AccessDenied"},
 		{[]string{allowAll, `{"Effect":"Deny","NotPrincipal":{"AWS":"root"},` + get + `,"Resource":"ARN/other"}`}, "200"},
 	} {
 		doc := policyOf(w.bucket, c.statements...)
@@ -102,19 +105,54 @@ func testStoredPolicy(w *wire) {
 	}
 }
 
-func testPrivateObjects(w *wire) {
-	const enforce = "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>"
-	w.want("204", "DELETE /?ownershipControls", "")
-	w.want("200", "PUT /?acl", "", "x-amz-acl: public-read-write")
-	w.want("InvalidBucketAclWithObjectOwnership", "PUT /?ownershipControls", enforce)
-	w.want("200", "PUT /secret", "x", "x-amz-acl: private")
-	for _, user := range []string{alice, nobody} {
-		w.as(user).want("200", "GET /k", "")
-		w.as(user).want("AccessDenied", "GET /secret", "")
+// testPolicyConditions checks that each kind of request supplies the values of the condition keys.
+func testPolicyConditions(w *wire) {
+	guest := w.as(alice)
+	deny := func(action, condition string) {
+		w.Helper()
+		w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"`+action+`","Resource":"ARN*","Condition":`+condition+`}`)
 	}
-	w.as(alice).want("AccessDenied", "PUT /copy", "", w.source("secret"))
-	w.as(alice).want("200", "PUT /hers", "x", "x-amz-acl: private")
-	w.as(alice).want("200", "GET /hers", "")
-	w.policy(allowAll)
-	w.as(nobody).want("200", "GET /secret", "")
+	for _, key := range authz.Keys {
+		if key == authz.ExistingTag || key == authz.RequestTag {
+			key += "/a"
+		}
+		deny("*", `{"StringEquals":{"`+key+`":"192.0.2.1"}}`)
+		guest.want("200", "GET /k", "")
+	}
+	const tagged = "<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></Tag></TagSet></Tagging>"
+	deny("s3:PutObject*", `{"StringNotEquals":{"s3:RequestObjectTag/a":"1"}}`)
+	guest.want("AccessDenied", "PUT /new", "x", "x-amz-tagging: a=2")
+	guest.want("200", "PUT /new?x-amz-tagging=a%3D1", "x")
+	guest.want("AccessDenied", "PUT /copy", "", w.source("k"), "x-amz-tagging: a=1") // the copy keeps the source's tags
+	guest.want("AccessDenied", "PUT /new?tagging", strings.Replace(tagged, "1", "2", 1))
+	guest.want("200", "PUT /new?tagging", tagged)
+	guest.post("AccessDenied", "key=form")
+	guest.post("204", "key=form", "tagging="+tagged)
+	guest.want("AccessDenied", "POST /parts?uploads", "")
+	guest.want("200", "PUT /parts?partNumber=1&uploadId="+w.begin("parts"), "x")
+
+	deny("s3:GetObject", `{"StringEquals":{"s3:ExistingObjectTag/a":"1"}}`)
+	guest.want("AccessDenied", "GET /new", "")
+	guest.want("AccessDenied", "PUT /copy", "", w.source("new"))
+	guest.want("200", "GET /k", "")
+	guest.want("NoSuchKey", "GET /missing", "")
+
+	deny("s3:PutObject", `{"StringEquals":{"s3:x-amz-copy-source":"`+w.bucket+`/k"}}`)
+	guest.want("AccessDenied", "PUT /copy", "", copySource+": /"+w.bucket+"/%6B")
+	guest.want("200", "PUT /copy", "", w.source("new"))
+
+	for _, condition := range []string{
+		`{"Bool":{"aws:SecureTransport":false}}`, `{"IpAddress":{"aws:SourceIp":"127.0.0.0/8"}}`,
+		`{"StringLike":{"aws:Referer":"http://*"}}`, `{"DateGreaterThan":{"aws:CurrentTime":"2020-01-01"}}`,
+		`{"Null":{"s3:TlsVersion":true}}`, `{"StringEquals":{"aws:RequestedRegion":"us-east-1"}}`,
+	} {
+		deny("s3:GetObject", condition)
+		guest.want("AccessDenied", "GET /k", "", "Referer: http://*.test", "X-Forwarded-Proto: https", "X-Forwarded-For: 192.0.2.1")
+	}
+
+	w.policy(`{"Effect":"Allow","Principal":"*","Action":"s3:ListBucket","Resource":"ARN",` +
+		`"Condition":{"StringLike":{"s3:prefix":"${aws:username}/*"}}}`)
+	guest.want("200", "GET /?prefix=alice%2F", "")
+	guest.want("NoSuchKey", "GET /alice/missing", "")
+	guest.want("AccessDenied", "GET /bob/missing", "")
 }

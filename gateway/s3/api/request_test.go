@@ -58,7 +58,9 @@ func TestRequests(t *testing.T) {
 		"unknown-inputs": testUnknownInputs, "default-inputs": testDefaultInputs, "query-headers": testQueryHeaders,
 		"documents": testDocuments, "forms": testForms, "write-conditions": testWriteConditions,
 		"batch-conditions": testBatchConditions, "times": testTimes, "chunked": testChunked, "holds": testHolds,
-		"deny": testDeny, "stored-policy": testStoredPolicy, "private-objects": testPrivateObjects,
+		"deny": testDeny, "stored-policy": testStoredPolicy, "legacy-acl": testLegacyACL,
+		"object-acls": testObjectACLs, "acl-inputs": testACLInputs, "ownership": testOwnership,
+		"public-block": testPublicBlock, "policy-conditions": testPolicyConditions,
 		"part-attributes": testPartAttributes, "bucket-region": testBucketRegion,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -223,8 +225,8 @@ func testUnknownInputs(w *wire) {
 		}
 		for _, h := range []string{
 			"x-amz-write-offset-bytes: 8", "x-amz-rename-source: /a/b", "x-amz-future: 1", "x-minio-force-delete: true",
-			"x-amz-server-side-encryption-future: 1", "x-amz-acl: public-read", "x-amz-mfa: 1 2",
-			"x-amz-grant-read: id=alice", "x-amz-copy-source-range: bytes=0-1",
+			"x-amz-server-side-encryption-future: 1", "x-amz-mfa: 1 2",
+			"x-amz-copy-source-range: bytes=0-1",
 		} {
 			name, value, _ := strings.Cut(h, ": ")
 			w.want("NotImplemented", "PUT /k", "new", h)
@@ -327,7 +329,7 @@ func testDocuments(w *wire) {
 func testForms(w *wire) {
 	for _, w.virtual = range []bool{false, true} {
 		for _, field := range []string{
-			"acl=public-read", "x-amz-server-side-encryption-future=1",
+			"x-amz-server-side-encryption-future=1",
 			"x-amz-object-lock-legal-hold=ON", "x-amz-tagging=a=1", "If-None-Match=*", "redirect=/done",
 		} {
 			w.post("NotImplemented", "key=k", field)

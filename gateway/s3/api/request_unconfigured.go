@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"net/http"
 
-	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3err"
 )
 
@@ -27,23 +26,13 @@ func constant(root, content string) func(*request) (*response, error) {
 		XMLName xml.Name
 		Content string `xml:",innerxml"`
 	}{xml.Name{Space: s3Namespace, Local: root}, content}
-	return func(r *request) (*response, error) {
-		return &response{Data: doc}, r.authorize(r.backend, r.subject(), r.op.action)
-	}
+	return func(*request) (*response, error) { return &response{Data: doc}, nil }
 }
 
 // absent returns a handler that reports a missing configuration with the given error.
 func absent(missing error) func(*request) (*response, error) {
-	return func(r *request) (*response, error) {
-		if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-			return nil, err
-		}
-		return nil, missing
-	}
+	return func(*request) (*response, error) { return nil, missing }
 }
 
 // deleteAbsent deletes a configuration that no bucket has.
-func (r *request) deleteAbsent() (*response, error) {
-	return &response{MetaOpts: &controllers.MetaOptions{Status: http.StatusNoContent}},
-		r.authorize(r.backend, r.subject(), r.op.action)
-}
+func (r *request) deleteAbsent() (*response, error) { return noContent(), nil }

@@ -38,6 +38,7 @@ type Config struct {
 	Region string       // the only region that clients may use; empty to accept any
 	Domain string       // enables virtual-hosted addressing (BUCKET.DOMAIN); empty to disable it
 	Origin string       // origin (or "*") allowed to use buckets that have no CORS configuration; empty for none
+	ACLs   bool         // new buckets have ACLs enabled (ObjectWriter) unless the request specifies the object ownership
 	Memory int64        // approximate memory budget for all requests, in bytes; if 0, only the request count is limited
 	Log    *slog.Logger // nil disables logging
 
@@ -93,6 +94,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{backend: &permitted{newBackend(cfg.Store), access}, root: cfg.Root.AccessKey, log: cfg.Log}
+	s.backend.acls = cfg.ACLs
 	if s.backend.kms, err = openKMS(s.backend.ctx, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
 		return nil, err
 	}
@@ -118,7 +120,7 @@ func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fibe
 	requests := &router{s.backend, controller, root, region, cfg.Domain, cfg.Origin, cfg.Region == ""}
 	options := append(more,
 		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
-		s3api.WithMiddleware("/", s.backend.access.simplify), s3api.WithMiddleware("/", requests.handle))
+		s3api.WithMiddleware("/", requests.handle))
 	if cfg.Origin != "" {
 		options = append(options, s3api.WithCORSAllowOrigin(cfg.Origin))
 	}

@@ -52,14 +52,11 @@ func ParseBuckets(list string) ([]BucketSpec, error) {
 }
 
 // CreateBucket creates a bucket that belongs to the root user. An existing bucket is left unchanged.
-func (s *Server) CreateBucket(ctx context.Context, b BucketSpec) error {
-	acl, err := json.Marshal(auth.ACL{Owner: s.root})
-	if err != nil {
-		return err
-	}
+func (s *Server) CreateBucket(_ context.Context, b BucketSpec) error {
+	in := &s3.CreateBucketInput{Bucket: &b.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}
 	request := new(fasthttp.RequestCtx) // the backend reads the owner from the request
 	request.SetUserValue(string(utils.ContextKeyBucketOwner), auth.Account{Access: s.root})
-	err = s.backend.CreateBucket(request, &s3.CreateBucketInput{Bucket: &b.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}, acl)
+	err := s.backend.CreateBucket(request, in, nil)
 	if e, ok := err.(s3err.S3Error); ok && slices.Contains([]string{"BucketAlreadyExists", "BucketAlreadyOwnedByYou"}, e.BaseError().Code) {
 		return s.reportPolicy(b)
 	}
@@ -73,7 +70,7 @@ func (s *Server) CreateBucket(ctx context.Context, b BucketSpec) error {
 	if err != nil {
 		return err
 	}
-	if err := s.backend.PutBucketPolicy(ctx, b.Name, policy); err != nil {
+	if err := s.backend.setPolicy(b.Name, policy); err != nil {
 		return fmt.Errorf("let everybody use bucket %s: %w", b.Name, err)
 	}
 	return nil

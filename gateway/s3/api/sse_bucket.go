@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3err"
 
 	"zeph/gateway/s3/bucket"
@@ -110,9 +109,6 @@ func (b *s3Backend) encryptionRule(name string) (*encryptionRule, error) {
 }
 
 func (r *request) putEncryption() (*response, error) {
-	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-		return nil, err
-	}
 	var config encryptionConfig
 	if xml.Unmarshal(r.BodyRaw(), &config) != nil {
 		return nil, s3err.GetAPIError(s3err.ErrMalformedXML)
@@ -132,9 +128,6 @@ func (r *request) putEncryption() (*response, error) {
 }
 
 func (r *request) getEncryption() (*response, error) {
-	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-		return nil, err
-	}
 	rule, err := r.backend.encryptionRule(r.bucket)
 	if err != nil {
 		return nil, err
@@ -150,9 +143,5 @@ func (r *request) getEncryption() (*response, error) {
 }
 
 func (r *request) deleteEncryption() (*response, error) {
-	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
-		return nil, err
-	}
-	return &response{MetaOpts: &controllers.MetaOptions{Status: http.StatusNoContent}},
-		r.backend.set(r.bucket, settingEncryption, nil)
+	return noContent(), r.backend.set(r.bucket, settingEncryption, nil)
 }

@@ -50,6 +50,7 @@ type Option func(*options)
 
 type options struct {
 	osds    int
+	acls    bool
 	tls     bool
 	cluster []zephtest.Option
 	kmsKeys []string
@@ -57,6 +58,9 @@ type options struct {
 
 // OSDs sets the number of OSDs. The default is 3.
 func OSDs(n int) Option { return func(o *options) { o.osds = n } }
+
+// ACLs enables ACLs in new buckets, like zeph-s3 run --acls.
+func ACLs() Option { return func(o *options) { o.acls = true } }
 
 // Cluster passes options to the cluster, such as zephtest.Disk().
 func Cluster(opts ...zephtest.Option) Option {
@@ -85,6 +89,7 @@ func Start(t testing.TB, opts ...Option) *Server {
 	server, err := api.New(api.Config{
 		Store: store, Client: cluster.Client(), Pool: Pool, Root: api.Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey}, Log: log,
 		Encryption: &api.EncryptionConfig{KMSKeys: o.kmsKeys},
+		ACLs: o.acls,
 	})
 	check(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -73,21 +73,32 @@ type shownKey struct {
 	Encrypted bool      `json:"encrypted,omitempty"` // the secret is stored encrypted; set only when listing keys
 }
 
+// creatorRole is the role of a gateway user who may create buckets.
+const creatorRole = "userplus"
+
 func keyAddCommand() *cobra.Command {
 	var c cluster
 	var out output
 	var existing string
+	var user bool
 	cmd := &cobra.Command{
 		Use:   "add client.NAME",
 		Short: "Create an access key for a cluster client, whose caps determine what it permits",
 		Example: "  zeph auth get-or-create client.app --no-key mon 'allow r' osd 'allow rw pool=s3 namespace=photos'\n" +
-			"  zeph-s3 key add client.app    client.app may use the bucket photos",
+			"  zeph-s3 key add client.app    client.app may use the bucket photos\n" +
+			"  zeph-s3 key add --user alice  alice may create buckets, and use others' buckets as their policies and ACLs allow",
 		Args: oneArg("client.NAME"),
-		RunE: c.withKeys(c.findPool, func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, entity string) error {
-			if err := checkEntity(ctx, cl, entity, c.pool); err != nil {
-				return err
+		RunE: c.withKeys(c.findPool, func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, name string) error {
+			key := api.NewKey(name)
+			if !user {
+				if err := checkEntity(ctx, cl, name, c.pool); err != nil {
+					return err
+				}
+			} else if strings.HasPrefix(name, "client.") || existing != "" && existing != name {
+				return daemon.Usage(errors.New("--user: a user's name is also its access key, and cannot start with \"client.\""))
+			} else {
+				key.Entity, key.AccessKey, key.Role = "", name, creatorRole
 			}
-			key := api.NewKey(entity)
 			if existing != "" {
 				secret, err := bufio.NewReader(cmd.InOrStdin()).ReadBytes('\n')
 				if err != nil && err != io.EOF {
@@ -101,7 +112,7 @@ func keyAddCommand() *cobra.Command {
 			if _, err := keys.Encrypt(ctx); err != nil {
 				fmt.Fprintf(cmd.ErrOrStderr(), "zeph-s3: warning: %v\n", err)
 			}
-			shown := shownKey{Entity: entity, AccessKey: key.AccessKey, SecretKey: key.SecretKey, Created: key.Created}
+			shown := shownKey{Entity: key.Entity, AccessKey: key.AccessKey, SecretKey: key.SecretKey, Created: key.Created}
 			return out.print(cmd, shown, func(w io.Writer) {
 				fmt.Fprintf(w, "access key\t%s\nsecret key\t%s\n", key.AccessKey, key.SecretKey)
 			})
@@ -109,6 +120,7 @@ func keyAddCommand() *cobra.Command {
 	}
 	c.flags(cmd.Flags())
 	out.flag(cmd)
+	cmd.Flags().BoolVar(&user, "user", false, "create a gateway user with this name, who has no caps but may create buckets")
 	cmd.Flags().StringVar(&existing, "existing", "", "an existing access `key` to import; its secret is the first line of stdin (default: generate both)")
 	useEnvironment(cmd)
 	return cmd
@@ -119,7 +131,7 @@ func keyListCommand() *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List access keys, without secrets; keys with no entity belong to users created with versitygw's tools",
+		Short: "List access keys, without secrets; keys with no entity belong to gateway users",
 		Args:  daemon.NoArgs,
 		RunE: c.withKeys(c.existingPool, func(ctx context.Context, cmd *cobra.Command, _ *client.Client, keys api.Keys, _ string) error {
 			all, err := keys.List(ctx)

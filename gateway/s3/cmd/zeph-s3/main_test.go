@@ -127,6 +127,8 @@ func TestProgram(t *testing.T) {
 			{"", "key ls --pool none", "the first start of zeph-s3 run creates it"},
 			{"", "key add client.none", "client.none does not exist; to create it: zeph auth get-or-create client.none "},
 			{"", "key add app", `"app": expected a client of the cluster, such as client.app`},
+			{"", "key add --user client.app", "cannot start with"},
+			{"", "key add --user alice --existing bob", "a user's name is also its access key"},
 			{"", "key add", "expected one argument, client.NAME"},
 			{"", "key ls", `^ACCESS KEY +ENTITY +CREATED\nZEPH\w{16} +client.app +\S+ \S+\nold +client.app`},
 			{"", "key ls -o yaml", "expected table or json"},

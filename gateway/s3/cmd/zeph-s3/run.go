@@ -27,6 +27,7 @@ type settings struct {
 	domain  string
 	origin  string
 	buckets string
+	acls    bool
 	tls     certificate
 
 	kmsKeys, masterKeys []string
@@ -55,6 +56,7 @@ func runCommand() *cobra.Command {
 	f.StringVar(&s.origin, "cors-origin", "", "`origin` allowed to use buckets that have no CORS configuration; * allows all (default: none)")
 	f.StringVar(&s.buckets, "buckets", "", "comma-separated `names` of buckets to create at startup; NAME:download makes one publicly readable")
 	f.StringVar(&s.dataPool, "data-pool", "", "existing `pool` for the object data of new buckets, such as an erasure-coded one (default: --pool)")
+	f.BoolVar(&s.acls, "acls", false, "enable ACLs, such as public-read, in new buckets (default: disabled, as on AWS)")
 	f.StringVar(&s.tls.cert, "tls-cert", "", "`file` with the certificate for HTTPS, followed by its chain (default: HTTP)")
 	f.StringVar(&s.tls.key, "tls-key", "", "`file` with its private key")
 	f.StringSliceVar(&s.kmsKeys, "kms-key", nil, "`name` of a key for aws:kms encryption, which is created if it is missing; repeatable")
@@ -114,6 +116,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 	server, err := api.New(api.Config{
 		Store: store, Client: c, Pool: s.pool, Root: s.root, Region: s.region, Domain: s.domain, Origin: s.origin, Memory: daemon.Memory(), Log: log,
 		Encryption: &api.EncryptionConfig{KMSKeys: s.kmsKeys, MasterKeys: masterKeys},
+		ACLs:       s.acls,
 	})
 	if err != nil {
 		return err

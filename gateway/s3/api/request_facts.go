@@ -1,0 +1,196 @@
+package api
+
+import (
+	"cmp"
+	"crypto/tls"
+	"encoding/xml"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/backend"
+
+	"zeph/gateway/s3/internal/authz"
+)
+
+// facts supplies what one decision needs to know about a request. It implements authz.Context.
+type facts struct {
+	r      *request
+	of     subject
+	prefix string // overrides s3:prefix
+	err    error  // why a fact is unavailable; the decision is void if this is set
+}
+
+// decide applies the rules of the subject's bucket to an action.
+func (f *facts) decide(action auth.Action, stage authz.Stage) (authz.Decision, error) {
+	r, e := f.r, f.r.target
+	var err error
+	if f.of.bucket != e.Name {
+		if e, err = r.backend.bucket(f.of.bucket); err != nil {
+			return authz.NotAllowed, err
+		}
+	}
+	rules, err := r.backend.rules.of(e)
+	if err != nil {
+		return authz.NotAllowed, err
+	}
+	caps, err := r.caps(f.of, action)
+	if err != nil {
+		return authz.NotAllowed, err
+	}
+	decision := rules.Decide(&authz.Request{
+		Account: r.account().Access, Caps: caps, Action: string(action), Key: f.of.key, Stage: stage, Context: f,
+	})
+	return decision, f.err
+}
+
+// Object returns the ACL and tags of the subject.
+func (f *facts) Object() authz.Object {
+	if f.of.key == "" {
+		return authz.Object{}
+	}
+	o, err := f.r.lookup(f.of)
+	if err != nil {
+		if !isAbsent(err) {
+			f.err = err
+		}
+		return authz.Object{}
+	}
+	found := authz.Object{Tags: o.Tags}
+	if o.Extra[extraACL] != nil {
+		e, err := f.r.backend.bucket(f.of.bucket)
+		if err == nil {
+			found.ACL, err = objectACL(e, &o)
+		}
+		f.err = cmp.Or(f.err, err)
+	}
+	return found
+}
+
+// Values returns the values of a condition key.
+func (f *facts) Values(key authz.Key) []string {
+	r := f.r
+	switch key.Name {
+	case authz.RequestTagKeys:
+		return slices.Collect(maps.Keys(f.requestTags()))
+	case authz.RequestTag:
+		if value, ok := f.requestTags()[key.Tag]; ok {
+			return []string{value}
+		}
+	case "s3:prefix", "s3:delimiter", "s3:max-keys":
+		if name := key.Name[len("s3:"):]; f.prefix != "" && name == "prefix" {
+			return []string{f.prefix}
+		} else if r.Request().URI().QueryArgs().Has(name) {
+			return []string{r.Query(name)}
+		}
+	default:
+		if value := f.value(key.Name); value != "" {
+			return []string{value}
+		}
+	}
+	return nil
+}
+
+// value returns the value of a condition key for which an empty value counts as absent.
+func (f *facts) value(key string) string {
+	r := f.r
+	switch key {
+	case "aws:currenttime":
+		return time.Now().UTC().Format(time.RFC3339)
+	case "aws:epochtime":
+		return strconv.FormatInt(time.Now().Unix(), 10)
+	case "aws:referer":
+		return r.Get("referer")
+	case "aws:useragent":
+		return r.Get("user-agent")
+	case "aws:requestedregion":
+		return r.region
+	case "aws:securetransport":
+		return strconv.FormatBool(r.Secure())
+	case "aws:sourceip":
+		return r.IP()
+	case "s3:versionid":
+		return f.of.version
+	case "s3:tlsversion":
+		if state := r.RequestCtx().TLSConnectionState(); state != nil {
+			return strings.TrimPrefix(tls.VersionName(state.Version), "TLS ")
+		}
+		return ""
+	case "s3:" + copySource: // in one canonical form, so that escaping a character cannot evade a Deny statement
+		from, err := r.copySubject()
+		if err != nil {
+			return ""
+		} else if from.version != "" {
+			from.key += "?versionId=" + from.version
+		}
+		return from.bucket + "/" + from.key
+	case "s3:object-lock-mode":
+		return f.lockInput("x-amz-object-lock-mode", "Mode")
+	case "s3:object-lock-legal-hold":
+		return f.lockInput("x-amz-object-lock-legal-hold", "Status")
+	case "s3:object-lock-retain-until-date":
+		return f.lockInput("x-amz-object-lock-retain-until-date", "RetainUntilDate")
+	case "s3:object-lock-remaining-retention-days":
+		if until := parseDate(f.value("s3:object-lock-retain-until-date")); until != nil {
+			return strconv.Itoa(int(math.Ceil(time.Until(*until).Hours() / 24)))
+		}
+		return ""
+	}
+	return r.option(strings.TrimPrefix(key, "s3:")) // the remaining keys are named after their headers
+}
+
+// lockInput returns a lock setting, which is a header in an upload and an element in a retention or legal hold request.
+func (f *facts) lockInput(header, element string) string {
+	if action := f.r.op.action; action != auth.PutObjectRetentionAction && action != auth.PutObjectLegalHoldAction {
+		return f.r.option(header)
+	}
+	var doc struct{ Mode, Status, RetainUntilDate string }
+	f.decode(f.r.BodyRaw(), &doc)
+	return map[string]string{"Mode": doc.Mode, "Status": doc.Status, "RetainUntilDate": doc.RetainUntilDate}[element]
+}
+
+// requestTags returns the tags that the request asks to store with an object.
+func (f *facts) requestTags() map[string]string {
+	r := f.r
+	var doc struct {
+		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
+	}
+	switch text := r.option("x-amz-tagging"); {
+	case r.op.action == auth.PutObjectTaggingAction:
+		f.decode(r.BodyRaw(), &doc)
+	case text == "", r.op.takes(copySource) && r.Get("x-amz-tagging-directive") != "REPLACE":
+	case r.op.body == formBody:
+		f.decode([]byte(text), &doc)
+	default:
+		tags, err := backend.ParseObjectTags(text)
+		f.err = cmp.Or(f.err, err)
+		return tags
+	}
+	tags := map[string]string{}
+	for _, tag := range doc.Tags {
+		tags[tag.Key] = tag.Value
+	}
+	return tags
+}
+
+func (f *facts) decode(doc []byte, into any) {
+	if err := xml.Unmarshal(doc, into); err != nil {
+		f.err = invalid("MalformedXML", "The document is not valid XML: %v.", err)
+	}
+}
+
+// option returns the value of a header, given its lowercase name. For a form upload, it returns the equivalent field.
+func (r *request) option(name string) string {
+	if r.op.body != formBody {
+		return r.Get(name)
+	}
+	fields := r.fields()
+	if name == "x-amz-acl" || name == "x-amz-tagging" {
+		return cmp.Or(fields[strings.TrimPrefix(name, "x-amz-")], fields[name])
+	}
+	return fields[name]
+}

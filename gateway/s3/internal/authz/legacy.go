@@ -1,0 +1,78 @@
+package authz
+
+import (
+	"errors"
+	"slices"
+	"strings"
+)
+
+// ParseLegacyPolicy parses a policy that release 0.2 stored. That release accepted elements that it did not enforce,
+// and enforcing them now could grant access that the bucket never had. To fail safe, an Allow statement with such an
+// element is dropped, and a Deny statement with one is widened to deny more.
+func ParseLegacyPolicy(doc []byte) (*Policy, error) {
+	top := members(doc)
+	if top == nil {
+		return nil, errors.New("the policy is not a JSON object")
+	}
+	p := &parser{legacy: true}
+	p.variables = slices.ContainsFunc(top, func(m member) bool { return m.is("Version") && hasVariables(m.value) })
+	policy := &Policy{legacy: true}
+	for _, m := range top {
+		if !m.is("Statement") {
+			continue
+		}
+		for _, element := range elements(m.value) {
+			if s, err := p.statement(element); err == nil || s.deny {
+				policy.statements = append(policy.statements, s)
+			}
+		}
+	}
+	return policy, nil
+}
+
+// IsPlain reports whether the policy consists of unconditional Allow statements without negations or variables. Release
+// 0.2 cannot be trusted with any other policy, because it skips some elements and overlooks some Deny statements.
+func (p *Policy) IsPlain() bool {
+	return !slices.ContainsFunc(p.statements, func(s *statement) bool {
+		return s.deny || s.conditions != nil || s.actions.not || s.resources.not ||
+			slices.ContainsFunc(s.resources.items, func(r resource) bool { return len(r.template) > 1 })
+	})
+}
+
+// SharesObjects reports whether the bucket's ACL gives others access to the objects that have no ACL of their own.
+func (b *Bucket) SharesObjects() bool { return b.LegacyACL && b.ACL.GrantsBeyond(b.ACL.Owner) }
+
+const bypassAction = "s3:BypassGovernanceRetention"
+
+// ownerAllowed reports whether owning the bucket is enough for an action. In release 0.2, only a policy could allow
+// bypassing a lock, and a bucket with a policy gave its owner only what the policy allowed.
+func (b *Bucket) ownerAllowed(action string) bool {
+	return !b.LegacyACL || action != bypassAction && (b.Policy == nil || !b.Policy.legacy)
+}
+
+// legacyAnonymous lists the actions that a legacy ACL can allow to anonymous callers.
+var legacyAnonymous = []string{
+	"s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads",
+	"s3:GetObject", "s3:GetObjectAttributes", "s3:PutObject", "s3:DeleteObject",
+}
+
+// legacyACLAllows applies a bucket's ACL as release 0.2 did: READ allows every read and WRITE every write, of both the
+// bucket and its objects, but a policy overrides the ACL for signed requests.
+func (b *Bucket) legacyACLAllows(r *Request) bool {
+	if r.Account == "" && !slices.Contains(legacyAnonymous, r.Action) || r.Account != "" && b.Policy != nil ||
+		r.Action == bypassAction {
+		return false
+	}
+	reads, acl := strings.HasPrefix(r.Action, "s3:Get") || strings.HasPrefix(r.Action, "s3:List"), strings.HasSuffix(r.Action, "Acl")
+	p := Write
+	switch {
+	case reads && acl:
+		p = ReadACP
+	case acl:
+		p = WriteACP
+	case reads:
+		p = Read
+	}
+	return b.grants(b.ACL, r.Account, p) &&
+		(objectPermissions[r.Action] == "" || r.Stage != Existing || r.Context.Object().ACL == nil)
+}
