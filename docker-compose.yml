@@ -150,6 +150,8 @@ services:
       ZEPH_S3_ACCESS_KEY: "${ZEPH_S3_ACCESS_KEY:-}"
       ZEPH_S3_SECRET_KEY: "${ZEPH_S3_SECRET_KEY:-}"
       ZEPH_S3_BUCKETS: "${ZEPH_S3_BUCKETS:-}"
+      ZEPH_S3_KMS_KEY: "${ZEPH_S3_KMS_KEY:-}"
+      ZEPH_S3_MASTER_KEY: "${ZEPH_S3_MASTER_KEY:-}"
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
     tmpfs: [/tmp]
 

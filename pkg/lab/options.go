@@ -38,6 +38,8 @@ type Options struct {
 
 	S3   bool   // also start the S3 gateway; implied if the lab had one before
 	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
+	// S3KMSKeys names keys for aws:kms encryption, which the gateway creates if they are missing.
+	S3KMSKeys []string
 
 	Unlisted   bool // do not register the lab as running, so commands find it only through its directory
 	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down

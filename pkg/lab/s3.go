@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 )
@@ -30,6 +31,8 @@ type s3Server struct {
 	// Given names the environment variables that supplied the keys, such as "$MINIO_ROOT_USER". It is nil if the lab
 	// generated the keys.
 	Given *s3Keys `json:"given,omitempty"`
+
+	KMSKeys []string `json:"kms_keys,omitempty"` // the keys that Options.S3KMSKeys has created so far
 }
 
 // S3 describes the lab's S3 gateway.
@@ -55,6 +58,14 @@ func (l *Lab) S3() *S3 {
 		return nil
 	}
 	return s.S3.describe()
+}
+
+// HasKMSKeys reports whether the lab's S3 gateway has been started with all the named keys; see Options.S3KMSKeys.
+func (l *Lab) HasKMSKeys(names []string) bool {
+	s, err := l.load()
+	return !slices.ContainsFunc(names, func(name string) bool {
+		return err != nil || s.S3 == nil || !slices.Contains(s.S3.KMSKeys, name)
+	})
 }
 
 func (d *s3Server) describe() *S3 {
@@ -184,11 +195,15 @@ func (u *startup) runS3(ctx context.Context) (*S3, error) {
 		// Allow any origin, because web apps under development are served from other ports.
 		env = append(env, "ZEPH_S3_CORS_ORIGIN=*")
 	}
+	if len(u.opts.S3KMSKeys) > 0 {
+		env = append(env, "ZEPH_S3_KMS_KEY="+strings.Join(u.opts.S3KMSKeys, ","))
+	}
 	if err := u.l.startS3(u.s, u.opts.S3At, env...); err != nil {
 		return nil, err
 	}
 	if err := u.s.S3.awaitS3(ctx); err != nil {
 		return nil, errors.Join(err, terminate(context.WithoutCancel(ctx), withProcess(u.s.s3()), time.Second))
 	}
+	u.s.S3.KMSKeys = slices.Compact(slices.Sorted(slices.Values(append(u.s.S3.KMSKeys, u.opts.S3KMSKeys...))))
 	return u.s.S3.describe(), nil
 }

@@ -16,8 +16,9 @@ import (
 )
 
 // Up starts a cluster in a directory and waits until it is healthy. If the directory holds a stopped lab, Up restarts
-// it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Unlisted, Foreground, Progress and Timeout. If an
-// earlier Up was interrupted, it creates whatever is missing. If the lab is running, the error is a *RunningError.
+// it and ignores all options except Dir, Bin, Page, PageAt, Unlisted, Foreground, Progress, Timeout and those for S3.
+// If an earlier Up was interrupted, it creates whatever is missing. If the lab is running, the error is a
+// *RunningError.
 //
 // When restarting a lab that was healthy before, Up does not wait for full health: it returns as soon as the cluster
 // can serve clients, or when the number of active PGs stops growing. Health warnings and daemons that failed to start

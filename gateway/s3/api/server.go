@@ -163,6 +163,9 @@ func (s *Server) Serve(l net.Listener) error {
 	var background sync.WaitGroup
 	background.Go(func() { s.backend.runLifecycles(ctx, s.log) })
 	background.Go(func() { s.backend.access.encrypter.run(ctx) })
+	// The monitors issue a pool's first key only while all of them are up, so ask now rather than at the first encrypted
+	// upload. That upload asks again after a failure, and reports the error.
+	background.Go(func() { _ = s.backend.access.keys.cipher.load(ctx, false) })
 	defer background.Wait()
 	defer stop()
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})

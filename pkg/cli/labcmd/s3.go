@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// checkS3Flags validates the S3 flags and checks that zeph-s3 is installed. Giving an address implies --s3.
+// checkS3Flags validates the S3 flags and checks that zeph-s3 is installed. Any other S3 flag implies --s3.
 func checkS3Flags(cmd *cobra.Command, opts *lab.Options) error {
 	if cmd.Flags().Changed(flagS3Listen) {
 		if err := checkAddress(cmd, flagS3Listen, opts.S3At, "0.0.0.0:9000"); err != nil {
@@ -17,6 +17,7 @@ func checkS3Flags(cmd *cobra.Command, opts *lab.Options) error {
 		}
 		opts.S3 = true
 	}
+	opts.S3 = opts.S3 || len(opts.S3KMSKeys) > 0
 	if !opts.S3 {
 		return nil
 	}

@@ -55,6 +55,10 @@ def buckets():
     call("PutBucketCors", CORSConfiguration={"CORSRules": rules})
     call("GetBucketCors", lambda a: a["CORSRules"] == rules)
     call("DeleteBucketCors")
+    rules = [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms"}, "BucketKeyEnabled": True}]
+    call("PutBucketEncryption", ServerSideEncryptionConfiguration={"Rules": rules})
+    call("GetBucketEncryption", lambda a: a["ServerSideEncryptionConfiguration"]["Rules"] == rules)
+    call("DeleteBucketEncryption")
     call("PutBucketAcl", ACL="public-read")
     call("GetBucketAcl", lambda a: len(a["Grants"]) == 2)
     call("PutBucketAcl", ACL="private")
