@@ -121,6 +121,12 @@ func showObject(w io.Writer, o *disk.ObjectRecord) {
 	if o.Namespace != "" {
 		fmt.Fprintf(w, " in namespace %s", client.QuoteName(o.Namespace))
 	}
+	if o.Clone != "" {
+		fmt.Fprintf(w, ", clone %s", o.Clone)
+	}
+	if o.Shard != 0 {
+		fmt.Fprintf(w, ", shard %d", o.Shard)
+	}
 	fmt.Fprintf(w, "\n  pg %s, hash %08x, version %s", o.PG, o.Hash, o.Version)
 	if o.Modified > 0 {
 		fmt.Fprintf(w, " of %s", time.UnixMilli(int64(o.Modified)).UTC().Format("2006-01-02 15:04:05 UTC"))

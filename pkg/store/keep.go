@@ -34,8 +34,8 @@ func (t *Txn) Keep(pg osdmap.PGID, v Version) { t.add(Op{Kind: OpKeep, PG: pg, V
 // Undo reverts the PG's kept writes that are newer than a version, newest first, and updates the PG's statistics. It
 // does not change the log.
 //
-// Undoing the write that created an object always removes the object. Otherwise the object's record is left corrupt if
-// the kept write is corrupt, or if the record was corrupt before or after the write.
+// A corrupt kept write leaves the object's record corrupt. A record that was corrupt before the write, or is corrupt now,
+// stays corrupt too, unless the write created the object, in which case the object is removed.
 func (t *Txn) Undo(pg osdmap.PGID, after Version) { t.add(Op{Kind: OpUndo, PG: pg, Version: after}) }
 
 // Settle drops the PG's kept writes up to and including a version, and frees their space.

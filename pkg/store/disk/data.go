@@ -1,6 +1,8 @@
 package disk
 
 import (
+	"crypto/subtle"
+
 	"zeph/pkg/store"
 )
 
@@ -55,16 +57,23 @@ func (b *batch) link(o *object, block uint64, pieces []piece) error {
 			if err != nil {
 				return err
 			}
-			j := int(block % groupBlocks)
-			b.free(g.at[j])
-			g.set(j, p.start+i, p.sums[i])
+			if err := b.unlink(o, g, block); err != nil {
+				return err
+			}
+			g.set(int(block%groupBlocks), p.start+i, p.sums[i])
 			block++
 		}
 	}
 	return nil
 }
 
-// free frees a block that an object no longer uses.
+// unlink must be called before g, a group of the object, stops listing the current address of a block.
+func (b *batch) unlink(o *object, g *blockGroup, block uint64) error {
+	b.keeper.saveGroup(o, uint32(block/groupBlocks), g)
+	return b.families.release(o.key, o, block, g)
+}
+
+// free frees a block that nothing uses anymore.
 func (b *batch) free(at uint64) {
 	if at == 0 || at >= lostBlock || b.s.blocks.isShared(at) {
 		return
@@ -102,8 +111,47 @@ func (b *batch) writeBlock(o *object, off uint64, data []byte, n uint64) error {
 	default:
 		copy(content[at:], data)
 	}
+	return b.setBlock(o, g, block, content, damaged)
+}
+
+// xor XORs data into the object's bytes at off.
+func (b *batch) xor(o *object, off uint64, data []byte) error {
+	for len(data) > 0 {
+		block := off / store.BlockSize
+		g, err := o.group(b.view, uint32(block/groupBlocks))
+		if err != nil {
+			return err
+		}
+		content, damaged, err := b.content(o, g, int(block%groupBlocks), block)
+		if err != nil {
+			return err
+		}
+		if content == nil {
+			content = make([]byte, store.BlockSize)
+		}
+		part := content[off%store.BlockSize:]
+		n := subtle.XORBytes(part, part, data)
+		if err := b.setBlock(o, g, block, content, damaged); err != nil {
+			return err
+		}
+		off, data = off+uint64(n), data[n:]
+		o.record.info.Size = max(o.record.info.Size, off)
+	}
+	return nil
+}
+
+// setBlock journals the new content of a block in the group g. The block keeps its address unless something else uses it.
+func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte, damaged bool) (err error) {
+	b.keeper.saveGroup(o, uint32(block/groupBlocks), g)
+	i := int(block % groupBlocks)
 	to := g.at[i]
-	if to == 0 || to >= lostBlock || b.s.blocks.isShared(to) {
+	moves := to == 0 || to >= lostBlock
+	if !moves {
+		if moves, err = b.families.isUsed(o.key, o, block, g); err != nil {
+			return err
+		}
+	}
+	if moves {
 		free, err := b.s.blocks.allocateReserved(1)
 		if err != nil {
 			return err
@@ -150,7 +198,9 @@ func (b *batch) dropBlocks(o *object, first, end uint64) error {
 		if i := int(block % groupBlocks); i >= g.n {
 			block += uint64(groupBlocks - 1 - i) // the rest of the group is a hole
 		} else if g.at[i] != 0 {
-			b.free(g.at[i])
+			if err := b.unlink(o, g, block); err != nil {
+				return err
+			}
 			g.clear(i)
 		}
 	}

@@ -31,12 +31,13 @@
 //
 // # Files
 //
-//   - disk.go, config.go, mkfs.go, super.go, lock.go: creating and closing a store
-//   - open.go, replay.go, guard.go, indexmap.go: startup checks and repairs
+//   - disk.go, config.go, mkfs.go, super.go, format.go, lock.go: creating and closing a store
+//   - open.go, marks.go, replay.go, guard.go, indexmap.go: startup checks and repairs
 //   - state.go, unclean.go, loss.go: unclean stops, and batches that the journal has lost
 //   - location.go, volume.go, leftover.go: a moved directory, and one without a super file
 //   - submit.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go: how a batch changes objects and PGs
+//   - keep.go, kept.go, clone.go, share.go: kept writes, clones, and the blocks that they share
 //   - blockfile.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
 //   - release.go, holes.go, rebuild.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk

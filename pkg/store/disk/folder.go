@@ -80,13 +80,9 @@ func (f *Folder) problem(err error) bool {
 
 // open opens each file in turn and records any problems.
 func (f *Folder) open() {
-	id, isOld, err := readSuper(f.dir)
-	if !f.problem(err) {
-		f.id, f.format = id, format
-		if isOld {
-			f.format = oldFormat
-		}
-	}
+	var err error
+	f.id, f.format, err = readSuper(f.dir)
+	f.problem(err)
 	if text, err := os.ReadFile(filepath.Join(f.dir, suspectName)); err == nil {
 		f.problem(fmt.Errorf("corruption was found last time, so the next start will check all of %s: %s", dbName, bytes.TrimSpace(text)))
 	}
@@ -122,7 +118,7 @@ func (f *Folder) openIndex() error {
 		return fmt.Errorf("open %s: %w", dbName, errors.Join(err, guard(db.Close), file.Close()))
 	}
 	s := &Store{dir: f.dir, cfg: Config{}.withDefaults(), id: f.id, start: time.Now(), working: newTable()}
-	s.db, s.indexFile = db, file
+	s.db, s.indexFile, s.super.format = db, file, f.format
 	s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
 	s.blocks = &blockFile{readOnly: true}
 	f.store = s

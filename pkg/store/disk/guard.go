@@ -72,6 +72,6 @@ func asWritten(bucket, key, value []byte, get func(bucket, key []byte) []byte) b
 		sums, err := unsealed(bucketSums, key, get(bucketSums, key))
 		return err == nil && sumsLength(sums) == len(value)
 	}
-	_, err := unsealed(bucket, key, value)
+	_, _, err := unsealedAs(bucket, key, value)
 	return err == nil
 }

@@ -137,6 +137,8 @@ type ObjectRecord struct {
 	Blocks    []BlockRun       `json:"blocks"`  // data locations; unlisted ranges are holes
 	Old       bool             `json:"format1"` // the data is in kv.db, as in format 1
 	Damage    string           `json:"damage,omitempty"`
+	Shard     uint8            `json:"shard,omitempty"` // 0 if the object is not a shard
+	Clone     string           `json:"clone,omitempty"` // the version that a clone preserves; empty for the object itself
 }
 
 // AttrValue is an attribute of an object.
@@ -191,7 +193,10 @@ func (r *reader) describe(o *object) (ObjectRecord, error) {
 	d := ObjectRecord{
 		Pool: o.key.Pool, Namespace: o.key.Namespace, Name: o.key.Name, Hash: o.key.Hash, Bytes: info.Size,
 		Version: info.Version.String(), Modified: info.Modified, OmapRows: info.OmapRows,
-		Attrs: []AttrValue{}, Blocks: []BlockRun{}, Old: o.record.chunks != nil,
+		Attrs: []AttrValue{}, Blocks: []BlockRun{}, Old: o.record.chunks != nil, Shard: info.Shard,
+	}
+	if o.key.IsClone() {
+		d.Clone = o.key.Clone.String()
 	}
 	if o.broken {
 		d.Damage = o.why().Error()

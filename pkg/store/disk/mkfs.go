@@ -61,7 +61,7 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 	if err := writeLocation(dir, lock); err != nil {
 		return fmt.Errorf("directory %s: %w", dir, err)
 	}
-	return writeSuper(dir, id) // write the super file last, because it marks the directory as a store
+	return writeSuper(dir, id, format) // write the super file last, because it marks the directory as a store
 }
 
 // Keys in bucketSelf, which holds the store's own metadata.

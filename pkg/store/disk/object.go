@@ -29,6 +29,9 @@ func newObject(k store.Key) *object {
 	return o
 }
 
+// isIntact reports whether the object exists and its record can be read.
+func (o *object) isIntact() bool { return o.there && !o.broken }
+
 // loadObject reads the row of an object.
 func loadObject(v *view, k store.Key) (*object, error) {
 	o := newObject(k)
@@ -128,6 +131,11 @@ func (b *batch) remove(o *object) error {
 			return err
 		}
 	}
+	if o.record.info.OmapRows > 0 {
+		if err := b.keeper.saveRange(o, o.row, after(o.row)); err != nil {
+			return err
+		}
+	}
 	groups := o.broken || max(o.longest, o.record.info.Size) > groupBytes
 	for _, rows := range []struct {
 		bucket []byte
@@ -152,6 +160,19 @@ func (b *batch) remove(o *object) error {
 	return nil
 }
 
+// markCorrupt replaces an object whose content is unknown with a record that fails verification.
+func (b *batch) markCorrupt(o *object) error {
+	if o.broken {
+		return nil
+	}
+	if err := b.applyObject(&store.Op{Kind: store.OpRemove, Key: o.key}, nil); err != nil {
+		return err
+	}
+	err := b.edit(o, func() error { return nil }) // counts it as an empty object, as recountFrom would
+	o.broken = true
+	return err
+}
+
 // flushObject turns an object's pending changes into rows of the batch.
 func (b *batch) flushObject(o *object) {
 	before := o.seal
@@ -164,7 +185,10 @@ func (b *batch) flushObject(o *object) {
 		}
 		o.record.blocks.dirty = false
 		b.scratch = o.record.encode(b.scratch[:0], o.seed)
-		value := sealedAs(blocksRecord, bucketObjects, o.row, b.scratch)
+		value := sealedAs(o.record.version(), bucketObjects, o.row, b.scratch)
+		if o.broken { // see markCorrupt
+			breakSeal(value)
+		}
 		b.put(row{bucketObjects[0], o.row, value})
 		o.seal = sealOf(value)
 	}
@@ -196,6 +220,7 @@ func (b *batch) setOmap(o *object, rows []store.Row) (added uint64, err error) {
 		if err != nil {
 			return added, err
 		}
+		b.keeper.saveEntry(o, key, before)
 		grown := int64(len(r.Key) + len(r.Value))
 		if before == nil {
 			added++

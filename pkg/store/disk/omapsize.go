@@ -2,9 +2,9 @@ package disk
 
 import "zeph/pkg/store"
 
-// The size of an omap is not stored on disk, because the record format must stay compatible with release 0.2. Instead,
-// a large omap is measured on the first request after the store opens, and batches then keep the cached size up to
-// date.
+// Only a shard's record stores the size of its omap, because other records must stay compatible with release 0.2.
+// Instead, a large omap is measured on the first request after the store opens, and batches then keep the cached size up
+// to date.
 
 // smallOmap is the largest number of entries for which an omap's size is not cached but measured on every request.
 const smallOmap = 64
@@ -64,7 +64,11 @@ func (r *reader) measureOmap(k store.Key) (rows uint64, bytes int64, err error) 
 	if err != nil {
 		return 0, 0, err
 	}
-	c := r.cursor(bucketOmap).until(after(o.row))
+	return o.measureOmap(r.view)
+}
+
+func (o *object) measureOmap(v *view) (rows uint64, bytes int64, err error) {
+	c := v.cursor(bucketOmap).until(after(o.row))
 	for key, value := c.seek(o.row); key != nil; key, value = c.next() {
 		rows, bytes = rows+1, bytes+o.entryBytes(1, len(key)+len(value))
 	}
@@ -78,11 +82,30 @@ func (o *object) entryBytes(n uint64, stored int) int64 {
 
 // changeOmap records a change to the size of an object's omap.
 func (b *batch) changeOmap(o *object, c omapChange) {
+	if info := &o.record.info; c.cleared {
+		info.OmapBytes = 0
+	} else if info.Shard != 0 {
+		info.OmapBytes = uint64(max(0, int64(info.OmapBytes)+c.bytes))
+	}
 	if b.s.omapChanges == nil {
 		b.s.omapChanges = make(map[store.Key]omapChange)
 	}
 	earlier := b.s.omapChanges[o.key]
 	b.s.omapChanges[o.key] = omapChange{earlier.bytes + c.bytes, earlier.cleared || c.cleared}
+}
+
+// setShard sets an object's shard number. When the object becomes a shard, it measures the omap.
+func (o *object) setShard(v *view, shard uint8) (err error) {
+	info := &o.record.info
+	if shard == 0 {
+		info.OmapBytes = 0
+	} else if info.Shard == 0 && info.OmapRows > 0 {
+		var bytes int64
+		_, bytes, err = o.measureOmap(v)
+		info.OmapBytes = uint64(bytes)
+	}
+	info.Shard = shard
+	return err
 }
 
 // showOmapChanges applies the recorded changes to the known sizes when their batch becomes visible. mu must be held.

@@ -14,7 +14,6 @@ import (
 	"zeph/pkg/blockio"
 	"zeph/pkg/boltmeta"
 	"zeph/pkg/durable"
-	"zeph/pkg/osdmap"
 )
 
 // open opens the store's files. If it hits a corrupt page that the initial check of a large index skipped, it repairs
@@ -31,17 +30,18 @@ func open(dir string, cfg Config) (*Store, error) {
 }
 
 func openOnce(dir string, cfg Config) (*Store, error) {
-	id, isOld, err := readSuper(dir)
+	id, found, err := readSuper(dir)
 	if err != nil {
 		return nil, err
 	}
+	isOld := found == oldFormat
 	if err := id.check(cfg.Want); err != nil {
 		return nil, fmt.Errorf("directory %s: %w", dir, err)
 	}
 	s := &Store{
 		id: id, cfg: cfg, dir: dir, start: time.Now(), working: newTable(),
 		committerEnded: make(chan struct{}), wake: make(chan struct{}, 1), staging: make(chan struct{}, stagers),
-		indexWaits: make(chan struct{}, 1),
+		indexWaits: make(chan struct{}, 1), super: superFile{dir, id, found},
 	}
 	if err := s.openIndex(isOld); err != nil {
 		return nil, fmt.Errorf("directory %s: open %s: %w", dir, dbName, explainMap(err))
@@ -193,12 +193,9 @@ func (s *Store) openData(isOld bool) error {
 		if err := makeFiles(s.dir, s.cfg); err != nil {
 			return err
 		}
-		super := filepath.Join(s.dir, superName)
-		s.cfg.committing(super)
-		if err := writeSuper(s.dir, s.id); err != nil {
+		if err := errors.Join(s.super.raise(format, &s.cfg)); err != nil {
 			return err
 		}
-		s.cfg.committed(super)
 	}
 	name := filepath.Join(s.dir, blockName)
 	if _, err := os.Stat(name); err != nil {
@@ -253,11 +250,8 @@ func (s *Store) readRecords() (err error) {
 	if s.pgs, err = loadPGs(s.shown); err != nil {
 		return err
 	}
-	counted := make(map[osdmap.PGID]uint64)
-	if err := s.markObjects(counted); err != nil {
-		return err
-	}
-	if err := s.markGroups(); err != nil {
+	counted, err := markAll(s)
+	if err != nil {
 		return err
 	}
 	s.blocks.holdBack(s.replayed) // another replay would overwrite them
@@ -273,49 +267,4 @@ func (s *Store) readRecords() (err error) {
 		}
 	}
 	return nil
-}
-
-// markObjects marks the blocks that object records refer to as used, and sums the record hashes of each PG.
-func (s *Store) markObjects(counted map[osdmap.PGID]uint64) error {
-	c := s.shown.cursor(bucketObjects)
-	find := func(id osdmap.PGID) *pgRecord { return s.pgs.all[id] }
-	for k, v := c.seek(nil); k != nil; k, v = c.next() {
-		if key, _, err := splitObject(k); err == nil && key.Pool > 0 {
-			if p := s.pgs.owner(key, find); p != nil {
-				counted[p.state.Span.PG] += sealOf(v)
-			}
-		}
-		version, payload, err := unsealedAs(bucketObjects, k, v)
-		if err != nil {
-			s.releaser.corrupt = true
-		} else if version == chunkedRecord {
-			s.chunked++
-		} else if r, err := decodeRecord(version, payload); err == nil {
-			s.markGroup(&r.blocks)
-		} else {
-			s.releaser.corrupt = true
-		}
-	}
-	return c.err()
-}
-
-func (s *Store) markGroups() error {
-	c := s.shown.cursor(bucketBlocks)
-	for k, v := c.seek(nil); k != nil; k, v = c.next() {
-		var g blockGroup
-		if payload, err := unsealed(bucketBlocks, k, v); err == nil && g.decode(payload) == nil {
-			s.markGroup(&g)
-		} else {
-			s.releaser.corrupt = true
-		}
-	}
-	return c.err()
-}
-
-func (s *Store) markGroup(g *blockGroup) {
-	for _, at := range g.at[:g.n] {
-		if at != 0 {
-			s.blocks.mark(at)
-		}
-	}
 }

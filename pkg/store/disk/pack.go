@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"zeph/pkg/blockio"
+	"zeph/pkg/store"
 )
 
 // A packer moves the data at the end of the block file into free blocks nearer its start, so that the file can be
@@ -18,6 +19,7 @@ type packer struct {
 	moved, all uint64 // blocks moved so far, and total blocks to move
 	needsSpace bool   // writing to a free block may consume disk space, as it may not be preallocated
 	buffer     []byte
+	kept       map[*keptWrite]bool // kept writes whose blocks the current batch has moved
 }
 
 // The packer adds no more objects to a batch once the batch reaches either of these limits.
@@ -33,6 +35,7 @@ var errNoRoom = errors.New("the disk has no room for moving more data")
 func (s *Store) pack(ctx context.Context, progress func(step string, done, all uint64)) error {
 	f := s.blocks
 	p := &packer{s: s, needsSpace: f.inHoles > 0 || !f.ownsSpace, buffer: blockio.Buffer(groupBytes)}
+	p.kept = make(map[*keptWrite]bool)
 	f.forgetHoles()
 	p.end = f.inUse
 	for free := range f.used.gaps(extent{0, p.end}) {
@@ -45,6 +48,14 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 		}
 		var err error
 		if from, err = p.commit(from); err != nil {
+			return fmt.Errorf("move data: %w", err)
+		}
+	}
+	for _, w := range s.sharing.kept.all() {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err := p.moveKept(w); err != nil {
 			return fmt.Errorf("move data: %w", err)
 		}
 	}
@@ -75,17 +86,43 @@ func (p *packer) commit(from []byte) (next []byte, err error) {
 		}
 	}
 	next = bytes.Clone(k)
-	if err := c.err(); err != nil || !b.placed {
-		return next, err
+	if err := c.err(); err != nil {
+		return nil, err
 	}
+	return next, p.persist(b)
+}
+
+// moveKept relocates the blocks of a kept write that lie past the new end of the file, in a batch of its own.
+func (p *packer) moveKept(w *keptWrite) error {
+	b := p.s.newBatch()
+	defer func() { p.s.release(b.view) }()
+	for _, n := range w.numbers() {
+		if err := p.moveGroup(b, w.Key, n, w.groups[n]); errors.Is(err, errNoRoom) {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	return p.persist(b)
+}
+
+// persist commits a batch if it has moved any blocks.
+func (p *packer) persist(b *batch) (err error) {
+	if !b.placed {
+		return nil
+	}
+	for w := range p.kept {
+		b.put(w.encode())
+	}
+	clear(p.kept)
 	if err = b.flush(); err == nil {
 		err = p.s.persist(b)
 	}
 	if err != nil {
 		_ = p.s.kill(err) // fatal, because the in-memory rows now include a batch that is not durable
-		return nil, err
+		return err
 	}
-	return next, p.s.checkpointIfDue()
+	return p.s.checkpointIfDue()
 }
 
 // moveObject relocates an object's blocks that lie past the new end of the file.
@@ -103,26 +140,34 @@ func (p *packer) moveObject(b *batch, row []byte) error {
 		if err != nil {
 			return err
 		}
-		for i := range g.n {
-			if g.at[i] < p.end {
-				continue
-			}
-			if err := p.moveRun(b, g, i); err != nil {
-				return err
-			}
-			o.dirty, b.placed = true, true
-			if pg := b.owner(key); pg != nil {
-				// moving blocks changes the object's record hash, and the PG's record holds the sum of these hashes
-				pg.dirty = true
-			}
+		if err := p.moveGroup(b, key, n, g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// moveGroup relocates the blocks of g, the nth group of the object k or of one of its kept writes.
+func (p *packer) moveGroup(b *batch, k store.Key, n uint32, g *blockGroup) error {
+	for i := range g.n {
+		if g.at[i] < p.end {
+			continue
+		}
+		members, err := b.families.members(k, n)
+		if err != nil {
+			return err
+		}
+		if err := p.moveRun(b, g, i, members); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 // moveRun moves block i of a group, and as many of the adjacent blocks after it as fit into the next free extent. Block
-// hashes do not cover the address, so they stay valid, and a corrupt block stays corrupt.
-func (p *packer) moveRun(b *batch, g *blockGroup, i int) error {
+// hashes do not cover the address, so they stay valid, and a corrupt block stays corrupt. All members of the group's
+// family that share a block get its new address.
+func (p *packer) moveRun(b *batch, g *blockGroup, i int, members []member) error {
 	f := p.s.blocks
 	if p.needsSpace && f.disk() < f.kept()+packBlocks {
 		return errNoRoom
@@ -139,9 +184,29 @@ func (p *packer) moveRun(b *batch, g *blockGroup, i int) error {
 		return err
 	}
 	for at := to.start; at < to.end(); at, i = at+1, i+1 {
-		b.free(g.at[i])
-		g.set(i, at, g.sum[i])
+		from := g.at[i]
+		b.free(from)
+		for _, m := range members {
+			if m.group.at[i] == from {
+				m.group.set(i, at, m.group.sum[i])
+				p.noteMoved(b, m)
+			}
+		}
 	}
 	p.moved += to.n
 	return nil
+}
+
+// noteMoved records that the batch must store the new addresses of a member.
+func (p *packer) noteMoved(b *batch, m member) {
+	b.placed = true
+	if m.kept != nil {
+		p.kept[m.kept] = true
+		return
+	}
+	m.object.dirty = true
+	if pg := b.owner(m.object.key); pg != nil {
+		// moving blocks changes the object's record hash, and the PG's record holds the sum of these hashes
+		pg.dirty = true
+	}
 }

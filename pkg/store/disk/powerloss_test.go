@@ -22,6 +22,12 @@ const crashesEnv = "ZEPH_TEST_CRASHES"
 // frequent.
 func TestPowerLoss(t *testing.T) {
 	t.Parallel()
+	for _, work := range []workload{soakWorkload("all writes", soakTxn), soakWorkload("short writes", shortTxn)} {
+		t.Run(work.name, func(t *testing.T) { cutPower(t, work, crashCount(t)/2) })
+	}
+}
+
+func crashCount(t *testing.T) int {
 	crashes := testenv.Size(4, 30)
 	if text := os.Getenv(crashesEnv); text != "" {
 		var err error
@@ -29,15 +35,23 @@ func TestPowerLoss(t *testing.T) {
 			t.Fatalf("%s=%s: %v", crashesEnv, text, err)
 		}
 	}
-	for _, work := range []workload{{"all writes", soakTxn}, {"short writes", shortTxn}} {
-		t.Run(work.name, func(t *testing.T) { cutPower(t, work, crashes/2) })
-	}
+	return crashes
 }
 
 // workload is a named sequence of transactions; txn generates the nth one.
 type workload struct {
 	name string
 	txn  func(n uint64) *store.Txn
+	// check verifies that a store holds a prefix of the sequence that includes acked, and returns the prefix's length.
+	check func(t *testing.T, s *Store, acked uint64) uint64
+}
+
+// soakWorkload returns a workload that is checked against a soakModel.
+func soakWorkload(name string, txn func(n uint64) *store.Txn) workload {
+	return workload{name, txn, func(t *testing.T, s *Store, acked uint64) uint64 {
+		t.Helper()
+		return (&soakModel{txn: txn, objects: make([]soakObject, soakObjects)}).check(t, s, acked)
+	}}
 }
 
 // shortTxn is like soakTxn, but its writes are short enough to go through the journal, so only checkpoints sync the
@@ -97,8 +111,7 @@ func cutPower(t *testing.T, work workload, crashes int) {
 func checkLeft(t *testing.T, work workload, left string, acked uint64, event int) {
 	t.Helper()
 	s := reopen(t, left, Config{})
-	model := &soakModel{txn: work.txn, objects: make([]soakObject, soakObjects)}
-	last := model.check(t, s, acked)
+	last := work.check(t, s, acked)
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}

@@ -12,9 +12,11 @@ const (
 	rowVersion    = 1 // used by every row type not listed below
 	chunkedRecord = 1 // format 1: an object whose data is in chunks
 	blocksRecord  = 2 // an object whose data is in the block file
+	shardRecord   = 3 // a blocksRecord with a shard number and the size of the omap
 	uncountedPG   = 1 // format 1: a PG without a sum of its object hashes
 	countedPG     = 2
-	newestVersion = 2
+	clonesPG      = 3 // a countedPG that also counts clones
+	newestVersion = 3
 )
 
 const sealBytes = 1 + 8
@@ -30,6 +32,9 @@ func sealedAs(version byte, bucket, key, payload []byte) []byte {
 	b = append(b, payload...)
 	return binary.LittleEndian.AppendUint64(b, rowHash(bucket, key, b))
 }
+
+// breakSeal inverts the hash of a stored value, so that it fails verification.
+func breakSeal(value []byte) { binary.LittleEndian.PutUint64(value[len(value)-8:], ^sealOf(value)) }
 
 // unsealed returns the payload of a stored value. It shares the value's memory.
 func unsealed(bucket, key, value []byte) ([]byte, error) {

@@ -31,12 +31,10 @@ const (
 	superName = "super"
 	lockName  = "lock"
 	dbName    = "kv.db"
-	format    = 2 // a format 1 store is upgraded when it is opened
-	oldFormat = 1
 	fileMode  = 0o640 // keeps other local users from bypassing the cluster's access control
 )
 
-// text returns the content of the super file, such as
+// text returns the content of a new store's super file, such as
 //
 //	zeph-store
 //	format 2
@@ -46,7 +44,10 @@ const (
 //	hash 9f86d081884c7d65
 //
 // The hash covers everything before its line.
-func (id Identity) text() string {
+func (id Identity) text() string { return id.textIn(format) }
+
+// textIn is text for a store in the given format.
+func (id Identity) textIn(format int) string {
 	s := fmt.Sprintf("zeph-store\nformat %d\nfsid %v\nosd %d\nuuid %v\n", format, id.FSID, int32(id.OSD), id.Store)
 	return s + superHash(s)
 }
@@ -54,25 +55,25 @@ func (id Identity) text() string {
 func superHash(s string) string { return fmt.Sprintf("hash %016x\n", xxhash.Sum64String(s)) }
 
 // parseSuper parses a super file, as written by Identity.text. It checks the format version first, because the rest of
-// the file may differ between versions. isOld is set for format 1.
-func parseSuper(s string) (id Identity, isOld bool, err error) {
+// the file may differ between versions.
+func parseSuper(s string) (id Identity, format int, err error) {
 	lines := strings.SplitN(s, "\n", 3)
 	if len(lines) < 3 || lines[0] != "zeph-store" {
-		return id, false, fmt.Errorf("its first line is wrong: %w", ErrBadSuper)
+		return id, 0, fmt.Errorf("its first line is wrong: %w", ErrBadSuper)
 	}
 	f, ok := strings.CutPrefix(lines[1], "format ")
-	isOld = f == strconv.Itoa(oldFormat)
+	format, _ = strconv.Atoi(f)
 	if !ok {
-		return id, false, fmt.Errorf("the format is missing: %w", ErrBadSuper)
-	} else if f != strconv.Itoa(format) && !isOld {
-		return id, false, fmt.Errorf("format %.20q, this release supports %d and %d: %w", f, oldFormat, format, ErrOtherFormat)
+		return id, 0, fmt.Errorf("the format is missing: %w", ErrBadSuper)
+	} else if f != strconv.Itoa(format) || format < oldFormat || format > cloneFormat {
+		return id, 0, fmt.Errorf("format %.20q, this release supports 1 and 2, plus 3 for shards and 4 for clones: %w", f, ErrOtherFormat)
 	}
 	at := strings.LastIndex(s, "hash ")
 	if at < 0 || s[at:] != superHash(s[:at]) {
-		return id, false, fmt.Errorf("its hash does not match: %w", ErrBadSuper)
+		return id, 0, fmt.Errorf("its hash does not match: %w", ErrBadSuper)
 	}
 	id, err = parseIdentity(lines[2])
-	return id, isOld, err
+	return id, format, err
 }
 
 func parseIdentity(s string) (id Identity, err error) {
@@ -102,22 +103,22 @@ func ReadSuper(dir string) (Identity, error) {
 	return id, err
 }
 
-func readSuper(dir string) (id Identity, isOld bool, err error) {
+func readSuper(dir string) (id Identity, format int, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, superName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return id, false, fmt.Errorf("directory %s: %w", dir, ErrNoStore)
+		return id, 0, fmt.Errorf("directory %s: %w", dir, ErrNoStore)
 	}
 	if err != nil {
-		return id, false, err
+		return id, 0, err
 	}
-	if id, isOld, err = parseSuper(string(text)); err != nil {
-		return Identity{}, false, fmt.Errorf("directory %s: super file: %w", dir, err)
+	if id, format, err = parseSuper(string(text)); err != nil {
+		return Identity{}, 0, fmt.Errorf("directory %s: super file: %w", dir, err)
 	}
-	return id, isOld, nil
+	return id, format, nil
 }
 
-func writeSuper(dir string, id Identity) error {
-	return durable.WriteFile(filepath.Join(dir, superName), []byte(id.text()), fileMode)
+func writeSuper(dir string, id Identity, format int) error {
+	return durable.WriteFile(filepath.Join(dir, superName), []byte(id.textIn(format)), fileMode)
 }
 
 // check returns an error if the store is not the expected one.

@@ -29,6 +29,10 @@ func damage(t *testing.T, s *mem.Store, what storetest.Target) {
 	case store.PartData:
 		done = s.Damage(what.Key, what.Off, 1)
 	case store.PartObject:
+		if what.Kept != (store.Version{}) {
+			done = s.DamageKept(store.KeptWrite{Version: what.Kept, Key: what.Key})
+			break
+		}
 		if what.As != (store.Key{}) || what.Unreadable {
 			done = s.DamageKey(what.Key, what.As)
 			break

@@ -14,6 +14,7 @@ import (
 type model struct {
 	objects map[store.Key]modelObject
 	pgs     map[osdmap.PGID]modelPG
+	kept    []modelKept // sorted
 }
 
 type modelObject struct {
@@ -22,6 +23,7 @@ type modelObject struct {
 	omap     map[string]string
 	version  store.Version
 	modified osdmap.UnixMilli
+	shard    uint8
 }
 
 type modelPG struct {
@@ -38,8 +40,12 @@ func newModel() *model {
 
 // submit applies a transaction. If the transaction is rejected, it changes nothing and returns false.
 func (m *model) submit(t *store.Txn) bool {
-	next := &model{maps.Clone(m.objects), maps.Clone(m.pgs)}
+	next := &model{maps.Clone(m.objects), maps.Clone(m.pgs), slices.Clone(m.kept)}
+	keeps := next.keep(t)
 	for _, op := range t.Ops {
+		if op.Kind.OnObject() && !keeps {
+			next.forget(op.Key)
+		}
 		if !next.apply(op) {
 			return false
 		}
@@ -87,6 +93,10 @@ func (m *model) apply(op store.Op) bool {
 		if _, owned := m.owner(op.Key); !owned && op.Key.Pool != 0 {
 			return false
 		}
+		if op.Source != nil {
+			m.clone(op)
+			return true
+		}
 		o, there := m.objects[op.Key]
 		if !there && !op.Kind.Makes() {
 			return true
@@ -108,9 +118,14 @@ func (m *model) apply(op store.Op) bool {
 	if !there {
 		return false
 	}
-	if op.Kind == store.OpRemovePG {
+	switch op.Kind {
+	case store.OpRemovePG:
 		m.removePG(op)
 		return true
+	case store.OpUndo:
+		m.undo(op.PG, op.Version)
+	case store.OpSettle:
+		m.settle(op.PG, op.Version)
 	}
 	p, ok := p.apply(op)
 	m.pgs[op.PG] = p
@@ -118,6 +133,7 @@ func (m *model) apply(op store.Op) bool {
 }
 
 func (m *model) removePG(op store.Op) {
+	m.settle(op.PG, store.LastVersion)
 	keys := m.keysOf(op.PG)
 	for i, k := range keys {
 		if i < int(op.Count) {
@@ -131,13 +147,16 @@ func (m *model) removePG(op store.Op) {
 
 func (o modelObject) apply(op store.Op) modelObject {
 	switch op.Kind {
-	case store.OpWrite:
+	case store.OpWrite, store.OpXor:
 		o.data = bytes.Clone(o.data)
 		if end := int(op.Off) + len(op.Data); len(op.Data) > 0 && end > len(o.data) {
 			o.data = append(o.data, make([]byte, end-len(o.data))...)
 		}
-		if len(op.Data) > 0 {
-			copy(o.data[op.Off:], op.Data)
+		for i, b := range op.Data {
+			if op.Kind == store.OpXor {
+				b ^= o.data[int(op.Off)+i]
+			}
+			o.data[int(op.Off)+i] = b
 		}
 	case store.OpWriteFull:
 		o.data = op.Data
@@ -159,7 +178,7 @@ func (o modelObject) apply(op store.Op) modelObject {
 	case store.OpDeleteOmap:
 		o.omap = without(o.omap, op.From, op.To)
 	case store.OpSetVersion:
-		o.version, o.modified = op.Version, op.Modified
+		o.version, o.modified, o.shard = op.Version, op.Modified, op.Shard
 	}
 	return o
 }
@@ -220,12 +239,22 @@ func rowsOf(m map[string]string, from, to string) []store.Row {
 }
 
 func (o modelObject) info() store.Info {
-	return store.Info{Size: uint64(len(o.data)), OmapRows: uint64(len(o.omap)), Version: o.version, Modified: o.modified}
+	info := store.Info{Size: uint64(len(o.data)), OmapRows: uint64(len(o.omap)), Version: o.version, Modified: o.modified}
+	if info.Shard = o.shard; o.shard != 0 {
+		for key, value := range o.omap {
+			info.OmapBytes += uint64(len(key) + len(value))
+		}
+	}
+	return info
 }
 
 func (m *model) stats(id osdmap.PGID) store.PGStats {
 	s := store.PGStats{LogEntries: uint64(len(m.pgs[id].log))}
 	for _, k := range m.keysOf(id) {
+		if k.IsClone() {
+			s.Clones++
+			s.CloneBytes += uint64(len(m.objects[k].data))
+		}
 		s.Objects++
 		s.Bytes += uint64(len(m.objects[k].data))
 		s.OmapRows += uint64(len(m.objects[k].omap))

@@ -11,10 +11,18 @@ import (
 
 // Random submits random transactions to a store and to a model, and compares their full contents after each step. Each
 // seed runs as a subtest. Run calls Random with only a few seeds.
-func Random(t *testing.T, open Open, seeds, steps int) {
+func Random(t *testing.T, open Open, seeds, steps int) { walkAll(t, open, seeds, steps, false) }
+
+// RandomSharing is like Random, but its transactions also keep, undo and settle writes, and clone objects.
+func RandomSharing(t *testing.T, open Open, seeds, steps int) { walkAll(t, open, seeds, steps, true) }
+
+func walkAll(t *testing.T, open Open, seeds, steps int, sharing bool) {
 	for seed := range seeds {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			w := &walk{fixture{t, open(t, Options{})}, rng(seed), newModel()}
+			w := &walk{fixture: fixture{t, open(t, Options{})}, rng: rng(seed), model: newModel(), sharing: sharing}
+			if sharing {
+				w.requireSharing()
+			}
 			for range steps {
 				w.step()
 				w.compare()
@@ -28,7 +36,9 @@ func Random(t *testing.T, open Open, seeds, steps int) {
 type walk struct {
 	fixture
 	rng
-	model *model
+	model   *model
+	sharing bool // transactions come from sharingTxn
+	seq     int  // number of transactions that sharingTxn has generated
 }
 
 // pools holds the number of PGs in each pool, by pool id; pool 0 has none.
@@ -65,6 +75,9 @@ func (w *walk) step() {
 }
 
 func (w *walk) txn() *store.Txn {
+	if w.sharing {
+		return w.sharingTxn()
+	}
 	t := new(store.Txn)
 	if w.chance(20) {
 		t.RemovePG(w.pgid(), uint32(1+w.below(4)))
@@ -74,7 +87,7 @@ func (w *walk) txn() *store.Txn {
 		if w.chance(3) {
 			w.pgOp(t)
 		} else {
-			w.objectOp(t)
+			w.objectOp(t, w.key())
 		}
 	}
 	return t
@@ -115,8 +128,7 @@ func (w *walk) extent() (off, n int) {
 	return edge(), edge()
 }
 
-func (w *walk) objectOp(t *store.Txn) {
-	k := w.key()
+func (w *walk) objectOp(t *store.Txn, k store.Key) {
 	off, n := w.extent()
 	switch w.below(14) {
 	case 0, 1, 2:
@@ -250,6 +262,9 @@ func (w *walk) comparePG(id osdmap.PGID, p modelPG) {
 	s := w.pg(id)
 	if string(s.Info) != p.info || s.Head != p.head || s.Stats != w.model.stats(id) || s.Span != store.SpanOf(id, p.pgNum) {
 		w.Fatalf("pg %v: %+v, want %+v with %+v", id, s, p, w.model.stats(id))
+	}
+	if w.sharing {
+		w.compareKept(id)
 	}
 	if got := w.log(id, w.below(4)); !sameLog(got, p.log) {
 		w.Fatalf("log %v: %v, want %v", id, got, p.log)

@@ -63,6 +63,9 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 				}
 			}
 		}
+		if wrong := r.undo(c); wrong != nil {
+			t.Errorf("seed %d, %s: %v", seed, where, wrong)
+		}
 		if err := c.Store.Close(); err != nil {
 			t.Errorf("seed %d, %s: close: %v", seed, where, err)
 		}
@@ -73,11 +76,12 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 	}
 }
 
-// rot is the state of a bit rot test. It holds the keys of the objects that the test never modifies.
+// rot is the state of a bit rot test. It holds the keys of the objects that write never modifies.
 type rot struct{ keys []store.Key }
 
 const (
 	rotObjects = 300
+	rotShards  = 20
 	rotPGs     = 4 // number of PGs in pool 1; the test appends log entries to the first two
 )
 
@@ -111,6 +115,55 @@ func (r *rot) fill(f *fixture) {
 			r.keys = append(r.keys, k)
 		}
 	}
+	if f.canShare() {
+		r.share(f)
+	}
+}
+
+// rotShard returns the key of a shard that has a clone and a kept write, along with its PG and its data before that write.
+func rotShard(i int) (store.Key, osdmap.PGID, []byte) {
+	k := rotKey("shard ", i)
+	return k, osdmap.PGID{Pool: 1, Seed: k.Hash % rotPGs}, pattern(uint64(i), 5000)
+}
+
+// share creates the shards of rotShard.
+func (r *rot) share(f *fixture) {
+	for i := range rotShards {
+		k, pg, data := rotShard(i)
+		f.do(func(t *store.Txn) {
+			t.WriteFull(k, data)
+			t.SetOmap(k, store.Row{Key: "1", Value: []byte("old")})
+			t.SetShardVersion(k, version(1, 1), 0, 1)
+			t.Clone(k, cloneOf(k, 1))
+		})
+		f.do(func(t *store.Txn) {
+			t.Keep(pg, version(2, i))
+			t.Write(k, 10, []byte("new"))
+			t.SetOmap(k, store.Row{Key: "1", Value: []byte("new")})
+			t.SetShardVersion(k, version(2, i), 0, 1)
+		})
+		r.keys = append(r.keys, k, cloneOf(k, 1))
+	}
+}
+
+// undo undoes all kept writes. It returns an error if a shard then reports its old version, but has other content.
+func (r *rot) undo(f *fixture) error {
+	if !f.canShare() {
+		return nil
+	}
+	for i := range rotShards {
+		k, pg, want := rotShard(i)
+		_ = f.submit(func(t *store.Txn) { t.Undo(pg, store.Version{}) }) // may fail if the flipped bit is in the PG's key
+		data, info, err := f.Store.Read(nil, k, 0, store.MaxObject)
+		rows, _, rowsErr := f.Store.Omap(k, "1", store.AfterRow("1"), 0)
+		if err != nil || rowsErr != nil || info.Version != version(1, 1) {
+			continue
+		}
+		if differ(data, want) >= 0 || len(rows) > 0 && string(rows[0].Value) != "old" {
+			return fmt.Errorf("%v has the wrong content after an undo", k)
+		}
+	}
+	return nil
 }
 
 // look reads all the data that the test never modifies. Unreadable items map to an empty value.

@@ -12,7 +12,8 @@
 //   - storetest.go, data.go, expect.go: the list of tests, their data, and their checks
 //   - objects.go, pgs.go, list.go, outcomes.go: objects, PGs, listings and the outcomes of transactions
 //   - damage.go, damagedkey.go, rot.go: corrupt data
-//   - random.go, model.go: random transactions, compared with a model
+//   - keep.go, clone.go: shards, kept writes and clones
+//   - random.go, model.go, sharing.go: random transactions, compared with a model
 package storetest
 
 import (
@@ -51,6 +52,7 @@ type Target struct {
 	PG         osdmap.PGID
 	At         store.Version // for PartLog: version of the corrupt entry
 	Lost       bool          // for PartLog: the entry is lost, as if its key were corrupt
+	Kept       store.Version // for PartObject: if nonzero, corrupt this kept write of the object instead of its record
 }
 
 // Open creates an empty store.
@@ -64,6 +66,14 @@ func Run(t *testing.T, open Open) {
 		})
 	}
 	t.Run("random", func(t *testing.T) { Random(t, open, 5, 40) })
+	for _, c := range sharingCases {
+		t.Run(c.name, func(t *testing.T) {
+			f := &fixture{t, open(t, c.options)}
+			f.requireSharing()
+			c.run(f)
+		})
+	}
+	t.Run("random sharing", func(t *testing.T) { RandomSharing(t, open, 3, 60) })
 }
 
 type testCase struct {
@@ -130,6 +140,18 @@ var cases = []testCase{
 type fixture struct {
 	*testing.T
 	*Subject
+}
+
+// canShare reports whether the store supports shards, kept writes and clones, which are optional.
+func (f *fixture) canShare() bool {
+	_, ok := f.Store.(store.KeptLister)
+	return ok
+}
+
+func (f *fixture) requireSharing() {
+	if !f.canShare() {
+		f.Skip("the store is not a store.KeptLister")
+	}
 }
 
 // submit submits a transaction, and waits for its outcome.

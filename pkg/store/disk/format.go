@@ -1,0 +1,54 @@
+package disk
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"zeph/internal/diskspace"
+	"zeph/pkg/store"
+)
+
+// Store formats. A store is raised to shardFormat or cloneFormat only when it first needs to be, so that older releases
+// can open it until then. Each format includes the lower ones.
+const (
+	oldFormat   = 1 // upgraded when it is opened
+	format      = 2 // the format of a new store
+	shardFormat = 3 // adds shards and kept writes
+	cloneFormat = 4 // adds clones
+)
+
+// formatFor returns the lowest format that can store the result of an operation.
+func formatFor(op *store.Op) int {
+	switch {
+	case op.Key.IsClone():
+		return cloneFormat
+	case op.Shard != 0 || op.Kind == store.OpKeep:
+		return shardFormat
+	}
+	return format
+}
+
+// superFile is the super file of an open store.
+type superFile struct {
+	dir    string
+	id     Identity
+	format int // 0 if unknown
+}
+
+// raise makes sure that the store has at least the given format. The change is durable when raise returns, and so before
+// any batch that an older release would misread. If the disk is full, it returns store.ErrFull as refused.
+func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
+	if to <= f.format {
+		return nil, nil
+	}
+	name := filepath.Join(f.dir, superName)
+	cfg.committing(name)
+	if err := writeSuper(f.dir, f.id, to); diskspace.IsFull(err) {
+		return fmt.Errorf("raise the store's format to %d: %w: %w", to, err, store.ErrFull), nil
+	} else if err != nil {
+		return nil, fmt.Errorf("raise the store's format to %d: %w", to, err)
+	}
+	cfg.committed(name)
+	f.format = to
+	return nil, nil
+}

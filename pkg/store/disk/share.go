@@ -1,0 +1,179 @@
+package disk
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+)
+
+// A family is an object, its clones, and the kept writes of all of them. Only members of one family share blocks, and
+// only at the same offset. Whether a block is still in use can therefore be looked up, and the store needs no reference
+// counts.
+
+// sharing is what a store keeps in memory about families. Only the committer uses it. The zero value is empty.
+type sharing struct {
+	kept   keptIndex
+	cloned map[osdmap.PoolID]bool // pools that may have clones; the objects of other pools need no search for them
+}
+
+// note records that an object may exist.
+func (s *sharing) note(k store.Key) {
+	if k.IsClone() {
+		if s.cloned == nil {
+			s.cloned = make(map[osdmap.PoolID]bool)
+		}
+		s.cloned[k.Pool] = true
+	}
+}
+
+// families finds the users of blocks within one batch.
+type families struct {
+	b *batch
+	*sharing
+	clones   map[store.Key][]*object // by head: the clones in batch.objects, which may not have been stored yet
+	searched map[store.Key]bool      // heads whose stored clones have all been loaded
+	found    []member                // buffer for the result of members
+}
+
+// member is a block group of one member of a family. Either object or kept is set.
+type member struct {
+	group  *blockGroup
+	object *object
+	kept   *keptWrite
+}
+
+// loaded records that the batch has loaded an object.
+func (f *families) loaded(o *object) {
+	if !o.key.IsClone() {
+		return
+	}
+	if f.clones == nil {
+		f.clones = make(map[store.Key][]*object)
+	}
+	f.note(o.key)
+	f.clones[o.key.Head()] = append(f.clones[o.key.Head()], o)
+}
+
+// unloaded records that the batch has discarded all its objects.
+func (f *families) unloaded() { f.clones, f.searched = nil, nil }
+
+// load makes the batch load an object's head and all its clones, and returns the head.
+func (f *families) load(k store.Key) (*object, error) {
+	head, err := f.b.object(k.Head())
+	if err != nil || !f.cloned[k.Pool] || f.searched[head.key] {
+		return head, err
+	}
+	from, to := cloneRange(head.row)
+	c := f.b.view.cursor(bucketObjects).until(to)
+	for row, _ := c.seek(from); row != nil; row, _ = c.next() {
+		if clone, rest, err := splitObject(row); err == nil && len(rest) == 0 {
+			if _, err := f.b.object(clone); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if f.searched == nil {
+		f.searched = make(map[store.Key]bool)
+	}
+	f.searched[head.key] = true
+	return head, c.err()
+}
+
+// members returns the nth block group of each member of an object's family. The result is valid until the next call.
+func (f *families) members(k store.Key, n uint32) ([]member, error) {
+	head, err := f.load(k)
+	if err != nil {
+		return nil, err
+	}
+	f.found = append(f.found[:0], member{object: head})
+	for _, o := range f.clones[head.key] {
+		f.found = append(f.found, member{object: o})
+	}
+	for i, m := range f.found {
+		if m.object.broken { // its size is unknown, but the groups that are stored separately still list their blocks
+			m.object.longest = store.MaxObject
+		}
+		if f.found[i].group, err = m.object.group(f.b.view, n); err != nil {
+			return nil, err
+		}
+	}
+	for _, w := range f.kept.byHead[head.key] {
+		if g := w.groups[n]; g != nil {
+			f.found = append(f.found, member{group: g, kept: w})
+		}
+	}
+	return f.found, nil
+}
+
+// isUsed reports whether anything other than the group g uses the address that g lists for a block of the object k. If
+// so, that address must be neither overwritten nor freed. g may be a group that no longer belongs to anything, in which
+// case owner is nil. Otherwise owner is the object that g belongs to.
+func (f *families) isUsed(k store.Key, owner *object, block uint64, g *blockGroup) (bool, error) {
+	i := block % groupBlocks
+	if f.b.s.blocks.isShared(g.at[i]) {
+		return true, nil
+	}
+	if owner != nil && !f.cloned[k.Pool] && f.kept.byHead[k] == nil { // the common case: a family of one
+		return false, nil
+	}
+	members, err := f.members(k, uint32(block/groupBlocks))
+	return slices.ContainsFunc(members, func(m member) bool { return m.group != g && m.group.at[i] == g.at[i] }), err
+}
+
+// release frees the address that g lists for a block of the object k, unless something else uses it; see isUsed.
+func (f *families) release(k store.Key, owner *object, block uint64, g *blockGroup) error {
+	at := g.at[block%groupBlocks]
+	if at == 0 {
+		return nil
+	}
+	used, err := f.isUsed(k, owner, block, g)
+	if err == nil && !used {
+		f.b.free(at)
+	}
+	return err
+}
+
+// releaseGroup releases all blocks of g, which was the nth group of the object k or of one of its kept writes.
+func (f *families) releaseGroup(k store.Key, n uint32, g *blockGroup) error {
+	for i := range g.n {
+		if err := f.release(k, nil, uint64(n)*groupBlocks+uint64(i), g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// claims tells the blocks that a family shares apart from blocks that unrelated objects claim by mistake. It is used in
+// scans of the whole store, which must visit the members of a family consecutively.
+type claims struct {
+	counted *keptIndex // kept writes whose blocks an earlier scan has counted; may be nil
+	head    store.Key
+	groups  map[uint32][]*blockGroup // the groups of the current family, by number
+}
+
+// first returns the nth group of an object, without the blocks that an earlier member of its family has claimed.
+func (c *claims) first(k store.Key, n uint32, g *blockGroup) *blockGroup {
+	if c.groups == nil || c.head != k.Head() {
+		c.head, c.groups = k.Head(), make(map[uint32][]*blockGroup)
+		if c.counted != nil {
+			for _, w := range c.counted.byHead[c.head] {
+				for n, g := range w.groups {
+					c.groups[n] = append(c.groups[n], g)
+				}
+			}
+		}
+	}
+	own := *g
+	for _, other := range c.groups[n] {
+		for i, at := range other.at {
+			if own.at[i] == at {
+				own.at[i] = 0
+			}
+		}
+	}
+	if own.at != [groupBlocks]uint64{} {
+		c.groups[n] = append(c.groups[n], &own)
+	}
+	return &own
+}
