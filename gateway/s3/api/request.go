@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -84,14 +85,26 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 // serve runs a request through the processing steps. A signature covers the request as it was sent, so only the steps
 // after authenticate may rewrite it.
 func (r *request) serve() (*response, error) {
+	dry := isDryRun(r.RequestCtx())
 	for _, step := range []func() error{
 		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.admitSigned,
 	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
+		if dry && r.op != nil && r.op.body != streamBody { // the remaining steps would need the body
+			break
+		}
 	}
-	return r.op.serve(r)
+	if dry {
+		return nil, nil
+	}
+	res, err := r.op.serve(r)
+	// A wrong checksum may mean that Content-Length was too small, so what follows is not the start of a request.
+	if e, ok := errors.AsType[s3err.S3Error](err); ok && lists("BadDigest XAmzContentSHA256Mismatch", e.BaseError().Code) {
+		r.Response().SetConnectionClose()
+	}
+	return res, err
 }
 
 // resolve extracts the bucket and key from the request's host and path.

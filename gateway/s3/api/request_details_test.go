@@ -9,9 +9,11 @@ import (
 	"io"
 	"mime/multipart"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +28,7 @@ func TestDetails(t *testing.T) {
 		"storage-classes": testStorageClasses, "part-checksums": testPartChecksums, "create-again": testCreateAgain,
 		"default-retention": testDefaultRetention, "unconfigured": testUnconfigured, "health": testHealth,
 		"responses": testResponses, "transitions": testTransitions, "long-keys": testLongKeys,
+		"expect": testExpect,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base
@@ -333,6 +336,38 @@ func testLongKeys(w *wire) {
 	w.want("BucketNotEmpty", "DELETE /", "")
 	w.want("204", "DELETE /"+key+"?versionId="+first, "")
 	w.want("204", "DELETE /", "")
+}
+
+func testExpect(w *wire) {
+	var continued atomic.Bool
+	c := *w.client
+	c.Transport = tracing{c.Transport, &httptrace.ClientTrace{Got100Continue: func() { continued.Store(true) }}}
+	w.client = &c
+	const expect = "Expect: 100-continue"
+	large := strings.Repeat("x", dryRunFrom)
+	w.as(nobody).want("AccessDenied", "PUT /k", "new", expect)
+	w.as(alice).want("AccessDenied", "PUT /k", large, expect)
+	w.want("InvalidStorageClass", "PUT /k", large, expect, classHeader+": COLD")
+	if continued.Load() {
+		w.Error("the server asked for the body of a request that it rejected")
+	}
+	w.intact()
+	w.want("200", "PUT /large", large, expect, "If-None-Match: *")
+	w.presign = true
+	w.want("200", "PUT /k?tagging", "<Tagging><TagSet/></Tagging>", expect)
+	if !continued.Load() {
+		w.Error("the server did not ask for the body")
+	}
+}
+
+// tracing is a transport that traces its requests.
+type tracing struct {
+	http.RoundTripper
+	trace *httptrace.ClientTrace
+}
+
+func (t tracing) RoundTrip(r *http.Request) (*http.Response, error) {
+	return t.RoundTripper.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), t.trace)))
 }
 
 func FuzzForm(f *testing.F) {

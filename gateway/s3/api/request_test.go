@@ -89,9 +89,10 @@ func serve(t *testing.T) wire {
 	check(s.backend.access.CreateAccount(auth.Account{Access: alice, Secret: testSecret, Role: auth.RoleUser}))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)
-	transport := &http.Transport{DisableCompression: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
+	transport := &http.Transport{DisableCompression: true, ExpectContinueTimeout: time.Minute}
+	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
 		return net.Dial("tcp", l.Addr().String())
-	}}
+	}
 	ended := make(chan error, 1)
 	go func() { ended <- s.Serve(l) }()
 	t.Cleanup(func() {

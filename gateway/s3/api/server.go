@@ -109,6 +109,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.app.Server().Name = "Zeph" // for the Server response header
 	s.app.Server().IdleTimeout = idleTimeout
+	s.app.Server().ExpectHandler = expectContinue(s.app.Handler())
 	s.app.Server().DisablePreParseMultipartForm = true // an object may itself have the content type of a form
 	return s, nil
 }
