@@ -12,7 +12,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// s3Backend implements backend.Backend, executing the requests that versitygw has parsed and authorized. Methods that
+// s3Backend implements backend.Backend, executing the requests that have been parsed and authorized. Methods that
 // it does not define return NotImplemented.
 type s3Backend struct {
 	backend.BackendUnsupported

@@ -62,6 +62,13 @@ def buckets():
     call("PutBucketAcl", ACL="public-read")
     call("GetBucketAcl", lambda a: len(a["Grants"]) == 2)
     call("PutBucketAcl", ACL="private")
+    s3.put_object(Bucket=BUCKET, Key="public/a")
+    call("PutObjectAcl", Key="public/a", ACL="public-read")
+    call("GetObjectAcl", lambda a: a["Grants"][0]["Grantee"]["URI"].endswith("/AllUsers"), Key="public/a")
+    block = {"BlockPublicAcls": True, "IgnorePublicAcls": False, "BlockPublicPolicy": True, "RestrictPublicBuckets": False}
+    call("PutPublicAccessBlock", PublicAccessBlockConfiguration=block)
+    call("GetPublicAccessBlock", lambda a: a["PublicAccessBlockConfiguration"] == block)
+    call("DeletePublicAccessBlock")
     call("GetBucketOwnershipControls", lambda a: a["OwnershipControls"]["Rules"] == [{"ObjectOwnership": "BucketOwnerPreferred"}])
     call("DeleteBucketOwnershipControls")
     call("PutBucketOwnershipControls", OwnershipControls={"Rules": [{"ObjectOwnership": "BucketOwnerEnforced"}]})
