@@ -154,12 +154,17 @@ func objectACL(e *bucket.Bucket, o *bucket.Object) (*authz.ACL, error) {
 	return new(acl.Rename("", e.Owner)), nil
 }
 
-// shownOwner returns an object's owner for a listing. It shows the bucket's owner if the object's ACL is unreadable,
-// so that one corrupt entry does not fail the listing.
-func shownOwner(e *bucket.Bucket, o *bucket.Object) *types.Owner {
-	owner := &e.Owner
+// ownerOf returns an object's owner for a listing. It returns the bucket's owner if the object's ACL is unreadable, so
+// that one corrupt entry does not fail the listing.
+func ownerOf(e *bucket.Bucket, o *bucket.Object) string {
 	if acl, _ := objectACL(e, o); acl != nil && string(e.Settings[settingOwnership]) != authz.BucketOwnerEnforced {
-		owner = &acl.Owner
+		return acl.Owner
 	}
-	return &types.Owner{ID: owner, DisplayName: owner}
+	return e.Owner
+}
+
+// shownOwner is like ownerOf, but returns the form that object listings use.
+func shownOwner(e *bucket.Bucket, o *bucket.Object) *types.Owner {
+	owner := ownerOf(e, o)
+	return &types.Owner{ID: &owner, DisplayName: &owner}
 }

@@ -110,10 +110,10 @@ func parseACL(body []byte, owner string) (*authz.ACL, error) {
 func (r *request) replacementACL(rules *authz.Bucket, owner string) (*authz.ACL, error) {
 	acl, err := r.headerACL(owner, rules.ACL.Owner)
 	switch {
+	case rules.Ownership == authz.BucketOwnerEnforced && (err == nil || r.hasGrantHeaders()):
+		return nil, s3err.GetAPIError(s3err.ErrAclNotSupported)
 	case err != nil:
 		return nil, err
-	case rules.Ownership == authz.BucketOwnerEnforced:
-		return nil, s3err.GetAPIError(s3err.ErrAclNotSupported)
 	case len(r.BodyRaw()) > 0:
 		inHeaders := acl != nil
 		if acl, err = parseACL(r.BodyRaw(), owner); err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/versity/versitygw/auth"
@@ -29,7 +30,8 @@ type shownGrant struct {
 func shownACL(acl authz.ACL) any {
 	doc := aclDocument[shownGrant]{XMLName: xml.Name{Space: s3Namespace, Local: "AccessControlPolicy"}}
 	doc.Owner.ID, doc.Owner.DisplayName = acl.Owner, acl.Owner
-	for _, g := range acl.Grants {
+	groupsFirst := func(a, b authz.Grant) int { return strings.Compare(string(b.Group), string(a.Group)) }
+	for _, g := range slices.SortedStableFunc(slices.Values(acl.Grants), groupsFirst) {
 		shown := shownGrant{Permission: g.Permission}
 		who := &shown.Grantee
 		who.Namespace, who.Type = "http://www.w3.org/2001/XMLSchema-instance", "CanonicalUser"

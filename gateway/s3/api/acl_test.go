@@ -32,6 +32,9 @@ func testObjectACLs(w *wire) {
 	w.has(w.want("200", "GET /k?acl", "").body, "<ID>root</ID>", "FULL_CONTROL")
 
 	w.want("200", "PUT /?ownershipControls", ownershipOf(authz.ObjectWriter))
+	w.want("200", "PUT /?cors", "<CORSConfiguration><CORSRule><AllowedMethod>PUT</AllowedMethod>"+
+		"<AllowedOrigin>*</AllowedOrigin></CORSRule></CORSConfiguration>")
+	anyone.want("200", "OPTIONS /k", "", "Origin: http://app.test", "Access-Control-Request-Method: PUT") // needs no grant
 	w.want("200", "PUT /put", "x", publicRead)
 	w.want("200", "PUT /query?x-amz-acl=public-read", "x")
 	w.want("200", "PUT /copy", "", w.source("k"), publicRead)
@@ -129,6 +132,8 @@ func testOwnership(w *wire) {
 		guest.want("200", "PUT /hers", "x", "x-amz-acl: "+c[1])
 		w.has(guest.want("200", "GET /hers?acl", "").body, "<Owner><ID>"+c[2])
 		w.has(w.want("200", "GET /?prefix=hers", "").body, "<ID>"+c[2])
+		guest.want("200", "POST /"+c[0]+c[2]+"?uploads", "", "x-amz-acl: "+c[1])
+		w.has(w.want("200", "GET /?uploads&prefix="+c[0]+c[2], "").body, "<Initiator><ID>alice", "<Owner><ID>"+c[2])
 	}
 	w.as(nobody).want("AccessDenied", "GET /hers", "") // the policy covers only the objects of the bucket's owner
 	w.want("200", "PUT /?ownershipControls", ownershipOf(authz.BucketOwnerEnforced))

@@ -344,7 +344,8 @@ func (b *s3Backend) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultip
 func (b *s3Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipartUploadsInput) (s3response.ListMultipartUploadsResult, error) {
 	var none s3response.ListMultipartUploadsResult
 	name := text(in.Bucket)
-	if _, err := b.bucket(name); err != nil {
+	e, err := b.bucket(name)
+	if err != nil {
 		return none, err
 	}
 	encoding, encode := encoder(ctx)
@@ -370,9 +371,10 @@ func (b *s3Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipa
 		out.CommonPrefixes = append(out.CommonPrefixes, s3response.CommonPrefix{Prefix: *encode(p)})
 	}
 	for _, u := range uploads {
+		owner := ownerOf(e, &u.Object)
 		out.Uploads = append(out.Uploads, s3response.Upload{
 			Key: *encode(u.Key), UploadID: u.ID, Initiated: u.Begun, StorageClass: classOf(&u.Object),
-			Owner:             s3response.Owner{ID: u.Owner, DisplayName: u.Owner},
+			Owner:             s3response.Owner{ID: owner, DisplayName: owner},
 			Initiator:         s3response.Initiator{ID: u.Owner, DisplayName: u.Owner},
 			ChecksumAlgorithm: types.ChecksumAlgorithm(algorithmOf(u.Checksums)), ChecksumType: types.ChecksumType(u.Checksums[checksumType]),
 		})
@@ -408,9 +410,14 @@ func (b *s3Backend) ListParts(ctx context.Context, in *s3.ListPartsInput) (s3res
 	if err != nil {
 		return none, apiError(err, of)
 	}
+	e, err := b.bucket(of.bucket)
+	if err != nil {
+		return none, err
+	}
+	owner := ownerOf(e, &u.Object)
 	out := s3response.ListPartsResult{
 		Bucket: of.bucket, Key: of.key, UploadID: of.upload, PartNumberMarker: after, MaxParts: limit, StorageClass: classOf(&u.Object),
-		Owner:     s3response.Owner{ID: u.Owner, DisplayName: u.Owner},
+		Owner:     s3response.Owner{ID: owner, DisplayName: owner},
 		Initiator: s3response.Initiator{ID: u.Owner, DisplayName: u.Owner}, IsTruncated: len(parts) > limit,
 		ChecksumAlgorithm: "null", ChecksumType: "null",
 	}

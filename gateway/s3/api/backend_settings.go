@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/s3err"
@@ -102,6 +103,15 @@ func (b *s3Backend) get(name, setting string, missing s3err.ErrorCode) ([]byte, 
 		return nil, fmt.Errorf("bucket %s: read its setting %s: %w", name, setting, err)
 	}
 	return doc, nil
+}
+
+// GetBucketAcl returns an ACL that names only the bucket's owner. versitygw reads it before a CORS preflight.
+func (b *s3Backend) GetBucketAcl(_ context.Context, in *s3.GetBucketAclInput) ([]byte, error) {
+	e, err := b.bucket(text(in.Bucket))
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(auth.ACL{Owner: e.Owner})
 }
 
 func (b *s3Backend) PutBucketCors(_ context.Context, name string, cors []byte) error {
