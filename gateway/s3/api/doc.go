@@ -11,5 +11,6 @@
 //   - access*.go: access keys, their entities' caps, gateway users, and the stored form of access rules
 //   - acl*.go, policy*.go: the operations on ACLs, policies and the public access block, which package authz evaluates
 //   - backend*.go: executing requests that have been validated and authorized
+//   - sse*.go: server-side encryption
 //   - lifecycle*.go: lifecycle rules, which versitygw does not implement, and expiration
 package api

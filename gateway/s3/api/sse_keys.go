@@ -39,8 +39,8 @@ const (
 // EncryptionConfig configures server-side encryption.
 type EncryptionConfig struct {
 	KMSKeys []string // names of keys for aws:kms encryption, which New creates if they are missing
-	// MasterKeys protect the keys that the gateway manages. The first is used to encrypt, and the others only to decrypt.
-	// If there are none, the monitors provide the master key.
+	// MasterKeys protect the keys that the gateway manages. The first is used to encrypt, and the others only to
+	// decrypt. If there are none, the monitors provide the master key.
 	MasterKeys []MasterKey
 }
 
@@ -208,7 +208,8 @@ func keyLabel(name string) []byte { return []byte(kmsObject + "/" + name) }
 func (k *kms) encrypt(ctx context.Context, name string, key []byte) (value []byte, master string, err error) {
 	stored := storedKey{Operator: len(k.masters) > 0}
 	if stored.Operator {
-		stored.Master, stored.Data = fingerprint(k.masters[0][:]), newGCM(k.masters[0][:]).Seal(nil, nil, key, keyLabel(name))
+		current := k.masters[0][:]
+		stored.Master, stored.Data = fingerprint(current), newGCM(current).Seal(nil, nil, key, keyLabel(name))
 	} else {
 		if err = k.poolKeys.load(ctx, false); refused(err) {
 			err = fmt.Errorf("%w: %w", errNoMasterKey, err)

@@ -97,8 +97,8 @@ func (b *s3Backend) prepareEncryption(e encryption, customer []byte) (parent []b
 		parent, err = b.kms.key(b.ctx, name, name == sseS3Key || name == defaultKMSKey)
 	}
 	if err == nil && parent == nil {
-		err = invalid("KMS.NotFoundException", "Invalid keyId %s. Start the gateway with --kms-key NAME to create a key.",
-			e.KeyID)
+		err = invalid("KMS.NotFoundException",
+			"Invalid keyId %s. Start the gateway with --kms-key NAME to create a key.", e.KeyID)
 	}
 	if err != nil {
 		return nil, err
@@ -178,8 +178,8 @@ func (b *s3Backend) openEnvelope(
 			return nil, b.keyError(err, of)
 		}
 		if fingerprint(parent) != e.Managed {
-			return nil, b.kms.unreadable(of, fmt.Errorf("encryption key %s was removed; restore the object %s from a backup",
-				e.keyName(), kmsObject))
+			return nil, b.kms.unreadable(of, fmt.Errorf(
+				"encryption key %s was removed; restore the object %s from a backup", e.keyName(), kmsObject))
 		}
 	case customer != nil:
 		k.customerMD5 = keyMD5(customer)

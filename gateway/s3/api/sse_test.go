@@ -53,7 +53,8 @@ type sseMode struct {
 var sseModes = []sseMode{
 	{name: "s3", write: []string{withS3}},
 	{name: "kms", write: []string{withKMS, testKMSKey, testContext, bucketKeyHeader + ": true"}},
-	{"customer", customer(customerPrefix, customerKey), customer(customerPrefix, customerKey), customer(sourcePrefix, customerKey)},
+	{"customer", customer(customerPrefix, customerKey), customer(customerPrefix, customerKey),
+		customer(sourcePrefix, customerKey)},
 	{name: "plain"},
 }
 
@@ -87,7 +88,8 @@ func TestEncryption(t *testing.T) {
 		"tampering": testTampering,
 		"http": func(w *wire) {
 			w.client = plain
-			w.has(w.want("InvalidArgument", "PUT /k", "x", customer(customerPrefix, customerKey)...).body, "secure connection")
+			w.has(w.want("InvalidArgument", "PUT /k", "x", customer(customerPrefix, customerKey)...).body,
+				"secure connection")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -115,9 +117,10 @@ func (w *wire) useTLS() {
 	w.want("NoSuchBucket", "GET /", "") // the server has finished starting
 	go w.server.app.Server().Serve(l)
 	dialer := &tls.Dialer{Config: donor.Client().Transport.(*http.Transport).TLSClientConfig}
-	w.client = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return dialer.DialContext(ctx, "tcp", l.Addr().String())
-	}}}
+	}
+	w.client = &http.Client{Transport: &http.Transport{DialContext: dial}}
 	w.Cleanup(w.client.CloseIdleConnections)
 }
 
@@ -143,7 +146,8 @@ func (w *wire) holds(path, data string, m sseMode) reply {
 	w.Helper()
 	r := w.reports(w.want("200", "GET "+path, "", append(m.read, "x-amz-checksum-mode: ENABLED")...), m.write...)
 	if r.body != data {
-		w.Errorf("%s in mode %s has %d bytes %.30q, want %d bytes %.30q", path, m.name, len(r.body), r.body, len(data), data)
+		w.Errorf("%s in mode %s has %d bytes %.30q, want %d bytes %.30q", path, m.name, len(r.body), r.body,
+			len(data), data)
 	}
 	return r
 }
@@ -167,14 +171,16 @@ func testEncryptedObjects(w *wire) {
 		versions := map[string]string{}
 		for _, size := range []int{0, 1, packageData, packageData + 1, 3*packageData + 7} {
 			data := secretText(size)
-			r := w.reports(w.want("200", "PUT /k", data, append(m.write, "x-amz-checksum-crc32: "+crc32Of(data))...), m.write...)
+			r := w.reports(w.want("200", "PUT /k", data, append(m.write, "x-amz-checksum-crc32: "+crc32Of(data))...),
+				m.write...)
 			versions[r.header.Get("x-amz-version-id")] = data
 			isMD5 := r.header.Get("ETag") == fmt.Sprintf(`"%x"`, md5.Sum([]byte(data)))
 			if isMD5 != (m.name == "s3") && size > 0 {
 				w.Errorf("mode %s: the ETag is the MD5 of the data: %v", m.name, isMD5)
 			}
 			w.has(w.want("200", "GET /", "").body, fmt.Sprintf("<Size>%d</Size>", size))
-			w.has(w.want("200", "GET /k?attributes", "", append(m.read, "x-amz-object-attributes: Checksum,ObjectSize")...).body,
+			w.has(w.want("200", "GET /k?attributes", "",
+				append(m.read, "x-amz-object-attributes: Checksum,ObjectSize")...).body,
 				crc32Of(data), fmt.Sprintf(">%d<", size))
 			w.want("BadDigest", "PUT /k", data, append(m.write, "x-amz-checksum-crc32: AAAAAQ==")...)
 		}
@@ -222,14 +228,18 @@ var uploadID = regexp.MustCompile(`<UploadId>(\w+)`)
 // multipart uploads the object /mp. Its first part is the data, and its second is bytes 3-9 of the object /source.
 func (w *wire) multipart(m sseMode, data string, source sseMode) {
 	w.Helper()
-	r := w.reports(w.want("200", "POST /mp?uploads", "", append(m.write, "x-amz-checksum-algorithm: CRC32")...), m.write...)
+	r := w.reports(w.want("200", "POST /mp?uploads", "", append(m.write, "x-amz-checksum-algorithm: CRC32")...),
+		m.write...)
 	path := "/mp?uploadId=" + uploadID.FindStringSubmatch(r.body)[1]
-	first := w.reports(w.want("200", "PUT "+path+"&partNumber=2", data, append(m.read, "x-amz-checksum-crc32: "+crc32Of(data))...), m.write...)
+	first := w.reports(w.want("200", "PUT "+path+"&partNumber=2", data,
+		append(m.read, "x-amz-checksum-crc32: "+crc32Of(data))...), m.write...)
 	second := w.reports(w.want("200", "PUT "+path+"&partNumber=5", "",
-		slices.Concat(m.read, source.source, []string{w.source("source"), "x-amz-copy-source-range: bytes=3-9"})...), m.write...)
+		slices.Concat(m.read, source.source, []string{w.source("source"), "x-amz-copy-source-range: bytes=3-9"})...),
+		m.write...)
 	w.has(w.want("200", "GET "+path, "", m.read...).body, crc32Of(data), "<Size>7</Size>")
 	const part = "<Part><PartNumber>%d</PartNumber><ETag>%s</ETag><ChecksumCRC32>%s</ChecksumCRC32></Part>"
-	list := fmt.Sprintf("<CompleteMultipartUpload>"+part+part+"</CompleteMultipartUpload>", 2, first.header.Get("ETag"), crc32Of(data),
+	list := fmt.Sprintf("<CompleteMultipartUpload>"+part+part+"</CompleteMultipartUpload>", 2,
+		first.header.Get("ETag"), crc32Of(data),
 		5, regexp.MustCompile(`[0-9a-f]{32}`).FindString(second.body), crc32Of(secretMarker[3:]))
 	w.want("InvalidRequest", "PUT "+path+"&partNumber=1", "x", withKMS, kmsKeyHeader+": other")
 	if m.read != nil {
@@ -256,7 +266,8 @@ func testEncryptedParts(w *wire) {
 		if r := w.want("206", "GET /mp?partNumber=2", "", m.read...); r.body != data[size:] {
 			w.Errorf("the second part is %q", r.body)
 		}
-		w.has(w.want("200", "GET /mp?attributes", "", append(m.read, "x-amz-object-attributes: ObjectParts")...).body, crc32Of(first))
+		w.has(w.want("200", "GET /mp?attributes", "", append(m.read, "x-amz-object-attributes: ObjectParts")...).body,
+			crc32Of(first))
 	}
 
 	// Without checksums, completing an SSE-C upload needs no key.
@@ -264,7 +275,8 @@ func testEncryptedParts(w *wire) {
 	path := "/mp?uploadId=" + uploadID.FindStringSubmatch(w.want("200", "POST /mp?uploads", "", m.write...).body)[1]
 	etag := w.want("200", "PUT "+path+"&partNumber=1", "part", m.read...).header.Get("ETag")
 	w.want("200", "PUT "+path+"&partNumber=1", "part", m.read...) // a late retry keeps the ETag
-	w.want("200", "POST "+path, "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"+etag+"</ETag></Part></CompleteMultipartUpload>")
+	w.want("200", "POST "+path, "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"+etag+
+		"</ETag></Part></CompleteMultipartUpload>")
 	w.holds("/mp", "part", m)
 }
 
@@ -273,7 +285,8 @@ func encryptionDocument(rule string) string {
 }
 
 func byDefault(algorithm, more string) string {
-	return "<ApplyServerSideEncryptionByDefault><SSEAlgorithm>" + algorithm + "</SSEAlgorithm>" + more + "</ApplyServerSideEncryptionByDefault>"
+	return "<ApplyServerSideEncryptionByDefault><SSEAlgorithm>" + algorithm + "</SSEAlgorithm>" + more +
+		"</ApplyServerSideEncryptionByDefault>"
 }
 
 func testBucketEncryption(w *wire) {
@@ -291,7 +304,8 @@ func testBucketEncryption(w *wire) {
 	for rule, headers := range map[string][]string{
 		byDefault(modeS3, "") + noBucketKey:  {withS3},
 		byDefault(modeKMS, "") + noBucketKey: {withKMS, kmsKeyHeader + ": alias/aws/s3"},
-		byDefault(modeKMS, "<KMSMasterKeyID>alias/app</KMSMasterKeyID>") + "<BucketKeyEnabled>true</BucketKeyEnabled>": {
+		byDefault(modeKMS, "<KMSMasterKeyID>alias/app</KMSMasterKeyID>") +
+			"<BucketKeyEnabled>true</BucketKeyEnabled>": {
 			withKMS, kmsKeyHeader + ": alias/app", bucketKeyHeader + ": true",
 		},
 	} {
@@ -329,8 +343,9 @@ func testEncryptionInputs(w *wire) {
 			{key[0], key[1], customer(customerPrefix, otherKey)[2]}, customer(customerPrefix, "short"),
 		},
 		"InvalidEncryptionAlgorithmError": {{customerPrefix + "algorithm: DES", key[1], key[2]}},
-		"KMS.NotFoundException":           {{withKMS, kmsKeyHeader + ": unknown"}, {withKMS, kmsKeyHeader + ": " + sseS3Key}},
-		"NotImplemented":                  {{sseHeader + ": " + modeDSSE}},
+		"KMS.NotFoundException": {{withKMS, kmsKeyHeader + ": unknown"},
+			{withKMS, kmsKeyHeader + ": " + sseS3Key}},
+		"NotImplemented": {{sseHeader + ": " + modeDSSE}},
 	} {
 		for _, headers := range requests {
 			w.reports(w.want(result, "PUT /k", "new", headers...))
@@ -343,11 +358,7 @@ func testEncryptionInputs(w *wire) {
 	w.intact()
 
 	w.want("200", "PUT /c", "data", key...)
-	for _, line := range []string{"GET /c", "GET /c?attributes"} {
-		var more []string
-		if strings.Contains(line, "?") {
-			more = []string{"x-amz-object-attributes: ETag"}
-		}
+	for line, more := range map[string][]string{"GET /c": nil, "GET /c?attributes": {"x-amz-object-attributes: ETag"}} {
 		w.want("InvalidRequest", line, "", more...)
 		w.want("InvalidArgument", line, "", append(more, customer(customerPrefix, otherKey)...)...)
 	}
@@ -355,7 +366,8 @@ func testEncryptionInputs(w *wire) {
 	w.want("InvalidRequest", "PUT /copy", "", w.source("c"))
 	w.want("204", "DELETE /c", "")
 
-	w.want("204", "PUT /?policy", `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::inputs/*"}]}`)
+	w.want("204", "PUT /?policy", `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject",
+		"Resource":"arn:aws:s3:::inputs/*"}]}`)
 	w.want("200", "PUT /s3", "data", withS3)
 	w.want("200", "PUT /kms", "data", withKMS)
 	w.want("InvalidArgument", "GET /s3", "", withS3)
@@ -485,7 +497,8 @@ func testTampering(w *wire) {
 	}
 	w.want("NoSuchKey", "GET /copy", "")
 	for _, doc := range [][]byte{
-		other.Extra[extraEncryption], bytes.Replace(o.Extra[extraEncryption], []byte("eyJh"), []byte("eyJi"), 1), []byte("{}"),
+		other.Extra[extraEncryption], bytes.Replace(o.Extra[extraEncryption], []byte("eyJh"), []byte("eyJi"), 1),
+		[]byte("{}"),
 	} {
 		w.must(b.edit(subject{bucket: w.bucket, key: "k"}, func(o *bucket.Object) error {
 			o.Extra = with(o.Extra, extraEncryption, doc)

@@ -195,6 +195,8 @@ func TestWrongSettings(t *testing.T) {
 		{"MINIO_ROOT_USER_FILE=" + os.DevNull, "run", "must contain exactly one line"},
 		{"MINIO_ROOT_USER_FILE=main.go", "run", "must contain exactly one line"},
 		{"MINIO_DOMAIN=a.example,b.example", "run", "expected one host name"},
+		{"", "run --kms-key alias/app", "does not start with aws/ or alias/"},
+		{"", "run --master-key c2hvcnQ=", "expected 32 bytes in base64"},
 		{"", "run --domain http://s3.example", "expected one host name"},
 		{"", "run --cors-origin http://a.example,http://b.example", "expected * or one origin"},
 		{"", "run --cors-origin localhost:3000", "expected * or one origin"},
