@@ -89,7 +89,7 @@ func Start(t testing.TB, opts ...Option) *Server {
 	server, err := api.New(api.Config{
 		Store: store, Client: cluster.Client(), Pool: Pool, Root: api.Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey}, Log: log,
 		Encryption: &api.EncryptionConfig{KMSKeys: o.kmsKeys},
-		ACLs: o.acls,
+		ACLs:       o.acls,
 	})
 	check(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
