@@ -23,10 +23,12 @@ func (w KeptWrite) Compare(other KeptWrite) int {
 // attributes, omap, Info and existence) as the kept write v, until Undo or Settle.
 //
 // Keep covers the whole transaction, wherever it appears. The transaction may change only one object outside pool 0,
-// which must belong to pg, and may not contain Undo, SplitPG or a second Keep. If it changes no object, nothing is kept.
+// which must belong to pg, and may not contain Undo, SplitPG or a second Keep. If it changes no object, nothing is
+// kept.
 //
-// All kept writes of an object are dropped if a later transaction has an operation on that object but no Keep, or a Keep
-// whose version is not newer than theirs. Kept writes follow their objects in SplitPG, and RemovePG drops them all.
+// All kept writes of an object are dropped if a later transaction has an operation on that object but no Keep, or a
+// Keep whose version is not newer than theirs. Kept writes follow their objects in SplitPG, and RemovePG drops them
+// all.
 //
 // Replaced omap entries are copied, so callers should limit the omap to MaxShardOmap.
 func (t *Txn) Keep(pg osdmap.PGID, v Version) { t.add(Op{Kind: OpKeep, PG: pg, Version: v}) }
@@ -34,8 +36,8 @@ func (t *Txn) Keep(pg osdmap.PGID, v Version) { t.add(Op{Kind: OpKeep, PG: pg, V
 // Undo reverts the PG's kept writes that are newer than a version, newest first, and updates the PG's statistics. It
 // does not change the log.
 //
-// A corrupt kept write leaves the object's record corrupt. A record that was corrupt before the write, or is corrupt now,
-// stays corrupt too, unless the write created the object, in which case the object is removed.
+// A corrupt kept write leaves the object's record corrupt. A record that was corrupt before the write, or is corrupt
+// now, stays corrupt too, unless the write created the object, in which case the object is removed.
 func (t *Txn) Undo(pg osdmap.PGID, after Version) { t.add(Op{Kind: OpUndo, PG: pg, Version: after}) }
 
 // Settle drops the PG's kept writes up to and including a version, and frees their space.

@@ -35,8 +35,8 @@ func (b *batch) clone(o *object, op *store.Op) error {
 	})
 }
 
-// shareBlocks makes the empty object to list the same blocks as from. It converts their hashes without reading any data,
-// so corrupt blocks stay corrupt.
+// shareBlocks gives the empty object "to" the same blocks as "from". It converts their hashes without reading any
+// data, so corrupt blocks stay corrupt.
 func (b *batch) shareBlocks(from, to *object) error {
 	for n := uint32(0); uint64(n)*groupBytes < from.record.info.Size; n++ {
 		source, err := from.group(b.view, n)

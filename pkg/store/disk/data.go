@@ -69,8 +69,22 @@ func (b *batch) link(o *object, block uint64, pieces []piece) error {
 
 // unlink must be called before g, a group of the object, stops listing the current address of a block.
 func (b *batch) unlink(o *object, g *blockGroup, block uint64) error {
-	b.keeper.saveGroup(o, uint32(block/groupBlocks), g)
-	return b.families.release(o.key, o, block, g)
+	sharers, err := b.prepareChange(o, g, block)
+	if err == nil {
+		b.families.release(sharers, g, int(block%groupBlocks))
+	}
+	return err
+}
+
+// prepareChange must be called before a block changes in g, a group of the object. It saves the group if the
+// transaction is kept, and returns the groups that may share the block.
+func (b *batch) prepareChange(o *object, g *blockGroup, block uint64) ([]member, error) {
+	n := uint32(block / groupBlocks)
+	b.keeper.saveGroup(o, n, g)
+	if g.at[block%groupBlocks] == 0 {
+		return nil, nil
+	}
+	return b.families.sharers(o, n)
 }
 
 // free frees a block that nothing uses anymore.
@@ -140,18 +154,16 @@ func (b *batch) xor(o *object, off uint64, data []byte) error {
 	return nil
 }
 
-// setBlock journals the new content of a block in the group g. The block keeps its address unless something else uses it.
-func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte, damaged bool) (err error) {
-	b.keeper.saveGroup(o, uint32(block/groupBlocks), g)
+// setBlock journals the new content of a block in the group g. The block keeps its address unless something else uses
+// it.
+func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte, damaged bool) error {
+	sharers, err := b.prepareChange(o, g, block)
+	if err != nil {
+		return err
+	}
 	i := int(block % groupBlocks)
 	to := g.at[i]
-	moves := to == 0 || to >= lostBlock
-	if !moves {
-		if moves, err = b.families.isUsed(o.key, o, block, g); err != nil {
-			return err
-		}
-	}
-	if moves {
+	if to == 0 || to >= lostBlock || b.families.isUsed(sharers, g, i) {
 		free, err := b.s.blocks.allocateReserved(1)
 		if err != nil {
 			return err

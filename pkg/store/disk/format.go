@@ -35,8 +35,8 @@ type superFile struct {
 	format int // 0 if unknown
 }
 
-// raise makes sure that the store has at least the given format. The change is durable when raise returns, and so before
-// any batch that an older release would misread. If the disk is full, it returns store.ErrFull as refused.
+// raise makes sure that the store has at least the given format. The change is durable when raise returns, and so
+// before any batch that an older release would misread. If the disk is full, it returns store.ErrFull as refused.
 func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
 	if to <= f.format {
 		return nil, nil

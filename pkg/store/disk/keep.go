@@ -50,8 +50,8 @@ func (k *keeper) end() {
 	}
 }
 
-// saves reports whether changes to an object must be saved. They need not be if Undo would remove the object or leave it
-// corrupt.
+// saves reports whether changes to an object must be saved. They need not be if Undo would remove the object or leave
+// it corrupt.
 func (k *keeper) saves(o *object) bool {
 	return k.open != nil && k.open.record != nil && k.open.Key == o.key
 }
@@ -133,8 +133,8 @@ func (k *keeper) settle(p *pgState, upTo store.Version) error {
 	}
 }
 
-// dropOrphans deletes the rows in a span that the index does not know, because their keys or their PG's key are corrupt.
-// The span must have no other kept writes.
+// dropOrphans deletes the rows in a span that the index does not know, because their keys or their PG's key are
+// corrupt. The span must have no other kept writes.
 func (k *keeper) dropOrphans(span store.Span) error {
 	from, to := keptRange(span)
 	return k.b.deleteRange(bucketRows, from, to)

@@ -16,8 +16,8 @@ import (
 // means that raising the store's format does not have to change the index. The keys contain no PG id, so kept writes
 // follow their objects in a split.
 //
-//	prefix · object · epoch u32 · seq u64        → see keptWrite.encode
-//	prefix · object · epoch u32 · seq u64 · key  → the stored value of a replaced omap entry; empty if the key was new
+//	prefix · object · version        → see keptWrite.encode
+//	prefix · object · version · key  → the stored value of a replaced omap entry; empty if the key was new
 var keptPrefix = []byte{0xff, 'k'}
 
 // keptWrite is what a transaction with store.Txn.Keep replaced in its object.

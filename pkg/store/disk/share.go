@@ -106,40 +106,39 @@ func (f *families) members(k store.Key, n uint32) ([]member, error) {
 	return f.found, nil
 }
 
-// isUsed reports whether anything other than the group g uses the address that g lists for a block of the object k. If
-// so, that address must be neither overwritten nor freed. g may be a group that no longer belongs to anything, in which
-// case owner is nil. Otherwise owner is the object that g belongs to.
-func (f *families) isUsed(k store.Key, owner *object, block uint64, g *blockGroup) (bool, error) {
-	i := block % groupBlocks
-	if f.b.s.blocks.isShared(g.at[i]) {
-		return true, nil
+// sharers is like members, but returns nothing in the common case that the object is its family's only member.
+func (f *families) sharers(o *object, n uint32) ([]member, error) {
+	if !f.cloned[o.key.Pool] && f.kept.byHead[o.key] == nil {
+		return nil, nil
 	}
-	if owner != nil && !f.cloned[k.Pool] && f.kept.byHead[k] == nil { // the common case: a family of one
-		return false, nil
-	}
-	members, err := f.members(k, uint32(block/groupBlocks))
-	return slices.ContainsFunc(members, func(m member) bool { return m.group != g && m.group.at[i] == g.at[i] }), err
+	return f.members(o.key, n)
 }
 
-// release frees the address that g lists for a block of the object k, unless something else uses it; see isUsed.
-func (f *families) release(k store.Key, owner *object, block uint64, g *blockGroup) error {
-	at := g.at[block%groupBlocks]
-	if at == 0 {
-		return nil
+// isUsed reports whether anything other than the group g uses g's ith block, in which case the block must be neither
+// overwritten nor freed. members are the groups at g's offset in its family.
+func (f *families) isUsed(members []member, g *blockGroup, i int) bool {
+	isUser := func(m member) bool { return m.group != g && m.group.at[i] == g.at[i] }
+	return f.b.s.blocks.isShared(g.at[i]) || slices.ContainsFunc(members, isUser)
+}
+
+// release frees g's ith block unless something else uses it; see isUsed.
+func (f *families) release(members []member, g *blockGroup, i int) {
+	if g.at[i] != 0 && !f.isUsed(members, g, i) {
+		f.b.free(g.at[i])
 	}
-	used, err := f.isUsed(k, owner, block, g)
-	if err == nil && !used {
-		f.b.free(at)
-	}
-	return err
 }
 
 // releaseGroup releases all blocks of g, which was the nth group of the object k or of one of its kept writes.
 func (f *families) releaseGroup(k store.Key, n uint32, g *blockGroup) error {
+	if g.n == 0 {
+		return nil
+	}
+	members, err := f.members(k, n)
+	if err != nil {
+		return err
+	}
 	for i := range g.n {
-		if err := f.release(k, nil, uint64(n)*groupBlocks+uint64(i), g); err != nil {
-			return err
-		}
+		f.release(members, g, i)
 	}
 	return nil
 }

@@ -176,8 +176,8 @@ func TestFormatIsRaised(t *testing.T) {
 	}
 }
 
-// TestLostKeptRows checks that Undo leaves a corrupt object, rather than a mixture of two versions, if the index has lost
-// a newer kept write or a saved omap entry.
+// TestLostKeptRows checks that Undo leaves a corrupt object, rather than a mixture of two versions, if the index has
+// lost a newer kept write or a saved omap entry.
 func TestLostKeptRows(t *testing.T) {
 	t.Parallel()
 	newest := keptKey(store.KeptWrite{Version: store.Version{Epoch: 1, Seq: 3}, Key: keyA})

@@ -120,7 +120,8 @@ func (r *rot) fill(f *fixture) {
 	}
 }
 
-// rotShard returns the key of a shard that has a clone and a kept write, along with its PG and its data before that write.
+// rotShard returns the key of a shard that has a clone and a kept write, along with its PG and its data before that
+// write.
 func rotShard(i int) (store.Key, osdmap.PGID, []byte) {
 	k := rotKey("shard ", i)
 	return k, osdmap.PGID{Pool: 1, Seed: k.Hash % rotPGs}, pattern(uint64(i), 5000)
