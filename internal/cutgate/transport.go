@@ -2,7 +2,9 @@ package cutgate
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strconv"
@@ -130,13 +132,33 @@ func (c *conn) Read(p []byte) (int, error) {
 }
 
 func (c *conn) Writev(bufs [][]byte, wait bool) (int, error) {
-	if !wait && c.file.rules().blocksOut(c.port) {
-		return 0, nil
-	}
-	if wait && !c.file.await(c.open, (*Rules).blocksOut, c.port) {
-		return 0, net.ErrClosed
+	if ok, err := c.mayWrite(wait); !ok {
+		return 0, err
 	}
 	return c.Conn.Writev(bufs, wait)
+}
+
+// SendFile implements messenger.FileSender.
+func (c *conn) SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait bool) (int, error) {
+	sender, ok := c.Conn.(messenger.FileSender)
+	if !ok {
+		return 0, errors.ErrUnsupported
+	}
+	if ok, err := c.mayWrite(wait); !ok {
+		return 0, err
+	}
+	return sender.SendFile(bufs, file, off, n, wait)
+}
+
+// mayWrite reports whether the rules allow outgoing traffic. If wait is set, it waits until they do.
+func (c *conn) mayWrite(wait bool) (bool, error) {
+	switch {
+	case !wait:
+		return !c.file.rules().blocksOut(c.port), nil
+	case !c.file.await(c.open, (*Rules).blocksOut, c.port):
+		return false, net.ErrClosed
+	}
+	return true, nil
 }
 
 func (c *conn) Close() error {

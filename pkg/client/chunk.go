@@ -32,7 +32,7 @@ func (p Pool) ReadChunk(ctx context.Context, name string, off uint64, n int) (da
 
 // readChunk makes one attempt at ReadChunk.
 func (p Pool) readChunk(ctx context.Context, name string, off uint64, n int) (answer, error) {
-	h, a, err := p.readHead(ctx, name, readRange(off, uint64(n)))
+	h, a, err := p.readHeadAndRange(ctx, name, off, uint64(n))
 	switch {
 	case err != nil:
 		return answer{}, err

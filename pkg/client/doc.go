@@ -51,6 +51,7 @@
 //	striping.go    striped puts
 //	get.go         Stat, Get and ReadAt
 //	chunk.go       ReadChunk
+//	verify.go      reads that the client verifies in place of the OSD
 //	write.go       Apply, and the writes that use it
 //	attrs.go       attributes and the omap
 //	state.go       State: attributes and parts of the omap as of one version

@@ -28,3 +28,9 @@ func (p Pool) NoteOfPut(ctx context.Context, name string) error {
 
 // SetTransport replaces the transport that Open uses, so that examples can connect to an in-process cluster.
 func SetTransport(t messenger.Transport) { newTransport = func() messenger.Transport { return t } }
+
+// IsUnverified reads a plain object as a client that verifies it, and reports whether the OSD left that to the client.
+func (p Pool) IsUnverified(ctx context.Context, name string) (bool, error) {
+	_, a, err := p.verifying(true).read(ctx, name, readRange(0, 0))
+	return a.unverified, err
+}

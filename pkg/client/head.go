@@ -20,7 +20,7 @@ const PieceSize = 4 << 20
 const (
 	attrOwn      = "zeph."         // prefix shared by all of the library's attributes
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
-	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
+	attrSum      = wire.SumAttr    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
 	// Name prefix of a put's in-progress marker (note). The full attribute name is this prefix followed by the put's
 	// generation, and the value is the put's start time.

@@ -35,6 +35,8 @@ type Pool struct {
 	id   osdmap.PoolID
 	name string
 	ns   string
+
+	verifies bool // reads may return unverified data; see verify.go
 }
 
 // Pool looks up a pool by name. If the pool is later removed, operations fail with ErrNoPool; they never switch to a
@@ -116,6 +118,8 @@ func (p Pool) write(ctx context.Context, name string, s steps) (*wire.WriteReply
 type answer struct {
 	parts  [][]byte // the result of each step
 	memory []byte   // the buffer that backs all parts
+
+	unverified bool // the OSD has not verified the last part; see verify.go
 }
 
 // last returns the result of the last step.
@@ -132,7 +136,9 @@ func (a answer) free() { buffers.Put(a.memory) }
 // read sends a read-only request for an object.
 func (p Pool) read(ctx context.Context, name string, s steps) (*wire.ReadReply, answer, error) {
 	d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
-		return objecter.Read{Token: tok, Object: p.object(name), Steps: s.steps, Bulk: s.bulk, Timeout: timeout}
+		return objecter.Read{
+			Token: tok, Object: p.object(name), Steps: s.steps, Bulk: s.bulk, Timeout: timeout, Verifies: p.verifies,
+		}
 	})
 	reply, _ := d.Body.(*wire.ReadReply)
 	if reply == nil {
@@ -148,7 +154,7 @@ func (p Pool) read(ctx context.Context, name string, s steps) (*wire.ReadReply, 
 		}
 		parts[i], rest = rest[:r.Length:r.Length], rest[r.Length:]
 	}
-	return reply, answer{parts, d.Bulk}, nil
+	return reply, answer{parts, d.Bulk, reply.Unverified}, nil
 }
 
 // failed returns the index of the step that failed, or -1 if that is unknown.

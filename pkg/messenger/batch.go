@@ -19,6 +19,8 @@ type batch struct {
 	freed      int           // number of entries in frees that have been called
 	plain      []plainBulk   // parts that must be encrypted before they are written, in order
 	sealed     int           // number of entries in plain that have been encrypted
+	files      []filePart    // parts that are in files, in order
+	filesDone  int           // number of entries in files that are known to be written
 	partStart  int           // offset within the last chunk at which the last part starts
 	used       int           // bytes of the last chunk that are in use
 	extendable bool          // the last part ends at offset b.used, so it can be extended
@@ -171,7 +173,8 @@ func (b *batch) release(poison bool) {
 	clear(b.parts)
 	clear(b.frees)
 	clear(b.plain)
-	*b = batch{parts: b.parts[:0], chunks: b.chunks[:0], frees: b.frees[:0], plain: b.plain[:0]}
+	clear(b.files)
+	*b = batch{parts: b.parts[:0], chunks: b.chunks[:0], frees: b.frees[:0], plain: b.plain[:0], files: b.files[:0]}
 }
 
 // queue is a FIFO queue of messages.

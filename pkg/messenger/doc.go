@@ -73,7 +73,7 @@
 //	party.go, prove.go                          authentication, and which peers must authenticate
 //	message.go, buffer.go, padding.go           messages and their memory
 //	call.go, calltable.go                       outstanding requests
-//	outbox.go, batch.go, write.go               sending
+//	outbox.go, batch.go, section.go, write.go   sending
 //	framereader.go, frame.go, read.go, unread.go   receiving
 //	credit.go, budget.go                        per-session flow control, and the daemon's memory budget
 //	accept.go, stranger.go, inbound.go          connections that peers dialled

@@ -2,6 +2,7 @@ package messenger
 
 import (
 	"errors"
+	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,6 +24,10 @@ type Message struct {
 	wire.Header
 	Body []byte // one CBOR map
 	Bulk []byte // raw bytes after the body; large payloads are not copied
+
+	// Sections are parts of files that a reply on an unencrypted session sends after Bulk. The peer receives them as
+	// more bulk data. They are read when they are written, and any bytes that cannot be read then are sent as zeros.
+	Sections []*io.SectionReader
 
 	// Expect is the maximum size, in bytes, of the reply's bulk data. It applies only to requests.
 	Expect int
@@ -55,7 +60,9 @@ type Message struct {
 var messages = sync.Pool{New: func() any { return new(Message) }}
 
 // size returns the length of the message in bytes, including the message header but not the ZMTP frame header.
-func (m *Message) size() int { return wire.HeaderSize + len(m.Body) + len(m.Bulk) }
+func (m *Message) size() int {
+	return wire.HeaderSize + len(m.Body) + len(m.Bulk) + sectionBytes(m.Sections)
+}
 
 func (m *Message) free() {
 	if m.Free != nil {
@@ -149,7 +156,7 @@ const smallMessage = 512
 func (m *Message) isRequest() bool { return m.Request != 0 && m.Flags&wire.Reply == 0 }
 
 func (m *Message) reset() {
-	m.Header, m.Body, m.Bulk = wire.Header{}, nil, nil
+	m.Header, m.Body, m.Bulk, m.Sections = wire.Header{}, nil, nil, nil
 	m.Expect, m.Fill, m.Patience, m.Reserved, m.Free = 0, 0, 0, false, nil
 	m.session, m.counted, m.budget, m.mem, m.long = nil, 0, nil, nil, nil
 	if m.answered.Load() {

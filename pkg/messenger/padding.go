@@ -2,7 +2,8 @@ package messenger
 
 import "zeph/pkg/wire"
 
-var zeros [wire.FullPacket]byte
+// zeros is never written, so it needs no physical memory.
+var zeros [1 * mib]byte
 
 // pad adds zeros to a message until it reaches its requested size, or the maximum that the peer accepts. It returns the
 // number of bytes added. The peer's limit is known only once the session is open, so pad does nothing before that.
@@ -10,7 +11,7 @@ func (s *Session) pad(w *outgoing) int {
 	if w.fill == 0 || s.state != open {
 		return 0
 	}
-	n := max(0, min(w.fill, s.longest, s.limits.Message, len(zeros))-w.size())
+	n := max(0, min(w.fill, s.longest, s.limits.Message, wire.FullPacket)-w.size())
 	w.bulk, w.fill = zeros[:n:n], 0
 	return n
 }

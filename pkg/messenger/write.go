@@ -73,7 +73,7 @@ func (s *Session) takeReady() *batch {
 func (s *Session) write(b *batch, wait bool) {
 	for b != nil {
 		b.sealNext()
-		n, err := s.conn.Writev(b.unwritten(), wait)
+		n, err := b.writeTo(s.conn, wait)
 		b.advance(n)
 		settled := b.deductWritten(n)
 		if err != nil {

@@ -48,6 +48,8 @@ type Read struct {
 	Bulk    []byte // operands of comparison steps
 	Expect  int    // maximum bytes of data in the reply; if 0, derived from the steps
 	Timeout time.Duration
+
+	Verifies bool // see wire.Read
 }
 
 // List lists objects of one PG, in the store's order, one page at a time. If the PG splits during the listing, later

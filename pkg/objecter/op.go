@@ -30,6 +30,7 @@ type op struct {
 	bulk  []byte
 	reply int // maximum bytes of data in the reply
 
+	verifies   bool // see wire.Read
 	byPosition bool // for ListPool: route the request to the PG that contains the cursor
 
 	begun     time.Duration
@@ -124,7 +125,7 @@ func newOp(ev core.Event) (*op, time.Duration) {
 			steps: ev.Steps, bulk: ev.Bulk}, ev.Timeout
 	case Read:
 		return &op{token: ev.Token, kind: read, what: "read", pool: ev.Object.Pool, obj: ev.Object.placed(),
-			steps: ev.Steps, bulk: ev.Bulk, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
+			steps: ev.Steps, bulk: ev.Bulk, verifies: ev.Verifies, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
 	case List:
 		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: 256 << 10,
 			body: &wire.List{Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout

@@ -157,7 +157,7 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	case write:
 		return wire.Data, wire.TypeWrite, &wire.Write{Target: target, Timeout: millis(left), Steps: op.steps, Floor: op.floor, Resend: resend}
 	case read:
-		return wire.Data, wire.TypeRead, &wire.Read{Target: target, Timeout: millis(left), Steps: op.steps}
+		return wire.Data, wire.TypeRead, &wire.Read{Target: target, Timeout: millis(left), Steps: op.steps, Verifies: op.verifies}
 	case list:
 		body := *op.body.(*wire.List)
 		body.PG, body.Timeout = target.PG, millis(left)

@@ -39,6 +39,9 @@ func (s *served) ended(took time.Duration) {
 func (s *served) answered(op op, answer core.Reply) {
 	if op.client {
 		s.read += uint64(len(answer.Bulk))
+		for _, section := range answer.Sections {
+			s.read += uint64(section.Size())
+		}
 		s.written += op.bytes
 	}
 }

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"io"
 	"slices"
 	"time"
 
@@ -69,6 +70,7 @@ type operation struct {
 	started  bool
 	done     bool // every request in requests has been answered
 	traced   *traced
+	sections []*io.SectionReader // the rest of the reply's bulk data; see core.Reply
 }
 
 // handleWrite adds a client write to its object's queue.
@@ -248,7 +250,7 @@ func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 		if err != nil {
 			qu.fail(r, err)
 		} else {
-			qu.emit(core.Reply{To: r, Epoch: qu.Epoch(), Body: body, Bulk: bulk})
+			qu.emit(core.Reply{To: r, Epoch: qu.Epoch(), Body: body, Bulk: bulk, Sections: op.sections})
 		}
 	}
 }

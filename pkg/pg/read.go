@@ -18,8 +18,8 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 	o.queue = o.queue[1:]
 	o.readers++
 	op.started = true
-	k, steps, bulk := o.key, op.read.Steps, op.bulk
-	do := func(r store.Reader) any { return readSteps(r, k, steps, bulk) }
+	k, steps, bulk, verifies := o.key, op.read.Steps, op.bulk, op.read.Verifies
+	do := func(r store.Reader) any { return readSteps(r, k, steps, bulk, verifies) }
 	op.traced.waited(qu.now)
 	qu.measure(op.traced)
 	qu.readWith(core.Read{Do: do, Client: true}, func(res any) {
@@ -32,8 +32,9 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 		switch {
 		case a.err == nil:
 			qu.counts.readOps++
-			qu.counts.readBytes += uint64(len(a.bulk))
+			qu.counts.readBytes += uint64(len(a.bulk)) + a.located
 			a.reply.Times = op.traced.result(qu.now)
+			op.sections = a.sections
 			qu.endOp(op, &a.reply, a.bulk, nil)
 		case qu.handleReadError(k, a.err):
 			op.started = false

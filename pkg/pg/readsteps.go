@@ -3,6 +3,7 @@ package pg
 import (
 	"cmp"
 	"errors"
+	"io"
 	"slices"
 
 	"zeph/pkg/store"
@@ -14,6 +15,9 @@ type readAnswer struct {
 	reply wire.ReadReply
 	bulk  []byte
 	err   error // the store could not read the object
+
+	sections []*io.SectionReader // the last step's data, if it is sent unverified
+	located  uint64              // total size of sections, in bytes
 }
 
 // resultSize is an upper bound on the size of an encoded wire.Result, in bytes. A reply has room for maxSteps results
@@ -24,15 +28,18 @@ const resultSize = 8
 const pairOverhead = 16
 
 // readSteps executes a read's steps, including comparisons, against a stored object. It runs on a reader goroutine
-// outside the core, so it may only use the reader and immutable values.
-func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *readAnswer {
+// outside the core, so it may only use the reader and immutable values. verifies is wire.Read.Verifies.
+func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte, verifies bool) *readAnswer {
 	p, err := project(r, k)
 	if err != nil {
 		return &readAnswer{err: err}
 	}
 	a := &readAnswer{reply: wire.ReadReply{Version: p.version, Size: p.size, Modified: p.modified}}
 	a.reply.Results = make([]wire.Result, 0, len(steps))
-	for _, s := range steps {
+	for i, s := range steps {
+		if verifies && i == len(steps)-1 && a.locate(r, k, &p, s) {
+			break
+		}
 		var mine []byte
 		if s.Op.Uses()&wire.SendsBulk != 0 {
 			mine, bulk = bulk[:s.Length], bulk[s.Length:]
@@ -59,6 +66,26 @@ func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *rea
 	}
 	return a
 }
+
+// locate tries to answer a step with sections of the store's file, which the OSD neither copies nor verifies (8.3). It
+// does so only if the client can verify them instead: the object has a checksum, and the step reads to its end.
+func (a *readAnswer) locate(r store.Reader, k store.Key, p *projected, s wire.Step) bool {
+	n := p.size - min(s.Offset, p.size)
+	sum, _ := p.attr(wire.SumAttr)
+	fits := len(a.reply.Results) < maxSteps && uint64(len(a.bulk))+n <= store.MaxWrite
+	if s.Op != wire.StepRead || s.Length > 0 && s.Length < n || n < minLocated || len(sum) == 0 || !fits {
+		return false
+	}
+	if a.sections = store.Locate(r, k, s.Offset, n); a.sections == nil {
+		return false
+	}
+	a.located, a.reply.Unverified = n, true
+	a.reply.Results = append(a.reply.Results, wire.Result{Length: n})
+	return true
+}
+
+// minLocated is the size in bytes below which copying data costs less than the system calls that avoid the copy.
+const minLocated = 32 << 10
 
 // project loads the object state that steps depend on, which is everything except the data and the omap.
 func project(r store.Reader, k store.Key) (projected, error) {

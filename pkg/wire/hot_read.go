@@ -2,11 +2,17 @@ package wire
 
 import "zeph/pkg/osdmap"
 
+// SumAttr is the attribute in which clients store the checksum of an object's data. It is empty or absent if the
+// checksum is unknown.
+const SumAttr = "zeph.xxh64"
+
 // Read reads one object. Its bulk data holds the values that its conditional steps compare against, in order.
 type Read struct {
 	Target
 	Timeout Millis `cbor:"5,keyasint,omitzero"`  // client's remaining timeout, in milliseconds; 0: the daemon's default
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // reads and conditions
+	// The client can verify the whole object against its zeph.xxh64 attribute, and accepts an unverified reply.
+	Verifies bool `cbor:"7,keyasint,omitzero"`
 }
 
 // ReadReply is the reply to a Read. Its bulk data holds the results of the steps, in order.
@@ -16,6 +22,8 @@ type ReadReply struct {
 	Modified osdmap.UnixMilli `cbor:"3,keyasint,omitzero"`  // when the primary ordered its last write, in milliseconds since 1970
 	Results  []Result         `cbor:"4,keyasint,omitempty"` // one per step, up to the first that failed
 	Times    *Times           `cbor:"5,keyasint,omitempty"` // latency breakdown, if the request was traced
+	// The OSD has not verified the last step's data. If the checksum differs, read again without the verifies flag.
+	Unverified bool `cbor:"6,keyasint,omitzero"`
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -24,6 +32,7 @@ func (r *Read) AppendCBOR(b []byte) []byte {
 	r.Target.append(&m)
 	m.unlessZero(5, uint64(r.Timeout))
 	m.steps(6, r.Steps)
+	m.ifTrue(7, r.Verifies)
 	return m.b
 }
 
@@ -41,6 +50,8 @@ func (r *Read) scan(b []byte) bool {
 			r.Timeout = scanUint[Millis](&s)
 		case 6:
 			r.Steps = s.steps(r.Steps)
+		case 7:
+			r.Verifies = s.bool()
 		default:
 			s.decline()
 		}
@@ -56,6 +67,7 @@ func (r *ReadReply) AppendCBOR(b []byte) []byte {
 	m.intUnlessZero(3, int64(r.Modified))
 	m.results(4, r.Results)
 	m.times(5, r.Times)
+	m.ifTrue(6, r.Unverified)
 	return m.b
 }
 
@@ -77,6 +89,8 @@ func (r *ReadReply) scan(b []byte) bool {
 			r.Results = s.results(r.Results)
 		case 5:
 			r.Times = s.times()
+		case 6:
+			r.Unverified = s.bool()
 		default:
 			s.decline()
 		}

@@ -2,6 +2,7 @@ package world
 
 import (
 	"errors"
+	"io"
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -44,6 +45,10 @@ func (c *cachedReader) note(err error) error {
 func (c *cachedReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	got, info, err := c.Reader.Read(dst, k, off, n)
 	return got, info, c.note(err)
+}
+
+func (c *cachedReader) Locate(k store.Key, off, n uint64) []*io.SectionReader {
+	return store.Locate(c.Reader, k, off, n)
 }
 
 func (c *cachedReader) Stat(k store.Key) (store.Info, error) {

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"io"
 	"slices"
 	"sync"
 	"time"
@@ -251,6 +252,11 @@ func (m *meteredReader) OmapBytes(k store.Key) (uint64, error) { return store.Om
 // Kept implements store.KeptLister by forwarding to the wrapped reader.
 func (m *meteredReader) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
 	return store.Kept(m.Reader, pg)
+}
+
+// Locate implements store.Locator. Sections need no memory.
+func (m *meteredReader) Locate(k store.Key, off, n uint64) []*io.SectionReader {
+	return store.Locate(m.Reader, k, off, n)
 }
 
 // take tries to reserve n bytes of memory, and reports whether it succeeded.

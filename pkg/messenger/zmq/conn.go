@@ -21,6 +21,7 @@ type conn struct {
 	handshakeCalled atomic.Bool // Handshake may be called only once
 	reader          reader
 	writer          writer
+	mayGrow         bool // the send buffer still has its default size; used only by the writing goroutine
 
 	closing  sync.Once
 	closeErr error
@@ -28,7 +29,7 @@ type conn struct {
 
 // newConn returns a conn that owns nc. On error, it closes nc.
 func newConn(nc net.Conn, p messenger.Pattern, s Settings) (*conn, error) {
-	c := &conn{net: nc, pattern: p}
+	c := &conn{net: nc, pattern: p, mayGrow: s.SendBuffer == defaultSendBuffer}
 	err := s.tune(nc)
 	if err == nil {
 		err = errors.Join(c.reader.init(nc), c.writer.init(nc))

@@ -35,7 +35,8 @@ type Settings struct {
 	// requested size. The buffer limits the bytes in flight per round trip, and thus the throughput. On low-latency
 	// links, large messages transfer a third faster with the default than with the kernel's autotuning, which grows the
 	// buffer until the data no longer fits in the CPU caches (see BenchmarkBuffers). On high-latency links, autotuning
-	// (KernelSize) is faster.
+	// (KernelSize) is faster. A connection that sends large parts of files raises the default to 2 MiB, because their
+	// bytes do not pass through the CPU caches.
 	SendBuffer int
 
 	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize (autotuning),
@@ -50,6 +51,8 @@ type Settings struct {
 	// to measure or delay the traffic. The context passed to it expires after DialTimeout.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
+
+const defaultSendBuffer = 256 << 10
 
 // KernelSize, used as a buffer size, lets the kernel autotune the buffer.
 const KernelSize = -1
@@ -88,7 +91,7 @@ func (s Settings) withDefaults() Settings {
 	s.KeepaliveInterval = cmp.Or(s.KeepaliveInterval, 5*time.Second)
 	s.KeepaliveCount = cmp.Or(s.KeepaliveCount, 3)
 	s.Unacknowledged = cmp.Or(s.Unacknowledged, wire.StallTimeout)
-	s.SendBuffer = cmp.Or(s.SendBuffer, 256<<10)
+	s.SendBuffer = cmp.Or(s.SendBuffer, defaultSendBuffer)
 	s.ReceiveBuffer = cmp.Or(s.ReceiveBuffer, KernelSize)
 	s.DialTimeout = cmp.Or(s.DialTimeout, 4*time.Second)
 	return s

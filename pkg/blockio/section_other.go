@@ -1,0 +1,7 @@
+//go:build !linux || !(amd64 || arm64)
+
+package blockio
+
+import "os"
+
+func isCached(*os.File, int64, int64) bool { return false }

@@ -1,0 +1,47 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"zeph/pkg/wire"
+)
+
+// A client that reads a whole object or chunk can verify it against the stored checksum. It tells the OSD so, and the
+// OSD may then send the data straight from its page cache, without copying or verifying it. If the checksum differs,
+// the client repeats the read in the ordinary way, in which the OSD detects and repairs corrupt blocks. Unverified data
+// never reaches the caller.
+
+// errUnverified means that data which the OSD has not verified does not match its checksum.
+var errUnverified = errors.New("the data must be read again, verified by the OSD")
+
+// verifying returns a handle whose reads accept unverified data if accept is set.
+func (p Pool) verifying(accept bool) Pool {
+	p.verifies = accept
+	return p
+}
+
+// readHeadAndRange reads an object's record together with up to n bytes at an offset.
+func (p Pool) readHeadAndRange(ctx context.Context, name string, off, n uint64) (*head, answer, error) {
+	// The OSD leaves only reads to the end of an object unverified, so at offset 0 the data is complete.
+	h, a, err := p.verifying(off == 0).readHead(ctx, name, readRange(off, n))
+	if a.unverified && sumOf(a.last()) != h.sum {
+		a.free()
+		return p.readHead(ctx, name, readRange(off, n))
+	}
+	return h, a, err
+}
+
+// readWholePiece reads the checksum and the data of a chunk. checked is true if it has compared the two; otherwise the
+// OSD has verified the data's blocks.
+func (p Pool) readWholePiece(ctx context.Context, name string, m *manifest, i uint64) (a answer, checked bool, err error) {
+	name = wire.PieceName(m.Generation, i, name)
+	s := all(withName(wire.StepGetXattr, attrSum, nil), readRange(0, m.PieceSize))
+	_, a, err = p.pieces().verifying(true).read(ctx, name, s)
+	if !a.unverified || sumOf(a.last()) == string(a.parts[0]) {
+		return a, a.unverified, err
+	}
+	a.free()
+	_, a, err = p.pieces().read(ctx, name, s)
+	return a, false, err
+}

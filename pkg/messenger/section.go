@@ -1,0 +1,83 @@
+package messenger
+
+import (
+	"errors"
+	"io"
+	"slices"
+)
+
+// FileSender is a Conn that can send a part of a file without copying it through this process.
+type FileSender interface {
+	// SendFile is like Writev for bufs followed by n bytes of file at offset off. It returns errors.ErrUnsupported,
+	// without writing anything, if it cannot send this kind of file.
+	SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait bool) (int, error)
+}
+
+// errSealedSections rejects Message.Sections on a session that is encrypted or may yet become so.
+var errSealedSections = errors.New("only an open, unencrypted session can send sections of files")
+
+// Sealed reports whether the session's messages are encrypted. The session must be open.
+func (s *Session) Sealed() bool { return s.channel != nil }
+
+func sectionBytes(sections []*io.SectionReader) (n int) {
+	for _, s := range sections {
+		n += int(s.Size())
+	}
+	return n
+}
+
+// filePart is a part of a batch whose bytes are in a file. The batch's parts list holds as many zeros in its place.
+// These zeros track how much is left to write, and are written instead if the file cannot be read, because the frame's
+// length has already been sent.
+type filePart struct {
+	part int
+	file io.ReaderAt // nil once it has failed
+	end  int64       // offset in the file just past the part
+}
+
+// addSection adds a section of a file by reference.
+func (b *batch) addSection(section *io.SectionReader) {
+	file, off, n := section.Outer()
+	for part := int64(0); n > 0; n -= part {
+		part = min(n, int64(len(zeros)))
+		off += part
+		b.addReference(zeros[:part], nil)
+		b.files = append(b.files, filePart{len(b.parts) - 1, file, off})
+	}
+}
+
+// writeTo writes a prefix of the unwritten parts, like Conn.Writev, but no more than one part from a file.
+func (b *batch) writeTo(c Conn, wait bool) (int, error) {
+	for b.filesDone < len(b.files) && b.files[b.filesDone].part < b.next {
+		b.filesDone++
+	}
+	if b.filesDone == len(b.files) {
+		return c.Writev(b.unwritten(), wait)
+	}
+	f := &b.files[b.filesDone]
+	if f.file == nil {
+		return c.Writev(b.parts[b.next:f.part+1], wait)
+	}
+	left := len(b.parts[f.part])
+	n, err := sendFile(c, b.parts[b.next:f.part], f.file, f.end-int64(left), left, wait)
+	if err != nil {
+		f.file = nil // if it is the connection that has failed, writing the zeros reports that
+	}
+	return n, nil
+}
+
+// sendFile calls c.SendFile if that is possible, and otherwise copies the file's bytes.
+func sendFile(c Conn, bufs [][]byte, file io.ReaderAt, off int64, n int, wait bool) (int, error) {
+	if sender, ok := c.(FileSender); ok {
+		if n, err := sender.SendFile(bufs, file, off, n, wait); !errors.Is(err, errors.ErrUnsupported) {
+			return n, err
+		}
+	}
+	copied := getSlab(chunkSize)
+	defer copied.put(false)
+	n, err := file.ReadAt(copied.b[:min(n, chunkSize)], off)
+	if n == 0 {
+		return 0, err
+	}
+	return c.Writev(append(slices.Clip(bufs), copied.b[:n]), wait)
+}

@@ -1,0 +1,22 @@
+package store
+
+import "io"
+
+// Locator is implemented by Readers that can hand out an object's data as sections of a file, which the kernel can
+// send without copying them.
+type Locator interface {
+	// Locate returns the sections that hold exactly n bytes of an object from offset off, in order. It returns nil if
+	// the caller must use Read instead, for example because the data is not in memory.
+	//
+	// The bytes are not verified. Once the object has changed, the sections may hold any bytes of any object. Their
+	// final recipient must therefore verify them against a checksum of its own, and be entitled to read the whole store.
+	Locate(k Key, off, n uint64) []*io.SectionReader
+}
+
+// Locate calls r.Locate if r is a Locator, and returns nil otherwise.
+func Locate(r Reader, k Key, off, n uint64) []*io.SectionReader {
+	if l, ok := r.(Locator); ok {
+		return l.Locate(k, off, n)
+	}
+	return nil
+}
