@@ -59,7 +59,7 @@ lint: ## run the static checks, and cross-compile
 #   HEAVY      They are too slow for the race detector, which therefore gets only their tests of concurrent code.
 #   RACE       All others run with the race detector.
 # All but COMPUTE run real daemons on the wall clock, so only two groups run at a time, longest first.
-PURE      = ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/headroom ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+PURE      = ./internal/textfile ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/cephreply ./internal/browse ./internal/preview ./internal/compat ./internal/headroom ./internal/erasure ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
 COMPUTE   = $(filter-out zeph/scripts/demo,$(shell go list ./scripts/... ./internal/layout ./cmd/... ./pkg/play ./pkg/boltmeta $(PURE)))
 PROCESSES = ./deploy ./test/v1 ./scripts/demo ./internal/manual ./pkg/learn
 HEAVY     = ./pkg/store/disk ./pkg/cli
@@ -242,6 +242,7 @@ fuzz: ## run every fuzz target (FUZZTIME=10s)
 
 wasm-test: ## run the reference mappings as WebAssembly under Node
 	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -run 'Equal|Straw|Root|Next' ./pkg/crush ./pkg/placement
+	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" ./internal/erasure
 
 soak: ## simulate faults, half of the time on one PG and half under high load (HOURS=1, SEED=1)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client

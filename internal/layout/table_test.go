@@ -32,7 +32,8 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 internal/cephreply   core  status,wire                                       -
 pkg/view             core  placement,status,units                            -
-pkg/pg               core  core,placement,status,units,internal/headroom     -
+internal/erasure     core  store,wire                                        reedsolomon
+pkg/pg               core  core,placement,status,units,internal/headroom,internal/erasure  -
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom    -
 pkg/mon/soft/softtest core mon/soft                                          -
@@ -143,30 +144,31 @@ scripts/release      io    cli,mondaemon,osddaemon                           cob
 
 // libraries maps each library's name in the table to its import path.
 var libraries = map[string]string{
-	"aws":        "github.com/aws/aws-sdk-go-v2/service/s3", // the structures of requests, which versitygw uses
-	"bbolt":      "go.etcd.io/bbolt",
-	"btree":      "github.com/tidwall/btree",
-	"cbor":       "github.com/fxamacker/cbor/v2",
-	"cobra":      "github.com/spf13/cobra",
-	"crc64nvme":  "github.com/minio/crc64nvme",
-	"errgroup":   "golang.org/x/sync/errgroup",
-	"fasthttp":   "github.com/valyala/fasthttp",   // fiber's requests
-	"fiber":      "github.com/gofiber/fiber/v3",   // versitygw's HTTP server
-	"hclog":      "github.com/hashicorp/go-hclog", // raft's own log
-	"noise":      "github.com/flynn/noise",
-	"oauth2":     "golang.org/x/oauth2",
-	"oidc":       "github.com/coreos/go-oidc/v3",
-	"pflag":      "github.com/spf13/pflag", // cobra's flags
-	"sio":        "github.com/minio/sio",
-	"prometheus": "github.com/prometheus/client_golang",
-	"progress":   "github.com/cheggaaa/pb/v3",
-	"yaml":       "github.com/goccy/go-yaml",
-	"porcupine":  "github.com/anishathalye/porcupine",
-	"raft":       "github.com/hashicorp/raft",
-	"versitygw":  "github.com/versity/versitygw",
-	"x509roots":  "golang.org/x/crypto/x509roots/fallback",
-	"xxhash":     "github.com/cespare/xxhash/v2",
-	"zmq4":       "github.com/go-zeromq/zmq4",
+	"aws":         "github.com/aws/aws-sdk-go-v2/service/s3", // the structures of requests, which versitygw uses
+	"bbolt":       "go.etcd.io/bbolt",
+	"btree":       "github.com/tidwall/btree",
+	"cbor":        "github.com/fxamacker/cbor/v2",
+	"cobra":       "github.com/spf13/cobra",
+	"crc64nvme":   "github.com/minio/crc64nvme",
+	"errgroup":    "golang.org/x/sync/errgroup",
+	"fasthttp":    "github.com/valyala/fasthttp",   // fiber's requests
+	"fiber":       "github.com/gofiber/fiber/v3",   // versitygw's HTTP server
+	"hclog":       "github.com/hashicorp/go-hclog", // raft's own log
+	"noise":       "github.com/flynn/noise",
+	"oauth2":      "golang.org/x/oauth2",
+	"oidc":        "github.com/coreos/go-oidc/v3",
+	"pflag":       "github.com/spf13/pflag", // cobra's flags
+	"sio":         "github.com/minio/sio",
+	"prometheus":  "github.com/prometheus/client_golang",
+	"progress":    "github.com/cheggaaa/pb/v3",
+	"yaml":        "github.com/goccy/go-yaml",
+	"porcupine":   "github.com/anishathalye/porcupine",
+	"raft":        "github.com/hashicorp/raft",
+	"versitygw":   "github.com/versity/versitygw",
+	"x509roots":   "golang.org/x/crypto/x509roots/fallback",
+	"reedsolomon": "github.com/klauspost/reedsolomon",
+	"xxhash":      "github.com/cespare/xxhash/v2",
+	"zmq4":        "github.com/go-zeromq/zmq4",
 }
 
 // impure lists the standard packages, including their subpackages, that a pure package must not import. They would let

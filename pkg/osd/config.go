@@ -43,6 +43,11 @@ type Config struct {
 
 	Started []ShownSetting // the process's startup settings, shown to operators
 
+	// GatherBytes limits the shards that the OSD collects at a time to read from erasure-coded pools; default 32 MiB.
+	GatherBytes uint64
+	// Buffer returns n bytes with undefined contents, which the OSD releases with core.Recycle. It may be nil.
+	Buffer func(n int) []byte
+
 	Rare core.Rare // records which rare code paths a simulation has covered; may be nil
 
 	// Atlas caches decoded osdmaps and their PG mappings, and may be shared by OSDs on the same goroutine. If it is

@@ -15,15 +15,16 @@ import (
 // env holds the state that all parts of an OSD share, and collects the effects that they emit. It knows nothing about
 // the parts. Any part may read any field, and each field's comment names the part that writes it.
 type env struct {
-	cfg   Config
-	now   core.Time        // time of the current event
-	set   Settings         // current settings; updated by the clusterSettings component
-	phase phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
-	gid   wire.GID         // this incarnation's id, used in messages once core.Rename is emitted; changed by lifecycle
-	cur   *placement.Table // the current osdmap, nil until the store is read; set by the maps component
-	super superblock       // the maps component updates its epochs, and the lifecycle component its gids
-	stats store.Stats      // latest statistics from the store
-	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
+	cfg    Config
+	now    core.Time        // time of the current event
+	set    Settings         // current settings; updated by the clusterSettings component
+	phase  phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
+	gid    wire.GID         // this incarnation's id, used in messages once core.Rename is emitted; changed by lifecycle
+	cur    *placement.Table // the current osdmap, nil until the store is read; set by the maps component
+	super  superblock       // the maps component updates its epochs, and the lifecycle component its gids
+	stats  store.Stats      // latest statistics from the store
+	space  *pg.SpaceTracker // free space in the stores of this OSD and of its peers
+	gather *pg.GatherMemory // memory for collecting shards, shared by all PGs
 
 	out []core.Effect // the effects of the current step
 
@@ -41,7 +42,7 @@ func newEnv(cfg Config) *env {
 		cfg.Atlas = new(placement.Atlas)
 	}
 	return &env{
-		cfg: cfg, set: cfg.Settings.filled(), space: pg.NewSpaceTracker(),
+		cfg: cfg, set: cfg.Settings.filled(), space: pg.NewSpaceTracker(), gather: pg.NewGatherMemory(cfg.GatherBytes),
 		answers: map[core.Token]func(core.Answered){}, durables: map[core.Token]func(error){},
 		reads: map[core.Token]func(any){}, slices: map[core.Token]func(){},
 	}

@@ -14,6 +14,7 @@ import (
 
 	"zeph/pkg/client"
 	"zeph/pkg/core"
+	"zeph/pkg/buffers"
 	"zeph/pkg/daemon"
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
@@ -159,6 +160,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 		Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), HasKey: hasKey,
 		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), ZeroWeight: s.hasZeroWeight(), Class: s.class,
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
+		GatherBytes: uint64(messageMemory(daemon.Memory()) / 8), Buffer: buffers.Get,
 	}
 	if err := cfg.Validate(); err != nil {
 		return nil, daemon.Usage(err)

@@ -12,21 +12,26 @@ import (
 // merges the authoritative log and sets its last_epoch_started (info.les) to this interval (5.4, 5.6).
 func (p *peering) activate() {
 	var t store.Txn
+	ownHead := p.own.log.head()
 	if !p.own.merge(&t, &p.auth.log) {
 		panic("pg: activate: the logs do not overlap, although that was checked")
 	}
 	p.own.mergeHistory(&p.auth.info)
+	p.numberActing()
+	p.own.activateShard(&t, p.own.info.Shard, p.auth.settled, ownHead, false)
 	p.own.info.LES = p.iv.First
 	p.own.confirm()
 	p.own.putInfo(&t)
 	p.setPhase(activating)
 	p.submit(&t, func() {
-		p.selfActivated = true
-		p.advance()
+		p.own.checkUndone(func() {
+			p.selfActivated = true
+			p.advance()
+		})
 	})
 	lease := p.beginFirstLease()
 	for _, q := range p.group.peers {
-		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up {
+		if act, up := p.iv.isActing(q.id), p.iv.isUp(q.id); act || up && p.numberTarget(q) {
 			q.target = !act
 			p.prepareActivation(q)
 			if act {
@@ -49,16 +54,17 @@ func (p *peering) beginFirstLease() wire.PGLease {
 // prepareActivation makes a peer a member of the interval and builds the message that activates it. If the
 // authoritative log contains the peer's last entry, the message carries all later entries. Otherwise it carries the
 // whole log, so that the peer can find the last common entry. The peer is backfilled from scratch if the logs do not
-// overlap, or if it was left out of the acting set because it is behind (5.13).
+// overlap, if it was left out of the acting set because it is behind (5.13), or if its shard number changes (23.2).
 func (p *peering) prepareActivation(q *peer) {
-	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target}
+	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target, Shard: q.shard}
 	last := q.info.LastUpdate
 	if q.hasNoCopy {
 		last = wire.PGVersion{}
 	}
 	leftOut := q.target && !q.info.Incomplete && p.isBehind(q.info, q.degraded(), p.own.log.head())
+	renumbered := q.info.Shard != 0 && q.info.Shard != q.shard
 	switch {
-	case leftOut, slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
+	case renumbered, leftOut, slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
 		p.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)
@@ -142,7 +148,7 @@ func (p *peering) awaitActivation() {
 	}
 	p.why = ""
 	p.setPhase(active)
-	if !p.iv.isBelowMinSize() && p.own.info.HistoryLES < p.iv.First {
+	if !p.iv.isBelowMinSize() && p.own.info.HistoryLES < p.iv.First && !p.group.inDoubt { // see settler
 		p.own.info.HistoryLES = p.iv.First
 		var t store.Txn
 		p.own.putInfo(&t)

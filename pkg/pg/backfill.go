@@ -36,17 +36,18 @@ type batch struct {
 	keys          keyRange // objects in the batch, starting at the target's cursor
 	ownObjects    []store.Item
 	targetObjects []wire.PGScanObj
-	scanFrom      wire.Cursor   // where the next page of the target's listing starts
-	haveOwn       bool          // the batch's objects on the primary have all been listed
-	haveTarget    bool          // the batch's objects on the target have all been listed
-	queue         []*transfer   // objects to push or delete
-	pushes        int           // number of transfers in flight
-	pushed        uint64        // bytes that the target has stored in this batch
-	failedPush    bool          // a transfer failed, so the batch must restart
-	began         time.Duration // when the batch started
-	lastMessage   time.Duration // when the last message was sent
-	retry         time.Duration // the next batch does not start before this time
-	objectsDone   uint64        // number of objects in completed batches
+	scanFrom      wire.Cursor      // where the next page of the target's listing starts
+	haveOwn       bool             // the batch's objects on the primary have all been listed
+	haveTarget    bool             // the batch's objects on the target have all been listed
+	queue         []*transfer      // objects to push or delete
+	unfound       []wire.PGMissing // objects that cannot be decoded, which the target records as missing
+	pushes        int              // number of transfers in flight
+	pushed        uint64           // bytes that the target has stored in this batch
+	failedPush    bool             // a transfer failed, so the batch must restart
+	began         time.Duration    // when the batch started
+	lastMessage   time.Duration    // when the last message was sent
+	retry         time.Duration    // the next batch does not start before this time
+	objectsDone   uint64           // number of objects in completed batches
 }
 
 // backfillStep is the stage that a batch has reached.
@@ -149,7 +150,7 @@ func (f *backfill) isHeldByFlag() bool {
 func (f *backfill) stepBatch(b *batch) {
 	switch b.step {
 	case idle:
-		if f.own.missing.len() > 0 || b.target.missing.len() > 0 || f.now.Mono < b.retry {
+		if !f.recovery.isRecovered(&f.own.missing) || !f.recovery.isRecovered(&b.target.missing) || f.now.Mono < b.retry {
 			return
 		}
 		if f.recovery.pace.refill(); f.recovery.pace.hasBudget() {
@@ -178,7 +179,7 @@ func (f *backfill) chooseBatch(b *batch) {
 		}
 		b.keys.end = !got.more
 		b.keys.to = b.keys.from
-		if n := batchLength(got.items); n > 0 {
+		if n := batchLength(got.items, max(1, uint64(f.pool.K))); n > 0 {
 			b.keys.end = b.keys.end && n == len(got.items)
 			b.keys.to = got.items[n-1].Key
 		}
@@ -190,11 +191,11 @@ func (f *backfill) chooseBatch(b *batch) {
 // this forms a batch of its own.
 const batchBytes = 4 << 20
 
-// batchLength returns how many of the leading items fit in one batch.
-func batchLength(items []store.Item) int {
+// batchLength returns how many of the leading items fit in one batch. The target receives 1/k of each object.
+func batchLength(items []store.Item, k uint64) int {
 	var sum uint64
 	for i, it := range items {
-		if sum += it.Info.Size; sum > batchBytes {
+		if sum += it.Info.Size / k; sum > batchBytes {
 			return max(i, 1)
 		}
 	}
@@ -259,8 +260,12 @@ func (f *backfill) compareBatch(b *batch) {
 	if !b.haveOwn || !b.haveTarget {
 		return
 	}
+	f.passUnfound(b)
 	theirs := map[store.Key]wire.PGVersion{}
 	for _, o := range b.targetObjects {
+		if o.Shard != b.target.shard { // the object is left over from another shard number, so no version matches
+			o.Version = wire.PGVersion{}
+		}
 		theirs[f.keyOf(o.Object)] = o.Version
 	}
 	for _, it := range b.ownObjects {
@@ -320,7 +325,11 @@ func (f *backfill) pushBatch(b *batch) {
 // requestCursorMove tells the target to advance its cursor, now that it has every object in the batch.
 func (f *backfill) requestCursorMove(b *batch) {
 	b.lastMessage = f.now.Mono
-	f.group.sendTo(b.target.id, wire.Control, wire.TypePGCursor, &wire.PGCursor{Batch: b.number, To: cursorAt(b.keys.to), Done: b.keys.end}, nil)
+	cursor := &wire.PGCursor{Batch: b.number, To: cursorAt(b.keys.to), Done: b.keys.end}
+	if len(b.unfound) > 0 {
+		cursor.Unfound = &wire.PGUnfound{Objects: b.unfound}
+	}
+	f.group.sendTo(b.target.id, wire.Control, wire.TypePGCursor, cursor, nil)
 }
 
 // abandonBatch aborts a batch. A new batch starts from the same cursor after a short delay.
@@ -341,6 +350,9 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	info := *b.target.info
 	info.Cursor, info.Incomplete, info.Damaged = a.To, !a.Done, info.Damaged && !a.Done
 	b.target.info = &info
+	for _, m := range b.unfound {
+		b.target.missing.set(f.keyOf(m.Object), m)
+	}
 	b.step = idle
 	b.objectsDone += uint64(len(b.ownObjects))
 	f.recovery.pace.copied(b.pushed, b.began)

@@ -24,7 +24,9 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 				return // the store has failed, so the OSD is about to exit
 			}
 			for _, it := range got.items {
-				reply.Objects = append(reply.Objects, wire.PGScanObj{Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size})
+				reply.Objects = append(reply.Objects, wire.PGScanObj{
+					Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size, Shard: it.Info.Shard,
+				})
 				reply.Upto = cursorAt(it.Key)
 			}
 			reply.More = got.more
@@ -53,12 +55,13 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 		return
 	}
 	if rr.own.info.Incomplete {
+		var t store.Txn
+		rr.noteUnfound(&t, c.Unfound)
 		rr.own.info.Cursor, rr.own.info.Incomplete = c.To, !c.Done
 		if c.Done {
 			rr.own.info.Cursor, rr.own.info.Damaged = wire.Cursor{}, false
 			rr.own.confirm()
 		}
-		var t store.Txn
 		rr.own.putInfo(&t)
 		rr.submit(&t, nil)
 	}

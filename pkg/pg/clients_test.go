@@ -93,8 +93,8 @@ func (op *clientOp) fill(name string, args []string) bool {
 	}
 	writes := func(steps ...wire.Step) { op.write = &wire.Write{Target: target, Steps: steps} }
 	reads := func(steps ...wire.Step) { op.read = &wire.Read{Target: target, Steps: steps} }
-	n := uint64(len(text))
-	op.bulk = []byte(text)
+	op.bulk = expand(text)
+	n := uint64(len(op.bulk))
 	switch name {
 	case "write":
 		writes(wire.Step{Op: wire.StepWriteFull, Length: n})
@@ -159,7 +159,7 @@ func (op *clientOp) fill(name string, args []string) bool {
 		op.bulk = nil
 		op.list = &wire.List{PG: wire.PG(thePG)}
 	default:
-		return false
+		return op.fillPartial(name, target, args)
 	}
 	return true
 }
@@ -267,6 +267,10 @@ func (w *world) clientAnswer(op *clientOp, body any, bulk []byte, failed *wire.E
 	case *wire.ReadReply:
 		if n := len(b.Results); n > 0 && b.Results[n-1].Code != 0 {
 			w.printf("%s: %v", op, b.Results[n-1].Code)
+			return
+		}
+		if len(bulk) > 60 && w.isErasure() {
+			w.printf("%s: %s, version %v", op, runsOf(bulk), b.Version)
 			return
 		}
 		if len(bulk) > 60 {

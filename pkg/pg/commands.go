@@ -21,6 +21,11 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	case "pg unfound list":
 		pg.pri.recovery.listUnfound(r.Request)
 	case "pg unfound delete", "pg unfound revert":
+		if c.Name == "pg unfound revert" && pg.isErasure() {
+			pg.fail(r.Request, wire.Denied.Errorf("pg %v is erasure-coded, so it has no older version to revert to: "+
+				"bring back the OSDs that have the shards, or use pg unfound delete", pg.cfg.PG))
+			return
+		}
 		if pg.pri.recovery.countUnfound() > 0 && !pg.pri.peering.serving() {
 			pg.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
 			return
@@ -48,7 +53,7 @@ func (pg *PG) Explain() status.Query {
 		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\" replies, new objects and listings wait until all replicas have been compared", pg.cfg.OSD))
 	}
 	if pg.pri != nil && pg.pri.peering.state() == sPeered {
-		s.Why = append(s.Why, fmt.Sprintf("copies available: %d; min_size is %d, so clients are not served until there are more", len(pg.iv.Acting), pg.iv.MinSize))
+		s.Why = append(s.Why, pg.pri.peering.whyPeered()...)
 	}
 	return s
 }

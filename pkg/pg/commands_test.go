@@ -21,7 +21,7 @@ func (w *world) do(line string) []string {
 	w.out, w.steps = nil, 0
 	f := fields(line)
 	w.command(f[0], f[1:])
-	if f[0] != "show" && f[0] != "compare" {
+	if f[0] != "show" && f[0] != "compare" && f[0] != "shards" {
 		w.settle()
 		w.states()
 	}
@@ -144,6 +144,10 @@ func (w *world) command(name string, args []string) {
 		w.until(args)
 	case "compare":
 		w.compare()
+	case "shards":
+		w.showShards()
+	case "lie":
+		w.lie(w.osd(args[0]), w.key(args[1]))
 	case "show":
 		w.show(w.osd(args[0]), args[1])
 	case "ask":
@@ -239,7 +243,7 @@ func (w *world) mapCommand(line string) {
 			if f[1] != "none" {
 				c.PGTemp[thePG] = w.ids(f[1])
 			}
-		case "size", "min", "lease":
+		case "size", "min", "lease", "split":
 			w.changePool(c, f)
 		case "remove":
 			c.RemovedPools = []osdmap.PoolID{1}
@@ -285,8 +289,10 @@ func (w *world) changePool(c *osdmap.Change, f []string) {
 		pool, _ := w.newest().Pool(1)
 		c.Pools = []osdmap.Pool{pool}
 	}
-	n, _ := strconv.Atoi(f[1])
+	n, _ := strconv.Atoi(f[len(f)-1])
 	switch f[0] {
+	case "split":
+		c.Pools[0].PGNum = 2
 	case "size":
 		c.Pools[0].Size = uint32(n)
 	case "min":

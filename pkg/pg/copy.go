@@ -32,6 +32,9 @@ func (c *localCopy) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
 	c.narrow(pglog{tail: img.Info.LogTail, entries: img.Log}, img.Dups, img.Missing)
 	c.info.LastUpdate = c.log.head() // the stored LastUpdate may be stale, because writes update only the log
+	if n := len(img.Log); n > 0 {
+		c.info.Settled = later(c.info.Settled, img.Log[n-1].Settled)
+	}
 }
 
 // describe returns this replica's info in the form that is sent to peers.
@@ -42,6 +45,9 @@ func (c *localCopy) describe() wire.PGInfo {
 	info.Objects, info.Bytes = c.stats.Objects, c.stats.Bytes
 	info.Unsure = c.unsure
 	info.Confirmed, info.Unconfirmed = 0, c.isUnconfirmed()
+	if c.isErasure() {
+		info.Held = c.held()
+	}
 	return info
 }
 
@@ -112,16 +118,21 @@ const (
 func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how extent, then func()) {
 	e := wire.PGEntry{
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
-		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified,
+		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified, Settled: sub.Settled,
 	}
 	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+2)} // capacity for the steps, version and log entry
+	if c.isErasure() {
+		t.Ops = slices.Grow(t.Ops, cap(t.Ops)+2)
+		c.settle(&t, sub.Settled)
+		t.Keep(c.cfg.PG, store.Version(sub.Version))
+	}
 	if how == logAndMissing {
 		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
 	}
 	if how == fullWrite {
 		addSteps(&t, k, sub.Steps, bulk)
 		if !e.Delete && len(sub.Steps) > 0 {
-			t.SetVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified))
+			t.SetShardVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified), c.info.Shard)
 		}
 		// Handle the special writes that the primary issues when an operator gives up on unfound objects: a revert, or
 		// the deletion of a missing object.

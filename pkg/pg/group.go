@@ -18,6 +18,11 @@ type group struct {
 	peers      []*peer // sorted by id; excludes this OSD
 	compared   bool    // a repair scrub has run since object loss was last suspected (see unsure.go)
 	lastNumber uint64  // last value returned by newNumber
+
+	// The following fields are used only in erasure-coded pools, and are modified only by the settler.
+	inDoubt bool           // the PG must not serve, because a later peering could still undo the unsettled entries
+	doubts  []store.Key    // objects of unsettled entries that fewer than min_size members have
+	settled wire.PGVersion // the settled version that is sent with the history
 }
 
 // peer is the primary's view of another OSD during one interval.
@@ -29,6 +34,7 @@ type peer struct {
 	info          *wire.PGInfo  // the peer's info in this interval; nil until this incarnation replies
 	hasNoCopy     bool          // the OSD has no replica of the PG
 	infoRequested time.Duration // when the info was last requested
+	shard         uint8         // the replica's shard number, as reported or as assigned in its activation; 0: none
 
 	// target is true if the peer is a backfill target. This field and all following fields are only meaningful if the
 	// peer is a member; see isMember.

@@ -43,6 +43,7 @@ func (hi *history) proceed(clean bool) {
 		hi.group.sendTo(q.id, wire.Control, wire.TypePGHistory, &wire.PGHistory{
 			HistoryLES: hi.own.info.HistoryLES, LEC: hi.own.info.LEC, Cleared: hi.own.info.Cleared,
 			Scrubbed: hi.own.info.Scrubbed, DeepScrubbed: hi.own.info.DeepScrubbed, Inconsistent: hi.own.info.Inconsistent,
+			Settled: hi.group.settled,
 		}, nil)
 	}
 	if clean && hi.durableCleared >= first {
@@ -54,7 +55,13 @@ func (hi *history) proceed(clean bool) {
 func (hi *history) isKnownTo(q *peer) bool {
 	h := &q.historyAcked
 	return h.HistoryLES >= hi.own.info.HistoryLES && h.LEC >= hi.own.info.LEC && h.Cleared >= hi.own.info.Cleared &&
-		h.Scrubbed >= hi.own.info.Scrubbed && h.DeepScrubbed >= hi.own.info.DeepScrubbed
+		h.Scrubbed >= hi.own.info.Scrubbed && h.DeepScrubbed >= hi.own.info.DeepScrubbed &&
+		h.Settled.Compare(hi.group.settled) >= 0
+}
+
+// isStartKnownToActing reports whether all other acting OSDs have stored this interval as history.les.
+func (hi *history) isStartKnownToActing() bool {
+	return hi.allActingAcked(func(a wire.PGHistoryAck) bool { return a.HistoryLES >= hi.iv.First })
 }
 
 // allActingAcked reports whether every acting member has acknowledged a history that satisfies the predicate.

@@ -74,6 +74,9 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
 		cfg.Space = NewSpaceTracker()
 	}
+	if cfg.Gather == nil {
+		cfg.Gather = NewGatherMemory(0)
+	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
 		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},

@@ -17,6 +17,7 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
+		pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
 		// This incarnation of the OSD is not a member of the stored interval, so the PG takes the non-primary role
 		// until the next map starts a new interval.
 		pg.rep = newReplica(&pg.own, &pg.bounds)
@@ -30,6 +31,7 @@ func (pg *PG) open(ev Open) {
 // create initializes a PG that is not in the store, reconstructing its past intervals from the old maps (11.1).
 func (pg *PG) create(ev Create) {
 	pool, _ := ev.Views[len(ev.Views)-1].Map.Pool(pg.cfg.PG.Pool)
+	pg.pool = pool
 	pg.own.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created}
 	var t store.Txn
 	t.MakePG(pg.cfg.PG, pool.PGNum)
@@ -187,6 +189,7 @@ func (pg *PG) stop(reason *wire.Error) {
 	}
 	if pg.rep != nil {
 		pg.rep.writer.dropAll()
+		pg.rep.reader.failAll(reason)
 	}
 	pg.pri, pg.rep = nil, nil
 	pg.bounds.endInterval()

@@ -115,12 +115,15 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Version, Have: e.Prior}
 		}
 	}
+	if c.isErasure() {
+		c.undoInsteadOfRemoving(t, at, divergent, fresh, changed, removed)
+	}
 	for _, k := range sortedKeys(removed) {
 		t.Remove(k)
 	}
 	hadAll := wasActive(c.info.LES, c.info.HistoryLES) && !c.isUnconfirmed() && c.missing.degraded() == 0
 	c.changeMissing(t, changed)
-	c.missing.interrupted = hadAll && len(divergent) == 0
+	c.missing.interrupted = hadAll && (len(divergent) == 0 || c.isErasure())
 	c.removeResults(divergent)
 	if len(divergent) > 0 {
 		c.sometimes("pg undoes divergent entries")
@@ -147,6 +150,9 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 // replaceLog adopts another replica's log. Backfill restarts from scratch, because no object is known to be correct
 // (5.8, 10.2).
 func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
+	if c.isErasure() {
+		c.undoBeforeReplacing(t, auth)
+	}
 	t.RewindLog(c.cfg.PG, store.Version{})
 	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	c.missing = newMissing()

@@ -205,12 +205,14 @@ func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
 
-// applyRepair marks a corrupt or inconsistent local object as missing, or deletes it if remove is set.
-func (c *localCopy) applyRepair(k store.Key, need wire.PGVersion, remove bool) {
+// applyRepair marks a corrupt or inconsistent local object as missing, or deletes it if remove is set. If discard is
+// set it does both, so that a wrong shard with valid checksums cannot become a source for its own repair.
+func (c *localCopy) applyRepair(k store.Key, need wire.PGVersion, remove, discard bool) {
 	var t store.Txn
-	if remove {
+	if remove || discard {
 		t.Remove(k)
-	} else {
+	}
+	if !remove {
 		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
 	}
 	c.submit(&t, nil)

@@ -27,20 +27,21 @@ type network struct {
 
 // message is a one-way message, request or reply in transit to an OSD or client.
 type message struct {
-	from, to osdmap.OSDID
-	fromGID  wire.GID
-	toGID    wire.GID
-	class    wire.Class
-	typ      wire.Type
-	epoch    osdmap.Epoch
-	body     any
-	bulk     []byte
-	err      *wire.Error
-	call     *core.Call // for a request, the call that is waiting for the reply
-	answers  *message   // for a reply, its request
-	deadline time.Duration
-	client   *clientOp // set for a client request
-	over     bool
+	from, to  osdmap.OSDID
+	fromGID   wire.GID
+	toGID     wire.GID
+	class     wire.Class
+	typ       wire.Type
+	epoch     osdmap.Epoch
+	body      any
+	bulk      []byte
+	replyBulk []byte
+	err       *wire.Error
+	call      *core.Call // for a request, the call that is waiting for the reply
+	answers   *message   // for a reply, its request
+	deadline  time.Duration
+	client    *clientOp // set for a client request
+	over      bool
 }
 
 // rule is a network fault that holds, drops or rejects matching messages.
@@ -171,6 +172,7 @@ func (n *network) arrive(m *message) {
 		n.w.printf("%d>%d %s%s", m.from, m.to, m.name(), brief(m.body))
 	}
 	if m.answers != nil {
+		m.answers.replyBulk = m.bulk
 		n.answered(m.answers, m.body, m.err, nil)
 		return
 	}
@@ -215,7 +217,7 @@ func (n *network) answered(call *message, body any, failed *wire.Error, err erro
 	case failed != nil:
 		a.Err = failed
 	case err == nil:
-		a.Body = body
+		a.Body, a.Bulk = body, call.replyBulk
 	}
 	o.queue = append(o.queue, a)
 }
@@ -230,7 +232,7 @@ func (w *world) answer(o *testOSD, req core.Request, body any, bulk []byte, fail
 	default:
 		a := &message{from: o.id, to: m.from, fromGID: o.gid, toGID: m.fromGID, class: m.class, typ: m.typ, answers: m, err: failed}
 		if body != nil {
-			a.body = copied(body)
+			a.body, a.bulk = copied(body), slices.Clone(bulk)
 		}
 		w.net.put(a)
 	}
@@ -297,6 +299,8 @@ func brief(body any) string {
 			s += " absent"
 		}
 		return s
+	case *wire.SubRead:
+		return fmt.Sprintf(" %s %v, %d bytes at %d", b.Object.Name, b.Version, b.Length, b.Offset)
 	case *wire.PGPull:
 		return fmt.Sprintf(" %s %v part %d", b.Object.Name, b.Need, b.Part)
 	case *wire.PGActivate:

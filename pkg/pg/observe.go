@@ -20,7 +20,7 @@ func (pg *PG) Ready(now core.Time) bool {
 
 // isSoleLeader reports whether this OSD is the primary of an active PG and no other OSD can still hold a lease.
 func (pg *PG) isSoleLeader(now core.Time) bool {
-	if pg.removed || pg.pri == nil || !pg.pri.peering.isActive() || pg.iv.isBelowMinSize() {
+	if pg.removed || pg.pri == nil || !pg.pri.peering.isActive() || pg.pri.peering.isOnlyPeered() {
 		return false
 	}
 	return !pg.bounds.othersMayServe(now)
@@ -28,7 +28,7 @@ func (pg *PG) isSoleLeader(now core.Time) bool {
 
 // IsActive reports whether the PG's state includes "active".
 func (pg *PG) IsActive() bool {
-	return pg.pri != nil && pg.pri.peering.isActive() && pg.removing == nil && !pg.removed && !pg.iv.isBelowMinSize()
+	return pg.pri != nil && pg.pri.peering.isActive() && pg.removing == nil && !pg.removed && !pg.pri.peering.isOnlyPeered()
 }
 
 // IsClean reports whether the PG is active, clean and not laggy.

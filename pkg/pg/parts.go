@@ -1,6 +1,8 @@
 package pg
 
 import (
+	"zeph/internal/erasure"
+	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -32,7 +34,8 @@ type streams interface {
 
 // search is the interface through which peering accesses recovery.
 type search interface {
-	clearUnfound() // retries unfound objects; called when a new replica appears that may have them
+	clearUnfound()            // retries unfound objects; called when a new replica appears that may have them
+	hasRecoveredActing() bool // nothing more can be recovered to the acting OSDs
 }
 
 // leaseUsers is the interface through which the lease accesses the queue of client operations.
@@ -83,6 +86,7 @@ type ordering interface {
 	isLagging(*peer) bool                         // reports whether a target has yet to store an acknowledged write
 	completeWrites()                              // completes the writes that all acting OSDs now have
 	orderWithoutClient(store.Key, *wire.SubWrite) // assigns a version to a write issued by an operator
+	storedOnActing() wire.PGVersion               // the newest entry that is durable on all acting OSDs
 }
 
 // repairs is the interface through which the scrubber accesses recovery.
@@ -96,4 +100,30 @@ type scrubs interface {
 	requestUrgentRepair()          // schedules a repair scrub on which blocked clients are waiting
 	noteDamagedCopy()              // reports corruption on a second replica, so that all objects are scrubbed
 	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
+}
+
+// shardReads is the interface through which the queue and recovery access the gatherer.
+type shardReads interface {
+	readObject(store.Key, core.Read, func(any))
+	readRanges(shardedObject, []erasure.Range, func(*gathered))
+	readShard(o shardedObject, shard uint8, columns erasure.Range, then func(*gathered))
+	waitsFor(store.Key) (Waits, bool)
+}
+
+// losses is the interface through which the gatherer accesses recovery.
+type losses interface {
+	markUndecodable(k store.Key, need wire.PGVersion, corrupt bool)
+}
+
+// witnessing is the interface through which the settler accesses peering.
+type witnessing interface {
+	isActive() bool
+	unheard() []osdmap.OSDID // OSDs that may have shards of the writes in doubt
+	askUnheard()
+	wouldShortenLog() bool // the replies that have arrived since peering call for undoing writes
+}
+
+// starter is the interface through which the settler accesses the history.
+type starter interface {
+	isStartKnownToActing() bool
 }

@@ -62,8 +62,10 @@ type authority struct {
 	osd       osdmap.OSDID
 	info      wire.PGInfo
 	log       pglog
-	requested time.Duration // when the log was last requested
-	haveLog   bool          // the whole log has been received
+	end       wire.PGVersion // erasure-coded pools: where the log is to end; see chooseEnd
+	settled   wire.PGVersion // erasure-coded pools: the newest version that any replica knows to be settled
+	requested time.Duration  // when the log was last requested
+	haveLog   bool           // the whole log has been received
 }
 
 // advance takes peering as far as it can go. It is called on every tick and after each event that may unblock it.
@@ -80,6 +82,7 @@ func (p *peering) advance() {
 		case activating:
 			p.awaitActivation()
 		case active:
+			p.renumberDuplicates()
 			p.reviewActing()
 		}
 		if p.phase == before {
@@ -156,7 +159,7 @@ func (p *peering) chooseAuthority() {
 		return
 	}
 	p.blocked, p.why = nil, ""
-	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
+	p.auth = authority{osd: auth.osd, info: *auth.info, end: auth.info.LastUpdate, settled: auth.info.Settled, requested: never}
 	want := p.chooseActing(auth)
 	if !p.isActingSet(want) {
 		p.becomeTarget(want, auth)
@@ -238,7 +241,7 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 		waiting = append(waiting, q.id)
 		if p.shouldRepeat(q.infoRequested) {
 			q.infoRequested = p.now.Mono
-			p.group.sendTo(q.id, wire.Control, wire.TypePGQuery, &wire.PGQuery{}, nil)
+			p.group.sendTo(q.id, wire.Control, wire.TypePGQuery, &wire.PGQuery{K: uint8(p.pool.K)}, nil)
 		}
 	}
 	return waiting
@@ -259,7 +262,7 @@ func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 // handleNotify handles a replica's info, which is either a reply to a query or a stray's unsolicited announcement.
 func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	q := p.group.addPeer(id)
-	if q == nil {
+	if q == nil || uint32(n.K) != p.pool.K { // an older release would take an erasure-coded PG for a replicated one
 		return
 	}
 	p.bounds.merge(n.Bounds)
@@ -270,6 +273,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 		p.recovery.clearUnfound()
 	}
 	q.info, q.hasNoCopy = &n.Info, n.None
+	q.shard = n.Info.Shard
 	p.advance()
 }
 
@@ -283,6 +287,9 @@ func (p *peering) fetchLog() {
 		a.log, a.haveLog = p.own.log, true
 	}
 	if a.haveLog {
+		if p.isErasure() {
+			a.log = a.log.upTo(a.end)
+		}
 		if _, ok := common(&p.own.log, &a.log); !ok {
 			p.noteDisjoint(p.cfg.OSD)
 			p.setPhase(getInfo)
@@ -297,7 +304,7 @@ func (p *peering) fetchLog() {
 		if len(a.log.entries) > 0 {
 			after = a.log.head()
 		}
-		p.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, &wire.PGQuery{Log: true, After: after}, nil)
+		p.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, &wire.PGQuery{Log: true, After: after, K: uint8(p.pool.K)}, nil)
 	}
 }
 

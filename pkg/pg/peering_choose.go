@@ -32,6 +32,9 @@ func (p *peering) copies() []candidate {
 
 // authoritative returns the replica with the authoritative log (5.5), or false if there is none.
 func (p *peering) authoritative() (candidate, bool) {
+	if p.isErasure() {
+		return p.authoritativeShard()
+	}
 	all := p.copies()
 	minLES := p.own.info.HistoryLES
 	for _, c := range all {
@@ -115,6 +118,9 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
 		preferred = acting
 	}
+	if len(p.withoutDuplicates(up)) < len(up) { // a member of the up set has yet to get another shard number
+		preferred = acting
+	}
 	tieBreak := func(id osdmap.OSDID) int {
 		if slices.Contains(preferred, id) {
 			return 0
@@ -124,11 +130,15 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	ranked := slices.SortedStableFunc(slices.Values(able), func(a, b osdmap.OSDID) int {
 		return cmp.Or(cmp.Compare(p.cost(a, auth), p.cost(b, auth)), tieBreak(a)-tieBreak(b))
 	})
+	ranked = p.withoutDuplicates(ranked)
 	best := ranked[:min(len(ranked), int(p.iv.Size))]
 
 	first := auth.osd
 	if len(up) > 0 && slices.Contains(best, up[0]) {
 		first = up[0]
+	}
+	if !slices.Contains(best, first) && p.isErasure() {
+		first = best[0] // another OSD may act with the authoritative replica's shard number
 	}
 	if !slices.Contains(best, first) {
 		best = best[:len(best)-1] // make room for the primary

@@ -21,6 +21,8 @@ type primary struct {
 	queue    queue
 	recovery recovery
 	scrub    scrubber
+	gather   gatherer
+	settler  settler
 
 	counted bool // the store's object count has been read with no objects missing, so it is complete
 }
@@ -28,13 +30,15 @@ type primary struct {
 // newPrimary returns a fully wired primary that is ready to start a round of peering.
 func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64) *primary {
 	h := own.host
-	g := &group{host: h, own: own, round: round}
+	g := &group{host: h, own: own, round: round, inDoubt: h.isErasure()}
 	p := &primary{host: h, own: own, group: g}
 	p.peering = peering{host: h, own: own, group: g, bounds: bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery}
 	p.lease = lease{host: h, group: g, clients: &p.queue, lastUse: h.now.Mono}
 	p.history = history{host: h, own: own, group: g}
-	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, pg)
-	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub)
+	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, &p.gather, pg)
+	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub, &p.gather)
+	p.gather = gatherer{host: h, own: own, group: g, recovery: &p.recovery, scrub: &p.scrub}
+	p.settler = settler{host: h, own: own, group: g, peering: &p.peering, history: &p.history, recovery: &p.recovery, writes: &p.queue.writer}
 	p.scrub = scrubber{
 		host: h, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
 		reservations: newReservations(g, forScrub),
@@ -86,11 +90,15 @@ func (p *primary) afterEvent() {
 		p.lease.renew()
 	}
 	p.peering.awaitOlderLeases()
+	if p.isErasure() && p.peering.isActive() {
+		p.settler.proceed()
+	}
 	p.queue.afterEvent()
 	if p.peering.isActive() {
 		p.recovery.proceed()
 		p.history.proceed(p.peering.clean())
 	}
+	p.gather.afterEvent()
 }
 
 // tick resends every unanswered request. A late tick only delays the resend (16.2).
@@ -100,6 +108,8 @@ func (p *primary) tick() {
 	p.queue.writer.completeWrites()
 	p.peering.advance()
 	p.peering.sendActivations()
+	p.settler.tick()
+	p.gather.tick()
 	p.recovery.tick()
 	p.readStats()
 	p.queue.runAll()
@@ -111,13 +121,13 @@ func (p *primary) due() time.Duration {
 	if !p.isIdle() {
 		return 0
 	}
-	return min(p.lease.due(), p.statsDue(), p.scrub.due())
+	return min(p.lease.due(), p.statsDue(), p.scrub.due(), p.settler.due())
 }
 
 // isIdle reports whether the primary has nothing to do but renew its lease: no operation is waiting, no message needs
 // resending, nothing is missing, all members have the latest history, and no older lease is still valid.
 func (p *primary) isIdle() bool {
-	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() {
+	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() || !p.gather.isIdle() {
 		return false
 	}
 	for _, q := range p.group.peers {
@@ -139,4 +149,5 @@ func (p *primary) stop(reason *wire.Error) {
 	p.queue.dropClients(reason)
 	p.recovery.failCommands(reason)
 	p.queue.writer.clearAllUnacked()
+	p.gather.stop()
 }

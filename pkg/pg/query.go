@@ -55,6 +55,9 @@ type QueryInfo struct {
 	Inconsistent     uint64       `json:"inconsistent,omitempty"` // inconsistent objects found by the last scrub
 	ResultsKept      int          `json:"results_kept,omitempty"`
 	ResultsForgotten string       `json:"results_forgotten_upto,omitempty"`
+
+	Shard   uint8  `json:"shard,omitempty"`   // the replica's shard number in an erasure-coded pool
+	Settled string `json:"settled,omitempty"` // the writes up to this version can no longer be undone
 }
 
 // QueryInterval is a past interval.
@@ -144,6 +147,9 @@ func queryInfo(info *wire.PGInfo) *QueryInfo {
 		LEC: info.LEC, Created: info.Created, Missing: info.Missing, Incomplete: info.Incomplete, Damaged: info.Damaged,
 		Objects: info.Objects, Bytes: info.Bytes,
 		ScrubMS: info.Scrubbed, DeepMS: info.DeepScrubbed, Inconsistent: info.Inconsistent,
+	}
+	if info.Shard != 0 {
+		q.Shard, q.Settled = info.Shard, info.Settled.String()
 	}
 	if info.Incomplete && info.Cursor != (wire.Cursor{}) {
 		q.Cursor = fmt.Sprintf("%08x:%s", info.Cursor.Hash, info.Cursor.Name)

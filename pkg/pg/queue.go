@@ -20,6 +20,7 @@ type queue struct {
 	peering  progress
 	lease    readLease
 	recovery healing
+	gather   shardReads
 
 	writer writer
 	lister lister
@@ -32,9 +33,9 @@ type queue struct {
 }
 
 // init wires the queue, its writer and its lister to the primary's other parts.
-func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker, pg restarter) {
+func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker, gather shardReads, pg restarter) {
 	*qu = queue{
-		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery,
+		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, gather: gather,
 		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, pg: pg},
 		lister:  lister{host: g.host, own: g.own, group: g, queue: qu},
 		byAsker: map[wire.Asker]*operation{}, objects: map[store.Key]*object{},
@@ -71,6 +72,7 @@ type operation struct {
 	done     bool // every request in requests has been answered
 	traced   *traced
 	sections []*io.SectionReader // the rest of the reply's bulk data; see core.Reply
+	encoding *encoding           // nil unless this is a write to an erasure-coded pool
 }
 
 // handleWrite adds a client write to its object's queue.
@@ -169,7 +171,7 @@ func (qu *queue) start(o *object, op *operation) bool {
 	case qu.own.missing.has(o.key):
 		qu.recovery.demand(o.key)
 		return false
-	case qu.recovery.isRepairing(o.key):
+	case qu.recovery.isRepairing(o.key), qu.recovery.isUnfound(o.key):
 		return false
 	}
 	if op.read != nil {
@@ -205,7 +207,7 @@ func (qu *queue) load(o *object) {
 	if removes {
 		pool = new(qu.pool) // a copy, because the read runs on another goroutine
 	}
-	qu.read(func(r store.Reader) any {
+	qu.gather.readObject(k, core.Read{Do: func(r store.Reader) any {
 		p, err := project(r, k)
 		if removes && isCorruptRecord(err) {
 			p.misplaced = findMisplaced(r, span, pool, k)
@@ -215,16 +217,17 @@ func (qu *queue) load(o *object) {
 			got.resolved, got.err = p.resolve(r, k, compared, bulk)
 		}
 		return got
-	}, func(res any) {
-		got := res.(loaded)
+	}}, func(res any) {
+		got, ok := res.(loaded)
 		if len(o.queue) > 0 {
 			qu.hasRead(o.queue[0].traced)
 		}
 		o.loading = false
-		if got.err == nil {
+		if ok && got.err == nil {
 			got.err = qu.group.checkAgainstLog(k, got.p.version)
 		}
 		switch {
+		case !ok: // the shards that the write compares could not be read
 		case got.err == nil:
 			o.proj, o.known = got.p, true
 			if got.resolved != nil {

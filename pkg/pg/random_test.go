@@ -18,7 +18,20 @@ var random = flag.Int("random", 30, "how many random scripts are played")
 func TestRandom(t *testing.T) {
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := newChaos(t, uint64(seed))
+			c := newChaos(t, uint64(seed), 3, "size=3 min=2")
+			c.run(100)
+			c.finish()
+		})
+	}
+}
+
+// TestRandomErasure is like TestRandom for erasure-coded pools. Its words are long enough to fill several stripes.
+func TestRandomErasure(t *testing.T) {
+	for seed := range *random {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			code := []struct{ k, size, minSize int }{{2, 3, 2}, {2, 4, 3}, {4, 6, 5}}[seed%3]
+			c := newChaos(t, uint64(seed), code.size, fmt.Sprintf("k=%d size=%d min=%d raw=%s", code.k, code.size, code.minSize,
+				"0,1,2,3,4,5"[:2*code.size-1]))
 			c.run(100)
 			c.finish()
 		})
@@ -31,6 +44,7 @@ type chaos struct {
 	w       *world
 	rand    *core.Rand
 	lines   []string
+	size    int // of the pool
 	words   int
 	open    map[string]string // commands still awaiting a final reply, keyed by the word that they append
 	acked   map[string]bool
@@ -38,13 +52,13 @@ type chaos struct {
 	rotten  bool // a replica may still be corrupt
 }
 
-func newChaos(t *testing.T, seed uint64) *chaos {
+func newChaos(t *testing.T, seed uint64, size int, pool string) *chaos {
 	c := &chaos{
 		t: t, w: &world{t: t}, rand: core.RandFor(seed, "chaos"), open: map[string]string{}, acked: map[string]bool{},
-		objects: []string{"a", "b", "c", "d", "e", "f"},
+		objects: []string{"a", "b", "c", "d", "e", "f"}, size: size,
 	}
 	logs := []string{"2", "10", "1000"}[c.rand.IntN(3)]
-	c.do("cluster 5 size=3 min=2 batch=2 push=50 log=%s", logs)
+	c.do("cluster %d %s batch=2 push=50 log=%s", size+2, pool, logs)
 	return c
 }
 
@@ -96,7 +110,7 @@ func (c *chaos) run(steps int) {
 		case n < 80:
 			c.up()
 		case n < 84:
-			c.do("map raw %s", c.three())
+			c.do("map raw %s", c.raw())
 		case n < 88:
 			a, b := c.osd().id, c.osd().id
 			if a != b {
@@ -151,7 +165,7 @@ func (c *chaos) slow() {
 		case 1:
 			c.up()
 		case 2:
-			c.do("map raw %s", c.three())
+			c.do("map raw %s", c.raw())
 		default:
 			c.append()
 		}
@@ -170,6 +184,9 @@ func (c *chaos) lastCommand() string {
 func (c *chaos) append() {
 	c.words++
 	word := fmt.Sprintf("<%d>", c.words)
+	if c.w.isErasure() {
+		word += fmt.Sprintf("*1,.*%d", c.rand.IntN(6000))
+	}
 	c.open[word] = fmt.Sprintf("append c%d %s %s id=%d", c.words%3, c.objects[c.rand.IntN(len(c.objects))], word, c.words)
 	c.do("%s", c.open[word])
 }
@@ -186,13 +203,14 @@ func (c *chaos) resend() {
 	}
 }
 
-func (c *chaos) three() string {
-	ids := []int{0, 1, 2, 3, 4}
+// raw returns a random CRUSH mapping.
+func (c *chaos) raw() string {
+	ids := strings.Split("01234567"[:len(c.w.osds)], "")
 	for i := range ids {
 		j := i + c.rand.IntN(len(ids)-i)
 		ids[i], ids[j] = ids[j], ids[i]
 	}
-	return fmt.Sprintf("%d,%d,%d", ids[0], ids[1], ids[2])
+	return strings.Join(ids[:c.size], ",")
 }
 
 // down marks an OSD down. It may have crashed, or only be partitioned from the monitors.
@@ -263,18 +281,22 @@ func (c *chaos) finish() {
 	}
 	c.do("until clean 10s")
 	c.do("compare")
-	if last := c.lines[len(c.lines)-1]; !strings.Contains(last, "3 equal copies") {
+	if last := c.lines[len(c.lines)-1]; !strings.Contains(last, "3 equal copies") &&
+		!strings.Contains(last, fmt.Sprint(c.size, " matching shards")) {
 		c.fail("copies differ")
 	}
 	all := ""
 	for _, name := range c.objects {
 		data, _, err := c.w.primary().store.Read(nil, c.w.key(name), 0, 1<<20)
+		if err == nil && c.w.isErasure() {
+			data, err = c.w.decode(c.w.view(c.w.newest().Epoch()).Mapping.Acting, c.w.key(name))
+		}
 		if err == nil {
 			all += string(data)
 		}
 	}
 	for word := range c.acked {
-		if n := strings.Count(all, word); n != 1 {
+		if n := strings.Count(all, string(expand(word))); n != 1 {
 			c.fail("%s exists %d times", word, n)
 		}
 	}

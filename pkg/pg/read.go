@@ -22,21 +22,21 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 	do := func(r store.Reader) any { return readSteps(r, k, steps, bulk, verifies) }
 	op.traced.waited(qu.now)
 	qu.measure(op.traced)
-	qu.readWith(core.Read{Do: do, Client: true}, func(res any) {
-		a := res.(*readAnswer)
+	qu.gather.readObject(k, core.Read{Do: do, Client: true}, func(res any) {
+		a, ok := res.(*readAnswer)
 		o.readers--
 		qu.hasRead(op.traced)
-		if a.err == nil {
+		if ok && a.err == nil {
 			a.err = qu.group.checkAgainstLog(k, a.reply.Version)
 		}
 		switch {
-		case a.err == nil:
+		case ok && a.err == nil:
 			qu.counts.readOps++
 			qu.counts.readBytes += uint64(len(a.bulk)) + a.located
 			a.reply.Times = op.traced.result(qu.now)
 			op.sections = a.sections
 			qu.endOp(op, &a.reply, a.bulk, nil)
-		case qu.handleReadError(k, a.err):
+		case !ok || qu.handleReadError(k, a.err):
 			op.started = false
 			o.queue = append([]*operation{op}, o.queue...) // retry after the repair
 		default:

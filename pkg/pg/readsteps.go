@@ -98,7 +98,7 @@ func project(r store.Reader, k store.Key) (projected, error) {
 	}
 	return projected{
 		exists: true, size: info.Size, version: wire.PGVersion(info.Version), modified: info.Modified,
-		attrs: attrs, rows: info.OmapRows,
+		attrs: attrs, rows: info.OmapRows, omapBytes: info.OmapBytes,
 	}, nil
 }
 

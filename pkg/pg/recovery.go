@@ -20,6 +20,7 @@ type recovery struct {
 	clients traffic
 	writes  ordering
 	scrub   scrubs
+	gather  shardReads
 
 	reservations reservations
 	pace         pace
@@ -40,9 +41,9 @@ type recovery struct {
 }
 
 // init wires recovery and its backfill to the primary's other parts.
-func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs) {
+func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs, gather shardReads) {
 	*rec = recovery{
-		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub,
+		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub, gather: gather,
 		reservations: newReservations(g, forRecovery), pace: pace{host: g.host},
 		backfill: backfill{host: g.host, own: g.own, group: g, clients: clients, recovery: rec},
 	}
@@ -60,6 +61,7 @@ type transfer struct {
 	round        uint64         // distinguishes this transfer from earlier ones with the same object and destination
 	current      part           // the part in flight
 	next         part           // the next part to transfer
+	partBytes    int            // erasure-coded pools: the most data in one part
 	bytes        uint64         // bytes sent so far
 	growth       uint64         // bytes of store space needed by the last part pushed
 	began        time.Duration  // when the transfer started
@@ -179,7 +181,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 		}
 		return
 	}
-	if rec.now.Mono < rec.pushNotBefore[k] {
+	if rec.now.Mono < rec.pushNotBefore[k] || rec.isUnfound(k) {
 		return
 	}
 	for _, q := range rec.group.members() {

@@ -67,12 +67,17 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.damaged = true // treat any error as corruption; if the store has failed, the OSD exits anyway
 		return got
 	}
-	for _, row := range rows {
-		got.rows = append(got.rows, wire.Pair{Name: row.Key, Value: row.Value})
-		got.next.row = store.AfterRow(row.Key)
-	}
-	got.last = !more
+	got.addRows(rows, more)
 	return got
+}
+
+// addRows adds a page of the omap to the part. The part is the last one unless more entries follow.
+func (g *partRead) addRows(rows []store.Row, more bool) {
+	for _, row := range rows {
+		g.rows = append(g.rows, wire.Pair{Name: row.Key, Value: row.Value})
+		g.next.row = store.AfterRow(row.Key)
+	}
+	g.last = !more
 }
 
 // check interprets the result of a store read. It sets g.absent or g.damaged if the needed version could not be read,

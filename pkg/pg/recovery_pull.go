@@ -29,11 +29,8 @@ func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 // other parts.
 func (rec *recovery) checkOwnCopy(tr *transfer) {
 	k := tr.key
-	rec.read(func(r store.Reader) any {
-		info, err := r.Stat(k)
-		return err == nil && wire.PGVersion(info.Version) == tr.need
-	}, func(res any) {
-		tr.keepOwn = res.(bool)
+	rec.read(func(r store.Reader) any { return statShard(r, k) }, func(res any) {
+		tr.keepOwn = res.(storedShard).is(tr.need, rec.own.info.Shard)
 		rec.pull(tr)
 	})
 }
@@ -73,15 +70,15 @@ func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 
 // readOwnPart reads a part from the local replica. It is the fallback when no other replica has an intact copy.
 func (rec *recovery) readOwnPart(tr *transfer) {
-	k, need, at, max := tr.key, tr.need, tr.current, rec.settings.PushBytes
-	rec.read(func(r store.Reader) any { return readPart(r, k, need, at, max) }, func(res any) {
+	k, need, at := tr.key, tr.need, tr.current
+	rec.read(rec.partReader(k, need, at), func(res any) {
 		if tr.current != at || tr.from != rec.cfg.OSD {
 			return
 		}
 		got := res.(*partRead)
 		push := &wire.PGPush{Object: objectOf(k), Version: need, Part: at.number, Absent: got.absent, Damaged: got.damaged}
 		got.fill(push)
-		rec.storePart(tr, push, got.data)
+		rec.withData(tr, push, got.data, func(data []byte) { rec.storePart(tr, push, data) })
 	})
 }
 
@@ -97,7 +94,7 @@ func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []by
 		return
 	}
 	tr.awaitsAnswer = false
-	rec.storePart(tr, p, bulk)
+	rec.withData(tr, p, bulk, func(data []byte) { rec.storePart(tr, p, data) })
 }
 
 // storePart stores a pulled part and requests the next one. If the source reports that the part is corrupt, storePart
@@ -120,7 +117,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		return
 	}
 	var t store.Txn
-	if id != rec.cfg.OSD {
+	if id != rec.cfg.OSD || rec.isErasure() { // a shard's data may have been decoded from other OSDs
 		if growth := partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
 			rec.endTransfer(tr) // a later transfer will overwrite the parts stored so far
 			rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull
@@ -132,7 +129,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pace.spend(len(bulk))
 		rec.counts.recovered += uint64(len(bulk))
 		tr.bytes += uint64(len(bulk))
-		addPart(&t, k, p, bulk, tr.keepOwn)
+		rec.own.addPart(&t, k, p, bulk, tr.keepOwn)
 	}
 	if !p.Last {
 		tr.current = part{p.Part + 1, p.Offset + uint64(len(bulk)), p.NextRow}

@@ -23,9 +23,8 @@ func (rec *recovery) push(tr *transfer) {
 		rec.pushDelete(tr)
 		return
 	}
-	k, need, at, max := tr.key, tr.need, tr.current, rec.settings.PushBytes
-	rec.read(func(r store.Reader) any { return readPart(r, k, need, at, max) }, func(res any) {
-		tr.reading = false
+	at := tr.current
+	rec.read(rec.partReader(tr.key, tr.need, at), func(res any) {
 		got := res.(*partRead)
 		if got.absent || got.damaged || got.truncated {
 			rec.cannotPush(tr, got)
@@ -33,8 +32,10 @@ func (rec *recovery) push(tr *transfer) {
 		}
 		push := &wire.PGPush{Part: at.number}
 		got.fill(push)
-		tr.next = got.next
-		rec.sendPush(tr, push, got.data)
+		rec.withData(tr, push, got.data, func(data []byte) {
+			tr.reading, tr.next = false, part{got.next.number, at.offset + uint64(len(data)), got.next.row}
+			rec.sendPush(tr, push, data)
+		})
 	})
 }
 

@@ -22,6 +22,8 @@ type incoming struct {
 	round    uint64 // see transfer.round; pushes from a lower round are stale and ignored
 	nextPart uint64 // number of the next expected part
 	done     bool   // all parts have arrived
+	checked  bool   // see checkShard
+	over     bool   // the parts overwrite the stored shard instead of replacing it
 }
 
 // handlePull replies to a pull with one part of an object that the primary is missing.
@@ -30,15 +32,15 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
 	// If this replica is itself missing the object at some other version, reply that the object is absent. If it is
 	// missing the requested version, try the read anyway, because the object may still be in the store and be only
-	// partly corrupt.
-	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need {
+	// partly corrupt. A shard stays in the store while a newer version is missing, so it is always worth reading.
+	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need && !rr.isErasure() {
 		push.Absent = true
 		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, nil)
 		return
 	}
-	at, max := part{p.Part, p.Offset, p.Row}, rr.settings.PushBytes
+	read := rr.partReader(k, p.Need, part{p.Part, p.Offset, p.Row})
 	rr.afterDurable(func() {
-		rr.read(func(r store.Reader) any { return readPart(r, k, p.Need, at, max) }, func(res any) {
+		rr.read(read, func(res any) {
 			got := res.(*partRead)
 			got.fill(push)
 			push.Absent, push.Damaged = got.absent, got.damaged
@@ -81,13 +83,15 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		return
 	case p.Part > in.nextPart:
 		return // an earlier part was lost
+	case rr.checkShard(k, in, p, bulk):
+		return
 	}
 	in.nextPart++
 	var t store.Txn
 	if p.Delete {
 		t.Remove(k)
 	} else {
-		addPart(&t, k, p, bulk, false)
+		rr.own.addPart(&t, k, p, bulk, in.over)
 	}
 	if !p.Last {
 		rr.submit(&t, sendAck)

@@ -19,10 +19,12 @@ type replica struct {
 
 	activated     bool          // the transaction that activates this replica has been submitted to the store
 	round         uint64        // peering round of the activation
+	newestRound   uint64        // erasure-coded pools: the newest round that the primary has used; see enterRound
 	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
 	lastAnnounced time.Duration // when this replica, as a stray, last announced itself to the primary
 
 	writer        subWriter
+	reader        subReader
 	recovery      recoveryReplica
 	scrub         scrubReplica
 	recoveryGrant grant
@@ -34,6 +36,7 @@ func newReplica(own *localCopy, bounds *leaseBounds) *replica {
 	h := own.host
 	rep := &replica{host: h, own: own, bounds: bounds}
 	rep.writer = subWriter{host: h, own: own, scrub: &rep.scrub}
+	rep.reader = subReader{host: h, own: own}
 	rep.recovery = recoveryReplica{host: h, own: own}
 	rep.scrub = scrubReplica{host: h, own: own, recovery: &rep.recovery}
 	rep.recoveryGrant = grant{host: h, policy: forRecovery}
@@ -51,6 +54,10 @@ func (rep *replica) handle(r core.Received, round uint64) {
 	case *wire.PGHistory:
 		rep.handleHistory(body)
 	case *wire.PGPull: // the primary pulls from strays too
+		if rep.isErasure() && !rep.activated {
+			rep.own.uncover(rep.keyOf(body.Object), body.Need, func() { rep.recovery.handlePull(body) })
+			return
+		}
 		rep.recovery.handlePull(body)
 	default:
 		if rep.activated && round == rep.round {
@@ -124,13 +131,18 @@ func (rep *replica) announce() {
 
 // sendNotify sends this replica's info to the primary. Round 0 marks an unsolicited announcement.
 func (rep *replica) sendNotify(round uint64) {
-	rep.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: rep.own.describe(), Bounds: rep.bounds.remaining()}, nil)
+	rep.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{
+		Info: rep.own.describe(), Bounds: rep.bounds.remaining(), K: uint8(rep.pool.K),
+	}, nil)
 }
 
 // handleQuery sends the primary this replica's info or log, after waiting for all submitted transactions to become
 // durable. Without that wait, a partitioned former primary could still receive acknowledgements for writes that the new
 // primary does not know about (5.2).
 func (rep *replica) handleQuery(q *wire.PGQuery) {
+	if uint32(q.K) != rep.pool.K { // the primary runs an older release, and takes the PG for a replicated one
+		return
+	}
 	rep.afterDurable(func() {
 		if !q.Log {
 			rep.sendNotify(q.Round)
@@ -165,6 +177,7 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	}
 	var t store.Txn
 	auth := &pglog{tail: a.Since, entries: a.Entries}
+	ownHead := rep.own.log.head()
 	rep.own.mergeHistory(&a.Info)
 	switch {
 	case a.Restart:
@@ -173,6 +186,7 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: rep.own.describe()}, nil)
 		return
 	}
+	rep.own.activateShard(&t, a.Shard, a.Info.Settled, ownHead, a.Target)
 	rep.own.info.LES = rep.iv.First
 	rep.own.confirm()
 	rep.own.putInfo(&t)
@@ -186,6 +200,10 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 
 // ackActivation acknowledges the activation once it is durable.
 func (rep *replica) ackActivation(round uint64) {
+	rep.own.checkUndone(func() { rep.sendActivated(round) })
+}
+
+func (rep *replica) sendActivated(round uint64) {
 	info, list, lease := rep.own.describe(), rep.own.missing.list(), rep.lease
 	rep.afterDurable(func() {
 		s := rep.ownSpace()
@@ -203,12 +221,16 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 	}
 	newer := h.HistoryLES > rep.own.info.HistoryLES || h.LEC > rep.own.info.LEC || h.Cleared > rep.own.info.Cleared
 	compared := h.Scrubbed > rep.own.info.Scrubbed && h.Inconsistent == 0
-	if newer || h.Scrubbed > rep.own.info.Scrubbed || h.DeepScrubbed > rep.own.info.DeepScrubbed {
+	if newer || !rep.own.isSettled(h.Settled) || h.Scrubbed > rep.own.info.Scrubbed || h.DeepScrubbed > rep.own.info.DeepScrubbed {
 		rep.own.mergeHistory(&wire.PGInfo{
 			HistoryLES: h.HistoryLES, LEC: h.LEC, Cleared: h.Cleared,
 			Scrubbed: h.Scrubbed, DeepScrubbed: h.DeepScrubbed, Inconsistent: h.Inconsistent,
 		})
 		var t store.Txn
+		rep.own.settle(&t, h.Settled)
+		if h.HistoryLES >= rep.iv.First {
+			rep.own.forgetOwnHead()
+		}
 		if compared {
 			rep.own.clearUnsure(&t)
 		}
@@ -217,7 +239,7 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 	}
 	ack := wire.PGHistoryAck{
 		HistoryLES: rep.own.info.HistoryLES, LEC: rep.own.info.LEC, Cleared: rep.own.info.Cleared,
-		Scrubbed: rep.own.info.Scrubbed, DeepScrubbed: rep.own.info.DeepScrubbed,
+		Scrubbed: rep.own.info.Scrubbed, DeepScrubbed: rep.own.info.DeepScrubbed, Settled: rep.own.info.Settled,
 	}
 	rep.afterDurable(func() { rep.send(rep.iv.Primary, wire.Control, wire.TypePGHistoryAck, h.Round, &ack, nil) })
 }

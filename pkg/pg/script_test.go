@@ -15,7 +15,7 @@ import (
 //
 //	cluster N [size=3] [min=2] [raw=0,1,2] [log=1000] [lease=800ms] [batch=32] [push=BYTES] [scrub=24h] [deep=168h]
 //	                     starts a new cluster: N OSDs, all up, with the PG on those of raw. log is the number of log
-//	                     entries to keep
+//	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //
@@ -26,6 +26,7 @@ import (
 //	map upthru 0         sets up_thru of osd.0 to the newest epoch before this one
 //	map lost 0           marks osd.0 lost (it must be down); "map purge 0" removes it
 //	map size 3, min 2    changes the pool; "map lease 5s" changes its lease duration
+//	map split            splits the PG; the script follows the half that keeps its id
 //	map remove           removes the pool
 //	map nothing          makes an epoch without changes; "map flag norecover" and "map unflag norecover" change flags
 //	auto upthru off      the monitor does not record up_thru by itself; also "auto temp off", and "on" for both
@@ -48,6 +49,7 @@ import (
 //	rot 0 NAME key       flips a bit in the key of the object's record, so that it seems to be another object's and
 //	                     does not match its checksum
 //	rot 0 pg             corrupts the PG's record, which the next incarnation finds
+//	lie 0 NAME           changes a byte of an object on osd.0, but keeps its checksums valid
 //	clock 0 +10000       makes osd.0's clock faster, by parts per million
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
@@ -78,6 +80,9 @@ import (
 //	swap c1 OBJ KEY OLD NEW  sets an omap key if it has the value OLD
 //	replace c1 OBJ OLD NEW   writes an object if its data starts with OLD
 //	touch c1 OBJ MS      sets the modification time
+//	writeat c1 OBJ OFFSET TEXT …  writes at each offset, in one request. A text such as a*4K,b*10 stands for runs of bytes
+//	truncate c1 OBJ SIZE; zero c1 OBJ OFFSET LENGTH; readat c1 OBJ OFFSET LENGTH
+//	bigkeys c1 OBJ N     sets N omap entries of 64 KiB each
 //	read c1 OBJ [to=0] [epoch=E]
 //	stat c1 OBJ; list c1; xattr c1 OBJ; omap c1 OBJ KEY VALUE; omapget c1 OBJ
 //
@@ -85,7 +90,8 @@ import (
 //
 //	wait 300ms           lets time pass in steps of 50ms, with a tick in each
 //	until clean [10s]    waits until the PG is active+clean; also "until active", or any other state of the primary
-//	compare              compares all acting replicas byte for byte
+//	compare              compares all acting replicas byte for byte, or checks the parity of their shards
+//	shards               shows each OSD's shard number, objects and kept writes
 //	show 0 log|info|missing|lacking|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
 //	ask COMMAND          sends a command to the primary: "ask pg unfound delete"
 func TestScripts(t *testing.T) {

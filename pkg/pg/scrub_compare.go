@@ -44,7 +44,7 @@ func (s *scrubber) compareCopies(k store.Key) {
 		o, there := c.objects[k]
 		wrong := WrongCopy{OSD: c.osd}
 		switch {
-		case deleted && !there, !deleted && there && o.Version == want && len(o.Damage) == 0:
+		case deleted && !there, !deleted && there && o.Version == want && len(o.Damage) == 0 && o.Shard == s.group.shardOf(c.osd):
 			in.Right = append(in.Right, c.osd)
 			right = append(right, o)
 			continue
@@ -54,24 +54,37 @@ func (s *scrubber) compareCopies(k store.Key) {
 			wrong.What = "missing"
 		case len(o.Damage) > 0:
 			wrong.What, wrong.Offset, wrong.Length = o.Damage[0].Part+" damaged", o.Damage[0].Offset, o.Damage[0].Length
+		case o.Version == want:
+			wrong.What = fmt.Sprintf("has shard %d instead of %d", o.Shard, s.group.shardOf(c.osd))
 		default:
 			wrong.What = fmt.Sprintf("has version %v", o.Version)
 		}
 		in.Wrong = append(in.Wrong, wrong)
 	}
-	if len(in.Wrong) == 0 && equalObjects(right) {
+	mismatch := s.checkParity(&in)
+	if len(in.Wrong) == 0 && equalObjects(right) && in.Why == "" {
 		return
 	}
+	order := func() {
+		for _, w := range in.Wrong {
+			s.orders = append(s.orders, &repairOrder{osd: w.OSD, key: k, need: want, delete: deleted, discard: w.OSD == mismatch, sent: never})
+		}
+	}
+	sharded := s.isErasure() && !deleted && !want.IsZero()
 	switch {
-	case len(right) == 0 && !makeWholeTogether(s.copies, k, want) && (!deleted || s.iv.Size > 1): // see 8.6
+	case in.Why != "":
+	case sharded && !s.canDecode(k, want):
+		// A repair makes the object unfound, so that recovery tries the strays and an operator can delete it.
+		if in.Why = "too few shards are intact"; s.repair {
+			order()
+		}
+	case !sharded && len(right) == 0 && !makeWholeTogether(s.copies, k, want) && (!deleted || s.iv.Size > 1): // see 8.6
 		in.Why, in.lost = "no replica is intact", true
 	case !equalObjects(right):
 		in.Why = "replicas of the same version differ, although all checksums are correct"
 	case s.repair:
 		in.Repaired = true
-		for _, w := range in.Wrong {
-			s.orders = append(s.orders, &repairOrder{osd: w.OSD, key: k, need: want, delete: deleted, sent: never})
-		}
+		order()
 	}
 	s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(in.Wrong), "why", in.Why)
 	s.found = append(s.found, in)
@@ -196,6 +209,7 @@ func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
 	objects := make([]wire.PGScrubObj, 0, len(items))
 	for _, it := range items {
 		o := wire.PGScrubObj{Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size, Rows: it.Info.OmapRows}
+		o.Shard = it.Info.Shard
 		if it.Damaged {
 			o.Damage = []wire.PGDamage{{Part: store.PartObject.String()}}
 		} else if deep {
@@ -206,6 +220,9 @@ func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
 			o.Attrs, o.Data, o.Omap = v.Attrs, v.Data, v.Omap
 			for _, d := range v.Damage {
 				o.Damage = append(o.Damage, wire.PGDamage{Part: d.Part.String(), Offset: d.Off, Length: d.Len})
+			}
+			if o.Shard != 0 {
+				foldShard(r, it.Key, &o)
 			}
 		} else {
 			attrs, _, err := r.Attrs(it.Key)

@@ -11,11 +11,12 @@ import (
 
 // repairOrder is the primary's instruction to a replica to repair one bad object.
 type repairOrder struct {
-	osd    osdmap.OSDID
-	key    store.Key
-	need   wire.PGVersion // version that the replica should have
-	delete bool           // the replica should not have the object
-	sent   time.Duration
+	osd     osdmap.OSDID
+	key     store.Key
+	need    wire.PGVersion // version that the replica should have
+	delete  bool           // the replica should not have the object
+	discard bool           // the replica's shard is wrong despite valid checksums
+	sent    time.Duration
 }
 
 // orderRepairs tells the replicas with bad objects to mark them missing, so that recovery replaces them. The chunk
@@ -23,7 +24,7 @@ type repairOrder struct {
 func (s *scrubber) orderRepairs() {
 	for _, o := range slices.Clone(s.orders) {
 		if o.osd == s.cfg.OSD {
-			s.own.applyRepair(o.key, o.need, o.delete)
+			s.own.applyRepair(o.key, o.need, o.delete, o.discard)
 			if !o.delete {
 				s.clients.invalidate(o.key)
 			}
@@ -33,7 +34,7 @@ func (s *scrubber) orderRepairs() {
 		if s.now.Mono >= o.sent+2*s.settings.Repeat {
 			o.sent = s.now.Mono
 			s.group.sendTo(o.osd, wire.Control, wire.TypePGRepair, &wire.PGRepair{
-				Chunk: s.chunk, Object: objectOf(o.key), Need: o.need, Delete: o.delete,
+				Chunk: s.chunk, Object: objectOf(o.key), Need: o.need, Delete: o.delete, Discard: o.discard,
 			}, nil)
 		}
 	}

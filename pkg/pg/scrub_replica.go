@@ -47,7 +47,7 @@ func (s *scrubReplica) handleRepair(q *wire.PGRepair) {
 			s.repairs = map[store.Key]bool{}
 		}
 		s.repairs[k] = true
-		s.own.applyRepair(k, q.Need, q.Delete)
+		s.own.applyRepair(k, q.Need, q.Delete, q.Discard)
 		if !q.Delete {
 			s.recovery.dropIncoming(k)
 		}

@@ -19,6 +19,11 @@ type Config struct {
 	Space *SpaceTracker // shared by all PGs of the OSD; if nil, the PG creates its own
 	Rare  core.Rare     // counts rare states in simulations; may be nil
 
+	Gather *GatherMemory // shared by all PGs of the OSD; if nil, the PG creates its own
+	// Buffer returns n bytes with undefined contents for the shards of a write. The PG releases them with core.Recycle.
+	// If Buffer is nil, the PG allocates them.
+	Buffer func(n int) []byte
+
 	UncleanStops uint64 // how many times this OSD's store was reopened without a clean shutdown (5.12)
 
 	Settings

@@ -98,7 +98,7 @@ func (p *primary) states() states {
 func (p *primary) activeStates() states {
 	var s states
 	switch {
-	case p.iv.isBelowMinSize():
+	case p.peering.isOnlyPeered():
 	case !p.peering.serving():
 		s = sWait
 	case p.lease.isLaggy(p.now.Mono):

@@ -36,7 +36,13 @@ func (pg *PG) Stat() wire.PGStat {
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
 	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
 	if s.Objects > 0 {
-		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects)
+		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects) / max(1, uint64(pg.pool.K))
+	}
+	if pg.isErasure() {
+		s.InDoubt = uint64(len(pg.pri.group.doubts))
+		for _, id := range s.Acting {
+			s.Shards = append(s.Shards, uint32(pg.pri.group.shardOf(id)))
+		}
 	}
 	if s.Degraded+s.Misplaced > 0 {
 		s.Cause = pg.cause

@@ -130,9 +130,10 @@ func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteR
 // version. The primary is wrong if the log records a version other than prior, or if the log has no entry for the
 // object and the stored version is newer than prior.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
+	shard := sw.own.info.Shard
 	stat := func(r store.Reader) any {
 		info, err := r.Stat(k)
-		if errors.Is(err, store.ErrNotFound) {
+		if errors.Is(err, store.ErrNotFound) || err == nil && info.Shard != shard { // another shard is of no use
 			return storedVersion{}
 		}
 		return storedVersion{wire.PGVersion(info.Version), err}

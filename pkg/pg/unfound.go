@@ -14,19 +14,25 @@ import (
 
 // lostObject describes an unfound object.
 type lostObject struct {
-	damaged bool // the object has replicas, but none is intact
+	need    wire.PGVersion
+	damaged bool // the object has replicas, but too few are intact
 }
 
 // markUnfound records that no reachable OSD has an object. Operations on the object block (5.10).
 func (rec *recovery) markUnfound(tr *transfer) {
 	rec.endTransfer(tr)
+	rec.markUndecodable(tr.key, tr.need, len(tr.damagedAt) > 0)
+}
+
+// markUndecodable marks an object as unfound. In an erasure-coded pool the primary may have its own shard of it (23.16).
+func (rec *recovery) markUndecodable(k store.Key, need wire.PGVersion, corrupt bool) {
 	if rec.unfound == nil {
 		rec.unfound = map[store.Key]lostObject{}
 	}
-	rec.unfound[tr.key] = lostObject{damaged: len(tr.damagedAt) > 0}
+	rec.unfound[k] = lostObject{need: need, damaged: corrupt}
 	rec.sometimes("pg finds no copy of an object")
-	rec.logWarn("pg object unfound", "object", tr.key.String(), "version", tr.need.String())
-	rec.clients.runKey(tr.key)
+	rec.logWarn("pg object unfound", "object", k.String(), "version", need.String())
+	rec.clients.runKey(k)
 }
 
 // clearUnfound makes recovery search for unfound objects again, because another replica has appeared.
@@ -51,8 +57,8 @@ func (rec *recovery) listUnfound(to core.Request) {
 	u := status.Unfound{PG: rec.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(rec.iv.Acting)), ToAsk: notNil(rec.mayHaveUnfound())}
 	for _, k := range sortedKeys(rec.unfound) {
 		m := rec.own.missing.need[k]
-		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: m.Need.String()}
-		if !m.Have.IsZero() && m.Have != m.Need {
+		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: rec.unfound[k].need.String()}
+		if !m.Have.IsZero() && m.Have != m.Need && !rec.isErasure() {
 			one.Prior = m.Have.String()
 		}
 		u.Objects = append(u.Objects, one)
@@ -107,12 +113,17 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 			// does not record that key, so no write can address the object.
 			continue
 		}
+		if rec.isErasure() && rec.backfill.locks(k) { // the target is about to record the object as missing
+			continue
+		}
 		do(k)
 		delete(rec.unfound, k)
 		names = append(names, k.String())
 	}
 	text := fmt.Sprintf("pg %v: %s %s", rec.cfg.PG, units.CountText(len(names), "object"), what)
-	if left := len(rec.unfound); left > 0 {
+	if left := len(rec.unfound); left > 0 && rec.isErasure() {
+		text += fmt.Sprintf("; %d left, try again once backfill has passed them", left)
+	} else if left > 0 {
 		text += fmt.Sprintf("; %d left without an older version here", left)
 	}
 	rec.answerJSON(to, text, names)
@@ -125,7 +136,7 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	var since osdmap.Epoch
 	for i, k := range sortedKeys(rec.unfound) {
-		if e := rec.own.missing.need[k].Need.Epoch; i == 0 || e < since {
+		if e := rec.unfound[k].need.Epoch; i == 0 || e < since {
 			since = e
 		}
 	}
@@ -171,7 +182,7 @@ func (rec *recovery) revertLost(k store.Key) {
 // lostWrite builds a write with no steps for a missing object.
 func (rec *recovery) lostWrite(k store.Key) *wire.SubWrite {
 	return &wire.SubWrite{
-		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: rec.own.missing.need[k].Need,
+		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: rec.unfound[k].need,
 	}
 }
 

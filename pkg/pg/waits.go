@@ -27,6 +27,8 @@ func (pg *PG) WaitsFor(r core.Request, now core.Time) Waits {
 
 func (pg *PG) waitsFor(r core.Request) Waits {
 	switch {
+	case pg.rep != nil && pg.rep.reader.isReading(r):
+		return ownDisk
 	case pg.rep != nil:
 		return pg.rep.writer.waitsFor(r)
 	case pg.pri != nil:
@@ -78,6 +80,9 @@ var ownDisk = Waits{Text: "for its own disk"}
 func (qu *queue) operationWaitsFor(o *operation) Waits {
 	if o.started && o.write != nil {
 		return qu.writer.writeWaitsFor(o)
+	}
+	if w, waits := qu.gather.waitsFor(o.key); waits {
+		return w
 	}
 	if o.started {
 		return ownDisk

@@ -17,13 +17,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-var thePG = osdmap.PGID{Pool: 1}
+var thePG, theChild = osdmap.PGID{Pool: 1}, osdmap.PGID{Pool: 1, Seed: 1}
 
 // world is a simulated cluster with one PG, controlled by a script. Events happen in the order in which they were
 // caused.
 type world struct {
 	t     *testing.T
 	set   Settings
+	k     int // number of data shards; 0 for a replicated pool
 	now   time.Duration
 	osds  []*testOSD
 	maps  []*osdmap.Map // by epoch
@@ -88,6 +89,8 @@ func (w *world) begin(args []string) {
 			size = number
 		case "min":
 			minSize = number
+		case "k":
+			w.k = number
 		case "raw":
 			w.raw = w.ids(value)
 		case "log":
@@ -137,6 +140,9 @@ func (w *world) begin(args []string) {
 		ID: 1, Name: "p", Type: osdmap.Replicated, Size: uint32(size), MinSize: uint32(minSize), PGNum: 1, PGPNum: 1,
 		ObjectHash: osdmap.HashRJenkins, ReadLeaseMS: uint32(lease.Milliseconds()),
 	}}
+	if w.isErasure() {
+		c.Pools[0].Type, c.Pools[0].K, c.Pools[0].Profile, c.Pools[0].Rule = osdmap.Erasure, uint32(w.k), "code", 1
+	}
 	w.commit(c)
 }
 
@@ -148,6 +154,8 @@ func scriptCrush(n int) *crush.Map {
 		Rules: []crush.Rule{{ID: 0, Name: "replicated", Type: crush.Replicated, MinSize: 1, MaxSize: 10, Steps: []crush.Step{
 			{Op: crush.OpTake, Arg1: -1}, {Op: crush.OpChooseleafFirstn, Arg2: 0}, {Op: crush.OpEmit}}}},
 	}
+	m.Rules = append(m.Rules, crush.Rule{ID: 1, Name: "erasure", Type: crush.Erasure, MinSize: 1, MaxSize: 10, Steps: []crush.Step{
+		{Op: crush.OpTake, Arg1: -1}, {Op: crush.OpChooseleafIndep}, {Op: crush.OpEmit}}})
 	for i := range n {
 		m.Devices = append(m.Devices, crush.Device{ID: crush.ItemID(i), Name: fmt.Sprintf("osd.%d", i)})
 		m.Buckets[0].Items = append(m.Buckets[0].Items, crush.Item{ID: crush.ItemID(i), Weight: crush.One})
@@ -171,7 +179,7 @@ func (w *world) commit(c *osdmap.Change) {
 		if last.HasPG(thePG) {
 			b = pg.intervalOf(w.view(last.Epoch()))
 		}
-		if !sameInterval(&a, &b) {
+		if !sameInterval(&a, &b) || m.HasPG(theChild) != last.HasPG(theChild) {
 			w.first = m.Epoch()
 		}
 	}
@@ -220,6 +228,10 @@ func (w *world) giveMaps(o *testOSD) {
 		o.epoch++
 		v := w.view(o.epoch)
 		if o.pg != nil {
+			// The script follows only the half that keeps the PG's id.
+			if before, _ := w.maps[o.epoch-1].Pool(1); before.PGNum == 1 && v.Map.HasPG(theChild) {
+				o.queue = append(o.queue, Split{Child: New(Config{PG: theChild})})
+			}
 			o.queue = append(o.queue, NewMap{v})
 			continue
 		}
@@ -353,6 +365,8 @@ func (w *world) carryOut(o *testOSD, effects []core.Effect) {
 			}
 		case core.Read:
 			o.queue = append(o.queue, core.ReadDone{Token: e.Token, Result: e.Do(o.store)})
+		case core.Continue:
+			o.queue = append(o.queue, e)
 		case core.Send:
 			w.net.send(o, e, nil)
 		case core.Call:
@@ -521,15 +535,18 @@ func (w *world) compare() {
 	for i, id := range acting {
 		var b strings.Builder
 		o := w.osds[id]
-		from, to := store.SpanOf(thePG, 1).Bounds()
-		items, _, err := o.store.List(from, to, 0)
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		items := w.objectsOn(o)
 		for _, it := range items {
 			v, err := o.store.Verify(it.Key)
 			if err != nil || len(v.Damage) > 0 {
 				w.printf("osd.%d: %v: damaged %v", id, it.Key, err)
+			}
+			if w.isErasure() {
+				if _, err := w.decode(acting, it.Key); err != nil {
+					w.printf("%v", err)
+					return
+				}
+				it.Info.Shard, v.Data = 0, 0
 			}
 			fmt.Fprintf(&b, "%v %v %x %x %x\n", it.Key, it.Info, v.Data, v.Attrs, v.Omap)
 		}
@@ -543,6 +560,10 @@ func (w *world) compare() {
 			w.printf("osd.%d and osd.%d differ:\n%s\n%s", acting[0], id, first, b.String())
 			return
 		}
+	}
+	if w.isErasure() {
+		w.printf("%d matching shards: %d objects", len(acting), objects)
+		return
 	}
 	w.printf("%d equal copies: %d objects", len(acting), objects)
 }

@@ -12,6 +12,7 @@ func (e *PGEntry) AppendCBOR(b []byte) []byte {
 	m.asker(5, e.Asker)
 	m.unlessZero(6, uint64(e.Code))
 	m.intUnlessZero(7, int64(e.Modified))
+	m.versionUnlessZero(8, e.Settled)
 	return m.b
 }
 
@@ -37,6 +38,8 @@ func (e *PGEntry) scan(b []byte) bool {
 			e.Code = scanUint[Code](&s)
 		case 7:
 			e.Modified = osdmap.UnixMilli(s.int())
+		case 8:
+			e.Settled = s.version()
 		default:
 			s.decline()
 		}

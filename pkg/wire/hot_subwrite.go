@@ -28,6 +28,8 @@ type SubWrite struct {
 	// All acting replicas have stored all writes up to this version.
 	Complete  PGVersion `cbor:"17,keyasint,omitzero"`
 	MayRefuse bool      `cbor:"18,keyasint,omitzero"` // the primary understands AckRefused
+	// In an erasure-coded pool, the writes up to this version can no longer be undone.
+	Settled PGVersion `cbor:"19,keyasint,omitzero"`
 }
 
 // SubWriteReply acknowledges a SubWrite, or reports that earlier writes are missing.
@@ -91,6 +93,7 @@ func (w *SubWrite) AppendCBOR(b []byte) []byte {
 	m.versionUnlessZero(16, w.Trim)
 	m.versionUnlessZero(17, w.Complete)
 	m.ifTrue(18, w.MayRefuse)
+	m.versionUnlessZero(19, w.Settled)
 	return m.b
 }
 
@@ -138,6 +141,8 @@ func (w *SubWrite) scanField(s *scanner, key uint64) {
 		w.Complete = s.version()
 	case 18:
 		w.MayRefuse = s.bool()
+	case 19:
+		w.Settled = s.version()
 	default:
 		s.decline()
 	}

@@ -81,6 +81,11 @@ type PGInfo struct {
 	Shard uint8 `cbor:"27,keyasint,omitzero"`
 	// Settled is the newest version that no peering can undo, as far as this replica knows. Erasure-coded pools only.
 	Settled PGVersion `cbor:"28,keyasint,omitzero"`
+	// Adopted is true if peering extended this shard's log with unsettled entries, and the PG has not served since.
+	Adopted bool      `cbor:"29,keyasint,omitzero"`
+	OwnHead PGVersion `cbor:"30,keyasint,omitzero"` // if Adopted: where the log ended before it was extended
+	// Held is the version up to which this shard has the data of every unsettled write. Set only in messages.
+	Held PGVersion `cbor:"31,keyasint,omitzero"`
 }
 
 // PGBound is an upper bound on how much longer an OSD incarnation may hold a read lease.
@@ -105,6 +110,7 @@ type PGEntry struct {
 	Asker    Asker            `cbor:"5,keyasint"`
 	Code     Code             `cbor:"6,keyasint,omitzero"` // result for the client; 0: success
 	Modified osdmap.UnixMilli `cbor:"7,keyasint,omitzero"` // in milliseconds since 1970
+	Settled  PGVersion        `cbor:"8,keyasint,omitzero"` // erasure-coded pools: the settled version at this write
 }
 
 // PGDup is the result of a request whose log entry was trimmed.
@@ -123,4 +129,6 @@ type PGMissing struct {
 	Need   PGVersion `cbor:"2,keyasint"`           // version that the replica should have
 	Delete bool      `cbor:"3,keyasint,omitzero"`  // the object should not exist
 	Have   PGVersion `cbor:"4,keyasint,omitempty"` // version that the replica has, for display
+	// The store may already be right, because a write to this shard was undone. The flag is persisted but never sent.
+	Unchecked bool `cbor:"5,keyasint,omitzero"`
 }

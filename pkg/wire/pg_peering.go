@@ -7,6 +7,7 @@ type PGQuery struct {
 	PGHead
 	Log   bool      `cbor:"5,keyasint,omitzero"` // also request the log
 	After PGVersion `cbor:"6,keyasint,omitzero"` // requests log entries after this version
+	K     uint8     `cbor:"7,keyasint,omitzero"` // the pool's number of data shards; 0: the sender takes it for replicated
 }
 
 // PGNotify carries a replica's info, in reply to a PGQuery. Stray replicas also send it unsolicited, with Round set to
@@ -16,6 +17,7 @@ type PGNotify struct {
 	Info   PGInfo    `cbor:"5,keyasint"`
 	None   bool      `cbor:"6,keyasint,omitzero"` // the OSD has no replica
 	Bounds []PGBound `cbor:"7,keyasint,omitempty"`
+	K      uint8     `cbor:"8,keyasint,omitzero"` // as in PGQuery
 }
 
 // PGLog carries a replica's log, in reply to a query.
@@ -42,7 +44,8 @@ type PGActivate struct {
 	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` // time limits on read leases from earlier intervals
 	Lease   PGLease   `cbor:"12,keyasint,omitempty"` // the interval's first lease request
 	// Full is true if Entries is the whole log, in which case the replica must find the last common entry itself.
-	Full bool `cbor:"13,keyasint,omitzero"`
+	Full  bool  `cbor:"13,keyasint,omitzero"`
+	Shard uint8 `cbor:"14,keyasint,omitzero"` // the replica's shard number in an erasure-coded pool
 }
 
 // PGActivated acknowledges a PGActivate once the replica has stored the change.
@@ -97,6 +100,8 @@ type PGHistory struct {
 	Scrubbed     uint64 `cbor:"8,keyasint,omitzero"`  // time of the last scrub, in milliseconds since 1970
 	DeepScrubbed uint64 `cbor:"9,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
 	Inconsistent uint64 `cbor:"10,keyasint,omitzero"` // number of inconsistent objects
+
+	Settled PGVersion `cbor:"11,keyasint,omitzero"` // as in SubWrite, for when no write follows
 }
 
 // PGHistoryAck acknowledges that a replica has stored a PGHistory.
@@ -108,6 +113,8 @@ type PGHistoryAck struct {
 
 	Scrubbed     uint64 `cbor:"8,keyasint,omitzero"`
 	DeepScrubbed uint64 `cbor:"9,keyasint,omitzero"`
+
+	Settled PGVersion `cbor:"10,keyasint,omitzero"`
 }
 
 // PGRemove tells a stray replica that it is no longer needed and may be deleted.

@@ -112,6 +112,7 @@ type PGScanObj struct {
 	Object  PGObject  `cbor:"1,keyasint"`
 	Version PGVersion `cbor:"2,keyasint,omitzero"`
 	Size    uint64    `cbor:"3,keyasint,omitzero"`
+	Shard   uint8     `cbor:"4,keyasint,omitzero"` // shard number stored with the object; 0 in a replicated pool
 }
 
 // PGCursor advances a target's backfill cursor once the target has stored every object in a batch.
@@ -120,6 +121,13 @@ type PGCursor struct {
 	Batch uint64 `cbor:"5,keyasint"`
 	To    Cursor `cbor:"6,keyasint,omitzero"`
 	Done  bool   `cbor:"7,keyasint,omitzero"` // backfill has finished, so the replica is complete
+	// Unfound lists the objects of the batch that an erasure-coded PG could not decode. The target is missing them.
+	Unfound *PGUnfound `cbor:"8,keyasint,omitempty"`
+}
+
+// PGUnfound is a list of unfound objects.
+type PGUnfound struct {
+	Objects []PGMissing `cbor:"1,keyasint"`
 }
 
 // PGCursorAck confirms that the target has stored the new cursor.

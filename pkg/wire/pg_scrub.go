@@ -24,11 +24,13 @@ type PGScrubObj struct {
 	Object  PGObject   `cbor:"1,keyasint"`
 	Version PGVersion  `cbor:"2,keyasint,omitzero"`
 	Size    uint64     `cbor:"3,keyasint,omitzero"`
-	Rows    uint64     `cbor:"4,keyasint,omitzero"`  // number of omap entries
-	Attrs   uint32     `cbor:"5,keyasint,omitzero"`  // CRC-32C of the attributes
-	Data    uint32     `cbor:"6,keyasint,omitzero"`  // CRC-32C of the data; only in deep scrubs
-	Omap    uint32     `cbor:"7,keyasint,omitzero"`  // CRC-32C of the omap; only in deep scrubs
-	Damage  []PGDamage `cbor:"8,keyasint,omitempty"` // parts that fail their checksum
+	Rows    uint64     `cbor:"4,keyasint,omitzero"`   // number of omap entries
+	Attrs   uint32     `cbor:"5,keyasint,omitzero"`   // CRC-32C of the attributes
+	Data    uint32     `cbor:"6,keyasint,omitzero"`   // CRC-32C of the data; only in deep scrubs
+	Omap    uint32     `cbor:"7,keyasint,omitzero"`   // CRC-32C of the omap; only in deep scrubs
+	Damage  []PGDamage `cbor:"8,keyasint,omitempty"`  // parts that fail their checksum
+	Shard   uint8      `cbor:"9,keyasint,omitzero"`   // shard number stored with the object; 0 in a replicated pool
+	Fold    []byte     `cbor:"10,keyasint,omitempty"` // weighted sum of a shard's blocks; only in deep scrubs
 }
 
 // PGDamage is a part of an object that fails its checksum.
@@ -46,6 +48,8 @@ type PGRepair struct {
 	Object PGObject  `cbor:"6,keyasint"`
 	Need   PGVersion `cbor:"7,keyasint,omitzero"` // version that the replica must record as missing
 	Delete bool      `cbor:"8,keyasint,omitzero"` // the object should not exist: the replica removes it
+	// The shard is wrong although its checksums are valid, so the replica removes it and records it as missing.
+	Discard bool `cbor:"9,keyasint,omitzero"`
 }
 
 // PGRepaired acknowledges that the replica has stored a PGRepair.

@@ -46,6 +46,8 @@ const (
 	StepScanOmap        StepOp = 26 // like list omap, but a page may have up to 65,000 entries and about offset bytes
 	StepHadOmap         StepOp = 27 // fails unless the key had this value before the request; a missing key is empty
 	StepHadData         StepOp = 28 // fails unless the zero-padded data had these bytes at the offset before the request
+
+	StepXor StepOp = 29 // XORs bytes into a parity shard at the offset; only a primary may send it, in a sub-write
 )
 
 // Uses is a set of flags that specifies which requests may contain a step and which fields the step uses.
@@ -97,6 +99,8 @@ var stepOps = []struct {
 	StepScanOmap:        {"scan omap", InRead | UsesOffset | UsesLength | UsesName | GetsBulk},
 	StepHadOmap:         {"had omap", InWrite | UsesName | UsesLength | SendsBulk},
 	StepHadData:         {"had data", InWrite | UsesOffset | UsesLength | SendsBulk},
+
+	StepXor: {"xor", UsesOffset | UsesLength | SendsBulk},
 }
 
 // Known reports whether this package defines the operation.

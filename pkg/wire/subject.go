@@ -38,6 +38,8 @@ func SubjectOf(t Type, f Flags, data []byte) (s Subject) {
 		if b.Type == TypeCommand {
 			s = SubjectOf(b.Type, 0, b.Body)
 		}
+	case *SubRead:
+		s.setObject(&b.Object)
 	case *PGPull:
 		s.setObject(&b.Object)
 	case *PGPush:

@@ -65,6 +65,7 @@ const (
 	TypePGScrubbed   Type = 68 // the checksums of a chunk of objects
 	TypePGRepair     Type = 69 // tells a replica that its copy of an object is bad
 	TypePGRepaired   Type = 70 // confirms that the replica has recorded its copy as bad
+	TypeSubRead      Type = 71 // reads a range of a shard in an erasure-coded pool
 )
 
 // row describes one message type in the types table.
@@ -126,6 +127,7 @@ var types = []row{
 	TypePGScrubbed:   {"pg scrubbed", Classes(0).With(Data), body[PGScrubbed], nil},
 	TypePGRepair:     {"pg repair", Classes(0).With(Control), body[PGRepair], nil},
 	TypePGRepaired:   {"pg repaired", Classes(0).With(Control), body[PGRepaired], nil},
+	TypeSubRead:      {"sub-read", Classes(0).With(Data).With(Bulk), body[SubRead], body[SubReadReply]},
 }
 
 func body[T any]() any { return new(T) }

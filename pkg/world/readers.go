@@ -245,6 +245,19 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, nil
 }
 
+// Extend implements core.Extender.
+func (m *meteredReader) Extend(dst []byte, n int) ([]byte, error) {
+	if !m.take(n) {
+		return dst, store.ErrBusy
+	}
+	if n < store.BlockSize || m.budget != &m.r.budgets[0] || m.buffer != nil {
+		return slices.Grow(dst, n)[:len(dst)+n], nil
+	}
+	m.buffer = buffers.Get(len(dst) + n)
+	copy(m.buffer, dst)
+	return m.buffer, nil
+}
+
 // OmapBytes implements store.OmapSizer by forwarding to the wrapped reader. Embedding store.Reader does not promote
 // this optional method.
 func (m *meteredReader) OmapBytes(k store.Key) (uint64, error) { return store.OmapBytes(m.Reader, k) }

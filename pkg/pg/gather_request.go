@@ -1,0 +1,230 @@
+package pg
+
+import (
+	"slices"
+	"time"
+
+	"zeph/internal/erasure"
+	"zeph/pkg/core"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// source is a replica that may have a shard of an object.
+type source struct {
+	peer    *peer // nil for the primary's own replica
+	shard   uint8 // the number that its shard probably has
+	trusted bool  // the replica is a member that is supposed to have the object
+}
+
+// shardRequest is a request for columns from one source.
+type shardRequest struct {
+	source
+	columns erasure.Range
+	slowAt  time.Duration // when the source starts to count as slow
+	state   requestState
+	useless bool // the source has replied that it has no shard of this version
+}
+
+type requestState uint8
+
+const (
+	requestPending requestState = iota
+	requestAnswered
+	requestFailed // the call failed, and the next tick tries again
+)
+
+// sources returns the replicas that may have a shard of an object, with the trusted ones first.
+func (ga *gatherer) sources(k store.Key) []source {
+	all := append(make([]source, 0, 1+len(ga.group.peers)), source{nil, ga.own.info.Shard, !ga.own.missing.has(k)})
+	for _, q := range ga.group.peers {
+		if q.info != nil && !q.hasNoCopy {
+			all = append(all, source{q, q.shard, q.activated && !q.missing.has(k) && !isBeyondCursor(q.info, k)})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b source) int { return boolOrder(b.trusted) - boolOrder(a.trusted) })
+	return all
+}
+
+func boolOrder(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// requestMore sends the requests that an incomplete stretch needs. It returns false if no reply can complete it.
+func (ga *gatherer) requestMore(job *gathering, s *stretch) bool {
+	s.requests = slices.DeleteFunc(s.requests, func(r *shardRequest) bool { // forget the sources that have gone down
+		return r.peer != nil && ga.group.peerOf(r.peer.id) != r.peer
+	})
+	if !s.decoding && ga.requestWanted(job, s) {
+		return true
+	}
+	if !s.decoding {
+		ga.sometimes("pg decodes a shard")
+		s.decoding = true
+	}
+	// The wanted shards come first, because they need no decoding.
+	sources := ga.sources(job.key)
+	slices.SortStableFunc(sources, func(a, b source) int {
+		return boolOrder(b.trusted && s.wants(b.shard)) - boolOrder(a.trusted && s.wants(a.shard))
+	})
+	expected := ga.expectedShards(s)
+	for _, from := range sources {
+		if expected.len() < s.K && from.shard != 0 && !expected.has(from.shard) && ga.request(job, s, from, s.hull) {
+			expected.add(from.shard)
+		}
+	}
+	if !slices.ContainsFunc(s.requests, ga.isPrompt) { // as a last resort, a replica may have another shard than expected
+		for _, from := range sources {
+			ga.request(job, s, from, s.hull)
+		}
+	}
+	return slices.ContainsFunc(s.requests, func(r *shardRequest) bool { return r.state != requestAnswered })
+}
+
+func (s *stretch) wants(shard uint8) bool {
+	return shard != 0 && int(shard) <= len(s.wanted) && s.wanted[shard-1].Len() > 0
+}
+
+// requestWanted requests the wanted columns from the replicas that hold them. It returns false if a shard has no such
+// replica, or if the replica has not delivered.
+func (ga *gatherer) requestWanted(job *gathering, s *stretch) bool {
+	if len(s.requests) > 0 {
+		for i, columns := range s.wanted {
+			isComing := func(r *shardRequest) bool { return int(r.shard) == i+1 && ga.isPrompt(r) }
+			if !slices.ContainsFunc(s.requests, isComing) && !s.CanRead(i+1, columns) {
+				return false
+			}
+		}
+		return true
+	}
+	var holders []source
+	var found shardSet
+	for _, from := range ga.sources(job.key) {
+		// Recovery also tries a stray, because copying a shard takes k times less traffic than decoding it.
+		isWorthTrying := from.trusted || job.class == wire.Bulk && from.peer != nil && !from.peer.isMember()
+		if s.wants(from.shard) && !found.has(from.shard) && isWorthTrying {
+			holders = append(holders, from)
+			found.add(from.shard)
+		}
+	}
+	for i, columns := range s.wanted {
+		if columns.Len() > 0 && !found.has(uint8(i+1)) {
+			return false
+		}
+	}
+	for _, from := range holders {
+		ga.request(job, s, from, s.wanted[from.shard-1])
+	}
+	return true
+}
+
+// isPrompt reports whether a request's reply can be expected soon.
+func (ga *gatherer) isPrompt(r *shardRequest) bool {
+	return r.state == requestPending && ga.now.Mono < r.slowAt
+}
+
+// expectedShards returns the shards whose whole hull has arrived intact, is about to arrive, or is known to be zeros
+// because it lies past the shard's end.
+func (ga *gatherer) expectedShards(s *stretch) (set shardSet) {
+	add := func(shard int, columns erasure.Range) {
+		if shard != 0 && columns.Covers(s.Clip(s.hull, shard, s.Size)) {
+			set.add(uint8(shard))
+		}
+	}
+	for shard := 1; shard <= s.K; shard++ {
+		add(shard, erasure.Range{})
+	}
+	for _, p := range s.Pieces {
+		if len(p.Corrupt) == 0 {
+			add(p.Shard, p.Range)
+		}
+	}
+	for _, r := range s.requests {
+		if ga.isPrompt(r) {
+			add(int(r.shard), r.columns)
+		}
+	}
+	return set
+}
+
+// request asks a source for columns. It returns false, and does nothing, if an earlier request makes that pointless.
+func (ga *gatherer) request(job *gathering, s *stretch, from source, columns erasure.Range) bool {
+	if slices.ContainsFunc(s.requests, func(r *shardRequest) bool {
+		isStuck := r.state != requestAnswered && !ga.isPrompt(r)
+		return r.peer == from.peer && (r.useless || isStuck || r.columns.Covers(columns))
+	}) {
+		return false
+	}
+	r := &shardRequest{source: from, columns: columns, slowAt: ga.now.Mono + job.patience(columns)}
+	s.requests = append(s.requests, r)
+	if from.peer == nil {
+		ga.readColumns(job.key, job.version, columns, job.class, func(got *columnsRead) {
+			ga.handleReply(job, s, r, &got.SubReadReply, got.data)
+		})
+		return true
+	}
+	to, _ := ga.dest(from.peer.id) // a peer is always up
+	body := &wire.SubRead{
+		PGHead: wire.PGHead{PG: wire.PG(ga.cfg.PG), Interval: ga.iv.First, Round: ga.group.round, To: to.GID},
+		Object: objectOf(job.key), Version: job.version, Offset: columns.From, Length: columns.Len(),
+	}
+	ga.call(core.Call{
+		Send:   core.Send{To: to, Class: job.class, Type: wire.TypeSubRead, Epoch: ga.Epoch(), Body: body, Reserved: job.class == wire.Data},
+		Expect: int(columns.Len()), Timeout: subWriteTimeout, Patience: 12 * subWriteTimeout,
+	}, func(a core.Answered) {
+		reply, _ := a.Body.(*wire.SubReadReply)
+		ga.handleReply(job, s, r, reply, a.Bulk)
+	})
+	return true
+}
+
+// handleReply handles the outcome of a request. reply is nil if the call failed.
+func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, reply *wire.SubReadReply, data []byte) {
+	if job.then == nil {
+		ga.recycle(data)
+		return
+	}
+	defer ga.advance(job)
+	if reply == nil {
+		r.state = requestFailed
+		return
+	}
+	r.state = requestAnswered
+	job.corrupt = job.corrupt || len(reply.Damage) > 0
+	piece := erasure.Piece{Shard: int(reply.Shard), Data: data}
+	if r.useless = piece.Shard == 0 || piece.Shard > s.Shards(); !r.useless {
+		piece.Range = s.Clip(r.columns, piece.Shard, s.Size)
+		r.useless = piece.Len() != uint64(len(data))
+	}
+	for _, d := range reply.Damage {
+		piece.Corrupt = append(piece.Corrupt, erasure.Range{From: d.Offset, To: d.Offset + d.Length})
+	}
+	if !r.useless {
+		s.Pieces = append(s.Pieces, piece)
+	}
+	if r.trusted && (r.useless || len(reply.Damage) > 0) && ga.isNewest(job.shardedObject) {
+		ga.noteBadShard(job.key, r.peer, len(reply.Damage) > 0)
+	}
+}
+
+// noteBadShard arranges a repair after a member's shard has turned out to be corrupt or absent. A nil peer means this
+// OSD. The read itself does not wait for the repair.
+func (ga *gatherer) noteBadShard(k store.Key, q *peer, corrupt bool) {
+	id, unsure := ga.cfg.OSD, ga.own.unsure
+	if q != nil {
+		id, unsure = q.id, q.info.Unsure
+	}
+	switch {
+	case q != nil && q.target: // scrubs compare only the acting set
+	case corrupt:
+		ga.counts.damaged++
+		ga.logWarn("pg found a corrupt shard", "object", k.String(), "copy", id)
+		ga.scrub.noteDamagedCopy()
+	case !unsure:
+		ga.logWarn("pg replica has lost an object or a write to it", "copy", id, "object", k.String())
+		ga.group.markUnsure(q)
+	}
+}

@@ -1,0 +1,104 @@
+package pg
+
+import (
+	"errors"
+	"slices"
+
+	"zeph/internal/erasure"
+	"zeph/pkg/core"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// readObject is like readWith, for a read that may need the data of object k. The caller must hold the object's lock.
+//
+// In an erasure-coded pool the read runs twice: first to learn which ranges it needs, and again once their shards have
+// arrived. If they cannot be collected, the callback gets nil. The caller should then put its operation back into the
+// queue, where it waits or fails like any other operation on a missing object.
+func (ga *gatherer) readObject(k store.Key, read core.Read, then func(any)) {
+	if ga.isErasure() {
+		ga.readThroughView(k, read, then)
+	} else {
+		ga.readWith(read, then)
+	}
+}
+
+func (ga *gatherer) readThroughView(k store.Key, read core.Read, then func(any)) {
+	through := func(view objectView, then func(*objectView)) {
+		ga.readWith(core.Read{Client: read.Client, Do: func(r store.Reader) any {
+			view := view
+			view.Reader = r
+			view.result = read.Do(&view)
+			return &view
+		}}, func(res any) { then(res.(*objectView)) })
+	}
+	through(objectView{}, func(first *objectView) {
+		o := shardedObject{k, wire.PGVersion(first.info.Version), first.info.Size}
+		if len(first.ranges) == 0 || !ga.isNewest(o) { // in the second case, the caller finds the store to be wrong
+			then(first.result)
+			return
+		}
+		ga.readRanges(o, first.ranges, func(got *gathered) {
+			if got.outcome != gatherComplete {
+				got.release()
+				then(nil)
+				return
+			}
+			through(objectView{info: first.info, ranges: first.ranges, objects: got.objects}, func(second *objectView) {
+				got.release()
+				if second.changed {
+					second.result = nil
+				}
+				then(second.result)
+			})
+		})
+	})
+}
+
+// objectView is a store.Reader whose Read returns an object's data rather than the local shard. Without objects, it only
+// records the ranges that are read.
+type objectView struct {
+	store.Reader
+	info    store.Info        // the object as the first run saw it
+	ranges  []erasure.Range   // the ranges that the first run read
+	objects []*erasure.Object // in the second run: the pieces for each range
+	wanted  uint64            // total length of ranges
+	changed bool              // a repair replaced the local shard between the two runs
+	result  any
+}
+
+// errChanged ends a second run whose reads differ from those of the first.
+var errChanged = errors.New("the object changed during the read")
+
+// Read implements store.Reader.
+func (v *objectView) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
+	info, err := v.Stat(k)
+	r := erasure.Range{From: off, To: off + n}.Intersect(erasure.Range{To: info.Size})
+	if err != nil || r.Len() == 0 {
+		return dst, info, err
+	}
+	if v.objects == nil {
+		if v.wanted <= store.MaxWrite { // a read that has exceeded this limit fails before it needs more
+			v.info, v.ranges, v.wanted = info, append(v.ranges, r), v.wanted+r.Len()
+		}
+		return dst, info, nil
+	}
+	at := slices.Index(v.ranges, r)
+	if v.changed = at < 0 || info.Version != v.info.Version; v.changed {
+		return dst, info, errChanged
+	}
+	from := len(dst)
+	if dst, err = extend(v.Reader, dst, int(r.Len())); err == nil {
+		v.objects[at].Read(dst[from:], r)
+	}
+	return dst, info, err
+}
+
+// extend lengthens dst by n bytes with undefined contents. A daemon's reader takes them from its memory budget, just as
+// it does for data from the store.
+func extend(r store.Reader, dst []byte, n int) ([]byte, error) {
+	if metered, ok := r.(core.Extender); ok {
+		return metered.Extend(dst, n)
+	}
+	return slices.Grow(dst, n)[:len(dst)+n], nil
+}

@@ -1,0 +1,156 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// In an erasure-coded pool the longest log cannot simply win, because its last writes may be on too few shards to be
+// decoded. Peering instead decides where the log ends, and the members undo the writes after that (23.7, 23.8).
+
+// isCandidate reports whether a shard's log is guaranteed to have every write that a client has seen. The logs of all
+// candidates are prefixes of one history, because no write is accepted before history.les is raised.
+func isCandidate(info *wire.PGInfo, historyLES osdmap.Epoch) bool {
+	return !info.Incomplete && info.LES >= historyLES
+}
+
+// authoritativeShard is authoritative for an erasure-coded pool. In the returned info, LastUpdate is where the log is to
+// end, and Settled is the newest version that is known to be settled.
+func (p *peering) authoritativeShard() (best candidate, ok bool) {
+	var candidates []candidate
+	var settled wire.PGVersion
+	for _, c := range p.copies() {
+		settled = later(settled, c.info.Settled)
+		if isCandidate(c.info, p.own.info.HistoryLES) {
+			candidates = append(candidates, c)
+		}
+	}
+	end := p.chooseEnd(candidates, settled)
+	for _, c := range candidates {
+		if c.info.LastUpdate.Compare(end) < 0 {
+			continue
+		}
+		info := *c.info
+		info.LastUpdate, info.Settled = end, earlier(settled, end)
+		if c.info = &info; best.info == nil || p.isBetter(c, best) {
+			best = c
+		}
+	}
+	return best, best.info != nil
+}
+
+// chooseEnd returns the version at which the authoritative log ends. A write is undone if a candidate's log proves that
+// it was never acknowledged, unless it is settled or already on enough shards.
+func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire.PGVersion {
+	var longest wire.PGVersion
+	for _, c := range candidates {
+		longest = later(longest, c.info.LastUpdate)
+	}
+	end := longest
+	var suspect []wire.PGVersion // where the logs end that a faulty disk may have shortened
+	for _, c := range candidates {
+		switch info := c.info; {
+		case info.Adopted:
+			suspect = append(suspect, earlier(info.OwnHead, info.LastUpdate))
+		case info.Unconfirmed || info.Unsure:
+			suspect = append(suspect, info.LastUpdate)
+		default:
+			end = earlier(end, info.LastUpdate)
+		}
+	}
+	slices.SortFunc(suspect, wire.PGVersion.Compare)
+	// As in 5.12, only one disk is assumed to be faulty, so it takes two suspect logs to prove anything (23.18).
+	if len(suspect) > 1 {
+		end = earlier(end, suspect[1])
+	}
+	// If all members have replied and a write is on fewer than k of them, keeping it could only make its object unfound.
+	if len(suspect) > 0 && len(p.unheard()) == 0 {
+		end = earlier(end, later(suspect[0], heldBy(candidates, p.code().K)))
+	}
+	floor := later(settled, heldBy(candidates, max(int(p.iv.MinSize), p.code().K+1)))
+	return earlier(longest, later(end, floor))
+}
+
+// heldBy returns the newest version up to which n distinct shards hold every unsettled write.
+func heldBy(candidates []candidate, n int) wire.PGVersion {
+	var shards shardSet
+	for _, c := range slices.SortedStableFunc(slices.Values(candidates), func(a, b candidate) int {
+		return b.info.Held.Compare(a.info.Held)
+	}) {
+		if shards.add(c.info.Shard); shards.len() == n {
+			return c.info.Held
+		}
+	}
+	return wire.PGVersion{}
+}
+
+// unheard returns the OSDs that may have shards of the writes in doubt, but have neither replied nor been marked lost.
+func (p *peering) unheard() []osdmap.OSDID {
+	var ids []osdmap.OSDID
+	for _, iv := range p.neededIntervals() {
+		for _, m := range iv.Acting {
+			if replied, _ := p.group.replyOf(m); !replied && !isLost(p.m, m, iv.First) && !slices.Contains(ids, m.OSD) {
+				ids = append(ids, m.OSD)
+			}
+		}
+	}
+	return ids
+}
+
+// askUnheard queries the unheard OSDs that have come up since peering. Those without a replica would not announce
+// themselves.
+func (p *peering) askUnheard() {
+	for _, id := range p.unheard() {
+		p.group.addPeer(id)
+	}
+	p.requestInfos()
+}
+
+// wouldShortenLog reports whether peering would now undo entries that it has kept, because more replicas have replied
+// or were marked lost.
+func (p *peering) wouldShortenLog() bool {
+	auth, ok := p.authoritativeShard()
+	return ok && auth.info.LastUpdate.Compare(p.own.log.head()) < 0
+}
+
+// before returns the version of the entry that precedes version v in the log, or the log's tail.
+func (l *pglog) before(v wire.PGVersion) wire.PGVersion {
+	return (&pglog{l.tail, l.entries[:l.after(wire.PGVersion{Epoch: v.Epoch, Seq: v.Seq - 1})]}).head()
+}
+
+// upTo returns the log without its entries after version v.
+func (l *pglog) upTo(v wire.PGVersion) pglog {
+	cut := pglog{l.tail, slices.Clip(l.entries[:l.after(v)])}
+	if cut.head() != v && l.has(v) { // a split removed the entry for v, so a marker takes its place (21.3)
+		cut.entries = append(cut.entries, wire.PGEntry{Version: v})
+	}
+	return cut
+}
+
+// peerAgain starts a new round of peering in the same interval, with every replica that the old round knew (23.11).
+func (pg *PG) peerAgain() {
+	pg.sometimes("pg peers again to undo writes in doubt")
+	old := pg.pri.group
+	pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
+	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, old.round+1)
+	for _, q := range old.peers {
+		pg.pri.group.addPeer(q.id)
+	}
+	pg.pri.peering.advance()
+}
+
+// enterRound makes a shard that is not the primary follow the primary into a new round of peering, in which it is
+// activated again. It returns false for a message from an earlier round.
+func (pg *PG) enterRound(round uint64) bool {
+	if !pg.isErasure() {
+		return true
+	}
+	if round > pg.rep.newestRound && pg.rep.activated {
+		pg.stop(wire.Interrupted.Errorf("pg %v is peering again", pg.cfg.PG))
+		pg.rep = newReplica(&pg.own, &pg.bounds)
+	}
+	pg.rep.newestRound = max(pg.rep.newestRound, round)
+	return round == pg.rep.newestRound
+}

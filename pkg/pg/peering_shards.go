@@ -1,0 +1,131 @@
+package pg
+
+import (
+	"math/bits"
+	"slices"
+
+	"zeph/pkg/osdmap"
+)
+
+// A shard number belongs to an OSD's replica of the PG, not to a position in the acting set. The primary assigns the
+// numbers when it activates the members (23.1 to 23.3).
+
+// shardSet is a set of shard numbers.
+type shardSet uint64
+
+func (s shardSet) has(shard uint8) bool { return shard != 0 && s>>shard&1 == 1 }
+
+func (s *shardSet) add(shard uint8) { *s = (*s | 1<<shard) &^ 1 } // 0 is not a shard number
+
+func (s shardSet) len() int { return bits.OnesCount64(uint64(s)) }
+
+// shardOf returns an OSD's shard number, or 0 if it has none.
+func (g *group) shardOf(id osdmap.OSDID) uint8 {
+	if id == g.cfg.OSD {
+		return g.own.info.Shard
+	}
+	if q := g.peerOf(id); q != nil {
+		return q.shard
+	}
+	return 0
+}
+
+// shardsOf returns the shard numbers of the OSDs that satisfy a predicate.
+func (p *peering) shardsOf(counts func(osdmap.OSDID) bool) (set shardSet) {
+	if counts(p.cfg.OSD) {
+		set.add(p.own.info.Shard)
+	}
+	for _, q := range p.group.peers {
+		if counts(q.id) {
+			set.add(q.shard)
+		}
+	}
+	return set
+}
+
+// withoutDuplicates returns the OSDs without those whose shard number an earlier one has, because two replicas with the
+// same number count as one shard.
+func (p *peering) withoutDuplicates(ids []osdmap.OSDID) []osdmap.OSDID {
+	var seen shardSet
+	return slices.DeleteFunc(slices.Clone(ids), func(id osdmap.OSDID) bool {
+		defer seen.add(p.group.shardOf(id))
+		return seen.has(p.group.shardOf(id))
+	})
+}
+
+// freeShard returns the lowest number that is not taken. If possible, it avoids the numbers of the up set, and then
+// those of all complete replicas, so that the new shard adds redundancy.
+func (p *peering) freeShard(taken shardSet) uint8 {
+	up := taken | p.shardsOf(p.iv.isUp)
+	for _, avoid := range []shardSet{up | p.shardsOf(p.isComplete), up, taken} {
+		if shard := bits.TrailingZeros64(^uint64(avoid | 1)); shard <= int(p.iv.Size) {
+			return uint8(shard)
+		}
+	}
+	panic("pg: more members than shards")
+}
+
+// isComplete reports whether an OSD is known to have a replica that needs no backfill.
+func (p *peering) isComplete(id osdmap.OSDID) bool {
+	if id == p.cfg.OSD {
+		return !p.own.info.Incomplete
+	}
+	q := p.group.peerOf(id)
+	return q != nil && q.info != nil && !q.info.Incomplete
+}
+
+// numberActing gives each acting OSD that has no shard number an unused one.
+func (p *peering) numberActing() {
+	if !p.isErasure() {
+		return
+	}
+	for _, m := range p.iv.Acting {
+		if p.group.shardOf(m.OSD) != 0 {
+			continue
+		}
+		if shard := p.freeShard(p.shardsOf(p.iv.isActing)); m.OSD == p.cfg.OSD {
+			p.own.info.Shard = shard
+		} else {
+			p.group.peerOf(m.OSD).shard = shard
+		}
+	}
+}
+
+// numberTarget gives a backfill target a number that no other member of the up set has. It returns false if that would
+// discard a complete replica, which may have shards that the acting set is missing; see renumberDuplicates.
+func (p *peering) numberTarget(q *peer) bool {
+	if !p.isErasure() {
+		return true
+	}
+	taken := p.shardsOf(func(id osdmap.OSDID) bool {
+		other := p.group.peerOf(id)
+		precedes := p.iv.isActing(id) || other != nil && other.isMember() || q.info.Incomplete && p.isComplete(id)
+		return id != q.id && p.iv.isUp(id) && precedes
+	})
+	switch {
+	case taken.has(q.shard) && !q.info.Incomplete:
+		p.sometimes("pg has two members with the same shard number")
+		return false
+	case taken.has(q.shard) || q.shard == 0:
+		q.shard = p.freeShard(taken)
+	}
+	return true
+}
+
+// renumberDuplicates activates the members of the up set that numberTarget held back, once the acting set no longer
+// needs their shards. They get new numbers and are backfilled from scratch. This does not wait for the PG to serve,
+// because it may need them to reach min_size.
+func (p *peering) renumberDuplicates() {
+	if !p.isErasure() {
+		return
+	}
+	for _, q := range p.group.peers {
+		if q.isMember() || !p.iv.isUp(q.id) || !p.recovery.hasRecoveredActing() {
+			continue
+		}
+		q.target, q.shard = true, p.freeShard(p.shardsOf(p.iv.isUp))
+		p.logInfo("pg gives a replica another shard number", "osd", q.id, "shard", q.shard)
+		p.prepareActivation(q)
+		p.sendActivations()
+	}
+}

@@ -1,0 +1,173 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/internal/erasure"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// In an erasure-coded pool, pulls and pushes take the attributes and omap from one replica, as usual. The primary adds
+// the data, which it copies or decodes from the other shards (23.15). Each part carries the next range of the receiver's
+// shard and the next page of the omap.
+
+// partReader returns a function that reads a part of an object. For a shard, it leaves out the data.
+func (h *host) partReader(k store.Key, need wire.PGVersion, at part) func(store.Reader) any {
+	if h.isErasure() {
+		return func(r store.Reader) any { return readMetadata(r, k, need, at) }
+	}
+	max := h.settings.PushBytes
+	return func(r store.Reader) any { return readPart(r, k, need, at, max) }
+}
+
+// readMetadata is like readPart, but reads no data.
+func readMetadata(r store.Reader, k store.Key, need wire.PGVersion, at part) *partRead {
+	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
+	rows, more, rowsErr := readRows(r, k, at.row)
+	attrs, info, err := r.Attrs(k) // last, so that the version check covers the omap too
+	if got.check(info, err, need); got.absent || got.damaged {
+		return got
+	}
+	if rowsErr != nil {
+		return &partRead{damaged: true}
+	}
+	for _, a := range attrs {
+		if at.number == 0 {
+			got.attrs = append(got.attrs, wire.Pair{Name: a.Name, Value: a.Value})
+		}
+	}
+	got.addRows(rows, more)
+	return got
+}
+
+// doubtfulPartBytes is the size of a part for an object in doubt. It is as large as a message allows, because only a
+// push that consists of one part can be undone (23.19).
+const doubtfulPartBytes = store.MaxWrite - 2*store.MaxPageBytes
+
+// withData completes a part whose metadata is in p and passes its data to then. In a replicated pool, the data is
+// already in bulk.
+func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then func(data []byte)) {
+	if !rec.isErasure() || p.Absent || p.Damaged {
+		then(bulk)
+		return
+	}
+	code, shard := rec.code(), rec.own.info.Shard
+	if tr.to != nil {
+		shard = tr.to.shard
+	}
+	if tr.partBytes == 0 { // fixed for the transfer, because a part must be the same when it is sent again
+		tr.partBytes = rec.settings.PushBytes / code.K
+		if rec.group.inDoubt && !rec.own.isSettled(tr.need) {
+			tr.partBytes = doubtfulPartBytes
+		}
+	}
+	columns := code.Clip(erasure.Range{From: p.Offset, To: p.Offset + wholeBlocks(p.Offset, tr.partBytes)}, int(shard), p.Size)
+	p.Last = p.Last && columns.To >= code.Length(int(shard), p.Size)
+	rec.gather.readShard(shardedObject{tr.key, tr.need, p.Size}, shard, columns, func(got *gathered) {
+		defer got.release()
+		switch {
+		case !slices.Contains(rec.active, tr): // its backfill batch was abandoned
+		case got.outcome == gatherComplete:
+			data := make([]byte, columns.Len())
+			got.objects[0].ReadShard(data, int(shard), columns)
+			then(data)
+		case got.outcome == gatherOutdated && tr.to != nil:
+			rec.cannotPush(tr, &partRead{damaged: true})
+		default:
+			rec.endTransfer(tr)
+			rec.markUndecodable(tr.key, tr.need, got.corrupt)
+			if tr.batch != 0 {
+				rec.backfill.batches[tr.to.id].pushUnfound(tr)
+			}
+		}
+	})
+}
+
+// isRecovered reports whether nothing more can be done for a replica's missing objects. In an erasure-coded pool that
+// includes unfound objects, once no OSD that might have their shards is awaited. A PG that has lost more than m shards
+// can thus be backfilled to min_size, and an operator can then delete those objects (23.16).
+func (rec *recovery) isRecovered(m *missing) bool {
+	if !rec.isErasure() || len(rec.unfound) == 0 {
+		return m.len() == 0
+	}
+	if slices.ContainsFunc(m.keys, func(k store.Key) bool { return !rec.isUnfound(k) }) {
+		return false
+	}
+	// A corrupt object must not keep all others from regaining their redundancy.
+	onlyCorrupt := !slices.ContainsFunc(rec.unfoundKeys(), func(k store.Key) bool { return !rec.unfound[k].damaged })
+	return onlyCorrupt || len(rec.mayHaveUnfound()) == 0
+}
+
+// hasRecoveredActing reports whether isRecovered holds for all acting OSDs.
+func (rec *recovery) hasRecoveredActing() bool {
+	return rec.isRecovered(&rec.own.missing) &&
+		!slices.ContainsFunc(rec.group.members(), func(q *peer) bool { return !q.target && !rec.isRecovered(&q.missing) })
+}
+
+// pushUnfound records that a transfer's object cannot be decoded, so the target will record it as missing.
+func (b *batch) pushUnfound(tr *transfer) {
+	if b.step == pushing && tr.batch == b.number {
+		b.pushes--
+		b.unfound = append(b.unfound, *damagedHere(tr.key, tr.need))
+	}
+}
+
+// passUnfound removes the unfound objects of an erasure-coded PG from a batch's listings, and notes them for the target.
+// The primary may have no shard of them, so its listing alone would get the target's shard deleted.
+func (f *backfill) passUnfound(b *batch) {
+	b.unfound = nil
+	if !f.isErasure() {
+		return
+	}
+	passed := map[store.Key]wire.PGVersion{}
+	for _, k := range f.own.missing.keys {
+		passed[k] = f.own.missing.need[k].Need
+	}
+	for _, k := range f.recovery.unfoundKeys() {
+		passed[k] = f.recovery.unfound[k].need
+	}
+	for _, k := range sortedKeys(passed) {
+		if b.keys.holds(k) {
+			f.sometimes("pg backfill passes an unfound object")
+			b.unfound = append(b.unfound, *damagedHere(k, passed[k]))
+		}
+	}
+	isPassed := func(k store.Key) bool { return !passed[k].IsZero() }
+	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return isPassed(it.Key) })
+	b.targetObjects = slices.DeleteFunc(b.targetObjects, func(o wire.PGScanObj) bool { return isPassed(f.keyOf(o.Object)) })
+}
+
+// noteUnfound records the objects that a backfill batch has passed as missing. It must precede the move of the cursor.
+func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
+	if unfound == nil {
+		return
+	}
+	changed := map[store.Key]*wire.PGMissing{}
+	for i, m := range unfound.Objects {
+		if k := rr.keyOf(m.Object); isBeyondCursor(&rr.own.info, k) { // otherwise the message is a duplicate
+			changed[k] = &unfound.Objects[i]
+			rr.dropIncoming(k)
+		}
+	}
+	rr.own.changeMissing(t, changed)
+}
+
+// checkShard finds out whether the store already has the shard that a push of several parts is about to repair, and
+// then handles the push again. Such a shard is overwritten rather than removed first, because its intact blocks may be
+// needed to decode the later parts. checkShard returns false if there is nothing to find out.
+func (rr *recoveryReplica) checkShard(k store.Key, in *incoming, p *wire.PGPush, bulk []byte) bool {
+	m := rr.own.missing.need[k]
+	if !rr.isErasure() || in.checked || p.Part > 0 || p.Last || p.Batch != 0 || m.Have != m.Need {
+		return false
+	}
+	rr.afterDurable(func() {
+		rr.read(func(r store.Reader) any { return statShard(r, k) }, func(res any) {
+			if !in.checked {
+				in.checked, in.over = true, res.(storedShard).is(p.Version, rr.own.info.Shard)
+			}
+			rr.handlePush(p, bulk)
+		})
+	})
+	return true
+}

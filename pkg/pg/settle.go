@@ -1,0 +1,125 @@
+package pg
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// settler decides when the writes of an erasure-coded PG become final. The unsettled entries that peering kept are in
+// doubt: they may be on as few as one shard, and a later peering may still undo them. The PG serves no clients until it
+// has resolved that doubt (23.10):
+//
+//	recover their objects ─▶ raise history.les ─▶ all acting OSDs store it ─▶ settle, and serve
+//	to min_size members
+//
+// From then on, each sub-write settles the writes that all acting OSDs have stored. The settler only has to do so when
+// writes pause. In a replicated pool it does nothing.
+type settler struct {
+	*host
+	own      *localCopy
+	group    *group
+	peering  witnessing
+	history  starter
+	recovery healing
+	writes   ordering
+
+	raised   bool           // history.les has been raised to this interval
+	durable  bool           // the raised history.les is durable on this OSD
+	head     wire.PGVersion // the log's head after the last event
+	headTime time.Duration  // when head last changed
+}
+
+// settleAfter is how long writes must pause before the last ones are settled by a message and a transaction of their
+// own. It is long enough that a busy pool never pays for that.
+const settleAfter = time.Second
+
+// mustPeerAgain reports whether the entries in doubt have to be undone after all.
+func (s *settler) mustPeerAgain() bool {
+	return s.group.inDoubt && !s.raised && s.peering.isActive() && s.peering.wouldShortenLog()
+}
+
+// proceed resolves the doubt as far as possible. Peering must have finished.
+func (s *settler) proceed() {
+	if head := s.own.log.head(); head != s.head {
+		s.head, s.headTime = head, s.now.Mono
+	}
+	if !s.group.inDoubt {
+		return
+	}
+	if !s.raised {
+		s.recoverDoubts()
+		if len(s.group.doubts) == 0 && !s.iv.isBelowMinSize() {
+			s.raise()
+		}
+	}
+	if s.durable && s.history.isStartKnownToActing() {
+		s.group.inDoubt = false
+		s.settle(s.head)
+	}
+}
+
+// recoverDoubts gives priority to the objects of unsettled entries, and lists those that are not safe yet.
+func (s *settler) recoverDoubts() {
+	s.group.doubts = nil
+	unheard := len(s.peering.unheard()) > 0
+	for _, e := range s.own.unsettled() {
+		k := s.keyOf(e.Object)
+		lacking := len(s.group.membersWhere(func(q *peer) bool { return !q.target && q.missing.has(k) }))
+		if s.own.missing.has(k) {
+			lacking++
+		}
+		if lacking > 0 {
+			s.recovery.demand(k)
+		}
+		// Once there is nobody left to ask, an unfound object must not hold up the rest of the PG.
+		hopeless := s.recovery.isUnfound(k) && !unheard
+		unsafe := !isMarker(&e) && len(s.iv.Acting)-lacking < int(s.iv.MinSize)
+		if unsafe && !hopeless && !slices.Contains(s.group.doubts, k) {
+			s.group.doubts = append(s.group.doubts, k)
+		}
+	}
+}
+
+// raise raises history.les. From then on, only the members of this interval are candidates.
+func (s *settler) raise() {
+	s.raised, s.own.info.HistoryLES = true, s.iv.First
+	s.own.forgetOwnHead()
+	var t store.Txn
+	s.own.putInfo(&t)
+	s.submit(&t, func() { s.durable = true })
+	s.group.historyChanged()
+}
+
+// settle settles the writes up to a version on all members.
+func (s *settler) settle(v wire.PGVersion) {
+	if !s.own.isSettled(v) {
+		var t store.Txn
+		s.own.settle(&t, v)
+		s.own.putInfo(&t)
+		s.submit(&t, nil)
+	}
+	s.group.settled = v
+	s.group.historyChanged()
+}
+
+// tick queries the OSDs that could resolve the doubt, and settles the last writes before a pause.
+func (s *settler) tick() {
+	switch {
+	case s.group.inDoubt && s.peering.isActive():
+		s.peering.askUnheard()
+	case s.group.inDoubt || s.now.Mono < s.due():
+	case s.writes.storedOnActing() != s.group.settled:
+		s.settle(s.writes.storedOnActing())
+	}
+}
+
+// due returns when the settler of a serving PG needs a tick.
+func (s *settler) due() time.Duration {
+	if !s.isErasure() || s.group.settled == s.head {
+		return notDue
+	}
+	return s.headTime + settleAfter
+}

@@ -1,0 +1,245 @@
+package pg
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"zeph/internal/erasure"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// In an erasure-coded pool, a replica holds one shard of each object's data, and all of the log, attributes and omaps.
+// A write that reached too few shards cannot be decoded, so the store keeps what each write replaces until the write is
+// settled, which means that no peering can undo it any more (23.6).
+
+// isErasure reports whether the PG belongs to an erasure-coded pool.
+func (h *host) isErasure() bool { return h.pool.K > 0 }
+
+// code returns the pool's erasure code.
+func (h *host) code() erasure.Code {
+	return erasure.Code{K: int(h.pool.K), M: int(h.pool.Size - h.pool.K)}
+}
+
+func earlier(a, b wire.PGVersion) wire.PGVersion {
+	if b.Compare(a) < 0 {
+		return b
+	}
+	return a
+}
+
+func later(a, b wire.PGVersion) wire.PGVersion {
+	if b.Compare(a) > 0 {
+		return b
+	}
+	return a
+}
+
+// isSettled reports whether this replica knows that a write can no longer be undone.
+func (c *localCopy) isSettled(v wire.PGVersion) bool { return v.Compare(c.info.Settled) <= 0 }
+
+// unsettled returns the log entries that may still be undone.
+func (c *localCopy) unsettled() []wire.PGEntry { return c.log.entries[c.log.after(c.info.Settled):] }
+
+// settle drops the kept writes up to a version. The caller must persist the version, in the info or in a log entry.
+func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
+	// A backfill target may be told before it has received the writes.
+	if v = earlier(v, c.log.head()); !c.isSettled(v) {
+		c.info.Settled = v
+		t.Settle(c.cfg.PG, store.Version(v))
+	}
+}
+
+// held returns the version up to which this replica has its shard of every unsettled write.
+func (c *localCopy) held() wire.PGVersion {
+	held := earlier(c.info.Settled, c.log.head())
+	for _, e := range c.unsettled() {
+		m, missing := c.missing.need[c.keyOf(e.Object)]
+		// If only a newer, adopted write to the object is missing, the store still has this one.
+		isOwn := c.info.Adopted && e.Version.Compare(c.info.OwnHead) <= 0 && m.Need != e.Version
+		if missing && !m.Unchecked && !isOwn {
+			break
+		}
+		held = e.Version
+	}
+	return held
+}
+
+// activateShard updates a shard's info for an activation, after the log has been merged and before info.les is raised.
+// ownHead is where the log ended before the merge.
+func (c *localCopy) activateShard(t *store.Txn, shard uint8, settled, ownHead wire.PGVersion, target bool) {
+	if !c.isErasure() {
+		return
+	}
+	c.info.Shard, c.info.Settled = shard, earlier(c.info.Settled, c.log.head())
+	c.settle(t, settled)
+
+	// A candidate that is missing a write is evidence that the write was never acknowledged. The merge must not erase
+	// that evidence while the write may still turn out to be undecodable (23.18).
+	if c.info.Adopted {
+		ownHead = c.info.OwnHead
+	}
+	c.forgetOwnHead()
+	if !target && isCandidate(&c.info, c.info.HistoryLES) && later(ownHead, settled).Compare(c.log.head()) < 0 {
+		c.info.Adopted, c.info.OwnHead = true, ownHead
+	}
+}
+
+// forgetOwnHead is called before the PG can serve, because clients may then see the adopted entries.
+func (c *localCopy) forgetOwnHead() { c.info.Adopted, c.info.OwnHead = false, wire.PGVersion{} }
+
+// undoInsteadOfRemoving adapts a log merge to a shard (23.9). A replica removes the objects of divergent entries and
+// fetches them again, but a shard may be one of only k. So the store undoes those entries instead, and checkUndone finds
+// out later whether that restored the objects. It also performs the unsettled deletions, each of which needs a
+// transaction of its own to be undoable.
+//
+// changed and removed are merge's changes to the missing set and to the store.
+func (c *localCopy) undoInsteadOfRemoving(t *store.Txn, at wire.PGVersion, divergent, fresh []wire.PGEntry,
+	changed map[store.Key]*wire.PGMissing, removed map[store.Key]bool) {
+	if len(divergent) > 0 {
+		t.Undo(c.cfg.PG, store.Version(at))
+	}
+	last := map[store.Key]*wire.PGEntry{} // each object's newest fresh entry, or else its oldest divergent one
+	for i := range slices.Backward(divergent) {
+		last[c.keyOf(divergent[i].Object)] = &divergent[i]
+	}
+	settled := c.info.Settled
+	for i := range fresh {
+		last[c.keyOf(fresh[i].Object)], settled = &fresh[i], later(settled, fresh[i].Settled)
+	}
+	for _, k := range sortedKeys(removed) {
+		e := last[k]
+		isFresh := len(fresh) > 0 && (&pglog{at, fresh}).has(e.Version)
+		switch {
+		case isFresh && e.Delete && e.Version.Compare(settled) <= 0:
+			continue
+		case changed[k] == nil:
+			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Version, Delete: true, Unchecked: true}
+		case !isFresh:
+			changed[k].Unchecked = true
+		}
+		delete(removed, k)
+	}
+}
+
+// undoBeforeReplacing undoes a shard's divergent writes before its log is replaced by auth.
+func (c *localCopy) undoBeforeReplacing(t *store.Txn, auth *pglog) {
+	at, ok := common(&c.log, auth)
+	if !ok || len(c.log.entries) == 0 { // only the writes past the end of auth are known to be divergent
+		at = auth.head()
+	}
+	t.Undo(c.cfg.PG, store.Version(at))
+}
+
+// checkUndone compares the objects that a merge left unchecked with the store, and then calls then. An undo does not
+// restore an object if the store never applied the write, or has dropped what it kept. Such objects stay missing.
+func (c *localCopy) checkUndone(then func()) {
+	var keys []store.Key
+	if c.isErasure() {
+		keys = slices.DeleteFunc(slices.Clone(c.missing.keys), func(k store.Key) bool { return !c.missing.need[k].Unchecked })
+	}
+	if len(keys) == 0 {
+		then()
+		return
+	}
+	txns := c.txns
+	c.afterDurable(func() {
+		c.read(func(r store.Reader) any {
+			stored := make([]storedShard, len(keys))
+			for i, k := range keys {
+				stored[i] = statShard(r, k)
+			}
+			return stored
+		}, func(res any) {
+			if c.txns == txns { // otherwise the result may be out of date
+				c.resolveUnchecked(keys, res.([]storedShard))
+			}
+			c.afterDurable(func() { c.checkUndone(then) })
+		})
+	})
+}
+
+func (c *localCopy) resolveUnchecked(keys []store.Key, stored []storedShard) {
+	changed := map[store.Key]*wire.PGMissing{}
+	for i, k := range keys {
+		m := c.missing.need[k]
+		changed[k] = nil
+		switch {
+		case m.Delete && !stored[i].isAbsent():
+			var t store.Txn
+			if !c.isSettled(m.Need) && c.log.has(m.Need) {
+				t.Keep(c.cfg.PG, store.Version(m.Need))
+			}
+			t.Remove(k)
+			c.submit(&t, nil)
+		case !m.Delete && !stored[i].is(m.Need, c.info.Shard):
+			c.sometimes("pg cannot restore a shard by undoing a write")
+			changed[k] = &wire.PGMissing{Object: m.Object, Need: m.Need}
+		}
+	}
+	var t store.Txn
+	c.changeMissing(&t, changed)
+	c.submit(&t, nil)
+}
+
+// storedShard is the result of reading an object's record.
+type storedShard struct {
+	store.Info
+	err error
+}
+
+func statShard(r store.Reader, k store.Key) storedShard {
+	info, err := r.Stat(k)
+	return storedShard{info, err}
+}
+
+func (s storedShard) isAbsent() bool { return errors.Is(s.err, store.ErrNotFound) }
+
+// is reports whether the record has the given version and shard number, which is 0 in a replicated pool.
+func (s storedShard) is(v wire.PGVersion, shard uint8) bool {
+	return s.err == nil && wire.PGVersion(s.Version) == v && s.Shard == shard
+}
+
+// uncover makes version v of an object readable on a replica that was not activated, by undoing the newer writes that
+// cover it, and then calls then. The primary asks only for an object's newest version, so its request proves that those
+// writes and all later ones are divergent (23.12).
+func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
+	covers := func(e wire.PGEntry) bool { return e.Object == objectOf(k) && e.Prior == v }
+	if at := slices.IndexFunc(c.unsettled(), covers); at >= 0 {
+		c.sometimes("pg stray undoes a write to uncover a shard")
+		end := c.log.before(c.unsettled()[at].Version)
+		var t store.Txn
+		c.merge(&t, &pglog{tail: end})
+		c.putInfo(&t)
+		c.submit(&t, nil)
+	}
+	c.afterDurable(func() { c.checkUndone(then) })
+}
+
+// addPart is like the function addPart, and also handles shards.
+func (c *localCopy) addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
+	if !c.isErasure() {
+		addPart(t, k, p, bulk, over)
+		return
+	}
+	// The write may still be undone, so preserve the older shard that it replaces (23.19).
+	if p.Part == 0 && p.Last && !over && !c.isSettled(p.Version) {
+		t.Keep(c.cfg.PG, store.Version(p.Version))
+	}
+	end := min(p.Size, wholeBlocksEnd(c.code().Length(int(c.info.Shard), p.Size)))
+	if n := uint64(len(bulk)); over && n > 0 { // only overwriting a whole block clears its corruption
+		bulk = slices.Concat(bulk, bytes.Repeat([]byte{0}, int(min(end, wholeBlocksEnd(p.Offset+n))-p.Offset-n)))
+	}
+	addPart(t, k, p, bulk, over)
+	if p.Last {
+		t.Truncate(k, end)
+		t.Truncate(k, p.Size)
+		t.SetShardVersion(k, store.Version(p.Version), p.Modified, c.info.Shard)
+	}
+}
+
+// wholeBlocksEnd rounds an offset up to a block boundary.
+func wholeBlocksEnd(offset uint64) uint64 {
+	return (offset + store.BlockSize - 1) / store.BlockSize * store.BlockSize
+}
