@@ -40,6 +40,7 @@ type Options struct {
 	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
 	// S3KMSKeys names keys for aws:kms encryption, which the gateway creates if they are missing.
 	S3KMSKeys []string
+	S3ACLs    bool // the gateway enables ACLs in new buckets
 
 	Unlisted   bool // do not register the lab as running, so commands find it only through its directory
 	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down

@@ -33,6 +33,7 @@ type s3Server struct {
 	Given *s3Keys `json:"given,omitempty"`
 
 	KMSKeys []string `json:"kms_keys,omitempty"` // the keys that Options.S3KMSKeys has created so far
+	ACLs    bool     `json:"acls,omitempty"`     // Options.S3ACLs of the latest Up; applies when the gateway is restarted
 }
 
 // S3 describes the lab's S3 gateway.
@@ -58,6 +59,12 @@ func (l *Lab) S3() *S3 {
 		return nil
 	}
 	return s.S3.describe()
+}
+
+// HasS3ACLs reports whether the lab's S3 gateway was started with Options.S3ACLs.
+func (l *Lab) HasS3ACLs() bool {
+	s, err := l.load()
+	return err == nil && s.S3 != nil && s.S3.ACLs
 }
 
 // HasKMSKeys reports whether the lab's S3 gateway has been started with all the named keys; see Options.S3KMSKeys.
@@ -97,7 +104,7 @@ func FindS3() (string, error) {
 }
 
 // startS3 starts the S3 gateway on an address chosen by bindBeside, with the additional environment variables in env.
-func (l *Lab) startS3(s *state, at string, env ...string) error {
+func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 	program, err := FindS3()
 	if err != nil {
 		return err
@@ -112,6 +119,9 @@ func (l *Lab) startS3(s *state, at string, env ...string) error {
 			return err
 		}
 		env = append(env, "ZEPH_S3_ACCESS_KEY="+keys.AccessKey, "ZEPH_S3_SECRET_KEY="+keys.SecretKey)
+	}
+	if d.ACLs = acls; acls {
+		env = append(env, "ZEPH_S3_ACLS=true")
 	}
 	socks, err := d.bindBeside(at, s3Port)
 	if err != nil {
@@ -198,7 +208,7 @@ func (u *startup) runS3(ctx context.Context) (*S3, error) {
 	if len(u.opts.S3KMSKeys) > 0 {
 		env = append(env, "ZEPH_S3_KMS_KEY="+strings.Join(u.opts.S3KMSKeys, ","))
 	}
-	if err := u.l.startS3(u.s, u.opts.S3At, env...); err != nil {
+	if err := u.l.startS3(u.s, u.opts.S3At, u.opts.S3ACLs, env...); err != nil {
 		return nil, err
 	}
 	if err := u.s.S3.awaitS3(ctx); err != nil {

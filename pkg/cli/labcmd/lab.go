@@ -208,6 +208,7 @@ otherwise ~/.local/state/zeph/lab.`
 	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` of the web UI, such as 0.0.0.0:9283; it is read-only if other machines can reach it (default a port on 127.0.0.1)")
 	f.BoolVar(&opts.S3, flagS3, false, "also start the S3 gateway (zeph-s3) and print its address and keys")
 	f.StringVar(&opts.S3At, flagS3Listen, "", "`ADDRESS` of the S3 gateway, such as 0.0.0.0:9000 (default 127.0.0.1:9000, or another port if that is in use)")
+	f.BoolVar(&opts.S3ACLs, flagACLs, false, "enable ACLs, such as public-read, in new S3 buckets (default: disabled, as on AWS)")
 	f.StringSliceVar(&opts.S3KMSKeys, flagKMSKey, nil, "`NAME` of a key that the S3 gateway creates for aws:kms encryption; may be repeated")
 	f.BoolVar(&opts.Foreground, flagForeground, false, "print the cluster log and restart crashed daemons until interrupted, then stop the cluster")
 	f.BoolVar(&remove, flagRemove, false, "with --foreground, remove the data on exit")
@@ -221,6 +222,7 @@ const (
 	flagPageListen = "page-listen"
 	flagS3         = "s3"
 	flagS3Listen   = "s3-listen"
+	flagACLs       = "acls"
 	flagKMSKey     = "kms-key"
 	flagForeground = "foreground"
 	flagRemove     = "rm"

@@ -16,7 +16,10 @@ import (
 // visitFlagsOfNewLab calls visit for each flag of "zeph lab up" that applies only when a lab is created. The line
 // argument holds the flag's name and value, in the format that flagsOfNewLab returns.
 func visitFlagsOfNewLab(cmd *cobra.Command, visit func(f *pflag.Flag, line string)) {
-	always := []string{"help", flagNoPage, flagPageListen, flagS3, flagS3Listen, flagKMSKey, flagForeground, flagRemove}
+	always := []string{
+		"help", flagNoPage, flagPageListen, flagS3, flagS3Listen, flagACLs, flagKMSKey,
+		flagForeground, flagRemove,
+	}
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if !slices.Contains(always, f.Name) {
 			visit(f, "--"+f.Name+"="+f.Value.String()+"\n")

@@ -17,7 +17,7 @@ func checkS3Flags(cmd *cobra.Command, opts *lab.Options) error {
 		}
 		opts.S3 = true
 	}
-	opts.S3 = opts.S3 || len(opts.S3KMSKeys) > 0
+	opts.S3 = opts.S3 || opts.S3ACLs || len(opts.S3KMSKeys) > 0
 	if !opts.S3 {
 		return nil
 	}
