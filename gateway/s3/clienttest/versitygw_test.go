@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 var groups = []func(*integration.TestState){
 	integration.TestAuthentication, integration.TestPresignedAuthentication, integration.TestCreateBucket, integration.TestHeadBucket,
 	integration.TestDeleteBucket, integration.TestPutBucketOwnershipControls, integration.TestGetBucketOwnershipControls,
-	integration.TestDeleteBucketOwnershipControls, integration.TestPutBucketTagging, integration.TestGetBucketTagging,
+	integration.TestDeleteBucketOwnershipControls,
 	integration.TestDeleteBucketTagging, integration.TestGetBucketLocation, integration.TestPutObject, integration.TestHeadObject,
 	integration.TestGetObjectAttributes, integration.TestGetObject, integration.TestListObjects, integration.TestListObjectsV2,
 	integration.TestDeleteObject, integration.TestDeleteObjects, integration.TestCopyObject, integration.TestPutObjectTagging,
@@ -51,6 +51,7 @@ var groups = []func(*integration.TestState){
 	integration.TestPostObject, integration.TestUnsignedStreaminPayloadTrailer, integration.TestSignedStreaminPayload,
 	integration.TestSignedStreaminPayloadTrailer, integration.TestPublicBuckets, integration.TestVersioning,
 	integration.TestGatewayIAM, integration.TestServer, integration.TestCORSMiddleware,
+	integration.TestGetBucketPolicyStatus, integration.TestListObjectVersions_VD,
 }
 
 // runFlow runs versitygw's tests with limited parallelism. The versitygw command offers only one test at a time, which
@@ -64,6 +65,9 @@ func runFlow() {
 	)
 	// The tests that count buckets run first, because a test that is expected to fail may leave its bucket behind.
 	state := integration.NewTestState(context.Background(), conf, false)
+	// They also expect numbered buckets to sort in order, so two other groups use up the single-digit numbers.
+	integration.TestPutBucketTagging(state)
+	integration.TestGetBucketTagging(state)
 	integration.TestListBuckets(state)
 	state.Wait()
 	state = integration.NewTestState(context.Background(), conf, false)
