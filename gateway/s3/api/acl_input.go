@@ -16,10 +16,11 @@ const maxGrants = 100
 
 // grantHeaders holds the header that grants each of authz.Permissions.
 var grantHeaders = []string{
-	"x-amz-grant-read", "x-amz-grant-write", "x-amz-grant-read-acp", "x-amz-grant-write-acp", "x-amz-grant-full-control",
+	"x-amz-grant-read", "x-amz-grant-write", "x-amz-grant-read-acp", "x-amz-grant-write-acp",
+	"x-amz-grant-full-control",
 }
 
-var errEmailGrantee = invalid("UnresolvableGrantByEmailAddress", "Accounts have no email addresses. Use the account's ID.")
+var errEmailGrantee = invalid("UnresolvableGrantByEmailAddress", "Name the grantee by ID, not by email address.")
 
 // hasGrantHeaders reports whether the request has an x-amz-grant-* header or form field.
 func (r *request) hasGrantHeaders() bool {
@@ -98,7 +99,8 @@ func parseACL(body []byte, owner string) (*authz.ACL, error) {
 			(who.Type != "CanonicalUser" || who.ID == "") && (who.Type != "Group" || who.URI == ""):
 			return nil, malformed
 		}
-		acl.Grants = append(acl.Grants, authz.Grant{Account: who.ID, Group: authz.Group(who.URI), Permission: g.Permission})
+		grant := authz.Grant{Account: who.ID, Group: authz.Group(who.URI), Permission: g.Permission}
+		acl.Grants = append(acl.Grants, grant)
 	}
 	if doc.Owner.ID != owner { // an ACL cannot transfer ownership
 		return nil, invalid("InvalidArgument", "Invalid id")

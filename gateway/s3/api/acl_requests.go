@@ -141,7 +141,7 @@ func (r *request) aclRules() (*authz.Bucket, error) {
 	return r.backend.rules.of(r.target)
 }
 
-// allowObjectACL raises the pool's format if release 0.2, which ignores object ACLs, would grant more than the ACL does.
+// allowObjectACL raises the pool's format if release 0.2, which ignores object ACLs, would grant more than the ACL.
 func (b *s3Backend) allowObjectACL(rules *authz.Bucket, acl *authz.ACL) error {
 	if acl.Owner == rules.ACL.Owner && !rules.SharesObjects() {
 		return nil
@@ -182,7 +182,8 @@ func (r *request) putObjectACL() (*response, error) {
 	err = r.backend.edit(r.seen.of, func(o *bucket.Object) error {
 		// The request was authorized for one version, and its ACL names that version's owner.
 		replaced := o.Version != old.Version || !o.Modified.Equal(old.Modified)
-		if now := o.Extra[extraACL]; replaced || !admin && !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc) {
+		now := o.Extra[extraACL]
+		if replaced || !admin && !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc) {
 			return errConcurrentChange
 		}
 		o.Extra = with(o.Extra, extraACL, doc)

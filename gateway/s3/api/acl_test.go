@@ -39,7 +39,8 @@ func testObjectACLs(w *wire) {
 	w.want("200", "PUT /query?x-amz-acl=public-read", "x")
 	w.want("200", "PUT /copy", "", w.source("k"), publicRead)
 	w.post("204", "key=form", "acl=public-read")
-	id := regexp.MustCompile("<UploadId>(.*)</UploadId>").FindStringSubmatch(w.want("200", "POST /parts?uploads", "", publicRead).body)[1]
+	begun := w.want("200", "POST /parts?uploads", "", publicRead).body
+	id := regexp.MustCompile("<UploadId>(.*)</UploadId>").FindStringSubmatch(begun)[1]
 	etag := w.want("200", "PUT /parts?partNumber=1&uploadId="+id, "x").header.Get("ETag")
 	w.want("200", "POST /parts?uploadId="+id,
 		"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"+etag+"</ETag></Part></CompleteMultipartUpload>")

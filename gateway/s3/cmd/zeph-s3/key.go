@@ -86,7 +86,7 @@ func keyAddCommand() *cobra.Command {
 		Short: "Create an access key for a cluster client, whose caps determine what it permits",
 		Example: "  zeph auth get-or-create client.app --no-key mon 'allow r' osd 'allow rw pool=s3 namespace=photos'\n" +
 			"  zeph-s3 key add client.app    client.app may use the bucket photos\n" +
-			"  zeph-s3 key add --user alice  alice may create buckets, and use others' buckets as their policies and ACLs allow",
+			"  zeph-s3 key add --user alice  alice may create buckets of her own",
 		Args: oneArg("client.NAME"),
 		RunE: c.withKeys(c.findPool, func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, name string) error {
 			key := api.NewKey(name)
@@ -95,7 +95,8 @@ func keyAddCommand() *cobra.Command {
 					return err
 				}
 			} else if strings.HasPrefix(name, "client.") || existing != "" && existing != name {
-				return daemon.Usage(errors.New("--user: a user's name is also its access key, and cannot start with \"client.\""))
+				return daemon.Usage(errors.New("--user: a user's name is also its access key, " +
+					"and cannot start with \"client.\""))
 			} else {
 				key.Entity, key.AccessKey, key.Role = "", name, creatorRole
 			}
@@ -120,7 +121,7 @@ func keyAddCommand() *cobra.Command {
 	}
 	c.flags(cmd.Flags())
 	out.flag(cmd)
-	cmd.Flags().BoolVar(&user, "user", false, "create a gateway user with this name, who has no caps but may create buckets")
+	cmd.Flags().BoolVar(&user, "user", false, "create a gateway user, who has no caps but may create buckets")
 	cmd.Flags().StringVar(&existing, "existing", "", "an existing access `key` to import; its secret is the first line of stdin (default: generate both)")
 	useEnvironment(cmd)
 	return cmd

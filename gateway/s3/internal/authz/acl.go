@@ -66,7 +66,9 @@ func Canned(name, owner, bucketOwner string) (ACL, bool) {
 
 // IsPublic reports whether the ACL grants anything to all users or to all authenticated users.
 func (a ACL) IsPublic() bool {
-	return slices.ContainsFunc(a.Grants, func(g Grant) bool { return g.Group == AllUsers || g.Group == AuthenticatedUsers })
+	return slices.ContainsFunc(a.Grants, func(g Grant) bool {
+		return g.Group == AllUsers || g.Group == AuthenticatedUsers
+	})
 }
 
 // GrantsBeyond reports whether the ACL grants anything to a group, or to an account other than the given ones.

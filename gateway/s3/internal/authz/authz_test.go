@@ -187,29 +187,57 @@ func TestDecide(t *testing.T) {
 		caps   Caps
 		want   string // the callers who are allowed
 	}{
-		"private":               {private, nil, "GetObject", NoCaps, "owner"},
-		"public bucket, list":   {Bucket{ACL: open}, nil, "ListBucket", NoCaps, "owner alice bob anonymous"},
-		"public bucket, read":   {Bucket{ACL: open}, nil, "GetObject", NoCaps, "owner"},
-		"public bucket, admin":  {Bucket{ACL: open}, nil, "DeleteBucket", NoCaps, "owner"},
-		"public bucket, purge":  {Bucket{ACL: open}, nil, "DeleteObjectVersion", NoCaps, "owner"},
-		"authenticated object":  {private, canned("authenticated-read", "owner"), "GetObject", NoCaps, "owner alice bob"},
+		"private":              {private, nil, "GetObject", NoCaps, "owner"},
+		"public bucket, list":  {Bucket{ACL: open}, nil, "ListBucket", NoCaps, "owner alice bob anonymous"},
+		"public bucket, read":  {Bucket{ACL: open}, nil, "GetObject", NoCaps, "owner"},
+		"public bucket, admin": {Bucket{ACL: open}, nil, "DeleteBucket", NoCaps, "owner"},
+		"public bucket, purge": {Bucket{ACL: open}, nil, "DeleteObjectVersion", NoCaps, "owner"},
+		"authenticated object": {
+			private, canned("authenticated-read", "owner"),
+			"GetObject", NoCaps, "owner alice bob",
+		},
 		"guest's object":        {policy(allow), canned("private", "alice"), "GetObject", NoCaps, "alice"},
 		"guest's object, tags":  {private, canned("private", "alice"), "GetObjectTagging", NoCaps, "owner alice"},
 		"guest's shared object": {private, canned("bucket-owner-read", "alice"), "GetObject", NoCaps, "owner alice"},
 		"ACLs disabled": {
-			Bucket{ACL: private.ACL, Ownership: BucketOwnerEnforced}, canned("public-read", "alice"), "GetObject", NoCaps, "owner"},
-		"deny beats ACL":      {policy(deny + `"Principal":"*","Action":"*"`), canned("public-read", "owner"), "GetObject", NoCaps, ""},
-		"deny beats caps":     {policy(deny + `"Principal":"*","Action":"*"`), nil, "GetObject", CapsPermit, ""},
-		"no lockout":          {policy(deny + `"Principal":"*","Action":"*"`), nil, "DeleteBucketPolicy", NoCaps, "owner"},
+			Bucket{ACL: private.ACL, Ownership: BucketOwnerEnforced}, canned("public-read", "alice"),
+			"GetObject", NoCaps, "owner",
+		},
+		"deny beats ACL": {
+			policy(deny + `"Principal":"*","Action":"*"`), canned("public-read", "owner"),
+			"GetObject", NoCaps, "",
+		},
+		"deny beats caps": {policy(deny + `"Principal":"*","Action":"*"`), nil, "GetObject", CapsPermit, ""},
+		"no lockout": {
+			policy(deny + `"Principal":"*","Action":"*"`), nil,
+			"DeleteBucketPolicy", NoCaps, "owner",
+		},
 		"caps beat the owner": {policy(allow), nil, "GetObject", CapsInsufficient, "alice bob anonymous"},
 		"NotPrincipal": {
-			policy(allow, deny+`"NotPrincipal":{"AWS":"arn:aws:iam::1:user/alice"},"Action":"s3:get*"`), nil, "GetObject", NoCaps, "alice"},
-		"NotAction":             {policy(allow, deny+`"Principal":{"AWS":"bob"},"NotAction":"s3:Put*"`), nil, "GetObject", NoCaps, "owner alice anonymous"},
-		"NotResource":           {policy(allow, denyGet+`,"NotResource":"ARN/${aws:username}/*"`), nil, "GetObject", NoCaps, "alice"},
-		"legacy ACL":            {Bucket{ACL: open, LegacyACL: true}, nil, "GetObject", NoCaps, "owner alice bob anonymous"},
-		"legacy ACL, settings":  {Bucket{ACL: open, LegacyACL: true}, nil, "PutBucketCORS", NoCaps, "owner alice bob"},
-		"legacy ACL, bypass":    {Bucket{ACL: open, LegacyACL: true}, nil, "BypassGovernanceRetention", NoCaps, ""},
-		"legacy ACL and policy": {Bucket{ACL: open, LegacyACL: true, Policy: old}, nil, "GetObject", NoCaps, "bob anonymous"},
+			policy(allow, deny+`"NotPrincipal":{"AWS":"arn:aws:iam::1:user/alice"},"Action":"s3:get*"`), nil,
+			"GetObject", NoCaps, "alice",
+		},
+		"NotAction": {
+			policy(allow, deny+`"Principal":{"AWS":"bob"},"NotAction":"s3:Put*"`), nil,
+			"GetObject", NoCaps, "owner alice anonymous",
+		},
+		"NotResource": {
+			policy(allow, denyGet+`,"NotResource":"ARN/${aws:username}/*"`), nil,
+			"GetObject", NoCaps, "alice",
+		},
+		"legacy ACL": {
+			Bucket{ACL: open, LegacyACL: true}, nil,
+			"GetObject", NoCaps, "owner alice bob anonymous",
+		},
+		"legacy ACL, settings": {
+			Bucket{ACL: open, LegacyACL: true}, nil,
+			"PutBucketCORS", NoCaps, "owner alice bob",
+		},
+		"legacy ACL, bypass": {Bucket{ACL: open, LegacyACL: true}, nil, "BypassGovernanceRetention", NoCaps, ""},
+		"legacy ACL and policy": {
+			Bucket{ACL: open, LegacyACL: true, Policy: old}, nil,
+			"GetObject", NoCaps, "bob anonymous",
+		},
 	} {
 		c.bucket.Name = "photos"
 		var got []string

@@ -12,6 +12,6 @@
 // The bucket's owner and the Allow statements have no say over reading an object that another account owns, or over its
 // ACL.
 //
-// ACLs and policies that release 0.2 stored are called legacy. They keep their original meaning until they are replaced;
-// see legacy.go.
+// ACLs and policies that release 0.2 stored are called legacy. They keep their original meaning until they are
+// replaced; see legacy.go.
 package authz

@@ -52,7 +52,8 @@ func uniqueMembers(doc []byte, known ...string) ([]member, error) {
 		if known != nil {
 			i := slices.IndexFunc(known, m.is)
 			if i < 0 {
-				return all, fmt.Errorf("the element %s is not supported here; use %s", m.name, strings.Join(known, ", "))
+				return all, fmt.Errorf("the element %s is not supported here; use %s",
+					m.name, strings.Join(known, ", "))
 			}
 			name = known[i]
 		}

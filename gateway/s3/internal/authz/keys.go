@@ -20,8 +20,8 @@ const (
 
 var (
 	// legacyKeys are the keys for which release 0.2 supplied a value.
-	legacyKeys = strings.Fields(`aws:currenttime aws:epochtime aws:referer aws:securetransport aws:sourceip aws:useragent
-		s3:delimiter s3:max-keys s3:prefix s3:versionid s3:x-amz-acl`)
+	legacyKeys = strings.Fields(`aws:currenttime aws:epochtime aws:referer aws:securetransport aws:sourceip
+		aws:useragent s3:delimiter s3:max-keys s3:prefix s3:versionid s3:x-amz-acl`)
 
 	// callerKeys have the caller's account as their value.
 	callerKeys = strings.Fields(`aws:principalaccount aws:userid aws:username`)

@@ -63,7 +63,8 @@ func (b *Bucket) legacyACLAllows(r *Request) bool {
 		r.Action == bypassAction {
 		return false
 	}
-	reads, acl := strings.HasPrefix(r.Action, "s3:Get") || strings.HasPrefix(r.Action, "s3:List"), strings.HasSuffix(r.Action, "Acl")
+	reads := strings.HasPrefix(r.Action, "s3:Get") || strings.HasPrefix(r.Action, "s3:List")
+	acl := strings.HasSuffix(r.Action, "Acl")
 	p := Write
 	switch {
 	case reads && acl:

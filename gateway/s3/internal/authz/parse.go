@@ -162,7 +162,8 @@ func (p *parser) principals(element json.RawMessage) ([]principal, error) {
 func (p *parser) actions(element json.RawMessage) ([]actionSet, error) {
 	var all []actionSet
 	for _, text := range scalars(element) {
-		a := actionSet{matchActions(text, objectActions), matchActions(text, bucketActions), strings.ContainsAny(text, "*?")}
+		wildcard := strings.ContainsAny(text, "*?")
+		a := actionSet{matchActions(text, objectActions), matchActions(text, bucketActions), wildcard}
 		if len(a.object)+len(a.bucket) == 0 || text != "*" && !strings.HasPrefix(strings.ToLower(text), "s3:") {
 			return nil, errAction
 		}
