@@ -74,7 +74,7 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 		o.Headers = with(o.Headers, headerRedirect, redirect)
 	}
 	if in.TaggingDirective == types.TaggingDirectiveReplace {
-		if o.Tags, err = backend.ParseObjectTags(text(in.Tagging)); err != nil {
+		if o.Tags, err = parseTags(in.Tagging); err != nil {
 			return none, err
 		}
 	}

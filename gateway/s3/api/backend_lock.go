@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 
 	"zeph/gateway/s3/bucket"
@@ -231,6 +232,18 @@ func (b *s3Backend) GetObjectTagging(ctx context.Context, name, key, id string) 
 // DeleteObjectTagging removes the tags of a version.
 func (b *s3Backend) DeleteObjectTagging(ctx context.Context, name, key, id string) error {
 	return b.PutObjectTagging(ctx, name, key, id, nil)
+}
+
+// maxTags is the largest number of tags that an object may have.
+const maxTags = 10
+
+// parseTags parses the x-amz-tagging header.
+func parseTags(header *string) (map[string]string, error) {
+	tags, err := backend.ParseObjectTags(text(header))
+	if len(tags) > maxTags {
+		return nil, s3err.GetAPIError(s3err.ErrObjectTaggingLimited)
+	}
+	return tags, err
 }
 
 // tagCount returns the number of tags, or nil if there are none.

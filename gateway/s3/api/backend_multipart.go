@@ -11,7 +11,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
@@ -28,7 +27,7 @@ const (
 func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.CreateMultipartUploadInput) (s3response.InitiateMultipartUploadResult, error) {
 	var none s3response.InitiateMultipartUploadResult
 	of := subject{bucket: text(in.Bucket), key: text(in.Key)}
-	tags, err := backend.ParseObjectTags(text(in.Tagging))
+	tags, err := parseTags(in.Tagging)
 	if err != nil {
 		return none, err
 	}

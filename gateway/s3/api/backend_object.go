@@ -83,7 +83,7 @@ func quoted(etag string) *string {
 func (b *s3Backend) PutObject(ctx context.Context, in s3response.PutObjectInput) (s3response.PutObjectOutput, error) {
 	var none s3response.PutObjectOutput
 	of := subject{bucket: text(in.Bucket), key: text(in.Key)}
-	tags, err := backend.ParseObjectTags(text(in.Tagging))
+	tags, err := parseTags(in.Tagging)
 	if err != nil {
 		return none, err
 	}

@@ -19,6 +19,10 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/signer"
 	"github.com/versity/versitygw/auth"
+
+	"zeph/pkg/client"
+	"zeph/pkg/placement"
+	"zeph/zephtest"
 )
 
 func TestDetails(t *testing.T) {
@@ -275,11 +279,30 @@ func testHealth(w *wire) {
 	w.want("NoSuchBucket", "GET /health/live", "")
 }
 
+func TestHealthWithoutOSDs(t *testing.T) {
+	cluster := zephtest.Start(t, 1, 1)
+	cluster.Pool("s3")
+	m, err := cluster.Client().Map(t.Context(), client.MapOptions{Fresh: true})
+	if err == nil {
+		m, err = placement.Imagine(m, "osd down 0")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := checkPGs(m, "s3"); err == nil || !strings.Contains(err.Error(), "too few OSDs") {
+		t.Errorf("got %v", err)
+	}
+	if h := checkPool(cluster.Client(), "missing"); h.ready == nil || h.read == nil || h.write == nil {
+		t.Errorf("a missing pool has the health %+v", h)
+	}
+}
+
 func testResponses(w *wire) {
 	etag := w.want("200", "PUT /k", "", "x-amz-tagging: d=&c=&b=&a=&e=", "Cache-Control: max-age=1").header.Get("ETag")
 	keys := regexp.MustCompile("<Key>(.)").FindAllString(w.send("GET /k?tagging", "").body, -1)
 	w.has(strings.ReplaceAll(strings.Join(keys, ""), "<Key>", ""), "abcde")
 	w.has(fmt.Sprint(w.want("304", "GET /k", "", "If-None-Match: "+etag).header), etag, "max-age=1", "Last-Modified")
+	w.want("BadRequest", "PUT /k", "", "x-amz-tagging: a&b&c&d&e&f&g&h&i&j&k")
 	w.want("PreconditionFailed", "PUT /copy", "", w.source("k"), "x-amz-copy-source-if-none-match: "+etag)
 }
 

@@ -98,7 +98,8 @@ func New(cfg Config) (*Server, error) {
 	if s.backend.kms, err = openKMS(s.backend.ctx, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
 		return nil, err
 	}
-	first := []s3api.Option{s3api.WithMiddleware("/", closeAfterChunks), s3api.WithMiddleware("/", newHealth(&cfg).handle)}
+	checks := &health{cfg: &cfg}
+	first := []s3api.Option{s3api.WithMiddleware("/", closeAfterChunks), s3api.WithMiddleware("/", checks.handle)}
 	if cfg.Region == "" {
 		other := &regions{handlers: map[string]fasthttp.RequestHandler{}}
 		other.build = func(region string) (*fiber.App, error) { return s.newApp(&cfg, region) }

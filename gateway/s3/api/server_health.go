@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gofiber/fiber/v3"
@@ -25,17 +26,25 @@ const (
 
 // health serves MinIO's health checks.
 type health struct {
-	domain string // Config.Domain
-	state  recent[poolHealth]
+	cfg *Config
+
+	mu    sync.Mutex // held during a check, so that concurrent requests share its result
+	last  poolHealth
+	ended time.Time // when the last check ended
 }
 
 // poolHealth holds the reason why each check fails, or nil if it passes.
 type poolHealth struct{ ready, read, write error }
 
-func newHealth(cfg *Config) *health {
-	h := &health{domain: cfg.Domain}
-	h.state.read = func(ctx context.Context) (poolHealth, error) { return checkPool(ctx, cfg.Client, cfg.Pool), nil }
-	return h
+// state returns the pool's health, and checks it first unless it has just been checked.
+func (h *health) state() poolHealth {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if time.Since(h.ended) > healthAge {
+		h.last = checkPool(h.cfg.Client, h.cfg.Pool)
+		h.ended = time.Now()
+	}
+	return h.last
 }
 
 // handle is a middleware that serves health checks. Signed and virtual-hosted requests for the same paths are S3
@@ -45,22 +54,19 @@ func (h *health) handle(ctx fiber.Ctx) error {
 	if !ok {
 		return ctx.Next()
 	}
-	if r := (&request{Ctx: ctx, router: &router{domain: h.domain}}); !r.reads() || r.signed() || r.hostBucket() != "" {
+	r := &request{Ctx: ctx, router: &router{domain: h.cfg.Domain}}
+	if !r.reads() || r.signed() || r.hostBucket() != "" {
 		return ctx.Next()
-	}
-	state := func() poolHealth {
-		s, _ := h.state.get(time.Now().Add(-healthAge)) // the read never fails
-		return s
 	}
 	var err error
 	switch check {
 	case "live":
 	case "ready":
-		err = state().ready
+		err = h.state().ready
 	case "cluster":
-		err = state().write
+		err = h.state().write
 	case "cluster/read":
-		err = state().read
+		err = h.state().read
 	default:
 		return ctx.Next()
 	}
@@ -72,8 +78,8 @@ func (h *health) handle(ctx fiber.Ctx) error {
 
 // checkPool determines whether a pool can serve requests. It reads from the pool as well as consulting the osdmap,
 // because the monitors are slow to notice when all OSDs fail at once.
-func checkPool(ctx context.Context, c *client.Client, name string) poolHealth {
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+func checkPool(c *client.Client, name string) poolHealth {
+	ctx, cancel := context.WithTimeout(context.Background(), healthTimeout)
 	defer cancel()
 	pool, err := c.Pool(ctx, name)
 	if err == nil {
