@@ -106,7 +106,7 @@ func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 			m.countRefused(c.String(), st.conn, err)
 		} else {
 			m.notify(PeerEvent{Kind: Up, Peer: s.peer, Endpoint: c.String(), Session: s})
-			s.end(s.readAll())
+			s.end(s.in.readAll())
 			s.finish(true)
 			m.notify(PeerEvent{Kind: Reset, Peer: s.peer, Endpoint: c.String(), Session: s, Cause: s.cause})
 		}

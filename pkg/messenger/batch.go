@@ -32,6 +32,9 @@ type pendingFree struct {
 	free func()
 }
 
+// zeros pads messages, and stands in for parts of files. It is never written, so it needs no physical memory.
+var zeros [1 * mib]byte
+
 // chunkSize is the minimum size in bytes of all chunks except the first.
 const chunkSize = 64 * kib
 

@@ -59,26 +59,36 @@
 // Release. Received messages are stored in reused buffers, with the bulk payload page-aligned. Small messages are
 // copied once on each side.
 //
+// # Parts of a session
+//
+// A Session consists of parts that own their state, and share the connection and one lock through sessionBase:
+//
+//	handshake   exchanges the hellos and authenticates the peer
+//	calls       outstanding requests: their deadlines, and the space reserved for their replies
+//	outbox      admits outgoing messages, holds them until there is credit, and encodes them
+//	writer      writes encoded frames, in batches
+//	receiver    reads, checks and delivers incoming messages, and returns their credit
+//
 // # Goroutines
 //
 // A session has two goroutines. The reader receives messages and invokes Handler and the calls' done functions. The
-// writer sends whatever a sender could not write without blocking (see write.go). No lock is held while a goroutine
+// flusher sends whatever a sender could not write without blocking (see write.go). No lock is held while a goroutine
 // waits, so the package also works in a testing/synctest bubble. Close waits for all goroutines.
 //
 // # Files
 //
 //	messenger.go, config.go, errors.go          the Messenger, its settings and errors
 //	link.go, redial.go                          the dialling side, and its backoff
-//	session.go, hello.go                        a session from hello to close
+//	session.go, sessionbase.go, hello.go        a session from hello to close
 //	party.go, prove.go                          authentication, and which peers must authenticate
-//	message.go, buffer.go, padding.go           messages and their memory
-//	call.go, calltable.go                       outstanding requests
+//	message.go, buffer.go                       messages and their memory
+//	call.go, calls.go, calltable.go             outstanding requests
 //	outbox.go, batch.go, section.go, write.go   sending
 //	framereader.go, frame.go, read.go, unread.go   receiving
 //	credit.go, budget.go                        per-session flow control, and the daemon's memory budget
 //	accept.go, stranger.go, inbound.go          connections that peers dialled
 //	publish.go, subscribe.go, report.go         hints and reports, which are outside of sessions
-//	watchdog.go                                 closes connections that hang
+//	watchdog.go, transit.go                     progress of connections, and closing those that hang
 //	transport.go, peer.go                       what a transport implements, and how peers are named
 //	copy.go                                     keeps a copied cluster apart from its original
 //	stats.go, wirelog.go, tap.go                statistics, the wire log and live message inspection

@@ -179,7 +179,7 @@ func sessionReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	s := m.newSession(nil, wire.Data)
 	openForFuzz(t, s, c)
 	m.inbound.put(s, fuzzPeer, nil)
-	s.end(s.readAll())
+	s.end(s.in.readAll())
 	s.finish(true)
 	m.removeInbound(s)
 }
@@ -198,7 +198,7 @@ func linkReads(t *testing.T, m *Messenger, c *scriptedConn) {
 		})
 	}
 	c.written.Store(0)
-	s.end(s.readAll())
+	s.end(s.in.readAll())
 	s.finish(true)
 	if n := ended.Load(); n != 2 {
 		t.Errorf("2 calls ended %d times", n)
@@ -223,7 +223,7 @@ func diallerReads(t *testing.T, m *Messenger, c *scriptedConn) {
 	err := s.openDialled(fuzzPeer, nil)
 	c.written.Store(0)
 	if err == nil {
-		err = s.readAll()
+		err = s.in.readAll()
 	}
 	s.end(err)
 	s.finish(false)

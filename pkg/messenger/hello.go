@@ -7,9 +7,38 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/auth"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
+
+// handshake is the part of a session that exchanges the hellos, authenticates the peer (see prove.go) and negotiates
+// the terms. It exists only until the session is open, and has the connection to itself until then.
+type handshake struct {
+	*sessionBase
+	in    *receiver
+	terms terms
+}
+
+// terms are the session parameters negotiated in the hello and its reply.
+type terms struct {
+	peer    Peer
+	id      wire.SessionID
+	longest int // longest message that the peer accepts, in bytes
+	window  int // the peer's flow-control window: how many bytes it will buffer from this side
+	// Maximum bytes of replies that the peer will queue for this side. If it is 0 (unknown), only one call may be
+	// outstanding at a time.
+	replies int
+
+	lacks    osdmap.Features // see Session.Lacks
+	software string
+
+	who            *wire.Who       // the peer's authenticated identity, or nil
+	ticket         wire.CapsDigest // digest of the ticket that the peer presented
+	sent, received uint64          // counter of the handshake's confirm message, if one was sent or received; else 0
+	sealed         bool            // the welcome announced that all further messages are encrypted
+	channel        *auth.Channel   // encrypts and decrypts the messages; nil if they are not encrypted
+}
 
 // hello is the first message of a session, or the reply to it.
 type hello struct {
@@ -19,139 +48,138 @@ type hello struct {
 	bulk    []byte // authentication handshake message; empty if there is none
 }
 
-// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the peer's Welcome
+// dial performs the handshake over a connection that this side dialled: it sends the hello and reads the peer's Welcome
 // reply. proof is the credential to present to the peer, or nil.
-func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
-	timer := time.AfterFunc(s.m.limits.Hello, func() { s.conn.Close() })
+func (hs *handshake) dial(to Peer, proof *wire.HelloProof) error {
+	timer := time.AfterFunc(hs.m.limits.Hello, func() { hs.conn.Close() })
 	defer timer.Stop()
 	ask := wire.Hello{
-		Class: s.class, FSID: s.m.cfg.cluster(to.Entity.Kind()), Max: uint32(s.limits.Message), Window: uint64(s.limits.Window),
-		To: to.Entity.String(), ToGID: to.GID, Software: s.m.cfg.Software, Features: uint64(osdmap.SupportedFeatures()),
+		Class: hs.class, FSID: hs.m.cfg.cluster(to.Entity.Kind()),
+		Max: uint32(hs.limits.Message), Window: uint64(hs.limits.Window),
+		To: to.Entity.String(), ToGID: to.GID, Software: hs.m.cfg.Software, Features: uint64(osdmap.SupportedFeatures()),
 	}
 	h := wire.Header{Type: wire.TypeHello, Request: 1}
-	greeted, err := s.greet(&h, wire.AppendBody(nil, &ask), proof)
+	greeted, err := hs.greet(&h, wire.AppendBody(nil, &ask), proof)
 	if err != nil {
 		return err
 	}
-	answer, err := s.readHello()
+	answer, err := hs.readHello()
 	if err != nil {
 		return err
 	}
-	t, err := s.checkWelcome(answer, to)
-	if err != nil {
+	if err := hs.checkWelcome(answer, to); err != nil {
 		return err
 	}
-	if err := s.checkAnswer(greeted, answer, to, &t); err != nil {
-		return err
-	}
-	return s.open(t)
+	return hs.checkAnswer(greeted, answer, to)
 }
 
 // checkWelcome validates the peer's reply to this side's hello.
-func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
+func (hs *handshake) checkWelcome(a hello, to Peer) error {
 	var w wire.Welcome
 	var refusal wire.Error
 	switch {
 	case a.Type != wire.TypeHello || a.Flags&wire.Reply == 0 || a.Request != 1 || a.Counter != 1 || a.Mode != wire.None:
-		return terms{}, fmt.Errorf("expected a reply to the hello, received %v", a.Type)
+		return fmt.Errorf("expected a reply to the hello, received %v", a.Type)
 	case a.Flags&wire.Failed != 0:
 		if err := wire.ParseBody(a.body, &refusal, false); err != nil {
-			return terms{}, err
+			return err
 		}
-		return terms{}, &refusal
+		return &refusal
 	case a.Kind == 0 || a.Kind != a.Entity.Kind() || a.GID == 0:
-		return terms{}, wire.Malformed.Errorf("invalid sender of the welcome: entity %v, kind %v, gid %v", a.Entity, a.Kind, a.GID)
+		return wire.Malformed.Errorf("invalid sender of the welcome: entity %v, kind %v, gid %v", a.Entity, a.Kind, a.GID)
 	case !to.Entity.IsZero() && a.Entity != to.Entity, to.GID != 0 && a.GID != to.GID:
-		return terms{}, wire.WrongPeer.Errorf("%v/%v replied at an address of %v", a.Entity, a.GID, to)
+		return wire.WrongPeer.Errorf("%v/%v replied at an address of %v", a.Entity, a.GID, to)
 	}
 	if err := wire.ParseBody(a.body, &w, false); err != nil {
-		return terms{}, err
+		return err
 	}
 	switch {
 	case w.Session.IsZero() || w.Session != a.Session:
-		return terms{}, wire.BadSession.Errorf("the welcome names session %v in its body, %v in its header", w.Session, a.Session)
-	case !sameCluster(w.FSID, s.m.cfg.cluster(a.Kind)):
-		return terms{}, wire.WrongCluster.Errorf("%v belongs to cluster %v, this side to %v", to, w.FSID, s.m.cfg.cluster(a.Kind))
+		return wire.BadSession.Errorf("the welcome names session %v in its body, %v in its header", w.Session, a.Session)
+	case !sameCluster(w.FSID, hs.m.cfg.cluster(a.Kind)):
+		return wire.WrongCluster.Errorf("%v belongs to cluster %v, this side to %v", to, w.FSID, hs.m.cfg.cluster(a.Kind))
 	case w.Max < wire.HeaderSize || w.Window == 0:
-		return terms{}, wire.Malformed.Errorf("the welcome grants no bytes")
-	case !s.m.joinCopy(w.Copy):
-		return terms{}, wire.WrongCluster.Errorf("%v belongs to another copy of cluster %v", to, w.FSID)
+		return wire.Malformed.Errorf("the welcome grants no bytes")
+	case !hs.m.joinCopy(w.Copy):
+		return wire.WrongCluster.Errorf("%v belongs to another copy of cluster %v", to, w.FSID)
 	}
-	return terms{peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session, longest: clamp(uint64(w.Max)), window: clamp(w.Window), replies: clamp(w.Replies), sealed: w.Features&wire.FeatureSealed != 0}, nil
+	hs.terms = terms{
+		peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session,
+		longest: clamp(uint64(w.Max)), window: clamp(w.Window), replies: clamp(w.Replies),
+		sealed: w.Features&wire.FeatureSealed != 0,
+	}
+	return nil
 }
 
 // clamp caps a peer-supplied number, so that adding several such numbers cannot overflow an int.
 func clamp(n uint64) int { return int(min(n, 1<<40)) }
 
-// openAccepted opens a session over a connection that the peer dialled: it reads the hello and replies. It invokes the
+// accept performs the handshake over a connection that the peer dialled: it reads the hello and replies. It invokes the
 // take callback once the peer's identity is known, which is either before the welcome is sent or after the peer has
 // authenticated.
-func (s *Session) openAccepted(take func(*terms) error) error {
-	ask, err := s.readHello()
-	var t terms
+func (hs *handshake) accept(take func(*terms) error) error {
+	ask, err := hs.readHello()
 	if err == nil {
-		t, err = s.checkHello(ask)
+		err = hs.checkHello(ask)
 	}
 	var met *meeting
 	if err == nil {
-		met, err = s.meet(ask, &t)
+		met, err = hs.meet(ask)
 	}
-	s.sender.session = t.id
+	hs.sender.session = hs.terms.id
 	if err == nil && met == nil {
-		err = take(&t)
+		err = take(&hs.terms)
 	}
 	if refusal := (*wire.Error)(nil); errors.As(err, &refusal) {
-		s.sender.session = wire.SessionID{}
+		hs.sender.session = wire.SessionID{}
 		h := wire.Header{Type: wire.TypeHello, Flags: wire.Reply | wire.Failed, Request: ask.Request}
-		return errors.Join(err, s.writeHello(s.encodeHello(&h, errorBody(err), 0), nil))
+		return errors.Join(err, hs.writeHello(hs.encodeHello(&h, errorBody(err), 0), nil))
 	}
 	if err != nil {
 		return err
 	}
 	answer := wire.Welcome{
-		Session: t.id, FSID: s.m.cfg.cluster(t.peer.Entity.Kind()), Max: uint32(s.limits.Message),
-		Window: uint64(s.limits.Window), Replies: uint64(s.limits.Reserve), Software: s.m.cfg.Software, Copy: s.m.cfg.Copy,
+		Session: hs.terms.id, FSID: hs.m.cfg.cluster(hs.terms.peer.Entity.Kind()), Max: uint32(hs.limits.Message),
+		Window: uint64(hs.limits.Window), Replies: uint64(hs.limits.Reserve),
+		Software: hs.m.cfg.Software, Copy: hs.m.cfg.Copy,
 	}
 	h := wire.Header{Type: wire.TypeHello, Flags: wire.Reply, Request: ask.Request}
 	if met == nil {
-		err = s.writeHello(s.encodeHello(&h, wire.AppendBody(nil, &answer), 0), nil)
-	} else if err = s.answerGreeting(met, &h, &answer, &t); err == nil {
-		err = take(&t)
+		err = hs.writeHello(hs.encodeHello(&h, wire.AppendBody(nil, &answer), 0), nil)
+	} else if err = hs.answerGreeting(met, &h, &answer); err == nil {
+		err = take(&hs.terms)
 	}
-	if err != nil {
-		return err
-	}
-	return s.open(t)
+	return err
 }
 
 // checkHello checks whether the hello was meant for this messenger and endpoint.
-func (s *Session) checkHello(a hello) (terms, error) {
-	me := &s.m.cfg
+func (hs *handshake) checkHello(a hello) error {
+	me := &hs.m.cfg
 	peer := Peer{Entity: a.Entity, GID: a.GID}
 	switch {
 	case a.Type != wire.TypeHello || a.Flags&^wire.MustUnderstand != 0 || !a.Session.IsZero() || a.Counter != 1 || a.Request == 0 || a.Mode != wire.None:
-		return terms{}, wire.BadSession.Errorf("the first message must be a hello with a request id and counter 1")
+		return wire.BadSession.Errorf("the first message must be a hello with a request id and counter 1")
 	case a.GID == 0 || a.Kind == 0 || a.Kind != a.Entity.Kind():
-		return terms{}, wire.Malformed.Errorf("invalid sender of the hello: entity %v, kind %v, gid %v", a.Entity, a.Kind, a.GID)
+		return wire.Malformed.Errorf("invalid sender of the hello: entity %v, kind %v, gid %v", a.Entity, a.Kind, a.GID)
 	}
 	var h wire.Hello
 	if err := wire.ParseBody(a.body, &h, a.Flags&wire.MustUnderstand != 0); err != nil {
-		return terms{}, err
+		return err
 	}
 	switch {
-	case h.Class != s.class:
-		return terms{}, wire.WrongClass.Errorf("hello for class %v, this is the endpoint of class %v", h.Class, s.class)
+	case h.Class != hs.class:
+		return wire.WrongClass.Errorf("hello for class %v, this is the endpoint of class %v", h.Class, hs.class)
 	case !sameCluster(h.FSID, me.cluster(a.Kind)):
-		return terms{}, wire.WrongCluster.Errorf("the sender belongs to cluster %v, %v to %v", h.FSID, me.Entity, me.cluster(a.Kind))
+		return wire.WrongCluster.Errorf("the sender belongs to cluster %v, %v to %v", h.FSID, me.Entity, me.cluster(a.Kind))
 	case h.To != "" && h.To != me.Entity.String(), h.ToGID != 0 && h.ToGID != me.GID:
-		return terms{}, wire.WrongPeer.Errorf("the hello is for %.40q/%v, this is %v/%v", h.To, h.ToGID, me.Entity, me.GID)
+		return wire.WrongPeer.Errorf("the hello is for %.40q/%v, this is %v/%v", h.To, h.ToGID, me.Entity, me.GID)
 	case h.Max < wire.HeaderSize || h.Window == 0:
-		return terms{}, wire.Malformed.Errorf("the hello grants no bytes")
+		return wire.Malformed.Errorf("the hello grants no bytes")
 	}
-	t := terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window)}
-	t.lacks, t.software = osdmap.SupportedFeatures()&^osdmap.Features(h.Features), h.Software
-	rand.Read(t.id[:]) // never fails
-	return t, nil
+	hs.terms = terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window)}
+	hs.terms.lacks, hs.terms.software = osdmap.SupportedFeatures()&^osdmap.Features(h.Features), h.Software
+	rand.Read(hs.terms.id[:]) // never fails
+	return nil
 }
 
 func sameCluster[U comparable](a, b U) bool {
@@ -161,16 +189,16 @@ func sameCluster[U comparable](a, b U) bool {
 
 // encodeHello encodes the header and body of a hello or its reply. The bulk argument is the length of the bulk data
 // that will follow.
-func (s *Session) encodeHello(h *wire.Header, body []byte, bulk int) []byte {
-	s.sender.fillHeader(h, 1, time.Now(), len(body), bulk)
-	s.log(logSent, h, nil)
+func (hs *handshake) encodeHello(h *wire.Header, body []byte, bulk int) []byte {
+	hs.sender.fillHeader(h, 1, time.Now(), len(body), bulk)
+	hs.log(logSent, h, nil)
 	return append(h.Append(nil), body...)
 }
 
 // writeHello writes a message encoded by encodeHello, followed by its bulk data.
-func (s *Session) writeHello(message, bulk []byte) error {
+func (hs *handshake) writeHello(message, bulk []byte) error {
 	b := appendFrameHeader(nil, 0, len(message)+len(bulk))
-	return writeAll(s.conn, slices.Concat(b, message, bulk))
+	return writeAll(hs.conn, slices.Concat(b, message, bulk))
 }
 
 func writeAll(c Conn, b []byte) error {
@@ -185,14 +213,14 @@ func writeAll(c Conn, b []byte) error {
 }
 
 // readHello reads a hello or the reply to one. It responds to any PINGs that precede it.
-func (s *Session) readHello() (hello, error) {
+func (hs *handshake) readHello() (hello, error) {
 	for {
-		fr, b, err := s.in.next(wire.MaxHelloFrame)
+		fr, b, err := hs.in.next(wire.MaxHelloFrame)
 		if err != nil {
 			return hello{}, err
 		}
 		if fr.command {
-			if err := s.in.answerCommand(b); err != nil {
+			if err := hs.in.answerCommand(b); err != nil {
 				return hello{}, err
 			}
 			continue
@@ -202,7 +230,7 @@ func (s *Session) readHello() (hello, error) {
 		if err == nil {
 			n := wire.HeaderSize + int(h.Body)
 			a.message, a.body, a.bulk = b[:n], b[wire.HeaderSize:n], b[n:]
-			s.log(logReceived, &h, nil)
+			hs.log(logReceived, &h, nil)
 		}
 		return a, err
 	}

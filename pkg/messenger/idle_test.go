@@ -63,19 +63,19 @@ func TestRareCallLeavesNoTimer(t *testing.T) {
 		openForFuzz(t, s, &scriptedConn{})
 		call := func() {
 			s.startCall(&Message{Header: wire.Header{Type: wire.TypePing}}, time.Minute, func(*Message, error) {})
-			if s.timerAt.IsZero() {
+			if s.calls.timerAt.IsZero() {
 				t.Error("a call has no timer")
 			}
-			s.handleAnswer(&Message{Header: wire.Header{Type: wire.TypePing, Request: s.lastID | ownIDBit, Flags: wire.Reply}})
+			s.handleAnswer(&Message{Header: wire.Header{Type: wire.TypePing, Request: s.calls.lastID | ownIDBit, Flags: wire.Reply}})
 		}
 		for range 3 {
 			time.Sleep(time.Second)
-			if call(); !s.timerAt.IsZero() {
+			if call(); !s.calls.timerAt.IsZero() {
 				t.Error("a timer is left after a rare call")
 			}
 		}
 		for range 3 {
-			if call(); s.timerAt.IsZero() {
+			if call(); s.calls.timerAt.IsZero() {
 				t.Error("the timer was stopped between frequent calls")
 			}
 		}

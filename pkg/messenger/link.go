@@ -146,7 +146,7 @@ func (l *Link) runSession(s *Session) (opened bool) {
 	default:
 	}
 	l.notify(Up, s, nil)
-	s.end(s.readAll())
+	s.end(s.in.readAll())
 	s.finish(true)
 	l.notify(Reset, s, s.cause)
 	return true

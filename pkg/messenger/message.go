@@ -120,7 +120,7 @@ func (m *Message) Release() {
 	m.reset()
 	messages.Put(m)
 	if s != nil {
-		s.returnCredit(counted)
+		s.in.returnCredit(counted)
 	}
 }
 

@@ -49,48 +49,48 @@ func ticketDigest(ticket []byte) (d wire.CapsDigest) {
 }
 
 // greet sends the hello, including handshake message 1 if this side has a credential.
-func (s *Session) greet(h *wire.Header, body []byte, proof *wire.HelloProof) (greeted auth.Handshake, err error) {
+func (hs *handshake) greet(h *wire.Header, body []byte, proof *wire.HelloProof) (greeted auth.Handshake, err error) {
 	if proof == nil {
-		return greeted, s.writeHello(s.encodeHello(h, body, 0), nil)
+		return greeted, hs.writeHello(hs.encodeHello(h, body, 0), nil)
 	}
-	s.sender.ticket = ticketDigest(proof.Ticket)
-	message := s.encodeHello(h, body, auth.GreetingSize(proof))
-	greeted, greeting, err := auth.Greet(s.m.cfg.Auth.Key, message, proof)
+	hs.sender.ticket = ticketDigest(proof.Ticket)
+	message := hs.encodeHello(h, body, auth.GreetingSize(proof))
+	greeted, greeting, err := auth.Greet(hs.m.cfg.Auth.Key, message, proof)
 	if err != nil {
 		return greeted, err
 	}
-	return greeted, s.writeHello(message, greeting)
+	return greeted, hs.writeHello(message, greeting)
 }
 
 // checkAnswer verifies the credential of the peer that this side dialled, and sends the handshake's confirm message. It
 // returns an error if the peer is required to authenticate and has not.
-func (s *Session) checkAnswer(greeted auth.Handshake, a hello, to Peer, t *terms) error {
-	party := s.m.cfg.Auth
+func (hs *handshake) checkAnswer(greeted auth.Handshake, a hello, to Peer) error {
+	party := hs.m.cfg.Auth
 	if party == nil {
 		return nil
 	}
 	if len(a.bulk) == 0 {
 		if party.insistsOn(to.Entity) {
-			return fmt.Errorf("%v at %s: %w", to, s.conn.Remote(), ErrUnproven)
+			return fmt.Errorf("%v at %s: %w", to, hs.conn.Remote(), ErrUnproven)
 		}
 		return nil
 	}
 	proof, channel, err := greeted.Finish(a.message, a.bulk)
 	if err == nil {
-		t.who, err = party.check(a.Entity, channel.Peer, proof.Ticket)
+		hs.terms.who, err = party.check(a.Entity, channel.Peer, proof.Ticket)
 	}
-	if err == nil && t.who.Claims.Entity == "" && party.insistsOn(to.Entity) {
+	if err == nil && hs.terms.who.Claims.Entity == "" && party.insistsOn(to.Entity) {
 		err = errors.New("it presented no ticket")
 	}
 	if err != nil {
-		return fmt.Errorf("%v at %s: %w: %w", to, s.conn.Remote(), ErrUnproven, err)
+		return fmt.Errorf("%v at %s: %w: %w", to, hs.conn.Remote(), ErrUnproven, err)
 	}
-	t.ticket, t.sent = ticketDigest(proof.Ticket), confirmCounter
-	if t.sealed {
-		t.channel = channel
+	hs.terms.ticket, hs.terms.sent = ticketDigest(proof.Ticket), confirmCounter
+	if hs.terms.sealed {
+		hs.terms.channel = channel
 	}
-	s.sender.session = t.id
-	return s.confirm(channel)
+	hs.sender.session = hs.terms.id
+	return hs.confirm(channel)
 }
 
 func (p *Party) insistsOn(e wire.Entity) bool { return p.Insist != nil && p.Insist(e) }
@@ -115,13 +115,13 @@ func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.W
 
 // confirm sends the handshake's final message, an encrypted frame. Producing it requires this session's keys, so it
 // proves to the peer that this side holds its private key.
-func (s *Session) confirm(channel *auth.Channel) error {
+func (hs *handshake) confirm(channel *auth.Channel) error {
 	h := wire.Header{Type: wire.TypeHello}
-	s.sender.fillHeader(&h, confirmCounter, time.Now(), 0, 0)
+	hs.sender.fillHeader(&h, confirmCounter, time.Now(), 0, 0)
 	h.Mode = wire.Sealed
-	s.log(logSent, &h, nil)
+	hs.log(logSent, &h, nil)
 	b := h.Append(make([]byte, 0, wire.HeaderSize+wire.TagSize))
-	return s.writeHello(b, channel.Out.SealBody(confirmCounter, b, b[wire.HeaderSize:]))
+	return hs.writeHello(b, channel.Out.SealBody(confirmCounter, b, b[wire.HeaderSize:]))
 }
 
 // meeting is the state of a handshake with a peer that has sent handshake message 1.
@@ -133,34 +133,34 @@ type meeting struct {
 // meet reads handshake message 1 from a hello and checks the peer's claims, which are not authenticated until the
 // peer's confirm message arrives. It returns nil if the hello has no handshake message, and an error if the peer is
 // required to authenticate but does not attempt to.
-func (s *Session) meet(a hello, t *terms) (*meeting, error) {
-	party := s.m.cfg.Auth
+func (hs *handshake) meet(a hello) (*meeting, error) {
+	party := hs.m.cfg.Auth
 	if party == nil {
 		return nil, nil
 	}
 	if len(a.bulk) == 0 {
-		return nil, s.m.checkDemand(t.peer, s.class, nil)
+		return nil, hs.m.checkDemand(hs.terms.peer, hs.class, nil)
 	}
-	met, err := s.readGreeting(a, t)
+	met, err := hs.readGreeting(a)
 	if err == nil {
-		err = s.m.checkDemand(t.peer, s.class, t.who)
+		err = hs.m.checkDemand(hs.terms.peer, hs.class, hs.terms.who)
 	}
 	if err != nil {
 		return nil, err
 	}
-	atOnce, cancel := context.WithCancel(s.ctx)
+	atOnce, cancel := context.WithCancel(hs.ctx)
 	cancel()
 	ticket, err := party.ticketFor(atOnce, a.Entity)
 	return &meeting{met, ticket}, err
 }
 
 // readGreeting reads handshake message 1 and verifies the peer's gid and ticket.
-func (s *Session) readGreeting(a hello, t *terms) (auth.Handshake, error) {
-	if err := s.m.proofs.begin(s.m.limits.Hello / 4); err != nil {
+func (hs *handshake) readGreeting(a hello) (auth.Handshake, error) {
+	if err := hs.m.proofs.begin(hs.m.limits.Hello / 4); err != nil {
 		return auth.Handshake{}, err
 	}
-	defer s.m.proofs.end()
-	party := s.m.cfg.Auth
+	defer hs.m.proofs.end()
+	party := hs.m.cfg.Auth
 	met, key, proof, err := auth.Meet(party.Key, a.message, a.bulk)
 	if err != nil {
 		return met, wire.Malformed.Errorf("authenticate %v: %v", a.Entity, err)
@@ -168,50 +168,50 @@ func (s *Session) readGreeting(a hello, t *terms) (auth.Handshake, error) {
 	if a.Kind == wire.Client && auth.GID(key, proof.Salt) != a.GID {
 		return met, wire.NoAccess.Errorf("the gid of %v is not derived from its key", a.Entity)
 	}
-	if t.who, err = party.check(a.Entity, key, proof.Ticket); err != nil {
+	if hs.terms.who, err = party.check(a.Entity, key, proof.Ticket); err != nil {
 		return met, wire.NoAccess.Errorf("%v: %v", a.Entity, err)
 	}
-	t.ticket = ticketDigest(proof.Ticket)
+	hs.terms.ticket = ticketDigest(proof.Ticket)
 	return met, nil
 }
 
 // answerGreeting sends the welcome, which carries handshake message 2, and waits for the dialler's confirm message.
-func (s *Session) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcome, t *terms) error {
+func (hs *handshake) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcome) error {
 	proof := wire.WelcomeProof{Ticket: met.ticket}
-	if t.sealed = s.m.mustSeal(t.peer, s.class); t.sealed {
+	if hs.terms.sealed = hs.m.mustSeal(hs.terms.peer, hs.class); hs.terms.sealed {
 		w.Features |= wire.FeatureSealed
 	}
-	s.sender.ticket = ticketDigest(met.ticket)
-	message := s.encodeHello(h, wire.AppendBody(nil, w), auth.AnswerSize(&proof))
+	hs.sender.ticket = ticketDigest(met.ticket)
+	message := hs.encodeHello(h, wire.AppendBody(nil, w), auth.AnswerSize(&proof))
 	proof.Digest = sha256.Sum256(message)
-	if err := s.m.proofs.begin(s.m.limits.Hello / 4); err != nil {
+	if err := hs.m.proofs.begin(hs.m.limits.Hello / 4); err != nil {
 		return err
 	}
 	answer, channel, err := met.Answer(&proof)
-	s.m.proofs.end()
+	hs.m.proofs.end()
 	if err != nil {
 		return err
 	}
-	if err := s.writeHello(message, answer); err != nil {
+	if err := hs.writeHello(message, answer); err != nil {
 		return err
 	}
-	c, err := s.readHello()
+	c, err := hs.readHello()
 	if err != nil {
 		return err
 	}
-	s.in.expectSender(t)
+	hs.in.expectSender(&hs.terms)
 	switch {
 	case c.Type != wire.TypeHello || c.Flags != 0 || c.Request != 0 || c.Counter != confirmCounter || c.Payload != 0:
-		return fmt.Errorf("expected the confirm of %v, received %v", t.peer, c.Type)
-	case s.in.checkSender(c.message, wire.Sealed) != nil:
-		return s.in.checkSender(c.message, wire.Sealed)
+		return fmt.Errorf("expected the confirm of %v, received %v", hs.terms.peer, c.Type)
+	case hs.in.checkSender(c.message, wire.Sealed) != nil:
+		return hs.in.checkSender(c.message, wire.Sealed)
 	}
-	t.received = confirmCounter
-	if t.sealed {
-		t.channel = channel
+	hs.terms.received = confirmCounter
+	if hs.terms.sealed {
+		hs.terms.channel = channel
 	}
 	if _, err = channel.In.OpenBody(confirmCounter, c.message, c.bulk); err != nil {
-		return fmt.Errorf("the confirm of %v: %w", t.peer, err)
+		return fmt.Errorf("the confirm of %v: %w", hs.terms.peer, err)
 	}
 	return nil
 }

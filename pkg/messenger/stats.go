@@ -140,17 +140,17 @@ func (s *Session) Stats() LinkStats {
 	defer s.mu.Unlock()
 	return LinkStats{
 		Traffic: s.traffic(), Peer: s.peer.String(), Class: s.class.String(), Session: s.number, Dialled: s.link != nil,
-		Open: s.state == open, Queued: s.queued, Held: max(0, int64(s.received.counted-s.in.done.Load())), Calls: s.pending.len(), RoundTrip: s.roundTrip,
-		Credit: int64(s.window) - int64(s.sentSum-s.doneSum),
+		Open: s.state == open, Queued: s.writer.queued, Held: s.in.held(), Calls: s.calls.len(),
+		RoundTrip: s.calls.roundTrip, Credit: s.out.credit.left(),
 	}
 }
 
 // traffic returns the session's counters. mu is held.
 func (s *Session) traffic() Traffic {
 	return Traffic{
-		SentMessages: s.sent.messages, SentBytes: s.sent.bytes,
-		ReceivedMessages: s.received.messages, ReceivedBytes: s.received.bytes,
-		LateAnswers: s.in.lateAnswers.Load(), Dropped: s.in.dropped.Load(), CreditWaits: s.creditWaits,
+		SentMessages: s.out.sent.messages, SentBytes: s.out.sent.bytes,
+		ReceivedMessages: s.in.published.messages, ReceivedBytes: s.in.published.bytes,
+		LateAnswers: s.in.lateAnswers.Load(), Dropped: s.in.dropped.Load(), CreditWaits: s.out.creditWaits,
 	}
 }
 

@@ -143,7 +143,7 @@ func (w *watchdog) observeSessions(class wire.Class, now time.Time) {
 			in, out := s.progress()
 			st.in.observe(in, now)
 			st.out.observe(out, now)
-			st.credit.observe(s.creditProgress(), now)
+			st.credit.observe(s.out.creditProgress(), now)
 		}
 	}
 }
@@ -251,14 +251,14 @@ func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 5
 func (m *Messenger) evictSlowest(s *Session) {
 	m.evict(s.class, m.minBlocked(), func(x *Session, st *stalls, now time.Time) (time.Duration, int) {
 		d, _ := x.blockedOutput(st, now)
-		return max(d, st.in.stalledFor(now), st.in.runningFor(now, m.limits.Stall)), x.heldFrom(s.peer.Entity.Kind())
+		return max(d, st.in.stalledFor(now), st.in.runningFor(now, m.limits.Stall)), x.in.heldFrom(s.peer.Entity.Kind())
 	})
 }
 
 // blockedOutput returns how long a session's queued output has made no progress, and the number of queued
 // bytes.
 func (s *Session) blockedOutput(st *stalls, now time.Time) (time.Duration, int) {
-	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.queuedBytes()
+	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.writer.queuedBytes()
 }
 
 // EvictBlocked closes the session in class c that holds up the most queued data because its peer reads very slowly or

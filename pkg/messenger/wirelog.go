@@ -85,13 +85,6 @@ type WireLine struct {
 	Took int64 `json:"took_us,omitempty"`
 }
 
-// log passes a session's message to the wire log and to the tap. The body argument is the plaintext body.
-func (s *Session) log(d direction, h *wire.Header, body []byte) {
-	if s.m.isWatched() {
-		s.m.watch(d, s.peer, s.class.String(), h, body)
-	}
-}
-
 // logOutsideSession is like log, for a hint or report.
 func (m *Messenger) logOutsideSession(d direction, peer Peer, endpoint string, h *wire.Header, body []byte) {
 	if m.isWatched() {

@@ -1,21 +1,5 @@
 package messenger
 
-import "zeph/pkg/wire"
-
-// zeros is never written, so it needs no physical memory.
-var zeros [1 * mib]byte
-
-// pad adds zeros to a message until it reaches its requested size, or the maximum that the peer accepts. It returns the
-// number of bytes added. The peer's limit is known only once the session is open, so pad does nothing before that.
-func (s *Session) pad(w *outgoing) int {
-	if w.fill == 0 || s.state != open {
-		return 0
-	}
-	n := max(0, min(w.fill, s.longest, s.limits.Message, wire.FullPacket)-w.size())
-	w.bulk, w.fill = zeros[:n:n], 0
-	return n
-}
-
 // Gauge is implemented by a Conn that can report how many written bytes the remote host has not yet acknowledged.
 type Gauge interface {
 	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet. The lost
@@ -38,7 +22,7 @@ func (s *Session) Transit() Transit {
 	if s.state != open {
 		return Transit{}
 	}
-	t := Transit{Open: true, Moved: s.in.moved.Load() + s.written}
+	t := Transit{Open: true, Moved: s.in.moved.Load() + s.writer.written}
 	if g, ok := s.conn.(Gauge); ok {
 		n, lost := g.Unacknowledged()
 		t.Moved -= min(uint64(n), t.Moved)

@@ -1,0 +1,219 @@
+package messenger
+
+import (
+	"cmp"
+	"sync"
+	"time"
+
+	"zeph/pkg/wire"
+)
+
+// calls is the part of a session that tracks outstanding requests and their deadlines. Its methods require the session's
+// mu. A call completes only once, because only the goroutine that takes it from here may complete it.
+type calls struct {
+	pending callTable
+	lastID  uint64
+
+	// The replies that this side is waiting for must fit in the peer's send queue, so that a requester is never
+	// disconnected for reading slowly.
+	replyLimit int // reply bytes that the peer will queue for this side; 0 (unknown) allows one call at a time
+	reserved   int // reply bytes reserved by the calls that were sent
+
+	onTimer  func() // called when a deadline may have passed
+	timer    *time.Timer
+	timerAt  time.Time      // when the timer fires; zero if it is not set
+	calledAt time.Time      // when the last call with a deadline started
+	rare     bool           // the last two calls with a deadline started more than rareAfter apart
+	expiring sync.WaitGroup // counts running invocations of onTimer
+
+	roundTrip time.Duration // moving average of the calls' round-trip time
+}
+
+// call is one outstanding request.
+type call struct {
+	done     func(*Message, error)
+	timeout  time.Duration
+	patience time.Duration // see Message.Patience
+	deadline time.Time     // zero means no deadline
+	// Progress reports from the peer can extend the deadline up to this time. If it is zero, the deadline is fixed.
+	latestDeadline time.Time
+	startedAt      time.Time // zero if this call's round trip is not measured
+	cost           int       // credit reserved for the reply, in bytes
+	// sent is set once the request has been encoded for sending. From then on, cost counts against the flow control
+	// credit.
+	sent   bool
+	expect int // maximum size of the reply's bulk payload, in bytes
+	id     uint64
+}
+
+// ownIDBit is set in request ids that the messenger generates, and clear in ids that callers supply.
+const ownIDBit = 1 << 63
+
+// The round-trip time is sampled for only one in every timedEvery calls, because reading the clock twice per call would
+// be too expensive.
+const timedEvery = 16
+
+// open adopts the peer's limit.
+func (cs *calls) open(t *terms) { cs.replyLimit = t.replies }
+
+func (cs *calls) len() int { return cs.pending.len() }
+
+// canReserve reports whether the peer has room for another reply of cost bytes. To let oversized replies through, the
+// limit is ignored if no replies are outstanding.
+func (cs *calls) canReserve(cost int) bool {
+	return cost == 0 || cs.reserved == 0 || cs.reserved+cost <= cs.replyLimit
+}
+
+// costOf returns the bytes to reserve for a call's reply. wanted is false if the call has already completed.
+func (cs *calls) costOf(id uint64) (cost int, wanted bool) {
+	if c := cs.pending.get(id); c != nil {
+		return c.cost, true
+	}
+	return 0, false
+}
+
+// markSent reserves the bytes for the reply to a request that was paused and is now being sent.
+func (cs *calls) markSent(id uint64) {
+	if c := cs.pending.get(id); c != nil {
+		c.sent = true
+		cs.reserved += c.cost
+	}
+}
+
+// register records an outstanding call, and assigns the request an id if it has none.
+func (cs *calls) register(w *outgoing, c *call, at time.Time) error {
+	id := w.header.Request
+	if id == 0 {
+		cs.lastID++
+		id = cs.lastID | ownIDBit
+	} else if id&ownIDBit != 0 || cs.pending.get(id) != nil {
+		return ErrRequestID
+	}
+	w.header.Request, c.id = id, id
+	if cs.lastID%timedEvery == 0 {
+		c.startedAt = at
+	}
+	if c.timeout > 0 {
+		c.deadline = at.Add(c.timeout)
+		cs.rare, cs.calledAt = at.Sub(cs.calledAt) > rareAfter, at
+		if c.patience > 0 {
+			c.latestDeadline = at.Add(c.patience)
+		}
+	}
+	cs.pending.put(c)
+	if c.sent {
+		cs.reserved += c.cost
+	}
+	if !c.deadline.IsZero() && (cs.timerAt.IsZero() || c.deadline.Before(cs.timerAt)) {
+		cs.setTimer(c.deadline)
+	}
+	return nil
+}
+
+// setTimer schedules onTimer to run at the given time.
+func (cs *calls) setTimer(at time.Time) {
+	cs.timerAt = at
+	if cs.timer == nil {
+		cs.timer = time.AfterFunc(time.Until(at), cs.onTimer)
+	} else {
+		cs.timer.Reset(time.Until(at))
+	}
+}
+
+// rareAfter is the gap between calls beyond which a session counts as rarely used.
+const rareAfter = 250 * time.Millisecond
+
+// stopTimer stops the deadline timer of a rarely used session once no calls remain, so that it does not needlessly wake
+// an idle process. A busy session leaves the timer running, because stopping it after each call would cost more than
+// letting it fire occasionally.
+func (cs *calls) stopTimer() {
+	if cs.rare && !cs.timerAt.IsZero() && cs.pending.len() == 0 {
+		cs.timer.Stop()
+		cs.timerAt = time.Time{}
+	}
+}
+
+// take removes and returns an outstanding call, which the caller must then complete.
+func (cs *calls) take(id uint64) (call, bool) {
+	c, ok := cs.pending.take(id)
+	if ok && c.sent {
+		cs.reserved -= c.cost
+	}
+	return c, ok
+}
+
+// takeAll removes and returns all outstanding calls.
+func (cs *calls) takeAll() []call {
+	var all []call
+	for _, id := range cs.pending.ids() {
+		c, _ := cs.take(id)
+		all = append(all, c)
+	}
+	if cs.timer != nil {
+		cs.timer.Stop()
+	}
+	return all
+}
+
+// takeExpired removes and returns the calls whose deadline has passed, and sets the timer for the next deadline. All
+// calls share one timer, so in the common case, where the reply arrives well before the deadline, a call needs no timer
+// operation. arriving is true if a message has been partly received, which extends the deadlines: it may be a reply
+// itself, or it may be delaying replies queued behind it.
+func (cs *calls) takeExpired(now time.Time, arriving bool) (late []call) {
+	cs.timerAt = time.Time{}
+	var next time.Time
+	for _, id := range cs.pending.ids() {
+		c := cs.pending.get(id)
+		if arriving && !c.deadline.After(now) {
+			c.extendDeadline(now)
+		}
+		switch {
+		case c.deadline.IsZero():
+		case !c.deadline.After(now):
+			ended, _ := cs.take(id)
+			late = append(late, ended)
+		case next.IsZero() || c.deadline.Before(next):
+			next = c.deadline
+		}
+	}
+	if !next.IsZero() {
+		cs.setTimer(next)
+	}
+	return late
+}
+
+// takeAnswered is like take for a call whose reply has arrived. It calls now only if it needs the time.
+func (cs *calls) takeAnswered(id uint64, now func() time.Time) (call, bool) {
+	c, ok := cs.take(id)
+	if ok && !c.startedAt.IsZero() {
+		took := now().Sub(c.startedAt)
+		cs.roundTrip = cmp.Or(cs.roundTrip, took)
+		cs.roundTrip += (took - cs.roundTrip) / 8 // as in TCP, a new sample has a weight of one eighth
+	}
+	cs.stopTimer()
+	return c, ok
+}
+
+// extendDeadlines extends the deadlines of the calls that the peer is still working on, or of all calls if the peer has
+// stopped reading for lack of memory.
+func (cs *calls) extendDeadlines(c *wire.Credit) {
+	ids := c.Open
+	if c.Full {
+		ids = cs.pending.ids()
+	}
+	for _, id := range ids {
+		if call := cs.pending.get(id); call != nil {
+			call.extendDeadline(time.Now())
+		}
+	}
+}
+
+// extendDeadline restarts the call's timeout, capped at latestDeadline.
+func (c *call) extendDeadline(now time.Time) {
+	if next := now.Add(c.timeout); !c.latestDeadline.IsZero() && next.After(c.deadline) {
+		c.deadline = next
+		if next.After(c.latestDeadline) {
+			c.deadline = c.latestDeadline
+		}
+	}
+}
