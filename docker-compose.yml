@@ -145,6 +145,7 @@ services:
     networks: [public]
     ports: ["127.0.0.1:${ZEPH_S3_PORT:-9000}:9000"]
     depends_on: {mon-a: {condition: service_started}}
+    healthcheck: {test: [CMD, zeph-s3, check], interval: 5s, timeout: 6s, retries: 3, start_period: 10s}
     environment:
       ZEPH_KEYRING: /keys
       ZEPH_S3_ACCESS_KEY: "${ZEPH_S3_ACCESS_KEY:-}"

@@ -2,6 +2,7 @@
 //
 //	zeph-s3 run --listen :9000    serve buckets
 //	zeph-s3 key add client.app    create an access key for an entity of the cluster
+//	zeph-s3 check                 test whether a gateway can serve requests
 package main
 
 import (
@@ -20,7 +21,7 @@ func main() { os.Exit(daemon.Main(command())) }
 
 func command() *cobra.Command {
 	root := &cobra.Command{Use: "zeph-s3", Short: "An S3 server in front of a Zeph cluster", RunE: daemon.OneOf}
-	root.AddCommand(runCommand(), keyCommand())
+	root.AddCommand(runCommand(), keyCommand(), checkCommand())
 	return root
 }
 
