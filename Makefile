@@ -189,10 +189,10 @@ page-types: ## type-check the web UI's scripts
 	@$(NPM) test/page/node_modules/.bin/tsc -p test/page
 
 page-lint: ## lint all JavaScript
-	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js
+	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js gateway/s3/clienttest/testdata/js/sdk.js
 
 python-lint: ## lint all Python
-	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 python scripts pkg
+	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 python scripts pkg gateway
 
 python-types: ## type-check the Python package
 	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary

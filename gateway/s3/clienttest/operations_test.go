@@ -36,7 +36,7 @@ func documentedOperations(t *testing.T) map[string]bool {
 // docs/use/s3.md.
 func TestOperations(t *testing.T) {
 	testenv.Python(t, "boto3", "python3-boto3")
-	c := program(t, start(t), "operations.py")
+	c := program(t, start(t), python, "operations.py")
 	var stderr strings.Builder
 	c.Stderr = &stderr
 	output, err := c.Output()

@@ -27,7 +27,7 @@ func TestPrograms(t *testing.T) {
 			if testenv.Python(t, test.module, test.debian); test.name == "rclone" {
 				testenv.Program(t, "rclone", "rclone")
 			}
-			output, err := program(t, s, "run.py", test.name+".txt").CombinedOutput()
+			output, err := program(t, s, python, "run.py", test.name+".txt").CombinedOutput()
 			if err != nil {
 				t.Errorf("%v\n%s", err, output)
 			}
@@ -35,9 +35,9 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
-// program returns a command that runs a script from testdata in a new directory, with a minimal environment that points
-// the script at the server s.
-func program(t *testing.T, s server, name string, args ...string) *exec.Cmd {
+// program returns a command that runs an interpreter in a new directory, against the server s. Its arguments are the given
+// files of testdata.
+func program(t *testing.T, s server, interpreter string, files ...string) *exec.Cmd {
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {
 		t.Fatal(err)
@@ -47,16 +47,10 @@ func program(t *testing.T, s server, name string, args ...string) *exec.Cmd {
 	if err := os.WriteFile(filepath.Join(folder, ".s3cfg"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := exec.CommandContext(t.Context(), python, filepath.Join(testdata, name))
-	for _, arg := range args {
-		c.Args = append(c.Args, filepath.Join(testdata, arg))
+	c := exec.CommandContext(t.Context(), interpreter)
+	for _, file := range files {
+		c.Args = append(c.Args, filepath.Join(testdata, file))
 	}
-	c.Dir = folder
-	c.Env = []string{
-		"PATH=/usr/bin:/bin", "HOME=" + folder, "LC_ALL=C.UTF-8", "TZ=UTC", "PYTHONDONTWRITEBYTECODE=1",
-		"URL=" + s.url, "AWS_ACCESS_KEY_ID=" + s.accessKey, "AWS_SECRET_ACCESS_KEY=" + s.secretKey, "AWS_DEFAULT_REGION=" + s.region,
-		"RCLONE_CONFIG=/dev/null", "RCLONE_CONFIG_ZEPH_TYPE=s3", "RCLONE_CONFIG_ZEPH_PROVIDER=Other",
-		"RCLONE_CONFIG_ZEPH_ENDPOINT=" + s.url, "RCLONE_CONFIG_ZEPH_ENV_AUTH=true",
-	}
+	c.Dir, c.Env = folder, s.environ(folder)
 	return c
 }

@@ -160,6 +160,7 @@ def removal():
     versions = [{"Key": v["Key"], "VersionId": v["VersionId"]} for v in found["Versions"] + found["DeleteMarkers"]]
     call("DeleteObjects", lambda a: len(a["Deleted"]) == len(versions), Delete={"Objects": versions}, BypassGovernanceRetention=True)
 
+
 def smallest(shape, name=""):
     """Returns the smallest valid value of a shape."""
     if name in ("Bucket", "Key"):
