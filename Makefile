@@ -212,6 +212,10 @@ python-test: ## test the Python package; in CI no test may be skipped
 	@$(call NEEDS,$(PYTHON_MODULES),$(PYTHON_PACKAGES)) cd python && out=$$($(PYTHON) -m unittest discover -s tests 2>&1) || { echo "$$out"; exit 1; }; \
 		case "$$CI:$$out" in ?*:*skipped=*) echo "$$out"; exit 1;; esac
 
+test-erasure: build ## run the tests of the Go and Python clients on erasure pools
+	@go test ./pkg/client -erasure
+	@ZEPH_TEST_ERASURE=1 $(MAKE) --no-print-directory python-test
+
 page-test: page-vet ## test the web UI in Chromium, and keep screenshots in dist/pictures
 	@rm -rf dist/pictures && mkdir -p dist/pictures
 	@go test -C test/page -count=1 -artifacts -outputdir "$(CURDIR)/dist/pictures" .

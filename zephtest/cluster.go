@@ -162,6 +162,19 @@ func (c *Cluster) Pool(name string) client.Pool {
 	return p
 }
 
+// ErasurePool is like Pool, but creates an erasure pool with k data shards and m parity shards. The cluster must have
+// at least k+m OSDs.
+func (c *Cluster) ErasurePool(name string, k, m int) client.Pool {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
+	defer cancel()
+	c.check(c.admin.SetErasureProfile(ctx, name, client.ErasureProfile{K: k, M: m}))
+	p, err := c.admin.CreatePool(ctx, name, client.PoolOptions{ErasureProfile: name, PGNum: 8})
+	c.check(err)
+	c.WaitHealthy()
+	return p
+}
+
 // names returns the names of all daemons of a kind.
 func (c *Cluster) names(k wire.Kind) []string {
 	var names []string

@@ -91,7 +91,7 @@ func (c *cluster) demand(p *pool) []uint64 {
 }
 
 func advise(p *pool, osds, part uint64, opt AdviceOptions) Advice {
-	a := Advice{Pool: p.ID, Name: p.Name, Bytes: p.bytes(), PGNum: p.TargetPGNum()}
+	a := Advice{Pool: p.ID, Name: p.Name, Bytes: p.bytes() * uint64(p.ReadsNeed()), PGNum: p.TargetPGNum()}
 	ideal := nearestPowerOfTwo(min(part*uint64(opt.PGsPerOSD)/pgUnit/uint64(p.Size), osdmap.MaxPGs))
 	switch {
 	case a.Bytes == 0:

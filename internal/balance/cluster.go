@@ -70,9 +70,9 @@ type pg struct {
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
 
 // holds reports whether mapping contains the given OSD at the given position. The position matters only for
-// erasure-coded shards; in a replicated pool, the OSD may be anywhere in the mapping.
+// Ceph's erasure-coded shards; in other pools, the OSD may be anywhere in the mapping.
 func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
-	if p.pool.CanShift() {
+	if !p.pool.ShardsByPosition() {
 		return slices.Contains(mapping, id)
 	}
 	return at < len(mapping) && mapping[at] == id

@@ -65,14 +65,14 @@ func (c *cluster) moved(p *pg, at int, to osdmap.OSDID) []osdmap.OSDID {
 	return c.scratch
 }
 
-// settle reorders the mapping of a replicated PG so that each OSD that CRUSH chose is in its original position, where
-// it needs no upmap item.
+// settle reorders a mapping so that each OSD that CRUSH chose is in its original position, where it needs no upmap
+// item. It does nothing if positions determine shards.
 func (p *pg) settle(mapping []osdmap.OSDID) {
-	if !p.pool.CanShift() {
+	if p.pool.ShardsByPosition() {
 		return
 	}
 	for at, id := range p.raw {
-		if i := slices.Index(mapping, id); i >= 0 && mapping[i] != p.raw[i] {
+		if i := slices.Index(mapping, id); id != osdmap.NoOSD && i >= 0 && mapping[i] != p.raw[i] {
 			mapping[at], mapping[i] = id, mapping[at]
 		}
 	}

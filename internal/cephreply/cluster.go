@@ -220,10 +220,10 @@ func df(q *request) Reply {
 			maps.Copy(use, object{"rd": n.ReadOps, "rd_bytes": n.ReadBytes, "wr": n.WriteOps, "wr_bytes": n.WriteBytes})
 		}
 		if detail {
-			data, n := p.StoredBytes-p.OmapBytes, replicas[p.ID]
+			data, n, k := p.StoredBytes-p.OmapBytes, replicas[p.ID], uint64(max(p.K, 1))
 			maps.Copy(use, object{
-				"stored_data": data, "stored_omap": p.OmapBytes, "data_bytes_used": n * data,
-				"omap_bytes_used": n * p.OmapBytes, "avail_raw": n * p.MaxAvail,
+				"stored_data": data, "stored_omap": p.OmapBytes, "data_bytes_used": n * data / k,
+				"omap_bytes_used": n * p.OmapBytes, "avail_raw": n * p.MaxAvail / k,
 				"quota_objects": p.QuotaCount, "quota_bytes": p.QuotaBytes, "stored_raw": p.UsedBytes,
 				"dirty": 0, "compress_bytes_used": 0, "compress_under_bytes": 0, // there are no cache tiers and no compression
 			})

@@ -57,6 +57,9 @@ var Commands = map[string]Command{
 	"osd pool get-quota":       {build: poolQuota, Args: "pool!"},
 	"osd pool application get": {build: poolApplications, Args: "pool app"},
 
+	"osd erasure-code-profile ls":  {build: profileNames},
+	"osd erasure-code-profile get": {build: profileGet, Args: "name!"},
+
 	"osd crush tree":             {build: crushTree, Args: "shadow"},
 	"osd crush dump":             {build: crushDump},
 	"osd crush show-tunables":    {build: crushTunables},

@@ -86,6 +86,9 @@ func (q *request) dump() (all object, pools, osds []object) {
 	for _, p := range pools {
 		p["pg_autoscale_mode"] = cmp.Or(modes[fmt.Sprint(p["pool"])], "off")
 	}
+	for _, p := range askIfAble[status.ErasureProfiles](q, "osd erasure-code-profile ls").Profiles {
+		all["erasure_code_profiles"].(object)[p.Name] = profileValues(p)
+	}
 	osds = objects("osds")
 	// Per-OSD and per-bucket flags have no history, so report them only for the current epoch.
 	if q.number("epoch", 0) == 0 {
@@ -226,7 +229,7 @@ func objectMap(q *request) Reply {
 	return Reply{
 		JSON: object{
 			"epoch": m.Epoch, "pool": m.Pool, "pool_id": m.PoolID, "objname": name, "raw_pgid": raw, "pgid": m.PG,
-			"up": m.Up, "up_primary": m.UpPrimary, "acting": m.Acting, "acting_primary": m.Primary,
+			"up": withHoles(m.Up), "up_primary": m.UpPrimary, "acting": withHoles(m.Acting), "acting_primary": m.Primary,
 		},
 		Text: sprintf("osdmap e%d pool '%s' (%d) object '%s' -> pg %s (%s) -> up (%s, p%d) acting (%s, p%d)",
 			m.Epoch, m.Pool, m.PoolID, name, raw, m.PG, osdSet(m.Up), m.UpPrimary, osdSet(m.Acting), m.Primary),

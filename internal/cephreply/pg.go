@@ -108,10 +108,10 @@ func brief(p status.PG) briefPG {
 	upPrimary := osdmap.OSDID(-1)
 	if slices.Equal(p.Up, p.Acting) {
 		upPrimary = p.Primary
-	} else if len(p.Up) > 0 {
-		upPrimary = p.Up[0]
+	} else if at := slices.IndexFunc(p.Up, func(id osdmap.OSDID) bool { return id >= 0 }); at >= 0 {
+		upPrimary = p.Up[at]
 	}
-	return briefPG{p.PG, cephState(p.State), p.Up, p.Acting, upPrimary, p.Primary}
+	return briefPG{p.PG, cephState(p.State), withHoles(p.Up), withHoles(p.Acting), upPrimary, p.Primary}
 }
 
 func (t *pgTable) full(p status.PG) fullPG {
@@ -250,7 +250,7 @@ func pgMap(q *request) Reply {
 	t := q.pgs()
 	p := t.pg(q)
 	return Reply{
-		JSON: object{"epoch": t.status.Epoch, "raw_pgid": p.PG, "pgid": p.PG, "up": p.Up, "acting": p.Acting},
+		JSON: object{"epoch": t.status.Epoch, "raw_pgid": p.PG, "pgid": p.PG, "up": withHoles(p.Up), "acting": withHoles(p.Acting)},
 		Text: sprintf("osdmap e%d pg %s (%[2]s) -> up %s acting %s", t.status.Epoch, p.PG, osdSet(p.Up), osdSet(p.Acting)),
 	}
 }

@@ -45,8 +45,12 @@ func poolList(q *request) Reply {
 
 // poolLine formats one pool's line in the text output of "osd dump".
 func poolLine(p object) string {
-	line := fmt.Sprintf("pool %v '%v' replicated size %v min_size %v crush_rule %v object_hash rjenkins pg_num %v pgp_num %v",
-		p["pool"], p["pool_name"], p["size"], p["min_size"], p["crush_rule"], p["pg_num"], p["pg_placement_num"])
+	kind := "replicated"
+	if profile := p["erasure_code_profile"]; profile != "" {
+		kind = fmt.Sprint("erasure profile ", profile)
+	}
+	line := fmt.Sprintf("pool %v '%v' %s size %v min_size %v crush_rule %v object_hash rjenkins pg_num %v pgp_num %v",
+		p["pool"], p["pool_name"], kind, p["size"], p["min_size"], p["crush_rule"], p["pg_num"], p["pg_placement_num"])
 	unless := func(label, key string, usual any) {
 		if fmt.Sprint(p[key]) != fmt.Sprint(usual) {
 			line += fmt.Sprintf(" %s %v", label, p[key])
@@ -58,7 +62,7 @@ func poolLine(p object) string {
 	unless("flags", "flags_names", "")
 	unless("max_bytes", "quota_max_bytes", 0)
 	unless("max_objects", "quota_max_objects", 0)
-	line += " stripe_width 0"
+	line += fmt.Sprint(" stripe_width ", p["stripe_width"])
 	if apps, _ := p["application_metadata"].(object); len(apps) > 0 {
 		line += " application " + commas(slices.Sorted(maps.Keys(apps)))
 	}
@@ -103,6 +107,10 @@ func poolGet(q *request) Reply {
 		values[flag] = slices.Contains(p.Flags, flag)
 	}
 	names := slices.Concat(strings.Fields("size min_size pg_num pgp_num crush_rule"), flags, []string{"pg_autoscale_mode"})
+	if p.K > 0 {
+		values["erasure_code_profile"], values["allow_ec_overwrites"], values["fast_read"] = p.Profile, true, 0
+		names = append(names, "allow_ec_overwrites", "erasure_code_profile", "fast_read")
+	}
 	if name := q.choice("var", strings.Join(names, " ")+" all"); name != "" && name != "all" {
 		names = []string{name}
 	}

@@ -125,5 +125,20 @@ func commas[T any](list []T) string {
 
 // osdSet formats OSDs as in "[2,0,1]".
 func osdSet(osds []osdmap.OSDID) string {
-	return "[" + commas(each(osds, func(id osdmap.OSDID) int32 { return int32(id) })) + "]"
+	return "[" + commas(each(withHoles(osds), func(id osdmap.OSDID) string {
+		if id == osdmap.NoOSD {
+			return "NONE"
+		}
+		return fmt.Sprint(int32(id))
+	})) + "]"
+}
+
+// withHoles returns an up or acting set with Ceph's value for a position that has no OSD.
+func withHoles(osds []osdmap.OSDID) []osdmap.OSDID {
+	return each(osds, func(id osdmap.OSDID) osdmap.OSDID {
+		if id < 0 {
+			return osdmap.NoOSD
+		}
+		return id
+	})
 }

@@ -8,12 +8,13 @@ import (
 	"zeph/pkg/status"
 )
 
-// OfCluster returns the size of each PG, as reported by its primary.
+// OfCluster returns the size of one replica or shard of each PG, as reported by its primary.
 func OfCluster(ctx context.Context, c app.Commander) (Sizes, error) {
 	list, err := app.Ask[struct {
 		PGs []struct {
 			PG    string `json:"pg"`
 			Bytes uint64 `json:"bytes"`
+			K     uint64 `json:"k"`
 		} `json:"pgs"`
 		Known bool `json:"known"`
 	}](ctx, c, "pg dump", nil)
@@ -26,7 +27,7 @@ func OfCluster(ctx context.Context, c app.Commander) (Sizes, error) {
 		if err != nil {
 			return Sizes{}, err
 		}
-		byPG[pg] = p.Bytes
+		byPG[pg] = p.Bytes / max(p.K, 1)
 	}
 	return Sizes{Of: func(pg osdmap.PGID) uint64 { return byPG[pg] }, Incomplete: !list.Known}, nil
 }
@@ -40,7 +41,7 @@ func Averages(ctx context.Context, c app.Commander) (Sizes, error) {
 	}
 	byPool := make(map[osdmap.PoolID]uint64)
 	for _, p := range df.Pools {
-		byPool[p.ID] = p.StoredBytes / uint64(max(p.PGs, 1))
+		byPool[p.ID] = p.StoredBytes / uint64(max(p.PGs, 1)) / uint64(max(p.K, 1))
 	}
 	return Sizes{Of: func(pg osdmap.PGID) uint64 { return byPool[pg.Pool] }, Incomplete: !df.Known}, nil
 }

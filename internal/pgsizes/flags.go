@@ -99,8 +99,8 @@ func combine(m *osdmap.Map, byPG map[osdmap.PGID]uint64, byPool, shards map[osdm
 	for pool := range m.Pools() {
 		_, dumped := byPG[osdmap.PGID{Pool: pool.ID}]
 		_, given := byPool[pool.ID]
-		if pool.CanShift() {
-			shards[pool.ID] = 1
+		if !pool.ShardsByPosition() {
+			shards[pool.ID] = uint64(pool.ReadsNeed())
 		}
 		if !dumped && !given || shards[pool.ID] == 0 {
 			unknown = append(unknown, pool.Name)

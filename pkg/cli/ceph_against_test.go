@@ -294,7 +294,7 @@ func checkOmitted(t *testing.T, omitted map[string]map[string]bool) {
 
 // checkMonitorReplies sends the monitors every command that mon_command can send, with valid and invalid arguments.
 func (c *zephCluster) checkMonitorReplies() {
-	valid := client.Args{"property": "id", "ids": "0", "bucket": "h0", "name": "h0", "id": "0", "pool": "demo", "poolstr": "demo", "object": "x",
+	valid := client.Args{"property": "id", "ids": "0", "bucket": "h0", "name": "default", "id": "0", "pool": "demo", "poolstr": "demo", "object": "x",
 		"node": "h0", "class": "ssd", "osd": "0", "pgid": "1.0", "who": "osd.0", "key": "osd_max_backfills"}
 	for prefix, command := range cephreply.Commands {
 		if command.Direct {

@@ -71,7 +71,7 @@ func connectPrograms(t *testing.T, c *zephtest.Cluster, n, piece int) []client.P
 func TestConcurrentCallsSucceed(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
-	c.Pool("demo")
+	testPool(c, "demo")
 	pools := connectPrograms(t, c, 8, smallPiece)
 	ctx := t.Context()
 	first := pools[0]
@@ -193,7 +193,7 @@ func TestConcurrentCallsSucceed(t *testing.T) {
 func TestAppendersDoNotStarveOthers(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
-	c.Pool("demo")
+	testPool(c, "demo")
 	pools := connectPrograms(t, c, 4, client.PieceSize)
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup

@@ -18,7 +18,7 @@ import (
 func TestEachAppendOnce(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
-	pool := c.Pool("demo")
+	pool := testPool(c, "demo")
 	const writers, lines = 4, 60
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -76,7 +76,7 @@ func TestEachAppendOnce(t *testing.T) {
 func TestLargePutsAreAtomic(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
-	pool := c.Pool("demo")
+	pool := testPool(c, "demo")
 	versions := make([][]byte, 2)
 	sums := map[string]bool{}
 	for i := range versions {

@@ -19,7 +19,7 @@ import (
 func TestQuota(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
-	waiting := c.Pool("demo")
+	waiting := testPool(c, "demo")
 	cl, err := client.Connect(t.Context(), client.Config{Cluster: c.File(), Transport: c.Transport(), RefuseQuota: true, Timeout: time.Hour})
 	if err != nil {
 		t.Fatal(err)

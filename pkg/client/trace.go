@@ -142,13 +142,7 @@ func (p Pool) acting(ctx context.Context, name string) ([]osdmap.OSDID, error) {
 		return nil, err
 	}
 	at := mapper.Map(new(placement.Scratch), pool, placement.Object{Name: name, Namespace: p.ns}.PG(pool))
-	osds := []osdmap.OSDID{at.ActingPrimary}
-	for _, osd := range at.Acting {
-		if osd != at.ActingPrimary {
-			osds = append(osds, osd)
-		}
-	}
-	return slices.DeleteFunc(osds, func(osd osdmap.OSDID) bool { return osd == osdmap.NoOSD }), nil
+	return at.ActingMembers(), nil
 }
 
 // mapped returns the osdmap and this pool's entry in it.

@@ -11,7 +11,6 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
-	"zeph/pkg/wire"
 )
 
 // An erasure code profile is stored as a setting of the pseudo-daemon "profile.NAME". Older monitors preserve it like
@@ -21,7 +20,6 @@ const (
 	profileTarget = "profile."
 
 	defaultProfile = "default" // always exists
-	stripeUnit     = 4096      // bytes of a stripe on each shard, which is the store's block size
 )
 
 var profileCommands = map[string]command{
@@ -114,7 +112,7 @@ func profileSet(_ *view, d *draft, a args) (outcome, error) {
 			return outcome{}, fmt.Errorf("profile %s is in use by pool %s, whose k and m cannot change; "+
 				"define a profile with another name", name, pools[0])
 		case !a.isTrue("force"):
-			return outcome{}, wire.Exists.Errorf("profile %s already exists with %s; to replace it, add --force, "+
+			return outcome{}, fmt.Errorf("profile %s already exists with %s; to replace it, add --force, "+
 				"which does not change existing pools or rules", name, describeProfile(&old))
 		}
 	}
@@ -208,8 +206,8 @@ func setProfileKey(p *status.ErasureProfile, key, value string) error {
 	case "jerasure-per-chunk-alignment":
 		return oneOf("false")
 	case "stripe_unit":
-		if n, err := units.ParseSize(value); err != nil || n != stripeUnit {
-			return fmt.Errorf("the stripe unit is always %d bytes", stripeUnit)
+		if n, err := units.ParseSize(value); err != nil || n != osdmap.StripeUnit {
+			return fmt.Errorf("the stripe unit is always %d bytes", osdmap.StripeUnit)
 		}
 	default:
 		return fmt.Errorf("unknown key; expected k, m, crush-failure-domain, crush-root, crush-device-class, " +

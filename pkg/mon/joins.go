@@ -98,7 +98,7 @@ func canWait(v *soft.View, id osdmap.OSDID) bool {
 			need = int(pool.MinSize)
 		}
 		for _, pg := range v.Mappings.Table.Pool(pool.ID) {
-			if len(pg.Up) < need {
+			if len(pg.UpMembers()) < need {
 				return false
 			}
 			pgs = true

@@ -129,6 +129,10 @@ func risksOfLoss(v *soft.View) (risks []pgRisk) {
 				why = "some of its objects are on no OSD that is up"
 			case p.PGStat.Damaged > 0:
 				why = "some of its remaining replicas are corrupt"
+			case len(p.Acting) < int(pool.K):
+				why = fmt.Sprintf("the OSDs that are up have fewer than the %d shards that reads need", pool.K)
+			case pool.K > 0 && (p.InDoubt > 0 || has("recovering", "recovery_wait")):
+				why = "some of its objects may have too few shards on the OSDs that are up"
 			case has("recovering", "recovery_wait") && (p.Uncounted || v.OSD(p.Primary).Lacks != 0):
 				// An object is reported as unfound only after recovery has tried to fetch it, so a primary that is
 				// still missing objects is also a risk. Such a primary sets Uncounted. Some older releases never set

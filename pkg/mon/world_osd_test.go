@@ -243,7 +243,12 @@ func (w *world) stat(st *State, pg osdmap.PGID, place *placement.Mapping, interv
 	if !special {
 		s = w.allPGs
 	}
-	s.PG, s.Epoch, s.Interval, s.Up, s.Acting = wire.PG(pg), st.Epoch(), interval, place.Up, place.Acting
+	s.PG, s.Epoch, s.Interval, s.Up, s.Acting = wire.PG(pg), st.Epoch(), interval, place.UpMembers(), place.ActingMembers()
+	if pool, _ := st.m.Pool(pg.Pool); pool.K > 0 {
+		for _, id := range s.Acting {
+			s.Shards = append(s.Shards, uint32(id)%pool.Size+1)
+		}
+	}
 	if s.Clean == 0 {
 		s.Clean = st.Epoch()
 	}

@@ -28,9 +28,13 @@ func (m *Map) Dump() []byte {
 		RequireMinClient: "luminous", MinClient: "luminous", RequireOSD: "pacific",
 		Pools: []dumpPool{}, OSDs: []dumpOSD{}, XInfo: []dumpXInfo{},
 		Upmap: []dumpMapping{}, UpmapItems: []dumpItems{}, PGTemp: []dumpMapping{}, PrimaryTemp: []any{},
+		Profiles: dumpCodes{},
 	}
-	for i := range m.pools {
-		d.Pools = append(d.Pools, m.pools[i].dump())
+	for _, p := range m.pools {
+		d.Pools = append(d.Pools, p.dump())
+		if p.K != 0 {
+			d.Profiles[p.Profile] = map[string]string{"k": fmt.Sprint(p.K), "m": fmt.Sprint(p.Size - p.K)}
+		}
 	}
 	for id, o := range m.OSDs() {
 		d.OSDs = append(d.OSDs, o.dump(id))
@@ -97,7 +101,7 @@ type dumpMap struct {
 
 	Blocklist        struct{}    `json:"blocklist"`
 	RangeBlocklist   struct{}    `json:"range_blocklist"`
-	Profiles         struct{}    `json:"erasure_code_profiles"`
+	Profiles         dumpCodes   `json:"erasure_code_profiles"`
 	RemovedSnaps     [0]struct{} `json:"removed_snaps_queue"`
 	NewRemovedSnaps  [0]struct{} `json:"new_removed_snaps"`
 	NewPurgedSnaps   [0]struct{} `json:"new_purged_snaps"`
@@ -105,6 +109,9 @@ type dumpMap struct {
 	DeviceClassFlags struct{}    `json:"device_class_flags"`
 	Stretch          dumpStretch `json:"stretch_mode"`
 }
+
+// dumpCodes holds the keys and values of each erasure code profile, by name.
+type dumpCodes map[string]map[string]string
 
 type dumpStretch struct {
 	Enabled    bool `json:"stretch_mode_enabled"`

@@ -35,7 +35,8 @@ type dumpPool struct {
 	dumpPoolUnused
 }
 
-// dumpPoolUnused holds the fields for Ceph pool features that Zeph does not implement.
+// dumpPoolUnused holds the fields that are constant in a replicated pool, most of them for features that Zeph does not
+// implement.
 type dumpPoolUnused struct {
 	PeeringCount     int          `json:"peering_crush_bucket_count"`
 	PeeringTarget    int          `json:"peering_crush_bucket_target"`
@@ -104,6 +105,7 @@ func (p *Pool) dump() dumpPool {
 			TierOf: -1, ReadTier: -1, WriteTier: -1, CacheMode: "none", HitSet: dumpHitSet{"none"}, HitSetGMT: true,
 		},
 	}
+	d.Profile, d.StripeWidth = p.Profile, int(p.K)*StripeUnit
 	if p.ReadLeaseMS != 0 {
 		d.Options["read_lease_interval"] = Ratio(p.ReadLeaseMS * 1000).number() // in seconds
 	}

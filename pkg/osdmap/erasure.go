@@ -11,10 +11,20 @@ import (
 const (
 	MinDataShards = 2  // lowest k
 	MaxShards     = 32 // highest k+m
+
+	// StripeUnit is the number of bytes that each shard has of a stripe. It equals the store's block size.
+	StripeUnit = 4096
 )
 
 // ReadsNeed returns the number of OSDs that it takes to read an object: k shards, or one replica.
 func (p *Pool) ReadsNeed() uint32 { return max(p.K, 1) }
+
+// RawBytes returns the space that n bytes of object data take on all of the pool's OSDs together.
+func (p *Pool) RawBytes(n uint64) uint64 { return n * uint64(p.Size) / uint64(p.ReadsNeed()) }
+
+// ShardsByPosition reports whether an OSD's position in a mapping determines its shard, as in an erasure pool imported
+// from Ceph. In Zeph's own pools, an OSD keeps its shard when its position changes.
+func (p *Pool) ShardsByPosition() bool { return p.Type == Erasure && p.K == 0 }
 
 // checkCode validates K and Profile.
 func (p *Pool) checkCode() error {

@@ -46,6 +46,12 @@ func (pg *PG) Explain() status.Query {
 		panic("pg: query: " + err.Error()) // every type in Query can be marshaled
 	}
 	s := status.Query{PG: q.PG, State: q.State, Epoch: q.Epoch, Up: notNil(q.Up), Acting: notNil(q.Acting), Blocked: notNil(q.Blocked), Why: []string{}, Detail: detail}
+	if pg.pri != nil && pg.isErasure() {
+		s.K = int(pg.pool.K)
+		for _, id := range s.Acting {
+			s.Shards = append(s.Shards, int(pg.pri.group.shardOf(id)))
+		}
+	}
 	if q.Why != "" {
 		s.Why = append(s.Why, q.Why)
 	}

@@ -154,12 +154,11 @@ func (c *comparison) addFlows(moves [][2]osdmap.OSDID, size uint64) {
 	}
 }
 
-// pairMoves pairs the OSDs that lose a replica with the OSDs that gain one. In an erasure pool each position has its
-// own shard, so a shard moves to the OSD at the same position. In a replicated pool all replicas are identical, so any
-// pairing will do.
+// pairMoves pairs the OSDs that lose a replica with the OSDs that gain one. In Ceph's erasure pools each position has
+// its own shard, so a shard moves to the OSD at the same position. In other pools, any pairing will do.
 func pairMoves(pool *osdmap.Pool, from, to []osdmap.OSDID) [][2]osdmap.OSDID {
 	var moves [][2]osdmap.OSDID
-	if !pool.CanShift() {
+	if pool.ShardsByPosition() {
 		for i := range max(len(from), len(to)) {
 			if a, b := osdAt(from, i), osdAt(to, i); a != b {
 				moves = append(moves, [2]osdmap.OSDID{a, b})

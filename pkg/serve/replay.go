@@ -147,7 +147,7 @@ func shapeOf(ctx context.Context, cluster *client.Client) (*scenario.Scenario, e
 		}
 	}
 	for p := range m.Pools() {
-		s.Pools = append(s.Pools, scenario.Pool{Name: p.Name, PGs: int(p.PGNum), Size: int(p.Size), MinSize: int(p.MinSize)})
+		s.Pools = append(s.Pools, scenario.Pool{Name: p.Name, PGs: int(p.PGNum), Size: int(p.Size), MinSize: int(p.MinSize), K: int(p.K)})
 	}
 	for _, set := range settings.Settings {
 		if d, err := time.ParseDuration(set.Value); err == nil && set.Name == downOut {

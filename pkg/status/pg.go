@@ -42,6 +42,12 @@ type PG struct {
 
 	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
 
+	// In an erasure pool, -1 in Up or Acting is a position without an OSD.
+	K int `json:"k,omitempty"` // number of shards that reads need; 0 in a replicated pool
+	// Shards holds the shard number of each OSD in Acting: 1 to K for data, above K for parity, or 0 if unknown.
+	Shards  []int  `json:"shards,omitempty"`
+	InDoubt uint64 `json:"in_doubt_objects,omitempty"` // objects whose last write is on too few shards for the PG to serve
+
 	// Client I/O that the primary has served for this PG since the primary last started.
 	ReadOps    uint64 `json:"read_ops,omitempty"`
 	ReadBytes  uint64 `json:"read_bytes,omitempty"`
@@ -67,6 +73,9 @@ type PGMap struct {
 	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
 	// PGNum is the pool's pg_num in this epoch. Older monitors, which do not support PG splitting, omit it.
 	PGNum uint32 `json:"pg_num"`
+
+	K      int   `json:"k,omitempty"`      // see PG.K
+	Shards []int `json:"shards,omitempty"` // see PG.Shards
 }
 
 // Query is a primary's reply to the "pg query" command. Its Detail field is meant for humans and may change in any
@@ -80,6 +89,9 @@ type Query struct {
 	Blocked []osdmap.OSDID  `json:"blocked_by"`
 	Why     []string        `json:"why"` // why the PG is not active+clean, root cause first
 	Detail  json.RawMessage `json:"detail,omitempty"`
+
+	K      int   `json:"k,omitempty"`      // see PG.K
+	Shards []int `json:"shards,omitempty"` // see PG.Shards
 }
 
 // Unfound lists objects whose newest version is not on any reachable OSD.

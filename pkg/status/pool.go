@@ -24,7 +24,7 @@ type PoolUse struct {
 	Name        string        `json:"name"`
 	PGs         uint32        `json:"pgs"`
 	StoredBytes uint64        `json:"stored_bytes"`    // size of the objects and their omaps, before replication
-	UsedBytes   uint64        `json:"used_bytes"`      // size of all replicas
+	UsedBytes   uint64        `json:"used_bytes"`      // size of all replicas or shards
 	Objects     uint64        `json:"objects"`         // object count; each chunk of a striped object counts as one
 	Used        Decimal       `json:"used_share"`      // fraction of the pool's capacity that is in use
 	MaxAvail    uint64        `json:"max_avail_bytes"` // how much more can be stored before an OSD fills up
@@ -32,6 +32,7 @@ type PoolUse struct {
 	QuotaCount  uint64        `json:"quota_objects"`   // maximum number of objects; 0 for no quota
 
 	OmapBytes uint64 `json:"omap_bytes,omitempty"` // the part of StoredBytes that is omap keys and values
+	K         uint32 `json:"k,omitempty"`          // number of data shards; 0 in a replicated pool
 }
 
 // PoolsIO is the client I/O of each pool.

@@ -94,6 +94,9 @@ type PGCounts struct {
 	Damaged   uint64       `json:"inconsistent_objects"`
 	LastCopy  int          `json:"last_copy_pgs,omitempty"` // replicated PGs that have only one OSD left
 
+	NoParity     int `json:"no_parity_pgs,omitempty"`      // PGs of erasure pools that have exactly k shards left
+	TooFewShards int `json:"too_few_shards_pgs,omitempty"` // PGs of erasure pools that have fewer than k shards left
+
 	// PrimaryFull counts the PGs whose objects cannot be listed, because the primary is missing some objects and is too
 	// full to recover them.
 	PrimaryFull int `json:"primary_full_pgs,omitempty"`

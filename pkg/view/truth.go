@@ -120,7 +120,7 @@ func (t *truth) tooFewWork() int {
 		p := &t.PGs.PGs[i]
 		work := 0
 		for _, id := range p.Acting {
-			if t.unnoticed[id] == "" {
+			if id >= 0 && t.unnoticed[id] == "" {
 				work++
 			}
 		}
@@ -194,22 +194,29 @@ func (t *truth) withoutLeader() Verdict {
 // data adjusts the answer to "is the data safe?" by counting replicas on failed OSDs as missing.
 func (t *truth) data(a Answer) Answer {
 	lacking, last, gone := 0, t.Status.PGs.LastCopy, 0
+	atK, belowK := t.Status.PGs.NoParity, 0
 	for i := range t.PGs.PGs {
 		acting := t.PGs.PGs[i].Acting
-		broken := 0
+		broken, working := 0, 0
 		for _, id := range acting {
 			if t.unnoticed[id] != "" {
 				broken++
+			} else if id >= 0 {
+				working++
 			}
 		}
 		if broken > 0 {
 			lacking++
 		}
-		switch {
+		switch k := t.PGs.PGs[i].K; {
 		case broken == 0:
-		case broken == len(acting):
+		case working == 0:
 			gone++
-		case broken == len(acting)-1:
+		case working < k:
+			belowK++
+		case working == k:
+			atK++
+		case working == 1:
 			last++
 		}
 	}
@@ -217,8 +224,12 @@ func (t *truth) data(a Answer) Answer {
 	case a.Level == Bad:
 	case gone > 0:
 		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(gone, &t.Status.PGs), Detail: "none of their OSDs is working"}
+	case belowK > 0:
+		return tooFewShards(belowK, &t.Status.PGs)
 	case last > 0:
 		return lastCopy(last, &t.Status.PGs)
+	case atK > 0:
+		return noParity(atK, &t.Status.PGs)
 	case lacking > 0 && a.Level != Warn:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "a copy is missing in " + pgsText(lacking, &t.Status.PGs)}
 	}

@@ -133,6 +133,9 @@ func mutedHeadline(s *status.Status) Verdict {
 	if s.PGs.LastCopy > 0 {
 		return Verdict{Level: Warn, Headline: lastCopy(s.PGs.LastCopy, &s.PGs).Text, Detail: muted}
 	}
+	if s.PGs.NoParity > 0 {
+		return Verdict{Level: Warn, Headline: noParity(s.PGs.NoParity, &s.PGs).Text, Detail: muted}
+	}
 	return Verdict{Level: Good, Headline: "Nothing else is wrong", Detail: muted}
 }
 
@@ -222,10 +225,14 @@ func dataOf(s *status.Status) Answer {
 		return Answer{Level: Bad, Text: count(p.Damaged, "object") + " inconsistent", Detail: "copies differ; fix them with zeph pg repair"}
 	case lost > 0:
 		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p), Detail: "the newest copies are on OSDs that are down"}
+	case p.TooFewShards > 0:
+		return tooFewShards(p.TooFewShards, p)
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
 	case p.LastCopy > 0:
 		return lastCopy(p.LastCopy, p)
+	case p.NoParity > 0:
+		return noParity(p.NoParity, p)
 	case pgsWith(p, "peered") > 0:
 		return Answer{Level: Warn, Text: "Too few copies in " + pgsText(pgsWith(p, "peered"), p), Detail: "clients are blocked until there are min_size copies"}
 	case p.Degraded > 0:
@@ -242,6 +249,16 @@ func dataOf(s *status.Status) Answer {
 // lastCopy returns the data safety answer when n PGs are down to their last replica.
 func lastCopy(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Warn, Text: "Only one copy left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data will be lost"}
+}
+
+// noParity returns the data safety answer when n PGs of erasure pools are down to k shards.
+func noParity(n int, p *status.PGCounts) Answer {
+	return Answer{Level: Warn, Text: "No spare shard left in " + pgsText(n, p), Detail: "if one more disk fails before a shard is rebuilt, data will be lost"}
+}
+
+// tooFewShards returns the data safety answer when n PGs of erasure pools have fewer than k shards.
+func tooFewShards(n int, p *status.PGCounts) Answer {
+	return Answer{Level: Bad, Text: "Unavailable in " + pgsText(n, p), Detail: "the running OSDs have fewer shards than reads need"}
 }
 
 // clientsOf returns the answer to "are clients served?".

@@ -18,13 +18,17 @@ ROOT = pathlib.Path(__file__).parents[2]
 
 
 class Lab:
-    """A cluster with four OSDs on three hosts. Its pool demo has three replicas."""
+    """A cluster with four OSDs on three hosts. Its pool demo has three replicas, or 2+1 shards with ZEPH_TEST_ERASURE."""
 
     def __init__(self, program: str, *flags: str) -> None:
         self.program, self.folder = program, tempfile.mkdtemp(prefix="zeph-python-")
         self.file = os.path.join(self.folder, "lab", "zeph.yaml")
         atexit.register(self._end)
         self.lab("up", "--osds", "4", "--mons", "1", "--no-page", *flags)
+        if os.environ.get("ZEPH_TEST_ERASURE"):
+            self.zeph("pool", "rm", "demo", "demo", "--yes")
+            self.zeph("osd", "erasure-code-profile", "set", "demo", "k=2", "m=1")
+            self.zeph("pool", "create", "demo", "erasure", "demo")
 
     def lab(self, *args: str) -> None:
         """Runs `zeph lab`."""

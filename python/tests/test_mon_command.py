@@ -55,12 +55,22 @@ class MonCommand(unittest.TestCase):
         self.assertIn("primary", self.ask("pg map", pool="demo", object="x"))
         self.assertIn("pools", self.ask("pool ls"))
 
+    def test_erasure_commands(self) -> None:
+        self.assertEqual(0, self.send("osd erasure-code-profile set", name="small", profile=["k=2", "m=1"])[0])
+        self.assertEqual("1", self.ask("osd erasure-code-profile get", name="small")["m"])
+        self.assertEqual(0, self.send("osd pool create", pool="ec", pg_num=1, pool_type="erasure", erasure_code_profile="small")[0])
+        self.assertEqual("small", self.ask("osd pool get", pool="ec", var="erasure_code_profile")["erasure_code_profile"])
+        self.assertEqual(0, self.send("osd pool rm", pool="ec", pool2="ec", yes_i_really_really_mean_it=True)[0])
+        for _ in range(2):
+            self.assertEqual(0, self.send("osd erasure-code-profile rm", name="small")[0])
+        self.assertNotIn("small", self.ask("osd erasure-code-profile ls"))
+
     def test_errors(self) -> None:
         self.assertEqual(-errno.ENOENT, self.send("osd pool get", pool="nothing", var="size")[0])
         self.assertEqual(-errno.EINVAL, self.send("osd pool get", pool="demo", colour="red")[0])
         self.assertEqual(-errno.EINVAL, self.send("pg ls", states=["blue"], format="json")[0])
         self.assertEqual(-errno.EBUSY, self.send("osd ok-to-stop", ids=["0", "1", "2", "3"], format="json")[0])
-        self.assertEqual(-errno.EINVAL, self.send("osd pool create", pool="ec", pool_type="erasure")[0])
+        self.assertEqual(-errno.EINVAL, self.send("osd pool create", pool="ec", pool_type="mirrored")[0])
 
     def test_unsupported_commands_say_so(self) -> None:
         for prefix, args in (("config-key get", {"key": "k"}), ("fs ls", {"format": "json"})):

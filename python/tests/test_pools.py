@@ -11,6 +11,15 @@ class Pools(unittest.TestCase):
         self.cluster = zeph.connect(lab.start().file)
         self.addCleanup(self.cluster.close)
 
+    def test_erasure_pool(self) -> None:
+        self.cluster.set_erasure_profile("ec21", k=2, m=1)
+        self.assertRaises(zeph.Denied, self.cluster.set_erasure_profile, "ec21", k=3)
+        pool = self.cluster.create_pool("cold", erasure_profile="ec21", pg_num=2)
+        self.addCleanup(self.cluster.command, "pool rm", name="cold", name2="cold", yes=True)
+        data = random.Random(1).randbytes(30_001)
+        pool.put("a", data)
+        self.assertTrue(data == lab.start().zeph("get", "cold/a", "-"))
+
     def test_the_life_of_a_pool(self) -> None:
         pool = self.cluster.create_pool("brief", size=2, pg_num=2)
         self.assertRaises(zeph.Exists, self.cluster.create_pool, "brief")

@@ -51,7 +51,8 @@ class Cluster:
         return Pool(self._connection, self._connection.pool(name), name, "", self._timeout)
 
     def create_pool(self, name: str, *, size: int | None = None, min_size: int | None = None, pg_num: int | None = None,
-                    rule: str | None = None, application: str | None = None, exist_ok: bool = False) -> Pool:
+                    rule: str | None = None, application: str | None = None, exist_ok: bool = False,
+                    erasure_profile: str | None = None) -> Pool:
         """Creates a pool and returns it. Omitted options get the cluster's defaults.
 
         size:        number of replicas
@@ -60,14 +61,29 @@ class Cluster:
         rule:        name of the CRUSH rule
         application: what the pool is used for
         exist_ok:    if the pool exists, return it unchanged instead of raising Exists
+        erasure_profile: makes the pool erasure-coded; "default" has k=2 and m=2; see set_erasure_profile
         """
-        options = {"size": size, "min_size": min_size, "pg_num": pg_num, "rule": rule, "application": application}
+        options = {"size": size, "min_size": min_size, "pg_num": pg_num, "rule": rule, "application": application,
+                   "profile": erasure_profile}
         try:
             self.command("pool create", name=name, **{key: value for key, value in options.items() if value is not None})
         except Exists:
             if not exist_ok:
                 raise
         return self.pool(name)
+
+    def set_erasure_profile(self, name: str, *, k: int = 2, m: int = 2, failure_domain: str = "host",
+                            root: str = "default", device_class: str = "") -> None:
+        """Defines a template for erasure pools. Raises Denied if a profile with that name has other values.
+
+        k:              number of data shards
+        m:              number of parity shards, and of OSDs whose loss a clean pool survives
+        failure_domain: bucket type that holds at most one shard of an object
+        root:           bucket that contains the OSDs
+        device_class:   use only OSDs of this device class
+        """
+        values = f"k={k} m={m} crush-failure-domain={failure_domain} crush-root={root} crush-device-class={device_class}"
+        self.command("osd erasure-code-profile set", name=name, profile=values)
 
     def pools(self) -> list[str]:
         """Returns the names of all pools."""

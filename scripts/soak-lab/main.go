@@ -3,6 +3,7 @@
 //
 //	make soak-lab                          two minutes
 //	make soak-lab ARGS='-for 1h -seed 7'
+//	make soak-lab ARGS='-erasure 4+2'
 //
 // It generates a scenario from the seed, and pkg/chaos runs and checks the scenario; see docs/experiment/chaos.md. A
 // fault sends SIGKILL, SIGSTOP or SIGTERM to up to two OSDs or one monitor, marks OSDs out, or occasionally kills all
@@ -34,11 +35,20 @@ func main() {
 	long := flag.Duration("for", 2*time.Minute, "duration of the faults")
 	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "seed of the faults")
 	pgs := flag.Int("pgs", 8, "number of PGs: the fewer there are, the longer are their logs; logs are trimmed then, and data moves by backfill")
+	var code scenario.Code
+	flag.Func("erasure", "use an erasure pool with this code, such as 2+2, of at most 6 shards", func(text string) (err error) {
+		code, err = scenario.ParseCode(text)
+		return err
+	})
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	for left, seed := max(*long, time.Nanosecond), *seed; left > 0; left, seed = left-longestRun, seed+1 {
-		if err := run(ctx, drawScenario(seed, min(left, longestRun), *pgs), seed); err != nil {
+		s := drawScenario(seed, min(left, longestRun), *pgs)
+		if code.K > 0 {
+			s.K, s.Size, s.Hosts = code.K, code.K+code.M, osds
+		}
+		if err := run(ctx, s, seed); err != nil {
 			fmt.Fprintln(os.Stderr, "soak-lab:", err)
 			os.Exit(1)
 		}

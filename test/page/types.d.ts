@@ -266,6 +266,9 @@ interface PG {
   last_deep_scrub_ms: number
   state_seconds: number
   upmapped?: number[]
+  k?: number
+  shards?: number[]
+  in_doubt_objects?: number
   read_ops?: number
   read_bytes?: number
   write_ops?: number
@@ -281,6 +284,8 @@ interface PGCounts {
   unfound_objects: number
   inconsistent_objects: number
   last_copy_pgs?: number
+  no_parity_pgs?: number
+  too_few_shards_pgs?: number
   primary_full_pgs?: number
 }
 

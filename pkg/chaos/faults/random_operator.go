@@ -58,13 +58,20 @@ func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
 	pools := st.scenario.AllPools()
 	p := pools[r.IntN(len(pools))]
 	size := p.MinSize + r.IntN(p.Size-p.MinSize+1)
+	if p.K > 0 {
+		size = p.Size // an erasure pool's size is fixed
+	}
 	least := p.MinSize + r.IntN(size-p.MinSize+1)
 	lease := []time.Duration{st.scenario.Lease / 4, st.scenario.Lease / 2, st.scenario.Lease, 2 * st.scenario.Lease}[r.IntN(4)]
+	rule := "spread-" + p.Domain
+	if p.K > 0 {
+		rule = p.Name
+	}
 	st.operator.restoreLater(func(ctx context.Context) error {
 		return errors.Join(st.operator.send(ctx, scenario.SetPool(p.Name, p.Size, p.MinSize, st.scenario.Lease)),
-			st.operator.command(ctx, "pool set", client.Args{"name": p.Name, "rule": "spread-" + p.Domain, "yes": "true"}))
+			st.operator.command(ctx, "pool set", client.Args{"name": p.Name, "rule": rule, "yes": "true"}))
 	})
-	if r.IntN(3) == 0 {
+	if r.IntN(3) == 0 && p.K == 0 {
 		st.changeRule(ctx, p.Name)
 		return
 	}
@@ -134,7 +141,11 @@ func withTimeout(ctx context.Context, do func(context.Context) error) error {
 
 func (st *striker) createPool(ctx context.Context, name string) (p client.Pool, err error) {
 	like := st.scenario.AllPools()[0]
-	err = st.operator.command(ctx, "pool create", client.Args{"name": name, "size": fmt.Sprint(like.Size), "min_size": fmt.Sprint(like.MinSize), "pg_num": "2"})
+	args := client.Args{"name": name, "size": fmt.Sprint(like.Size), "min_size": fmt.Sprint(like.MinSize), "pg_num": "2"}
+	if like.K > 0 {
+		args["profile"], args["yes"] = like.Name, "true"
+	}
+	err = st.operator.command(ctx, "pool create", args)
 	if err != nil {
 		return p, err
 	}
@@ -204,7 +215,7 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	defer st.replacing.Unlock()
 	// check the current map rather than the scenario, because a step may have changed min_size
 	for pool := range m.Pools() {
-		if pool.MinSize < 2 {
+		if pool.MinSize <= pool.ReadsNeed() {
 			return
 		}
 	}

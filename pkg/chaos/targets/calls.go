@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
@@ -47,14 +48,5 @@ func Acting(m *osdmap.Map, id osdmap.PGID) []osdmap.OSDID {
 		return nil
 	}
 	at := mapper.Map(new(placement.Scratch), &pool, id)
-	if at.ActingPrimary < 0 {
-		return nil
-	}
-	acting := []osdmap.OSDID{at.ActingPrimary}
-	for _, id := range at.Acting {
-		if id >= 0 && id != at.ActingPrimary {
-			acting = append(acting, id)
-		}
-	}
-	return acting
+	return slices.Clone(at.ActingMembers())
 }

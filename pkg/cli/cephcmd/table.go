@@ -120,7 +120,8 @@ var cephCommands = []cephCommand{
 	{"osd pool ls|list", "pool ls", reply("osd pool ls"), ""},
 	{"osd pool ls|list detail", "pool ls", reply("osd pool ls detail=detail"), ""},
 	{"osd pool stats [POOL]", "df", reply("osd pool stats pool_name=POOL"), ""},
-	{"osd pool create POOL [PG_NUM] [PGP_NUM] erasure [PROFILE...]", "", nil, "all pools are replicated; omit the word erasure to create one"},
+	{"osd pool create POOL [PG_NUM] [PGP_NUM] erasure [PROFILE] [RULE]",
+		"pool create POOL erasure PROFILE --pg-num PG_NUM --rule RULE --size SIZE --autoscale-mode AUTOSCALE", unformatted, ""},
 	{"osd pool create POOL [PG_NUM] [PGP_NUM] [replicated] [RULE]", "pool create POOL --pg-num PG_NUM --rule RULE --size SIZE --autoscale-mode AUTOSCALE", unformatted, ""},
 	{"osd pool get POOL [KEY]", "pool get POOL", reply("osd pool get pool=POOL var=KEY"), ""},
 	{"osd pool set POOL size 1", "pool set POOL size 1", unformatted, ""},
@@ -137,6 +138,10 @@ var cephCommands = []cephCommand{
 	{"osd pool scrub POOL...", "pool scrub POOL", unformatted, ""},
 	{"osd pool deep-scrub POOL...", "pool deep-scrub POOL", unformatted, ""},
 	{"osd pool repair POOL...", "pool repair POOL", unformatted, ""},
+	{"osd erasure-code-profile ls", asTyped, reply("osd erasure-code-profile ls"), ""},
+	{"osd erasure-code-profile get PROFILE", asTyped, reply("osd erasure-code-profile get name=PROFILE"), ""},
+	{"osd erasure-code-profile set PROFILE [TEXT...]", asTyped, unformatted, ""},
+	{"osd erasure-code-profile rm PROFILE", asTyped, unformatted, ""},
 	{"osd pool mksnap|rmsnap NAME...", "", nil, "there are no snapshots; to keep a copy of an object: zeph cp POOL/NAME POOL/COPY"},
 
 	// CRUSH.
@@ -166,6 +171,7 @@ var cephCommands = []cephCommand{
 	{"osd crush rule dump [RULE]", "crush rule ls", reply("osd crush rule dump name=RULE"), ""},
 	{"osd crush rule create-replicated RULE ROOT TYPE [CLASS]", "crush rule create-replicated RULE --root ROOT --type TYPE --class CLASS", unformatted, ""},
 	{"osd crush rule create-simple RULE ROOT TYPE [firstn]", "crush rule create-replicated RULE --root ROOT --type TYPE", unformatted, ""},
+	{"osd crush rule create-erasure RULE [PROFILE]", "crush rule create-erasure RULE PROFILE", unformatted, ""},
 	{"osd crush rule rm RULE", "crush rule rm RULE", unformatted, ""},
 
 	// Placement groups.
@@ -248,8 +254,6 @@ var cephCommands = []cephCommand{
 	{"orch|cephadm|rook [TEXT...]", "", nil, "there is no orchestrator; to drain, remove or maintain a host: zeph host --help; to run a cluster on this machine: zeph lab up"},
 	{"crash|telemetry|insights|device|service|report|compact|scrub|sync|quorum|heap|injectargs [TEXT...]", "", nil, "there is no such command; to see what is wrong: zeph health detail"},
 	{"osd tier [TEXT...]", "", nil, "there are no cache tiers; to keep a pool on one device class: zeph crush rule create-replicated RULE --class CLASS"},
-	{"osd erasure-code-profile [TEXT...]", "", nil, "pools are replicated, so there are no profiles; to see them: zeph pool ls"},
-	{"osd crush rule create-erasure TEXT...", "", nil, "pools are replicated: zeph crush rule create-replicated RULE"},
 	{"osd reweight-by-utilization|reweight-by-pg [TEXT...]", "", nil, "the balancer uses upmaps, not reweights; to see its plan: zeph balancer optimize; to give one less data: zeph osd reweight OSD WEIGHT"},
 	{"osd blocklist|blacklist [TEXT...]", "", nil, "there is no blocklist; to lock out a client: zeph auth rm NAME --yes"},
 	{"osd set-full-ratio|set-nearfull-ratio|set-backfillfull-ratio TEXT...", "", nil, "the ratios are fixed; to see them: zeph osd dump"},
@@ -318,13 +322,16 @@ var cephIdempotent = map[string]error{
 	"mon remove|rm MON":         wire.NotFound,
 	"osd destroy WHO":           wire.NotFound,
 	"osd out|in|down|purge OSD": wire.NotFound, // only for a single OSD, because the error skips all others
-	"osd pool create POOL [PG_NUM] [PGP_NUM] [replicated] [RULE]": wire.Exists,
-	"osd pool rm|delete|remove POOL [AGAIN]":                      wire.NoPool,
-	"osd crush rm|remove|unlink ITEM":                             wire.NotFound,
-	"osd crush rule create-replicated RULE ROOT TYPE [CLASS]":     wire.Exists,
-	"osd crush rule create-simple RULE ROOT TYPE [firstn]":        wire.Exists,
-	"osd crush rule rm RULE":                                      wire.NotFound,
-	"auth rm|del ENTITY":                                          wire.NotFound,
+	"osd pool create POOL [PG_NUM] [PGP_NUM] [replicated] [RULE]":      wire.Exists,
+	"osd pool create POOL [PG_NUM] [PGP_NUM] erasure [PROFILE] [RULE]": wire.Exists,
+	"osd erasure-code-profile rm PROFILE":                              wire.NotFound,
+	"osd crush rule create-erasure RULE [PROFILE]":                     wire.Exists,
+	"osd pool rm|delete|remove POOL [AGAIN]":                           wire.NoPool,
+	"osd crush rm|remove|unlink ITEM":                                  wire.NotFound,
+	"osd crush rule create-replicated RULE ROOT TYPE [CLASS]":          wire.Exists,
+	"osd crush rule create-simple RULE ROOT TYPE [firstn]":             wire.Exists,
+	"osd crush rule rm RULE":                                           wire.NotFound,
+	"auth rm|del ENTITY":                                               wire.NotFound,
 }
 
 // cephDiffers lists commands that work but behave differently than in Ceph. The difference is printed as a warning.

@@ -21,6 +21,7 @@ func osdCommand(a *app.App) *cobra.Command {
 		osdOpsCommand(a),
 		osdConfigCommand(a),
 		osdDumpCommand(a),
+		profileCommand(a),
 		osdMoveCommand(a, "out", "Mark OSDs out, moving their data to other OSDs"),
 		osdMoveCommand(a, "in", "Mark OSDs in, so that they receive data again"),
 		osdChangeCommand(a, "down", "Mark OSDs down; a running OSD comes back up automatically"),

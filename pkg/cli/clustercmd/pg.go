@@ -162,7 +162,7 @@ func pgUnfoundCommand(a *app.App) *cobra.Command {
 	}
 	return cmdline.Group("unfound", "List, revert or delete objects that no reachable OSD has",
 		list,
-		runOn("revert", "Revert a PG's unfound objects to the newest surviving version; newer writes are lost", "the unfound objects of pg %s would revert to an older version, and newer acknowledged writes would be lost permanently"),
+		runOn("revert", "Revert a PG's unfound objects to the newest surviving version; newer writes are lost; not in erasure pools", "the unfound objects of pg %s would revert to an older version, and newer acknowledged writes would be lost permanently"),
 		runOn("delete", "Delete a PG's unfound objects", "the unfound objects of pg %s would be lost permanently"),
 	)
 }

@@ -15,14 +15,15 @@ import (
 )
 
 func showPGs(w *bufio.Writer, l *status.PGList) {
-	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<", "SINCE")
+	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<", "SHARDS<", "SINCE")
 	for _, p := range l.PGs {
 		t.Row(render.Plain(p.PG), render.Plain(p.State), render.Count(p.Objects), render.Size(p.Bytes), render.Count(p.Degraded), render.Count(p.Misplaced),
-			render.Count(p.Unfound), render.OSDSet(p.Up), actingText(&p), units.SecondsText(p.Seconds))
+			render.Count(p.Unfound), render.OSDSet(p.Up), actingText(&p), shardsText(p.Shards, p.K), units.SecondsText(p.Seconds))
 	}
 	for _, head := range []string{"DEGRADED", "MISPLACED", "UNFOUND"} {
 		t.Drop(head, "0")
 	}
+	t.Drop("SHARDS", "")
 	t.Write(w)
 	unknownNote(w, l.Known)
 }
@@ -53,9 +54,32 @@ func actingText(p *status.PG) string {
 	return text
 }
 
+// shardsText formats the shard numbers of an acting set, such as [1,4p,-,2], where p marks parity. It returns "" for a
+// replicated pool.
+func shardsText(shards []int, k int) string {
+	if k == 0 {
+		return ""
+	}
+	words := make([]string, len(shards))
+	for i, n := range shards {
+		switch {
+		case n == 0:
+			words[i] = "-"
+		case n > k:
+			words[i] = fmt.Sprint(n, "p")
+		default:
+			words[i] = fmt.Sprint(n)
+		}
+	}
+	return "[" + strings.Join(words, ",") + "]"
+}
+
 func showPGMap(w *bufio.Writer, m *status.PGMap) {
 	fmt.Fprintf(w, "object  %s/%s → hash 0x%08x → pg %s   epoch %d\n", render.Plain(m.Pool), client.QuoteName(m.Object), m.Hash, m.PG, m.Epoch)
 	fmt.Fprintf(w, "up %s   acting %s   ", render.OSDSet(m.Up), render.OSDSet(m.Acting))
+	if m.K > 0 {
+		fmt.Fprintf(w, "shards %s   ", shardsText(m.Shards, m.K))
+	}
 	if m.Primary < 0 || m.Primary == osdmap.NoOSD {
 		w.WriteString("no primary: the object cannot be read or written now\n")
 		return
@@ -69,6 +93,9 @@ func showPGMap(w *bufio.Writer, m *status.PGMap) {
 
 func showQuery(w *bufio.Writer, q *status.Query) {
 	fmt.Fprintf(w, "%s  %s   epoch %d   up %s   acting %s\n", render.Plain(q.PG), render.Plain(q.State), q.Epoch, render.OSDSet(q.Up), render.OSDSet(q.Acting))
+	if q.K > 0 {
+		fmt.Fprintf(w, "  shards     %s, of which reads need %d\n", shardsText(q.Shards, q.K), q.K)
+	}
 	if len(q.Blocked) > 0 {
 		fmt.Fprintf(w, "  waits for  %s\n", osdsText(q.Blocked))
 	}

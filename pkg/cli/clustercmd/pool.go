@@ -34,22 +34,49 @@ func poolCommand(a *app.App) *cobra.Command {
 func poolCreateCommand(a *app.App) *cobra.Command {
 	var args struct{ size, minSize, pgNum, rule, autoscale string }
 	var yes bool
-	cmd := cmdline.Verb("create POOL", "Create a pool", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, given []string) error {
+	cmd := cmdline.Verb("create POOL [erasure [PROFILE]]", "Create a replicated or erasure-coded pool", poolCreateArgs, func(cmd *cobra.Command, given []string) error {
 		if args.autoscale == "off" { // "off" is the default, so omit the argument, which older monitors reject
 			args.autoscale = ""
 		}
-		return a.RunChange(cmd, "pool create", app.Arguments{
+		isErasure := cmdline.Optional(given, 1) == "erasure"
+		err := a.RunChange(cmd, "pool create", app.Arguments{
 			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
-			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && args.autoscale != ""),
+			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && (args.autoscale != "" || isErasure)),
+			"type": map[bool]string{true: "erasure"}[isErasure], "profile": cmdline.Optional(given, 2),
 		})
+		// Monitors of releases 0.1 and 0.2 have no erasure pools, and return this error.
+		if isErasure && err != nil && strings.Contains(err.Error(), "unknown argument") {
+			return oldLeaderError(a, cmd)
+		}
+		return err
 	})
-	cmd.Flags().StringVar(&args.size, "size", "", "`number` of replicas of each object (default 3)")
-	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas that a PG needs to serve clients (default size - size/2)")
+	cmd.Long = `Create a pool. By default it keeps whole replicas of each object.
+
+An erasure pool splits each object into k data shards and adds m parity shards, so it survives the loss of m OSDs with
+less space. PROFILE sets k, m and the failure domain; the default is k=2 m=2 on four hosts. For example:
+
+  zeph osd erasure-code-profile set ec42 k=4 m=2
+  zeph pool create archive erasure ec42
+
+The first erasure pool opts the cluster into the feature erasure, which excludes daemons of releases 0.1 and 0.2, but
+no clients: see zeph features.`
+	cmd.Flags().StringVar(&args.size, "size", "", "`number` of replicas of each object (default 3; always k+m in an erasure pool)")
+	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas or shards that a PG needs to serve clients (default size - size/2, or k+1)")
 	cmd.Flags().StringVar(&args.pgNum, "pg-num", "", "`number` of placement groups (default 32)")
-	cmd.Flags().StringVar(&args.rule, "rule", "", "name of the CRUSH `RULE` that places the objects (default replicated_rule)")
+	cmd.Flags().StringVar(&args.rule, "rule", "", "name of the CRUSH `RULE` that places the objects (default replicated_rule, or a new rule from the profile)")
 	cmd.Flags().StringVar(&args.autoscale, "autoscale-mode", "", "the pool's pg_autoscale_mode: off, warn or on (default off)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that --autoscale-mode on excludes older clients")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm that --autoscale-mode on excludes older clients, or that min_size equals k")
 	return cmd
+}
+
+func poolCreateArgs(cmd *cobra.Command, args []string) error {
+	switch cmdline.Optional(args, 1) {
+	case "erasure":
+		return cmdline.ArgRange(1, "POOL", "TYPE", "PROFILE")(cmd, args)
+	case "replicated":
+		return cmdline.ArgRange(1, "POOL", "TYPE")(cmd, args)
+	}
+	return cmdline.ExactArgs("POOL")(cmd, args)
 }
 
 // poolRemoveCommand returns the pool removal command, which requires the pool's name twice to prevent accidents.
@@ -89,8 +116,8 @@ func poolSetCommand(a *app.App) *cobra.Command {
 		})
 	cmd.Long = `Change a property of a pool. NAME is one of:
 
-  size                 number of replicas of each object
-  min_size             number of replicas that a PG needs to serve clients
+  size                 number of replicas of each object; fixed in an erasure pool
+  min_size             number of replicas or shards that a PG needs to serve clients
   pg_num               number of PGs; it can only rise. The PGs split in steps, which zeph status shows
   pgp_num              number of PGs that CRUSH places separately; it follows pg_num unless you set it
   pg_autoscale_mode    off, warn to be told when the pool has too few PGs, or on to raise pg_num automatically
@@ -104,7 +131,7 @@ Changing pg_num or pgp_num, or turning the autoscaler on, opts the cluster into 
 clients and daemons of releases 0.1 and 0.2: see zeph features.`
 	cmd.ValidArgsFunction = a.CompletePools
 	whatif.AddDryRun(cmdline.AddYes(cmd, &yes))
-	cmd.Flags().Lookup("yes").Usage = "confirm that older clients are excluded, or that a long read_lease_interval delays failover"
+	cmd.Flags().Lookup("yes").Usage = "confirm that older clients are excluded, that a long read_lease_interval delays failover, or that min_size equals k"
 	return cmd
 }
 
@@ -157,10 +184,25 @@ func showPools(w *bufio.Writer, p *status.Pools) { poolTable(w, p.Pools) }
 func poolTable(w *bufio.Writer, pools []status.Pool) {
 	t := render.Columns("ID", "POOL<", "TYPE<", "SIZE", "MIN", "PGS", "RULE<", "FLAGS<", "QUOTA<")
 	for _, p := range pools {
-		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), p.Type, fmt.Sprint(p.Size), fmt.Sprint(p.MinSize), withTarget(p.PGNum, p.PGNumTarget),
+		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), typeText(&p), fmt.Sprint(p.Size), fmt.Sprint(p.MinSize), withTarget(p.PGNum, p.PGNumTarget),
 			render.Plain(p.Rule), render.List(p.Flags), quotaText(p.QuotaBytes, p.QuotaCount))
 	}
 	t.Write(w)
+}
+
+// typeText returns a pool's type, with k and m if it is an erasure pool.
+func typeText(p *status.Pool) string {
+	if p.K > 0 {
+		return p.SizeText()
+	}
+	return p.Type
+}
+
+func profileText(p *status.Pool) string {
+	if p.K > 0 {
+		return ", from profile " + render.Plain(p.Profile)
+	}
+	return ""
 }
 
 // withTarget formats pg_num or pgp_num, adding the target value if it is nonzero.
@@ -174,7 +216,7 @@ func withTarget(n, target uint32) string {
 func showPool(w *bufio.Writer, pools *status.Pools) {
 	for _, p := range pools.Pools {
 		for _, line := range [][2]string{
-			{"pool", render.Plain(p.Name)}, {"id", fmt.Sprint(p.ID)}, {"type", p.Type}, {"size", fmt.Sprint(p.Size)}, {"min_size", fmt.Sprint(p.MinSize)},
+			{"pool", render.Plain(p.Name)}, {"id", fmt.Sprint(p.ID)}, {"type", typeText(&p) + profileText(&p)}, {"size", fmt.Sprint(p.Size)}, {"min_size", fmt.Sprint(p.MinSize)},
 			{"pg_num", withTarget(p.PGNum, p.PGNumTarget)}, {"pgp_num", withTarget(p.PGPNum, p.PGPNumTarget)}, {"rule", fmt.Sprintf("%s (%d)", render.Plain(p.Rule), p.RuleID)},
 			{"flags", render.List(p.Flags)}, {"leases", fmt.Sprintf("%d ms", p.ReadLeaseMS)}, {"quota", quotaText(p.QuotaBytes, p.QuotaCount)},
 			{"autoscale", cmp.Or(p.Autoscale, "off")},

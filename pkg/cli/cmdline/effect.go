@@ -12,7 +12,7 @@ import (
 // implicitly read-only. All others are assumed to change something.
 var Looking = strings.Split("audit head,audit verify,auth get,auth get-key,cat,chaos ls,chaos table,chaos verify,config get,"+
 	"crush compile,crush decompile,crush dump,crush test,crush tree,crush why,log,ls,map diff,mon dump,mon file,mon ok-to-stop,omap get,omap ls,"+
-	"osd dump,osd ok-to-stop,osd safe-to-destroy,pg list-inconsistent,pg unfound list,place compare,place object,place pgs,pool get,"+
+	"osd dump,osd erasure-code-profile get,osd ok-to-stop,osd safe-to-destroy,pg list-inconsistent,pg unfound list,place compare,place object,place pgs,pool get,"+
 	"balancer eval,balancer hold,balancer optimize,pool autoscale-status,"+
 	"sim scenarios,stat,version,whatif,whoami,xattr get,xattr ls", ",")
 
@@ -30,7 +30,7 @@ func EffectOf(cmd *cobra.Command) Effect {
 	switch path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" "); {
 	case cmd.HasSubCommands(), cmd.Flags().Lookup("watch") != nil, slices.Contains(Looking, path):
 		return Looks
-	// For pool create, --yes confirms enabling a feature, not destroying data.
+	// For pool create, --yes confirms a feature or a setting, not destroying data.
 	case cmd.Flags().Lookup("yes") != nil && path != "pool create":
 		return Destroys
 	}

@@ -65,7 +65,8 @@ func (o *objects) place(ctx context.Context, c *client.Client, p client.Pool, na
 	}
 	pg := placement.Object{Name: name, Namespace: client.UnquoteName(o.namespace)}.PG(&pool)
 	i.PG = pg.String()
-	for _, osd := range mapper.Map(new(placement.Scratch), &pool, pg).Acting {
+	at := mapper.Map(new(placement.Scratch), &pool, pg)
+	for _, osd := range at.ActingMembers() {
 		i.Acting = append(i.Acting, int32(osd))
 	}
 	return nil

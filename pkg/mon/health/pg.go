@@ -37,6 +37,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	look, unconfirmed := "", false
 	var needed []osdmap.OSDID
 	var ruleCheck string
+	var fewest fewestShards
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
@@ -63,10 +64,12 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		if look == "" && answers(v, pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
 		}
+		mapping, _ := v.Mappings.Table.PG(pg)
+		fewest.add(pool, pg, &mapping)
 		if !d.next() {
 			continue
 		}
-		text, mapping := pgText(v, pool, pg, state)
+		text, _ := pgText(v, pool, pg, state)
 		if p != nil && len(p.Blocked) > 0 {
 			text += ", waiting for " + status.OSDNames(p.Blocked)
 		}
@@ -74,7 +77,10 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 			text += fmt.Sprintf(": %s stopped uncleanly and may have lost its newest writes, so a second replica must confirm its log",
 				status.OSDNames(p.Unconfirmed))
 		}
-		if status.HasState(state, "peered") && len(mapping.Acting) < int(pool.MinSize) {
+		if p != nil && p.InDoubt > 0 {
+			text += fmt.Sprintf("; the last write of %s is in doubt until min_size shards have it", units.CountText(int(p.InDoubt), "object"))
+		}
+		if status.HasState(state, "peered") && pool.K == 0 && len(mapping.Acting) < int(pool.MinSize) {
 			text += fmt.Sprintf(": it has %s, and min_size is %d", status.CopiesText(uint64(len(mapping.Acting))), pool.MinSize)
 		}
 		d.lines = append(d.lines, text)
@@ -83,6 +89,9 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Summary, c.Detail = aboutPGs(d.all, "is not serving clients", "are not serving clients"), d.list()
+	if fewest.text != "" {
+		c.Why += "; " + fewest.text
+	}
 	c.Next = []string{cmp.Or(look, "zeph osd tree")}
 	slices.Sort(needed)
 	needed = slices.Compact(needed)
@@ -137,13 +146,20 @@ func answers(v *soft.View, pg osdmap.PGID) bool {
 // pgText describes a PG, for the details of a check. It also returns the PG's mapping.
 func pgText(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, state string) (string, placement.Mapping) {
 	mapping, _ := v.Mappings.Table.PG(pg)
-	return fmt.Sprintf("pg %v of %s is %s, acting %v", pg, pool.Name, state, status.IDs(mapping.Acting)), mapping
+	text := fmt.Sprintf("pg %v of %s is %s, acting %v", pg, pool.Name, state, status.IDs(mapping.ActingMembers()))
+	if isShortOfShards(pool, &mapping) {
+		text += ", " + shardsText(pool, &mapping)
+	}
+	return text, mapping
 }
 
 func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
 	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
 	advice := "" // advice for the first PG whose recovery is stalled
+	// number of degraded PGs that are in erasure pools
+	coded := 0
+	var fewest fewestShards
 	var ruleCheck string
 	var d details
 	for _, one := range pgs {
@@ -163,7 +179,12 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 			tooFew, ruleCheck = tooFew+1, code
 		}
 		mapping, _ := v.Mappings.Table.PG(pg)
-		if len(mapping.Up) < int(pool.Size) {
+		fewest.add(pool, pg, &mapping)
+		lackingText := status.CopiesText(lacking)
+		if pool.K > 0 {
+			coded, lackingText = coded+1, units.CountText(int(lacking), "object shard")
+		}
+		if len(mapping.UpMembers()) < int(pool.Size) {
 			noPlace++
 		}
 		if soft.IsLastCopy(pool, &mapping) {
@@ -175,7 +196,7 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		if d.next() {
 			text, _ := pgText(v, pool, pg, state)
 			if lacking > 0 {
-				text += ", " + status.CopiesText(lacking) + " missing"
+				text += ", " + lackingText + " missing"
 			}
 			d.lines = append(d.lines, text)
 		}
@@ -184,14 +205,24 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Detail = d.list()
-	c.Why = whyDegraded(last, stopped) + "; missing replicas are recovered automatically if there are OSDs to hold them"
+	why, parts, counted := whyDegraded(last, stopped), "replicas", "copies"
+	if fewest.text != "" && last == 0 && (coded == d.all || fewest.spare <= 0) {
+		why = fewest.risk()
+	}
+	switch {
+	case coded == d.all:
+		parts, counted = "shards", "shards"
+	case coded > 0:
+		parts, counted = "replicas and shards", "copies or shards"
+	}
+	c.Why = why + "; missing " + parts + " are recovered automatically if there are OSDs to hold them"
 	osds := v.OSDCounts()
 	c.Next = []string{"zeph status"}
 	switch {
 	case tooFew == d.all && (len(osds.Down) == 0 || ruleCheck == "POOL_TOO_FEW_PLACES"):
 		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case osds.NoPlace && noPlace == d.all && len(osds.Down) > 0:
-		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing replicas"))
+		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing "+parts))
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
 		c.Next = append(c.Next, startDown(v, ", which is faster than recovering their data"))
 	default:
@@ -199,10 +230,10 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	}
 	all := v.PGCounts().Copies
 	if copies == 0 { // the PGs are empty, or recovery is just finishing
-		c.Summary = aboutPGs(d.all, "has fewer copies than it should", "have fewer copies than they should")
+		c.Summary = aboutPGs(d.all, "has fewer "+counted+" than it should", "have fewer "+counted+" than they should")
 		return c
 	}
-	c.Summary = fmt.Sprintf("%d of %d object copies missing (%s %%), in %s", copies, all, status.Share(copies, all).Percent(), units.CountText(d.all, "PG"))
+	c.Summary = fmt.Sprintf("%d of %d object %s missing (%s %%), in %s", copies, all, counted, status.Share(copies, all).Percent(), units.CountText(d.all, "PG"))
 	return c
 }
 
@@ -240,12 +271,15 @@ func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 	}
 	c.Count = int(total)
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{
-		fmt.Sprintf("zeph pg unfound list %v", first),
-		startDown(v, ", because one of them may have the objects"),
-		fmt.Sprintf("if they are permanently lost, revert to their previous versions: zeph pg unfound revert %v", first),
-		fmt.Sprintf("or delete them: zeph pg unfound delete %v", first),
+	c.Next = []string{fmt.Sprintf("zeph pg unfound list %v", first), startDown(v, ", because one of them may have the objects")}
+	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
+		c.Why = fmt.Sprintf("the reachable OSDs have fewer than the %d shards that reads of these objects need, so operations on them block", pool.K)
+		c.Next = append(c.Next, fmt.Sprintf("if they are permanently lost, delete them: zeph pg unfound delete %v", first))
+		return c
 	}
+	c.Next = append(c.Next,
+		fmt.Sprintf("if they are permanently lost, revert to their previous versions: zeph pg unfound revert %v", first),
+		fmt.Sprintf("or delete them: zeph pg unfound delete %v", first))
 	return c
 }
 
@@ -276,6 +310,10 @@ func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 	c.Next = []string{
 		fmt.Sprintf("zeph pg list-inconsistent %v", first),
 		fmt.Sprintf("repair the corrupt replicas from an intact one: zeph pg repair %v", first),
+	}
+	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
+		c.Why = fmt.Sprintf("a scrub found shards that are corrupt or do not match their parity; an object can be rebuilt from %d intact shards", pool.K)
+		c.Next[1] = fmt.Sprintf("rebuild the corrupt shards from the others: zeph pg repair %v", first)
 	}
 	return c
 }

@@ -22,14 +22,31 @@ func checkRedundancy(v *soft.View) *status.Check {
 			d.add("pool %s has size 1", p.Name)
 		}
 	}
-	if d.all == 0 {
-		return nil
+	c.Next = []string{"zeph pool ls"}
+	if d.all > 0 {
+		c.Summary = fmt.Sprintf("pool %s has only one copy of each object", first)
+		c.Next = append(c.Next, fmt.Sprintf("increase the pool's size: zeph pool set %s size 3", shellWord(first)))
 	}
-	c.Summary, c.Detail = fmt.Sprintf("pool %s has only one copy of each object", first), d.list()
 	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools have only one copy of each object", d.all)
 	}
-	c.Next = []string{"zeph pool ls", fmt.Sprintf("increase the pool's size: zeph pool set %s size 3", shellWord(first))}
+	for p := range v.Map.Pools() {
+		if p.MinSize != p.K || p.Size == p.K+1 { // with one parity shard, min_size k is the default
+			continue
+		}
+		if d.all == 0 {
+			c.Summary = fmt.Sprintf("pool %s may acknowledge writes that have no parity", p.Name)
+			c.Why = "a write to a PG with only k shards is lost if one more disk fails"
+		}
+		d.add("pool %s has min_size %d, which equals k", p.Name, p.MinSize)
+		if len(c.Next) <= maxDetails {
+			c.Next = append(c.Next, fmt.Sprintf("raise min_size: zeph pool set %s min_size %d", shellWord(p.Name), p.K+1))
+		}
+	}
+	if d.all == 0 {
+		return nil
+	}
+	c.Detail = d.list()
 	return c
 }
 

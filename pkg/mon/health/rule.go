@@ -21,9 +21,17 @@ func ruleName(m *osdmap.Map, pool *osdmap.Pool) string {
 	return fmt.Sprint(pool.Rule)
 }
 
+// sizeText returns a pool's size with its unit, such as "3 copies" or "6 shards".
+func sizeText(pool *osdmap.Pool) string {
+	if pool.K > 0 {
+		return units.CountText(int(pool.Size), "shard")
+	}
+	return status.CopiesText(uint64(pool.Size))
+}
+
 // shortPoolText describes a pool's shortage of OSDs.
 func shortPoolText(m *osdmap.Map, c *soft.ShortPool) string {
-	text := fmt.Sprintf("rule %s finds OSDs for only %d of its %d copies: %s", ruleName(m, &c.Pool), c.Found, c.Pool.Size, c.Cause)
+	text := fmt.Sprintf("rule %s finds OSDs for only %d of its %s: %s", ruleName(m, &c.Pool), c.Found, sizeText(&c.Pool), c.Cause)
 	if c.Found < int(c.Pool.MinSize) {
 		text += fmt.Sprintf("; a PG needs %d to serve clients (min_size)", c.Pool.MinSize)
 	}
@@ -42,7 +50,10 @@ func shortPoolAdvice(m *osdmap.Map, c *soft.ShortPool) []string {
 		next = append(next, fmt.Sprintf("or give a drained OSD a weight: zeph crush weight %v WEIGHT", drained[0]))
 	}
 	next = append(next, fmt.Sprintf("or use another rule: zeph pool set %s rule RULE", shellWord(c.Pool.Name)))
-	if c.Found > 0 {
+	switch {
+	case c.Pool.K > 0:
+		next = append(next, "or create the pool from a profile with fewer shards or a smaller crush-failure-domain")
+	case c.Found > 0:
 		next = append(next, "or reduce the pool's size: "+fewerCopies(c))
 	}
 	return next
@@ -59,7 +70,7 @@ func checkTooFewDomains(v *soft.View) *status.Check {
 	c := &status.Check{
 		Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
 		Summary: fmt.Sprintf("pool %s needs %s, but rule %s finds OSDs for only %d: %s", first.Pool.Name,
-			status.CopiesText(uint64(first.Pool.Size)), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
+			sizeText(&first.Pool), ruleName(v.Map, &first.Pool), first.Found, first.Cause) + otherPools(len(pools)),
 		Why:  "even when all OSDs are up and in, its PGs are undersized or stay on OSDs that the rule no longer chooses",
 		Next: append([]string{"zeph osd tree"}, shortPoolAdvice(v.Map, first)...),
 	}

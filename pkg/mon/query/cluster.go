@@ -35,8 +35,9 @@ func DF(v *soft.View) *status.DF {
 	for pool := range v.Map.Pools() {
 		u := v.PoolUse(&pool)
 		p := status.PoolUse{
-			ID: pool.ID, Name: pool.Name, PGs: pool.PGNum, StoredBytes: u.Stored(), UsedBytes: u.Stored() * uint64(pool.Size),
-			Objects: u.Objects, OmapBytes: u.OmapBytes,
+			ID: pool.ID, Name: pool.Name, PGs: pool.PGNum, StoredBytes: u.Stored(), K: pool.K,
+			UsedBytes: pool.RawBytes(u.Bytes) + u.OmapBytes*uint64(pool.Size), // every shard has the whole omap
+			Objects:   u.Objects, OmapBytes: u.OmapBytes,
 			MaxAvail: maxAvail(v, &pool), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
 		}
 		p.Used = status.Share(p.StoredBytes, p.StoredBytes+p.MaxAvail)
@@ -46,7 +47,7 @@ func DF(v *soft.View) *status.DF {
 }
 
 // maxAvail returns how many more bytes a pool can store before one of its OSDs is full. An OSD that holds n of the
-// pool's PG replicas receives n/pg_num of the data written.
+// pool's PG replicas receives n/pg_num of the data written, or a kth of that in an erasure pool.
 func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
 	copies := make(map[osdmap.OSDID]uint64)
 	for _, mapping := range v.Mappings.Table.Pool(pool.ID) {
@@ -62,7 +63,7 @@ func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
 		}
 		limit := s.Beacon.Size / 100 * uint64(v.Map.Ratios().Full) / uint64(osdmap.Whole) * 100
 		space := limit - min(limit, s.Beacon.Used)
-		least, known = min(least, space/n*uint64(pool.PGNum)), true
+		least, known = min(least, space/n*uint64(pool.PGNum*pool.ReadsNeed())), true
 	}
 	if !known {
 		return 0

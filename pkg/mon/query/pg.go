@@ -56,6 +56,7 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 	s := status.PG{
 		PG: pg.String(), Pool: pool.Name, State: v.PGState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
 		Interval: v.Mappings.IntervalStart(pg), Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
+		K: int(pool.K), Shards: shardNumbers(v, pool, pg, mapping),
 	}
 	for _, id := range mapping.Up {
 		if id != osdmap.NoOSD && !slices.Contains(mapping.Raw, id) {
@@ -70,8 +71,26 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
 	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
 	s.ReadOps, s.ReadBytes, s.WriteOps, s.WriteBytes = p.ReadOps, p.ReadBytes, p.WriteOps, p.WriteBytes
+	s.InDoubt = p.InDoubt
 	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
 	return s
+}
+
+// shardNumbers returns the shard number of each acting OSD, as last reported by the PG's primary. It returns nil for a
+// replicated pool.
+func shardNumbers(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) []int {
+	if pool.K == 0 {
+		return nil
+	}
+	numbers := make([]int, len(mapping.Acting))
+	if p := v.PGs[pg]; p != nil {
+		for i, id := range mapping.Acting {
+			if at := slices.Index(p.Acting, id); at >= 0 && at < len(p.Shards) {
+				numbers[i] = int(p.Shards[at])
+			}
+		}
+	}
+	return numbers
 }
 
 // PGMap returns the PG and OSDs that an object in the given pool maps to.
@@ -86,6 +105,7 @@ func PGMap(v *soft.View, pool *osdmap.Pool, o placement.Object) (*status.PGMap, 
 		Epoch: m.Epoch(), Pool: pool.Name, PoolID: pool.ID, Object: o.Name, Namespace: o.Namespace, Hash: o.Hash(pool), PG: pg.String(), Seed: pg.Seed,
 		Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), UpPrimary: status.ID(mapping.UpPrimary), Primary: status.ID(mapping.ActingPrimary),
 		PrimaryAddr: map[string]string{}, PGNum: pool.PGNum,
+		K: int(pool.K), Shards: shardNumbers(v, pool, pg, &mapping),
 	}
 	if primary, ok := m.OSD(mapping.ActingPrimary); ok {
 		r.PrimaryGID = wire.GID(primary.GID).String()

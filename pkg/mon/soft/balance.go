@@ -28,7 +28,8 @@ func (v *View) BalanceInput() balance.Input {
 	}
 	in.Bytes = func(pg osdmap.PGID) uint64 {
 		if p := v.PGs[pg]; p != nil {
-			return p.Bytes
+			pool, _ := v.Map.Pool(pg.Pool)
+			return p.shardBytes(&pool)
 		}
 		return 0
 	}

@@ -122,6 +122,12 @@ func (v *View) PGCounts() status.PGCounts {
 			if IsLastCopy(&pool, &mapping) {
 				r.LastCopy++
 			}
+			switch shards := len(mapping.ActingMembers()); {
+			case shards < int(pool.K):
+				r.TooFewShards++
+			case shards == int(pool.K) && pool.K > 0:
+				r.NoParity++
+			}
 		}
 	}
 	for state, n := range counts {

@@ -116,5 +116,8 @@ func (v *View) PGState(pg osdmap.PGID) string {
 
 // IsLastCopy reports whether a PG has only one replica left.
 func IsLastCopy(pool *osdmap.Pool, mapping *placement.Mapping) bool {
-	return pool.Size > 1 && len(mapping.Acting) == 1
+	return pool.K == 0 && pool.Size > 1 && len(mapping.Acting) == 1
 }
+
+// shardBytes returns the size of one replica or shard of a PG.
+func (p *PG) shardBytes(pool *osdmap.Pool) uint64 { return p.Bytes / uint64(pool.ReadsNeed()) }

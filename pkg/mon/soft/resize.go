@@ -133,12 +133,12 @@ func (v *View) MoveBudget() (moving, budget uint64) {
 			if p == nil {
 				continue
 			}
-			all += p.Bytes * uint64(pool.Size)
+			all += pool.RawBytes(p.Bytes)
 			holding := mapping.Acting
 			if !v.isActive(pg) {
 				holding = p.Acting // the PG may have been remapped since its last report and have no pg_temp yet
 			}
-			moving += max(p.ToRecover, p.Bytes*v.newcomers(mapping.Up, holding))
+			moving += max(p.ToRecover, p.shardBytes(&pool)*v.newcomers(mapping.Up, holding))
 		}
 	}
 	hi, lo := bits.Mul64(all, uint64(v.Settings.MaxMisplaced))
@@ -175,7 +175,7 @@ func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64)
 		first := min(reached, trial.PGPNum)
 		for seed := first; seed < pool.PGNum; seed += 1 << bits.Len32(first) {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}
-			if size := v.PGs[pg].Bytes; size > 0 {
+			if size := v.PGs[pg].shardBytes(pool); size > 0 {
 				now, _ := v.Mappings.Table.PG(pg)
 				cost := size * v.newcomers(v.Mappings.Table.Mapper().Map(&scratch, &trial, pg).Raw, now.Acting)
 				moving, costs[seed] = moving-costs[seed]+cost, cost

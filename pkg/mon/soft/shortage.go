@@ -118,11 +118,12 @@ func findNoPlace(now *placement.Table, out []osdmap.OSDID) bool {
 	var s placement.Scratch
 	for pool := range m.Pools() {
 		for seed, at := range now.Pool(pool.ID) {
-			if len(at.Up) >= int(pool.Size) || looked == enough {
+			if len(at.UpMembers()) >= int(pool.Size) || looked == enough {
 				continue
 			}
 			looked++
-			if len(mapper.Map(&s, &pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}).Up) > len(at.Up) {
+			then := mapper.Map(&s, &pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)})
+			if len(then.UpMembers()) > len(at.UpMembers()) {
 				return false
 			}
 		}

@@ -44,7 +44,9 @@ _CHANGES = {
     "health mute": ("health mute", "ttl:duration"),
     "mon remove": ("mon rm", ""),
     **{prefix: (prefix, "") for prefix in ("mon rm", "osd out", "osd in", "osd down", "osd destroy", "osd purge")},
-    "osd pool create": ("pool create", "pool:name autoscale_mode:pg_autoscale_mode erasure_code_profile:rule"),
+    "osd pool create": ("pool create", "pool:name autoscale_mode:pg_autoscale_mode pool_type:type erasure_code_profile:profile"),
+    "osd erasure-code-profile set": ("osd erasure-code-profile set", ""),
+    "osd erasure-code-profile rm": ("osd erasure-code-profile rm", ""),
     "osd pool delete": ("pool rm", "pool:name pool2:name2"),
     "osd pool rm": ("pool rm", "pool:name pool2:name2"),
     "osd pool rename": ("pool rename", "srcpool:name destpool:to"),
@@ -62,11 +64,13 @@ _CHANGES = {
     "osd crush rm-device-class": ("crush rm-device-class", ""),
     "osd crush rule create-replicated": ("crush rule create-replicated", ""),
     "osd crush rule create-simple": ("crush rule create-replicated", ""),
+    "osd crush rule create-erasure": ("crush rule create-erasure", ""),
     "osd crush rule rm": ("crush rule rm", ""),
 }
 
 # Errors that mean that there is nothing to do, which is a success in Ceph.
 _DONE = {"pool create": errors.Exists, "pool rm": errors.NoPool, "crush rule create-replicated": errors.Exists,
+         "crush rule create-erasure": errors.Exists, "osd erasure-code-profile rm": errors.NotFound,
          **dict.fromkeys(("crush rm", "crush rule rm", "mon rm", "osd out", "osd in", "osd down", "osd destroy", "osd purge"),
                          errors.NotFound)}
 
@@ -172,12 +176,16 @@ def _id(element: Any) -> Any:
 def _change(send: Send, prefix: str, args: Args, form: str | None) -> Result:
     command, renames = _CHANGES[prefix]
     if command == "pool create":
-        if args.pop("pool_type", "replicated") != "replicated":
-            raise Invalid("all pools are replicated")
+        if args.get("pool_type", "replicated") == "replicated":
+            args.pop("pool_type", None)                 # the default; older monitors reject the argument
+            renames += " erasure_code_profile:rule"     # as in Ceph, whose command line has the rule in this position
         if str(args.pop("pgp_num", args.get("pg_num"))) != str(args.get("pg_num")):
             raise Invalid("pgp_num must equal pg_num")
         if args.get("autoscale_mode") == "off":         # the default; older monitors reject the argument
             del args["autoscale_mode"]
+    elif command == "osd erasure-code-profile set":
+        args["profile"] = " ".join(_words(args.get("profile", [])))
+        args.pop("yes", None)                           # Ceph requires it together with force
     elif command == "pool quota" and "field" in args:
         args[str(args.pop("field"))] = args.pop("val", "")
     elif command == "pool set" and (args.get("var"), str(args.get("val"))) == ("size", "1") and not args.get("yes"):
@@ -197,7 +205,7 @@ def _change(send: Send, prefix: str, args: Args, form: str | None) -> Result:
             command = "crush move"
             args.pop("weight", None)                    # as in Ceph, it is only the initial weight
     elif prefix.endswith("create-simple") and args.pop("mode", "firstn") != "firstn":
-        raise Invalid("all pools are replicated, so mode must be firstn")
+        raise Invalid("mode must be firstn; for erasure pools, use osd crush rule create-erasure")
     names = dict(pair.split(":") for pair in renames.split())
     renamed = {names.get(name, name): value for name, value in args.items()}
     if len(renamed) < len(args):

@@ -125,7 +125,7 @@ class Ioctx:
     # Features that Zeph does not have can be asked about, and turned off.
 
     def alignment(self) -> None:
-        """Returns None, because only erasure-coded pools require writes to be aligned."""
+        """Returns None, because writes need no alignment, even in erasure-coded pools."""
 
     def get_locator_key(self) -> str:
         """Returns the locator key, which is always empty."""

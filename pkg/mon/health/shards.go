@@ -1,0 +1,44 @@
+package health
+
+import (
+	"fmt"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/units"
+)
+
+// shardsText says how many shards a PG of an erasure pool has, and how many it needs.
+func shardsText(pool *osdmap.Pool, mapping *placement.Mapping) string {
+	return fmt.Sprintf("has %d of %d shards, reads need %d, min_size is %d",
+		len(mapping.ActingMembers()), pool.Size, pool.K, pool.MinSize)
+}
+
+// isShortOfShards reports whether a PG of an erasure pool has fewer members than shards.
+func isShortOfShards(pool *osdmap.Pool, mapping *placement.Mapping) bool {
+	return pool.K > 0 && len(mapping.ActingMembers()) < int(pool.Size)
+}
+
+// fewestShards finds the PG that can lose the fewest further shards.
+type fewestShards struct {
+	text  string // describes that PG; empty if no PG is short of shards
+	spare int    // its number of shards minus k
+}
+
+func (f *fewestShards) add(pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) {
+	spare := len(mapping.ActingMembers()) - int(pool.K)
+	if isShortOfShards(pool, mapping) && (f.text == "" || spare < f.spare) {
+		f.text, f.spare = fmt.Sprintf("pg %v %s", pg, shardsText(pool, mapping)), spare
+	}
+}
+
+// risk explains what the missing shards mean for the data.
+func (f *fewestShards) risk() string {
+	switch {
+	case f.spare < 0:
+		return f.text + ": its objects cannot be read or rebuilt until more of its OSDs return"
+	case f.spare == 0:
+		return f.text + ": if one more disk fails before a shard is rebuilt, data will be lost"
+	}
+	return fmt.Sprintf("%s: no data has been lost, and it can lose %s", f.text, units.CountText(f.spare, "more shard"))
+}
