@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bytes"
-	"sync"
 
 	"zeph/pkg/store"
 )
@@ -15,7 +14,7 @@ import (
 func shardOf(object []byte, k, n int) []byte {
 	shard := make([]byte, len(object))
 	for block := 0; block*store.BlockSize < len(object); block++ {
-		times := &products()[coefficient(k, n-1, block%k)]
+		times := multiples(coefficient(k, n-1, block%k))
 		to := shard[block/k*store.BlockSize:]
 		for i, b := range object[block*store.BlockSize : min(len(object), (block+1)*store.BlockSize)] {
 			to[i] ^= times[b]
@@ -42,18 +41,15 @@ func coefficient(k, row, column int) byte {
 	case row < k:
 		return 0
 	}
-	return byte(bytes.IndexByte(products()[row^column][:], 1)) // the inverse of row^column
+	return byte(bytes.IndexByte(multiples(byte(row^column)), 1)) // the inverse of row^column
 }
 
-// products returns the multiplication table of GF(2⁸) with the polynomial x⁸+x⁴+x³+x²+1.
-var products = sync.OnceValue(func() *[256][256]byte {
-	table := new([256][256]byte)
-	for a := range 256 {
-		for b := range 256 {
-			for x, y := a, b; y > 0; x, y = x<<1^x>>7*0x11d, y>>1 {
-				table[a][b] ^= byte(x * (y & 1))
-			}
-		}
+// multiples returns the products of a with every element of GF(2⁸), whose polynomial is x⁸+x⁴+x³+x²+1.
+func multiples(a byte) []byte {
+	row := make([]byte, 256)
+	for b := 1; b < len(row); b++ {
+		doubled := row[b/2]<<1 ^ row[b/2]>>7*0x1d
+		row[b] = doubled ^ a*byte(b%2)
 	}
-	return table
-})
+	return row
+}
