@@ -160,6 +160,7 @@ func (n *Node) run(ctx context.Context) error {
 		n.queue.put(core.Members{Members: membersOf(c)})
 	}
 	n.observe()
+	n.electEarly()
 	close(n.ready)
 	var working sync.WaitGroup
 	working.Go(n.propose)
@@ -194,6 +195,22 @@ func (n *Node) startRaft(ctx context.Context) error {
 				return context.Canceled
 			}
 		}
+	}
+}
+
+// electEarly starts an election at once if there is no leader to wait for: this is the only member, or the first member
+// of a cluster that has never had an election. Raft has no call for that, but a follower rechecks its heartbeat timer
+// whenever the timeout is lowered.
+func (n *Node) electEarly() {
+	members := n.raft.GetConfiguration().Configuration().Servers
+	if len(members) == 0 || string(members[0].ID) != n.cfg.id() || len(members) > 1 && n.raft.CurrentTerm() > 1 {
+		return
+	}
+	normal := n.raft.ReloadableConfig()
+	longer := normal
+	longer.HeartbeatTimeout = normal.ElectionTimeout
+	if err := errors.Join(n.raft.ReloadConfig(longer), n.raft.ReloadConfig(normal)); err != nil {
+		n.cfg.Log.Warn("cannot start an election early", "err", err)
 	}
 }
 
