@@ -41,6 +41,10 @@ type Config struct {
 	// wait for space until they time out, as they do when the cluster is full.
 	RefuseQuota bool
 
+	// Unreachable, if positive, makes an operation fail with ErrTimeout after this long if its OSD is down or does not
+	// respond to pings, and sooner while such failures continue. Operations on a slow OSD still get the full Timeout.
+	Unreachable time.Duration
+
 	// OnWaiting is called when an operation has been blocked for a second, with a reason such as "the cluster is
 	// paused". It may be nil.
 	OnWaiting func(why string)
@@ -120,7 +124,7 @@ func connect(ctx context.Context, cfg Config, seeds []world.ClusterMon) (*Client
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	o := objecter.New(objecter.Config{Mons: mons, FSID: cfg.Cluster.FSID, Seed: world.NewSeed(), Timeout: cfg.Timeout,
-		RefuseQuota: cfg.RefuseQuota})
+		RefuseQuota: cfg.RefuseQuota, Unreachable: cfg.Unreachable})
 	run, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	go func() {

@@ -272,6 +272,13 @@ func TestReadAt(t *testing.T) {
 			if !bytes.Equal(buf[:n], want) || (err == io.EOF) != (n < c.n) || err != nil && err != io.EOF {
 				t.Errorf("%d bytes at %d of %d: got %d, want %d, %v", c.n, c.off, size, n, len(want), err)
 			}
+			got, release, err := p.ReadChunk(t.Context(), "r", uint64(c.off), c.n)
+			if want = want[:min(len(want), piece-c.off%piece)]; !bytes.Equal(got, want) || (err == io.EOF) != (len(want) == 0) {
+				t.Errorf("chunk of %d bytes at %d of %d: got %d, want %d, %v", c.n, c.off, size, len(got), len(want), err)
+			}
+			if err == nil {
+				release()
+			}
 		}
 	}
 }

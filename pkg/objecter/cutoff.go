@@ -20,6 +20,7 @@ import (
 // paths tracks the connections to OSDs that are slow to reply.
 type paths struct {
 	checkedAt time.Duration // when checkPaths last scanned the operations for slow replies
+	failedAt  time.Duration // when failUnreachable last failed an operation; 0 if never
 	to        map[core.Peer]*path
 }
 
@@ -54,6 +55,7 @@ func (o *Objecter) checkPaths() {
 		return
 	}
 	o.paths.checkedAt = o.now.Mono
+	o.failUnreachable()
 	for peer, p := range o.paths.to {
 		if !p.pinging && !o.isUp(peer) {
 			delete(o.paths.to, peer)

@@ -53,4 +53,5 @@
 //	budget.go, timer.go    limits on operations in flight; one timer for everything
 //	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors
 //	cutoff.go              OSDs that only this client cannot reach
+//	unreachable.go         failing operations early during an outage
 package objecter

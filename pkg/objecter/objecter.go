@@ -22,6 +22,10 @@ type Config struct {
 	Silence time.Duration // how long to wait for a reply before resending; default 5 s
 	Poll    time.Duration // interval between map polls while an operation is pending; default 1 s
 
+	// Unreachable, if positive, fails an operation with ErrTimeout once it is this old and its OSD is down or does not
+	// respond to pings. An operation on an OSD that is merely slow still has the full Timeout.
+	Unreachable time.Duration
+
 	// RefuseQuota makes a write that has not been sent yet fail with wire.Full if its pool has reached its quota. By
 	// default, such a write blocks.
 	RefuseQuota bool
@@ -46,7 +50,8 @@ func (c *Config) Validate() error {
 			errs = append(errs, fmt.Errorf("%v is not a monitor", m.Entity))
 		}
 	}
-	if c.Timeout < 0 || c.Silence < 0 || c.Poll < 0 || c.MaxOps < 0 || c.MaxBytes < 0 || c.MaxQueue < 0 {
+	if c.Timeout < 0 || c.Silence < 0 || c.Poll < 0 || c.Unreachable < 0 ||
+		c.MaxOps < 0 || c.MaxBytes < 0 || c.MaxQueue < 0 {
 		errs = append(errs, errors.New("a limit is negative"))
 	}
 	return errors.Join(errs...)

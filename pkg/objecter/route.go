@@ -31,6 +31,7 @@ type route struct {
 	interval pgInterval
 	waitsFor string    // why the operation must wait
 	code     wire.Code // error code for waitsFor, if there is one
+	noOSD    bool      // the operation waits because no OSD of its PG is up
 	err      error     // why the operation can never be sent
 }
 
@@ -86,7 +87,7 @@ func (o *Objecter) route(op *op) route {
 	}
 	at := o.maps.mapping(&pool, op.pg)
 	if at.ActingPrimary == osdmap.NoOSD || !m.IsUp(at.ActingPrimary) {
-		return waiting("pg %v of pool '%s' has no OSD that is up", op.pg, pool.Name)
+		return route{waitsFor: fmt.Sprintf("pg %v of pool '%s' has no OSD that is up", op.pg, pool.Name), noOSD: true}
 	}
 	r := o.routeToOSD(at.ActingPrimary)
 	r.interval.Interval = placement.IntervalOfPG(&pool, op.pg, &at)

@@ -37,6 +37,7 @@ import (
 //	fails N CODE [epoch E]                     reply to call N with an error
 //	lost N reset|timeout|down|full             end call N without a reply
 //	reach OSD well|late|lost                   answer pings to an OSD (the default), answer them late as a busy machine would, or lose them
+//	unreachable T                              set Config.Unreachable
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	script.Play(t, func(t *testing.T) script.Machine {
@@ -122,6 +123,8 @@ func (p *play) do(w []string) {
 		p.passTime(duration(p.t, w[1]))
 	case "change":
 		p.change(changeOf(p.t, p.maps[p.newest()], w[1:]))
+	case "unreachable":
+		p.o.cfg.Unreachable = duration(p.t, w[1])
 	case "reach":
 		p.reach[w[1]] = w[2]
 	case "hint":

@@ -89,6 +89,7 @@ func (o *Objecter) answerFromMap(op *op) {
 // waitFor records why an operation cannot be sent, and reports it to the caller.
 func (o *Objecter) waitFor(op *op, r route) {
 	o.askMapsFor(op)
+	op.noOSD = r.noOSD
 	if op.why != r.waitsFor {
 		op.why, op.whyCode = r.waitsFor, r.code
 		o.emit(Waiting{Token: op.token, Why: r.waitsFor})
