@@ -123,6 +123,9 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 	if d.ACLs = acls; acls {
 		env = append(env, "ZEPH_S3_ACLS=true")
 	}
+	if os.Getenv("TMPDIR") == "" { // the gateway spools uploads there, and a container may have no writable /tmp
+		env = append(env, "TMPDIR="+d.Folder)
+	}
 	socks, err := d.bindBeside(at, s3Port)
 	if err != nil {
 		return err

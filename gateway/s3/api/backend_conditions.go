@@ -103,8 +103,9 @@ func pickETag(list *string, etag, cutset string) *string {
 // A mismatch means that the object has changed since the client started its download, so the client needs the whole
 // object.
 func rangeApplies(ifRange string, o *bucket.Object) bool {
-	if date := parseDate(ifRange); date != nil {
-		return date.Unix() == o.Modified.Unix()
+	if ifRange == "" || strings.Trim(ifRange, `"`) == o.ETag {
+		return true
 	}
-	return ifRange == "" || strings.Trim(ifRange, `"`) == o.ETag
+	date := parseDate(ifRange)
+	return date != nil && date.Unix() == o.Modified.Unix()
 }

@@ -83,6 +83,12 @@ func apiError(err error, of subject) error {
 		return s3err.GetAPIError(s3err.ErrNoSpaceLeftOnDevice)
 	case errors.Is(err, errors.ErrUnsupported):
 		return s3err.GetAPIError(s3err.ErrNotImplemented)
+	case errors.Is(err, client.ErrUnknown) && errors.Is(err, client.ErrTimeout):
+		return s3err.APIError{
+			Code:           "ServiceUnavailable",
+			Description:    "The cluster did not confirm the write in time, but it may have happened. Please repeat the request.",
+			HTTPStatusCode: http.StatusServiceUnavailable,
+		}
 	case errors.Is(err, client.ErrUnknown):
 		return s3err.APIError{
 			Code:           "InternalError",

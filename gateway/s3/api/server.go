@@ -56,12 +56,17 @@ func (c *Config) requests() int {
 // DefaultRegion is the region that clients use when none is configured.
 const DefaultRegion = "us-east-1"
 
+// Unreachable is the value of client.Config.Unreachable that suits a server. It is long enough for the cluster to replace
+// a failed primary OSD, and gives S3 clients a 503 response well before their own timeouts expire.
+const Unreachable = 5 * time.Second
+
 // Server limits. Clients retry a request that is rejected because too many others are in flight.
 const (
 	maxConnections = 16 << 10
 	minRequests    = 16
 	maxRequests    = 1 << 10
-	requestMemory  = 8 << 20         // memory used by one large upload: 64 concurrent uploads took 450 MB
+	requestMemory  = 768 << 10       // per request, including its share of the buffers that bucket.Config.Memory limits
+	writeBuffer    = 20 << 10        // holds the headers and data of an inline object, so that they take one system call
 	idleTimeout    = 3 * time.Minute // how long an idle connection stays open
 )
 
@@ -111,6 +116,7 @@ func New(cfg Config) (*Server, error) {
 	s.app.Server().Name = "Zeph" // for the Server response header
 	s.app.Server().IdleTimeout = idleTimeout
 	s.app.Server().ExpectHandler = expectContinue(s.app.Handler())
+	s.app.Server().WriteBufferSize = writeBuffer
 	s.app.Server().DisablePreParseMultipartForm = true // an object may itself have the content type of a form
 	return s, nil
 }
@@ -170,6 +176,8 @@ func (s *Server) Serve(l net.Listener) error {
 	background.Go(func() { _ = s.backend.access.keys.cipher.load(ctx, false) })
 	defer background.Wait()
 	defer stop()
+	// If Close runs before the HTTP server has registered the listener, only this ends the call below.
+	context.AfterFunc(ctx, func() { l.Close() })
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
 }
 

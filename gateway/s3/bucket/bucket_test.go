@@ -90,8 +90,8 @@ func testObjects(t *testing.T, s *Store) {
 	want(t, "head of nothing", err, ErrNoKey)
 	_, err = s.Put(ctx, "none", Object{Key: "a"}, strings.NewReader("x"), Conditions{}, nil)
 	want(t, "put into no bucket", err, ErrNoBucket)
-	_, err = s.Put(ctx, "b", Object{Key: strings.Repeat("k", 1001)}, strings.NewReader("x"), Conditions{}, nil)
-	want(t, "a key of 1001 bytes", err, ErrKeyTooLong)
+	_, err = s.Put(ctx, "b", Object{Key: strings.Repeat("k", 1025)}, strings.NewReader("x"), Conditions{}, nil)
+	want(t, "a key of 1025 bytes", err, ErrKeyTooLong)
 
 	long := strings.Repeat("é", 500)
 	for _, key := range []string{"a", long} {

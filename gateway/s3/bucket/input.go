@@ -15,11 +15,16 @@ import (
 // which is fast only while the data fits in the CPU cache.
 const readSize = 64 << 10
 
+// minRead is the smallest read from a request body. The reader for signed chunks parses a chunk's header again for each
+// read that ends inside it.
+const minRead = 1 << 10
+
 // input is a request body whose first bytes have been read ahead. It records the body's error.
 type input struct {
 	r     io.Reader
 	limit int64  // maximum size of the body; 0 if unknown
 	size  int64  // number of bytes read from r
+	buf   []byte // holds head
 	head  []byte // read from r, but not yet returned by Read
 	err   error  // the error that r returned, which may be io.EOF
 }
@@ -27,11 +32,12 @@ type input struct {
 // readAhead reads enough of a body to tell whether it fits inline. See Object.MaxSize for limit.
 func readAhead(body io.Reader, limit int64) (*input, error) {
 	in := &input{r: body, limit: max(limit, 0)}
-	head := make([]byte, min(cmp.Or(in.limit, maxInline), maxInline)+1)
-	for in.err == nil && in.size < int64(len(head)) {
-		in.fetch(head[in.size:])
+	fits := min(cmp.Or(in.limit, maxInline), maxInline)
+	in.buf = make([]byte, fits+minRead)
+	for in.err == nil && in.size <= fits {
+		in.fetch(in.buf[in.size:])
 	}
-	in.head = head[:in.size]
+	in.head = in.buf[:in.size]
 	return in, in.failure()
 }
 
@@ -64,6 +70,9 @@ func (in *input) fetch(p []byte) (n int) {
 }
 
 func (in *input) Read(p []byte) (n int, err error) {
+	if len(in.head) == 0 && in.err == nil && len(p) < minRead {
+		in.head = in.buf[:in.fetch(in.buf)]
+	}
 	if len(in.head) > 0 {
 		n = copy(p, in.head)
 		in.head = in.head[n:]

@@ -80,14 +80,21 @@ func Start(t testing.TB, opts ...Option) *Server {
 		f(&o)
 	}
 	cluster := zephtest.Start(t, 1, o.osds, o.cluster...)
-	pool := cluster.Pool(Pool)
+	cluster.Pool(Pool)
+	c, err := client.Connect(t.Context(), client.Config{
+		Cluster: cluster.File(), Transport: cluster.Transport(), Unreachable: api.Unreachable,
+	})
+	check(t, err)
+	t.Cleanup(func() { c.Close() })
+	pool, err := c.Pool(t.Context(), Pool)
+	check(t, err)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	store, err := bucket.Open(t.Context(), bucket.Config{Pool: pool, Log: log})
 	check(t, err)
 	t.Cleanup(func() { check(t, store.Close()) })
 	s := &Server{AccessKey: "test-access-key", SecretKey: "test-secret-key", Region: api.DefaultRegion, Cluster: cluster, t: t, keys: api.NewKeys(pool)}
 	server, err := api.New(api.Config{
-		Store: store, Client: cluster.Client(), Pool: Pool, Root: api.Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey}, Log: log,
+		Store: store, Client: c, Pool: Pool, Root: api.Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey}, Log: log,
 		Encryption: &api.EncryptionConfig{KMSKeys: o.kmsKeys},
 		ACLs:       o.acls,
 	})

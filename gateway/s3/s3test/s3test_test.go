@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
@@ -16,6 +18,13 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 )
+
+// BenchmarkStart measures how long Start takes.
+func BenchmarkStart(b *testing.B) {
+	for b.Loop() {
+		s3test.Start(b)
+	}
+}
 
 // An S3 client keeps working while an OSD is down.
 func TestStart(t *testing.T) {
@@ -45,6 +54,43 @@ func TestStart(t *testing.T) {
 		if got, err := io.ReadAll(o); err != nil || !bytes.Equal(got, content) {
 			t.Errorf("%s: got %d bytes, %v", key, len(got), err)
 		}
+	}
+}
+
+// With all OSDs down, requests get a 503 response because the OSDs are unreachable, and succeed again afterwards.
+func TestOutage(t *testing.T) {
+	t.Parallel()
+	s := s3test.Start(t, s3test.OSDs(1))
+	c, err := minio.New(s.Addr, &minio.Options{
+		Creds: credentials.NewStaticV4(s.AccessKey, s.SecretKey, ""), Region: s.Region, MaxRetries: 1,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := c.MakeBucket(t.Context(), "photos", minio.MakeBucketOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	put := func(size int) error {
+		_, err := c.PutObject(t.Context(), "photos", "a", bytes.NewReader(make([]byte, size)), int64(size), minio.PutObjectOptions{})
+		return err
+	}
+	if err := put(1); err != nil {
+		t.Fatal(err)
+	}
+	s.Cluster.Kill("osd.0")
+	var requests sync.WaitGroup
+	for _, size := range []int{1, 32 << 10} {
+		requests.Go(func() {
+			if err := put(size); minio.ToErrorResponse(err).StatusCode != http.StatusServiceUnavailable {
+				t.Errorf("a put of %d bytes returned %v", size, err)
+			}
+		})
+	}
+	requests.Wait()
+	s.Cluster.Restart("osd.0")
+	s.Cluster.WaitHealthy()
+	if err := put(1); err != nil {
+		t.Errorf("after the outage: %v", err)
 	}
 }
 

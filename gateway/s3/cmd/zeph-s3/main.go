@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"zeph/gateway/s3/api"
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
 )
@@ -44,6 +45,6 @@ var openClient = client.Open
 func (c *cluster) open(ctx context.Context) (*client.Client, error) {
 	return openClient(ctx, func(o *client.OpenOptions) {
 		o.ClusterFile, o.Keyring, o.Name, o.Software = c.file, c.keyring, c.name, daemon.Software("zeph-s3")
-		o.Timeout = 30 * time.Second
+		o.Timeout, o.Unreachable = 30*time.Second, api.Unreachable
 	})
 }

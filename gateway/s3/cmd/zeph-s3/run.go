@@ -88,6 +88,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 		log.Warn("this environment variable has no effect; zeph-s3 run --help lists the settings", "name", name)
 	}
 	serves := daemon.ReportStart()
+	daemon.AddHeapHeadroom()
 	l, err := listen(s.listen)
 	if err != nil {
 		return err
