@@ -94,11 +94,10 @@ var verdict = regexp.MustCompile(`(PASS|FAIL) \x1b\[0m(\w+)(.*)`)
 func TestVersitygw(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "runs versitygw's own suite")
-	c := program(t, start(t, s3test.OSDs(1)), "")
+	c := program(t, start(t, s3test.OSDs(1)), os.Args[0])
 	if err := os.Symlink(os.Args[0], filepath.Join(c.Dir, adminName)); err != nil {
 		t.Fatal(err)
 	}
-	c.Path, c.Args = os.Args[0], os.Args[:1]
 	c.Env = append(c.Env, flow+"=1", testenv.Isolated+"=yes")
 	var stderr strings.Builder
 	c.Stderr = &stderr
@@ -111,8 +110,8 @@ func TestVersitygw(t *testing.T) {
 		name, reason, _ := strings.Cut(strings.TrimSpace(line), " ")
 		reasons[name] = reason
 	}
-	passed := 0
-	for _, m := range verdict.FindAllStringSubmatch(string(output), -1) {
+	passed, verdicts := 0, verdict.FindAllStringSubmatch(string(output), -1)
+	for _, m := range verdicts {
 		switch reason := reasons[m[2]]; {
 		case m[1] == "FAIL" && reason == "":
 			t.Errorf("%s%s", m[2], m[3])
@@ -123,7 +122,7 @@ func TestVersitygw(t *testing.T) {
 		}
 	}
 	t.Logf("%d tests passed, %d are expected to fail", passed, len(reasons))
-	if passed < 740 {
-		t.Errorf("only %d tests passed", passed)
+	if ran := len(verdicts); ran < 765 {
+		t.Errorf("only %d tests ran", ran)
 	}
 }
