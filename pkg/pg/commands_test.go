@@ -292,7 +292,7 @@ func (w *world) changePool(c *osdmap.Change, f []string) {
 	n, _ := strconv.Atoi(f[len(f)-1])
 	switch f[0] {
 	case "split":
-		c.Pools[0].PGNum = 2
+		c.Pools[0].PGNum, c.Require = 2, osdmap.FeatureSplit
 	case "size":
 		c.Pools[0].Size = uint32(n)
 	case "min":
@@ -306,6 +306,10 @@ func (w *world) changePool(c *osdmap.Change, f []string) {
 // ask sends an operator's command to the primary.
 func (w *world) ask(name string) {
 	o := w.primary()
+	if name == "pg why" {
+		w.out = append(w.out, o.pg.Explain().Why...)
+		return
+	}
 	w.net.reqs++
 	o.reqs[core.Request(w.net.reqs)] = &message{client: &clientOp{c: &testClient{name: "op"}, what: name}}
 	o.queue = append(o.queue, core.Received{Class: wire.Control, Type: wire.TypeCommand, Request: core.Request(w.net.reqs), Body: &wire.Command{Name: name}})

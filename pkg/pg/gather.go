@@ -41,6 +41,7 @@ type gathering struct {
 	memory    claim
 	started   bool
 	corrupt   bool            // a source has reported corruption
+	reported  shardSet        // the members' shards that have been reported as bad
 	then      func(*gathered) // nil once the job has finished
 }
 

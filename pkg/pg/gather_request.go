@@ -205,7 +205,8 @@ func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, rep
 	if !r.useless {
 		s.Pieces = append(s.Pieces, piece)
 	}
-	if r.trusted && (r.useless || len(reply.Damage) > 0) && ga.isNewest(job.shardedObject) {
+	if r.trusted && (r.useless || len(reply.Damage) > 0) && !job.reported.has(r.shard) && ga.isNewest(job.shardedObject) {
+		job.reported.add(r.shard)
 		ga.noteBadShard(job.key, r.peer, len(reply.Damage) > 0)
 	}
 }

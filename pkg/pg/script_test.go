@@ -15,7 +15,8 @@ import (
 //
 //	cluster N [size=3] [min=2] [raw=0,1,2] [log=1000] [lease=800ms] [batch=32] [push=BYTES] [scrub=24h] [deep=168h]
 //	                     starts a new cluster: N OSDs, all up, with the PG on those of raw. log is the number of log
-//	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards
+//	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards;
+//	                     gather=BYTES limits the memory for collecting them
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //
@@ -93,7 +94,8 @@ import (
 //	compare              compares all acting replicas byte for byte, or checks the parity of their shards
 //	shards               shows each OSD's shard number, objects and kept writes
 //	show 0 log|info|missing|lacking|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
-//	ask COMMAND          sends a command to the primary: "ask pg unfound delete"
+//	ask COMMAND          sends a command to the primary: "ask pg unfound delete". "ask pg why" shows only the
+//	                     explanation from "pg query"
 func TestScripts(t *testing.T) {
 	script.Play(t, func(t *testing.T) script.Machine {
 		w := &world{t: t}

@@ -29,9 +29,11 @@ func (rec *recovery) markUndecodable(k store.Key, need wire.PGVersion, corrupt b
 	if rec.unfound == nil {
 		rec.unfound = map[store.Key]lostObject{}
 	}
+	if !rec.isUnfound(k) { // pushes to several members may fail for the same reason
+		rec.sometimes("pg finds no copy of an object")
+		rec.logWarn("pg object unfound", "object", k.String(), "version", need.String())
+	}
 	rec.unfound[k] = lostObject{need: need, damaged: corrupt}
-	rec.sometimes("pg finds no copy of an object")
-	rec.logWarn("pg object unfound", "object", k.String(), "version", need.String())
 	rec.clients.runKey(k)
 }
 

@@ -22,15 +22,16 @@ var thePG, theChild = osdmap.PGID{Pool: 1}, osdmap.PGID{Pool: 1, Seed: 1}
 // world is a simulated cluster with one PG, controlled by a script. Events happen in the order in which they were
 // caused.
 type world struct {
-	t     *testing.T
-	set   Settings
-	k     int // number of data shards; 0 for a replicated pool
-	now   time.Duration
-	osds  []*testOSD
-	maps  []*osdmap.Map // by epoch
-	raws  map[osdmap.Epoch][]osdmap.OSDID
-	raw   []osdmap.OSDID
-	first osdmap.Epoch // first epoch of the current interval, as the monitor sees it
+	t      *testing.T
+	set    Settings
+	k      int    // number of data shards; 0 for a replicated pool
+	gather uint64 // see NewGatherMemory
+	now    time.Duration
+	osds   []*testOSD
+	maps   []*osdmap.Map // by epoch
+	raws   map[osdmap.Epoch][]osdmap.OSDID
+	raw    []osdmap.OSDID
+	first  osdmap.Epoch // first epoch of the current interval, as the monitor sees it
 
 	noUpThru, noTemp bool
 	asks             []askOf // requests to the monitor
@@ -89,6 +90,8 @@ func (w *world) begin(args []string) {
 			size = number
 		case "min":
 			minSize = number
+		case "gather":
+			w.gather = uint64(number)
 		case "k":
 			w.k = number
 		case "raw":
@@ -250,7 +253,10 @@ func (w *world) giveMaps(o *testOSD) {
 func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }
 
 func (w *world) config(o *testOSD) Config {
-	return Config{PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, Settings: w.set}
+	return Config{
+		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, Gather: NewGatherMemory(w.gather),
+		Settings: w.set,
+	}
 }
 
 // start starts a new incarnation of an OSD, which reads the store and then receives the later maps.

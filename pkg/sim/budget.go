@@ -62,13 +62,16 @@ func (c *Cluster) giveUpIfAwaited(id int) {
 }
 
 // awaitsSecondWitness reports whether a PG is down because of an unconfirmed log and is waiting only for this OSD.
+// An erasure PG waits in the peered state instead, with a write that it cannot decode (protocol 23.18).
 func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 	primary := c.osdCore(c.mapping(pgid).ActingPrimary)
 	if primary == nil || primary.PG(pgid) == nil || primary.PG(pgid).IsActive() {
 		return false
 	}
 	q := primary.PG(pgid).Query()
-	return len(q.Unconfirmed) > 0 && slices.Equal(q.Blocked, []osdmap.OSDID{id})
+	hasAdopted := func(o osdmap.OSDID) bool { h := c.pgHistory(int(o), pgid); return h != nil && h.Adopted }
+	inDoubt := len(q.Unfound) > 0 && slices.ContainsFunc(q.Acting, hasAdopted)
+	return (len(q.Unconfirmed) > 0 || inDoubt) && slices.Equal(q.Blocked, []osdmap.OSDID{id})
 }
 
 // canLose reports whether an OSD may be removed permanently. Three conditions must hold: every replica destroyed
