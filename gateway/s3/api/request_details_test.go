@@ -169,6 +169,11 @@ func testSignedForms(w *wire) {
 	w.as(nobody).want("MalformedPOSTRequest", "POST /", truncated, formType)
 	w.intact()
 
+	w.policy(`{"Effect":"Allow","Principal":"*","Action":"s3:PutObject","Resource":"ARN/*"}`)
+	created := w.as(nobody).want("201", "POST /", string(formBytes("key=a", "success_action_status=201", "file=1")), formType)
+	w.has(created.body, "<PostResponse><Location>", "<Key>a</Key>")
+	w.want("200", "GET /?bucket=b&key=a&etag=1", "")
+
 	// PutObject stores a form as it is.
 	form := string(formBytes("file=data"))
 	w.want("200", "PUT /form", form, formType)

@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"encoding/base64"
 	"encoding/json"
+	"encoding/xml"
 	"mime"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
 )
 
 // Form fields that have a meaning in S3 are checked against an allow-list, as headers are. All other fields, such as a
@@ -176,4 +178,17 @@ func lowerOperators(encoded string) string {
 		return encoded
 	}
 	return base64.StdEncoding.EncodeToString(doc)
+}
+
+// postObject stores the file of a form. It removes the XML namespace from versitygw's response, because S3 sends none
+// and scripts in web pages look for the bare element names.
+func (r *request) postObject() (*response, error) {
+	res, err := r.controller.POSTObject(r)
+	if doc, ok := res.Data.(*s3response.PostResponse); ok {
+		res.Data = struct {
+			XMLName xml.Name `xml:"PostResponse"`
+			*s3response.PostResponse
+		}{PostResponse: doc}
+	}
+	return res, err
 }

@@ -56,7 +56,7 @@ func readForm(body io.Reader, boundary string) (fields map[string]string, file *
 	return nil, nil, err
 }
 
-var errFieldsTooLarge = invalid("MaxPostPreDataLengthExceededError", "The fields of the form exceed %d bytes.", maxFields)
+var errFieldsTooLarge = invalid("MaxPostPreDataLengthExceededError", "The form's fields exceed %d bytes.", maxFields)
 
 // form is an upload form that is being read.
 type form struct {

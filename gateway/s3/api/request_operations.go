@@ -63,6 +63,9 @@ const (
 	sourceEcho = " x-amz-tagging-count"
 	putEcho    = " x-amz-sdk-checksum-algorithm"
 
+	// A form upload adds these parameters when it redirects the browser, and the target may be the bucket itself.
+	redirectEcho = " bucket key etag"
+
 	// The metadata parameter, which MinIO's mc client sends, is safe to accept because it only asks for optional
 	// response elements. So are allow-unordered and unsorted, because a sorted listing satisfies both.
 	listInputs = "prefix delimiter encoding-type metadata allow-unordered unsorted "
@@ -143,7 +146,7 @@ var operations = []operation{
 		auth.ListBucketVersionsAction, noBody, nil, listed(ctl.ListObjectVersions)},
 	{"ListObjectsV2", "GET /bucket?list-type=2", listInputs + "continuation-token start-after fetch-owner max-keys",
 		auth.ListBucketAction, noBody, nil, listed(ctl.ListObjectsV2)},
-	{"ListObjects", "GET /bucket", listInputs + "marker max-keys",
+	{"ListObjects", "GET /bucket", listInputs + "marker max-keys" + redirectEcho,
 		auth.ListBucketAction, noBody, nil, listed(ctl.ListObjects)},
 	{"HeadBucket", "HEAD /bucket", "", auth.ListBucketAction, noBody, nil, by(ctl.HeadBucket)},
 
@@ -186,7 +189,7 @@ var operations = []operation{
 
 	{"DeleteObjects", "POST /bucket?delete", bypassHeader,
 		auth.DeleteObjectAction, summedBody, deleteSchema, (*request).deleteObjects},
-	{"PostObject", "POST /bucket", "", auth.PutObjectAction, formBody, nil, by(ctl.POSTObject)},
+	{"PostObject", "POST /bucket", "", auth.PutObjectAction, formBody, nil, (*request).postObject},
 
 	{"GetObjectAcl", "GET /bucket/key?acl", "versionId", auth.GetObjectAclAction, noBody, nil, (*request).getObjectACL},
 	{"GetObjectAttributes", "GET /bucket/key?attributes",
