@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -170,6 +171,14 @@ func (r *request) putObjectACL() (*response, error) {
 	old, current, rules, err := r.currentACL()
 	if err != nil {
 		return nil, err
+	}
+	// Even with ACLs disabled, S3 accepts a document that gives the bucket's owner full control. s3cmd depends on that,
+	// because it sets the ACL of the source on each copy.
+	if rules.Ownership == authz.BucketOwnerEnforced && len(r.BodyRaw()) > 0 && !r.hasGrantHeaders() && !r.has("x-amz-acl") {
+		acl, err := parseACL(r.BodyRaw(), current.Owner)
+		if err == nil && reflect.DeepEqual(*acl, authz.Private(current.Owner)) {
+			return nil, nil
+		}
 	}
 	acl, err := r.replacementACL(rules, current.Owner)
 	if err != nil {
