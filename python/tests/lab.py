@@ -15,6 +15,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).parents[2]
+ERASURE = bool(os.environ.get("ZEPH_TEST_ERASURE"))
 
 
 class Lab:
@@ -24,9 +25,8 @@ class Lab:
         self.program, self.folder = program, tempfile.mkdtemp(prefix="zeph-python-")
         self.file = os.path.join(self.folder, "lab", "zeph.yaml")
         atexit.register(self._end)
-        self.lab("up", "--osds", "4", "--mons", "1", "--no-page", *flags)
-        if os.environ.get("ZEPH_TEST_ERASURE"):
-            self.zeph("pool", "rm", "demo", "demo", "--yes")
+        self.lab("up", "--osds", "4", "--mons", "1", "--no-page", *flags, *["--no-pool"] * ERASURE)
+        if ERASURE:
             self.zeph("osd", "erasure-code-profile", "set", "demo", "k=2", "m=1")
             self.zeph("pool", "create", "demo", "erasure", "demo")
 

@@ -179,6 +179,8 @@ def _change(send: Send, prefix: str, args: Args, form: str | None) -> Result:
         if args.get("pool_type", "replicated") == "replicated":
             args.pop("pool_type", None)                 # the default; older monitors reject the argument
             renames += " erasure_code_profile:rule"     # as in Ceph, whose command line has the rule in this position
+        elif args["pool_type"] != "erasure":
+            raise Invalid(f"pool_type {args['pool_type']}: expected replicated or erasure")
         if str(args.pop("pgp_num", args.get("pg_num"))) != str(args.get("pg_num")):
             raise Invalid("pgp_num must equal pg_num")
         if args.get("autoscale_mode") == "off":         # the default; older monitors reject the argument
