@@ -82,8 +82,13 @@ func (c *Cluster) makePools() bool {
 
 func (c *Cluster) makePool(p *scenario.Pool) {
 	if p.K > 0 {
-		for _, do := range p.ErasureCommands("read_lease_interval", scenario.Millis(c.cfg.Lease)) {
-			c.runCommand(do.Name, do.Args...)
+		// The leader rejects the pool until every monitor has reported the feature, and one may still be joining.
+		exists := func() bool { _, ok := c.state().Map().PoolNamed(p.Name); return ok }
+		for try := 0; try < 10 && !exists(); try++ {
+			for _, do := range p.ErasureCommands("read_lease_interval", scenario.Millis(c.cfg.Lease)) {
+				c.runCommand(do.Name, do.Args...)
+			}
+			c.runUntil(time.Second, exists)
 		}
 		return
 	}
