@@ -28,8 +28,10 @@
 //	    │           ├─ history    records when the PG became active and clean
 //	    │           ├─ queue      client operations, with its writer and lister
 //	    │           ├─ recovery   missing objects, with its backfill, pace and reservations
-//	    │           └─ scrubber   compares the replicas, with its reservations
-//	    ├─ replica ─── subWriter, recoveryReplica, scrubReplica, and a grant for each kind of reservation
+//	    │           ├─ scrubber   compares the replicas, with its reservations
+//	    │           ├─ gatherer   erasure-coded pools: collects shards for reads and recovery
+//	    │           └─ settler    erasure-coded pools: decides when writes can no longer be undone
+//	    ├─ replica ─── subWriter, subReader, recoveryReplica, scrubReplica, and a grant for each kind of reservation
 //	    └─ leaseBounds            leases that other incarnations may hold; outlives intervals
 //
 // The parts share three values: the host (clock, settings, map, effects), the localCopy (info, log, missing objects)
@@ -104,6 +106,18 @@
 //	pace.go             rate limit for recovery and backfill
 //	reserve*.go         reservations, for recovery, backfill and scrubs
 //	scrub*.go           compares all replicas chunk by chunk; chunk sizes, schedule, commands, repairs
+//
+// Erasure-coded pools:
+//
+//	shard.go            the local replica as a shard: settling and undoing writes
+//	peering_end.go      where the authoritative log ends; peering again
+//	peering_shards.go   shard numbers
+//	settle.go           writes in doubt, and when the PG may serve
+//	write_shards.go     encodes a write for each shard
+//	gather*.go          collects and decodes shards on the primary; its memory limit
+//	subread.go          reads of shards on the other replicas
+//	recovery_shard.go   rebuilds shards; undecodable objects
+//	scrub_shard.go      checks the parity
 //
 // Reporting:
 //
