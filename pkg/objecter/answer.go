@@ -30,6 +30,9 @@ func (o *Objecter) answered(ev core.Answered) {
 	if !c.op.kind.forMons() {
 		o.learnEpochFrom(c.to, ev.Epoch)
 	}
+	if ev.Err == nil {
+		o.heardFrom(c.to.Peer)
+	}
 	op := c.op
 	o.noteVersion(op, ev.Body)
 	if op.ended {

@@ -1,6 +1,7 @@
 package objecter
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -26,9 +27,11 @@ type paths struct {
 
 // path is the connection to one OSD.
 type path struct {
-	pinging    bool          // a ping is in flight
-	lostSince  time.Duration // when the first lost ping was sent; 0 if none was lost
-	reportedAt time.Duration // when the monitors were last sent a report; 0 if never
+	pinging   bool          // a ping is in flight
+	lostSince time.Duration // when the first lost ping was sent; 0 if none was lost
+	// when the first ping was sent that showed no progress, unless the OSD has since replied to an operation; else 0
+	silentSince time.Duration
+	reportedAt  time.Duration // when the monitors were last sent a report; 0 if never
 }
 
 const (
@@ -96,7 +99,12 @@ func (o *Objecter) pingPath(to core.Dest) {
 	ping := core.Send{To: to, Class: wire.Data, Type: wire.TypePing, Body: &wire.Ping{Sent: uint64(sent / time.Microsecond)}, Reserved: true, Full: true}
 	o.ask(ping, pingWait, func(ev core.Answered) {
 		p.pinging = false
+		if errors.Is(ev.Err, core.ErrStill) || errors.Is(ev.Err, core.ErrTimeout) || errors.Is(ev.Err, core.ErrDown) {
+			p.silentSince = cmp.Or(p.silentSince, sent)
+		}
 		switch {
+		case errors.Is(ev.Err, core.ErrStill): // the OSD hangs, but is not partitioned
+			p.lostSince, p.reportedAt = 0, 0
 		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // inconclusive
 		case !errors.Is(ev.Err, core.ErrTimeout) && !errors.Is(ev.Err, core.ErrDown):
 			// The OSD is not partitioned: it replied, is reading slowly, or runs a release that does not accept these

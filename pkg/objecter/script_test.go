@@ -37,6 +37,7 @@ import (
 //	fails N CODE [epoch E]                     reply to call N with an error
 //	lost N reset|timeout|down|full             end call N without a reply
 //	reach OSD well|late|lost                   answer pings to an OSD (the default), answer them late as a busy machine would, or lose them
+//	reach OSD hung|busy                        let pings time out because the OSD does not read, or behind a large transfer
 //	unreachable T                              set Config.Unreachable
 func TestScripts(t *testing.T) {
 	t.Parallel()
@@ -348,6 +349,12 @@ func (p *play) ownRequest(e core.Call) bool {
 		switch p.reach[e.To.Entity.String()] {
 		case "lost":
 			ev.Body, ev.Err = nil, core.ErrTimeout
+			at += e.Timeout
+		case "hung":
+			ev.Body, ev.Err = nil, core.ErrStill
+			at += e.Timeout
+		case "busy":
+			ev.Body, ev.Err = nil, core.ErrBusy
 			at += e.Timeout
 		case "late":
 			at += 2 * e.Timeout

@@ -1,6 +1,6 @@
 package objecter
 
-import "time"
+import "zeph/pkg/core"
 
 // outageGap is how long after an operation failed as unreachable the outage is assumed to continue.
 const outageGap = slowAfter + 2*checkEvery
@@ -23,20 +23,23 @@ func (o *Objecter) failUnreachable() {
 	}
 }
 
-// unreachable reports whether an operation's PG has no OSD that is up, or pings have not reached its primary for a
-// while.
+// unreachable reports whether an operation's PG has no OSD that is up, or its primary has been silent for a
+// while. A primary that is still transferring data does not count as silent.
 func (o *Objecter) unreachable(op *op) bool {
 	if op.why != "" {
 		return op.noOSD
 	}
 	p := o.paths.to[op.sentTo.Peer]
-	return p != nil && p.lostFor(o.now.Mono) >= reportAfter
+	return p != nil && p.silentSince != 0 && o.now.Mono-p.silentSince >= reportAfter
 }
 
-// lostFor returns for how long pings have been lost, or 0 if none was.
-func (p *path) lostFor(now time.Duration) time.Duration {
-	if p.lostSince == 0 {
-		return 0
+// heardFrom records that an OSD has replied to an operation, so it is at worst slow.
+func (o *Objecter) heardFrom(osd core.Peer) {
+	p := o.paths.to[osd]
+	if p == nil {
+		return
 	}
-	return now - p.lostSince
+	if p.silentSince = 0; !p.pinging && p.lostSince == 0 {
+		delete(o.paths.to, osd)
+	}
 }
