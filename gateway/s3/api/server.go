@@ -56,8 +56,8 @@ func (c *Config) requests() int {
 // DefaultRegion is the region that clients use when none is configured.
 const DefaultRegion = "us-east-1"
 
-// Unreachable is the value of client.Config.Unreachable that suits a server. It is long enough for the cluster to replace
-// a failed primary OSD, and gives S3 clients a 503 response well before their own timeouts expire.
+// Unreachable is the value of client.Config.Unreachable that suits a server. It is long enough for the cluster to
+// replace a failed primary OSD, and gives S3 clients a 503 response well before their own timeouts expire.
 const Unreachable = 5 * time.Second
 
 // Server limits. Clients retry a request that is rejected because too many others are in flight.
@@ -66,7 +66,7 @@ const (
 	minRequests    = 16
 	maxRequests    = 1 << 10
 	requestMemory  = 768 << 10       // per request, including its share of the buffers that bucket.Config.Memory limits
-	writeBuffer    = 20 << 10        // holds the headers and data of an inline object, so that they take one system call
+	writeBuffer    = 20 << 10        // lets an inline object and its headers be sent with one system call
 	idleTimeout    = 3 * time.Minute // how long an idle connection stays open
 )
 

@@ -17,8 +17,8 @@ import (
 // takes one write and a get one read, and a crash leaves nothing to sweep. See decision 0030.
 const (
 	maxInline = 16 << 10 // maximum size of an inline object, in bytes
-	// shardInline is how many bytes of inline data a shard takes before further objects get data objects again. Recovery
-	// copies a shard as a whole and blocks writes to it meanwhile, so shards must stay small.
+	// shardInline is how many bytes of inline data a shard takes before further objects get data objects again.
+	// Recovery copies a shard as a whole and blocks writes to it meanwhile, so shards must stay small.
 	shardInline = 32 << 20
 	// inlineOverhead is charged for each inline object in addition to its size, so that the bodies of tiny objects
 	// cannot use up a shard's entry limit.

@@ -16,8 +16,8 @@ import (
 // The kinds of entries in a bucket's index. All entries for an S3 key are in the same shard, so they can be updated
 // atomically. A key that has no current version has no noncurrent versions either.
 const (
-	// kindBody is the data of an inline version; Sub is the version's ID. It sorts before the other kinds, so that a scan
-	// that reads past the last entry of its kind never fetches object data.
+	// kindBody is the data of an inline version; Sub is the version's ID. It sorts before the other kinds, so that a
+	// scan that reads past the last entry of its kind never fetches object data.
 	kindBody    = 'b'
 	kindCurrent = 'c' // the current version of an object, which may be a delete marker; Sub is empty
 	kindOlder   = 'o' // a noncurrent version; Sub is its sort position, newest first

@@ -76,8 +76,8 @@ type Object struct {
 	// Inline is the number of bytes of data that are stored in the index, or 0 if the data is not inline.
 	Inline int    `json:"inline,omitempty"`
 	body   []byte // the inline data; nil in a listing
-	// MaxSize is an input to Put: an upper bound on the size of the body, or 0 if none is known. A bound lets Put reserve
-	// less memory. A longer body fails with ErrBodyTooLong.
+	// MaxSize is an input to Put: an upper bound on the size of the body, or 0 if none is known. A bound lets Put
+	// reserve less memory. A longer body fails with ErrBodyTooLong.
 	MaxSize int64 `json:"-"`
 	// Guard is set by the Store to keep release 0.2 from parsing the index entry. See Store.Require.
 	Guard string `json:"Modified,omitempty"`
