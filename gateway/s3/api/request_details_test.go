@@ -173,6 +173,11 @@ func testSignedForms(w *wire) {
 	created := w.as(nobody).want("201", "POST /", string(formBytes("key=a", "success_action_status=201", "file=1")), formType)
 	w.has(created.body, "<PostResponse><Location>", "<Key>a</Key>")
 	w.want("200", "GET /?bucket=b&key=a&etag=1", "")
+	stay := w.as(nobody)
+	stay.client = &http.Client{Transport: w.client.Transport}
+	stay.client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	moved := stay.want("303", "POST /", string(formBytes("key=a", "success_action_redirect=/done", "file=1")), formType)
+	w.has(moved.header.Get("Location"), "/done?bucket="+w.bucket+"&key=a&etag=%22")
 
 	// PutObject stores a form as it is.
 	form := string(formBytes("file=data"))

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"mime"
+	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -189,6 +191,14 @@ func (r *request) postObject() (*response, error) {
 			XMLName xml.Name `xml:"PostResponse"`
 			*s3response.PostResponse
 		}{PostResponse: doc}
+	}
+	// versitygw sorts the parameters of a redirect, whereas S3 appends the ETag last.
+	if to, bad := url.Parse(text(res.Headers["Location"])); bad == nil && res.MetaOpts.Status == http.StatusSeeOther {
+		query := to.Query()
+		etag := query.Get("etag")
+		query.Del("etag")
+		to.RawQuery = query.Encode() + "&etag=" + url.QueryEscape(etag)
+		res.Headers["Location"] = new(to.String())
 	}
 	return res, err
 }
