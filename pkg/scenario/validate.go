@@ -131,8 +131,9 @@ func (s *Scenario) checkPools(c *checker) {
 		c.want(p.Size >= 1 && p.Size <= room, at("size"), "size %d: expected 1 to %d, the number of %s", p.Size, room, places)
 		c.want(p.MinSize >= 1 && p.MinSize <= p.Size, at("min_size"), "min_size %d: expected 1 to %d, the size", p.MinSize, p.Size)
 		if p.K != 0 {
-			c.want(Code{p.K, p.Size - p.K}.valid(), at("k"), "k %d, size %d: expected k of at least %d, and a size above k "+
-				"and at most %d", p.K, p.Size, osdmap.MinDataShards, osdmap.MaxShards)
+			c.want(Code{p.K, p.Size - p.K}.valid(), at("k"),
+				"k %d, size %d: expected k of at least %d, and a size above k and at most %d",
+				p.K, p.Size, osdmap.MinDataShards, osdmap.MaxShards)
 			c.want(p.MinSize >= p.K, at("min_size"), "min_size %d: expected at least k, which is %d", p.MinSize, p.K)
 		}
 	}

@@ -118,8 +118,9 @@ func (c *Cluster) judgeDecodable() {
 		for i, v := range versions {
 			have = append(have, fmt.Sprintf("%d of %v", shards[i].count(), v))
 		}
-		c.violation("cannot be decoded (I12)", fmt.Sprintf("a client has seen %s at %v, and reads need %d shards, but the disks have %s",
-			name, w.version, c.poolOf(name).K, cmp.Or(strings.Join(have, ", "), "none")), c.objectSubject(name))
+		text := fmt.Sprintf("a client has seen %s at %v, and reads need %d shards, but the disks have %s",
+			name, w.version, c.poolOf(name).K, cmp.Or(strings.Join(have, ", "), "none"))
+		c.violation("cannot be decoded (I12)", text, c.objectSubject(name))
 		delete(c.seen, name) // report it only once
 	}
 }
@@ -160,8 +161,8 @@ func (c *Cluster) judgeShards(name string, shards []content) {
 			if id.number > k {
 				what = "parity is wrong (I8)"
 			}
-			c.violation(what, fmt.Sprintf("%s has shard %d of %s at %v, %d bytes", s.node.name, id.number, name, info.Version, info.Size),
-				c.objectSubject(name))
+			c.violation(what, fmt.Sprintf("%s has shard %d of %s at %v, %d bytes",
+				s.node.name, id.number, name, info.Version, info.Size), c.objectSubject(name))
 		}
 	}
 }
@@ -207,8 +208,9 @@ func (c *Cluster) judgeNumbers(id osdmap.PGID, from, to store.Key) {
 			}
 		}
 		if have.count() < len(acting) && !c.isBeyondBudget() {
-			c.violation("copies differ (I8)", fmt.Sprintf("pg %v is clean, but its %d members have only %d distinct shards of %s",
-				id, len(acting), have.count(), item.Key.Name), subject{id, item.Key.Name})
+			text := fmt.Sprintf("pg %v is clean, but its %d members have only %d distinct shards of %s",
+				id, len(acting), have.count(), item.Key.Name)
+			c.violation("copies differ (I8)", text, subject{id, item.Key.Name})
 			return
 		}
 	}

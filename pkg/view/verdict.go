@@ -253,12 +253,14 @@ func lastCopy(n int, p *status.PGCounts) Answer {
 
 // noParity returns the data safety answer when n PGs of erasure pools are down to k shards.
 func noParity(n int, p *status.PGCounts) Answer {
-	return Answer{Level: Warn, Text: "No spare shard left in " + pgsText(n, p), Detail: "if one more disk fails before a shard is rebuilt, data will be lost"}
+	return Answer{Level: Warn, Text: "No spare shard left in " + pgsText(n, p),
+		Detail: "if one more disk fails before a shard is rebuilt, data will be lost"}
 }
 
 // tooFewShards returns the data safety answer when n PGs of erasure pools have fewer than k shards.
 func tooFewShards(n int, p *status.PGCounts) Answer {
-	return Answer{Level: Bad, Text: "Unavailable in " + pgsText(n, p), Detail: "the running OSDs have fewer shards than reads need"}
+	return Answer{Level: Bad, Text: "Unavailable in " + pgsText(n, p),
+		Detail: "the running OSDs have fewer shards than reads need"}
 }
 
 // clientsOf returns the answer to "are clients served?".

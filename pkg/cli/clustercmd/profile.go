@@ -22,8 +22,9 @@ func profileCommand(a *app.App) *cobra.Command {
 	remove := func(cmd *cobra.Command, args []string) error {
 		return a.RunChange(cmd, prefix+"rm", app.Arguments{"name": args[0]})
 	}
+	list := app.RunQuery(a, prefix+"ls", nil, showProfiles)
 	return cmdline.Group("erasure-code-profile", "Define the codes that erasure pools are created from",
-		app.AddWatch(cmdline.Verb("ls", "List the profiles", cmdline.ExactArgs(), app.RunQuery(a, prefix+"ls", nil, showProfiles))),
+		app.AddWatch(cmdline.Verb("ls", "List the profiles", cmdline.ExactArgs(), list)),
 		cmdline.Verb("get PROFILE", "Show a profile", cmdline.ExactArgs("PROFILE"), get),
 		profileSetCommand(a),
 		cmdline.Verb("rm PROFILE", "Remove a profile that no pool uses", cmdline.ExactArgs("PROFILE"), remove),

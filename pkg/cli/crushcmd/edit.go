@@ -134,9 +134,10 @@ func crushRuleCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("rule", "Create, list and remove CRUSH rules",
 		app.AddWatch(cmdline.Verb("ls", "List the rules", cmdline.ExactArgs(), app.RunQuery(a, "crush rule ls", nil, showRules))),
 		create,
-		cmdline.Verb("create-erasure RULE [PROFILE]", "Create a rule for erasure pools, with the failure domain, root and class of a profile",
+		cmdline.Verb("create-erasure RULE [PROFILE]", "Create a rule for erasure pools from a profile",
 			cmdline.ArgRange(1, "RULE", "PROFILE"), func(cmd *cobra.Command, given []string) error {
-				return a.RunChange(cmd, "crush rule create-erasure", app.Arguments{"name": given[0], "profile": cmdline.Optional(given, 1)})
+				rule := app.Arguments{"name": given[0], "profile": cmdline.Optional(given, 1)}
+				return a.RunChange(cmd, "crush rule create-erasure", rule)
 			}),
 		cmdline.Verb("rm RULE", "Remove a rule that no pool uses", cmdline.ExactArgs("RULE"), func(cmd *cobra.Command, given []string) error {
 			return a.RunChange(cmd, "crush rule rm", app.Arguments{"name": given[0]})

@@ -78,7 +78,8 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 				status.OSDNames(p.Unconfirmed))
 		}
 		if p != nil && p.InDoubt > 0 {
-			text += fmt.Sprintf("; the last write of %s is in doubt until min_size shards have it", units.CountText(int(p.InDoubt), "object"))
+			text += fmt.Sprintf("; the last write of %s is in doubt until min_size shards have it",
+				units.CountText(int(p.InDoubt), "object"))
 		}
 		if status.HasState(state, "peered") && pool.K == 0 && len(mapping.Acting) < int(pool.MinSize) {
 			text += fmt.Sprintf(": it has %s, and min_size is %d", status.CopiesText(uint64(len(mapping.Acting))), pool.MinSize)
@@ -271,10 +272,15 @@ func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 	}
 	c.Count = int(total)
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{fmt.Sprintf("zeph pg unfound list %v", first), startDown(v, ", because one of them may have the objects")}
+	c.Next = []string{
+		fmt.Sprintf("zeph pg unfound list %v", first),
+		startDown(v, ", because one of them may have the objects"),
+	}
 	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
-		c.Why = fmt.Sprintf("the reachable OSDs have fewer than the %d shards that reads of these objects need, so operations on them block", pool.K)
-		c.Next = append(c.Next, fmt.Sprintf("if they are permanently lost, delete them: zeph pg unfound delete %v", first))
+		c.Why = fmt.Sprintf("the reachable OSDs have fewer than the %d shards that reads of these objects need, "+
+			"so operations on them block", pool.K)
+		c.Next = append(c.Next,
+			fmt.Sprintf("if they are permanently lost, delete them: zeph pg unfound delete %v", first))
 		return c
 	}
 	c.Next = append(c.Next,
@@ -312,7 +318,8 @@ func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 		fmt.Sprintf("repair the corrupt replicas from an intact one: zeph pg repair %v", first),
 	}
 	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
-		c.Why = fmt.Sprintf("a scrub found shards that are corrupt or do not match their parity; an object can be rebuilt from %d intact shards", pool.K)
+		c.Why = fmt.Sprintf("a scrub found shards that are corrupt or do not match their parity; "+
+			"an object can be rebuilt from %d intact shards", pool.K)
 		c.Next[1] = fmt.Sprintf("rebuild the corrupt shards from the others: zeph pg repair %v", first)
 	}
 	return c

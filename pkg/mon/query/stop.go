@@ -46,7 +46,8 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) strin
 	state := v.PGState(pg)
 	switch {
 	case live < int(pool.MinSize) && pool.K > 0:
-		return fmt.Sprintf("%d of %d shards would be left, and pool %s needs %d to serve", live, pool.Size, pool.Name, pool.MinSize)
+		return fmt.Sprintf("%d of %d shards would be left, and pool %s needs %d to serve",
+			live, pool.Size, pool.Name, pool.MinSize)
 	case live < int(pool.MinSize):
 		return fmt.Sprintf("%s would be left, and pool %s needs %d to serve", status.CopiesText(uint64(live)), pool.Name, pool.MinSize)
 	case state != "unknown" && !status.HasState(state, "active"):

@@ -61,7 +61,8 @@ func (v *View) IsSwitchingOver(pg osdmap.PGID) bool {
 		return false
 	}
 	mapping, _ := v.Mappings.Table.PG(pg)
-	return !slices.ContainsFunc(slices.Concat(sw.acting, mapping.UpMembers(), mapping.ActingMembers()), func(id osdmap.OSDID) bool {
+	members := slices.Concat(sw.acting, mapping.UpMembers(), mapping.ActingMembers())
+	return !slices.ContainsFunc(members, func(id osdmap.OSDID) bool {
 		o, _ := v.Map.OSD(id)
 		restarted := o.UpFrom > sw.interval && slices.Contains(sw.acting, id)
 		return !o.Up || restarted || len(v.OSD(id).Reports) > 0
