@@ -9,7 +9,7 @@ type Locator interface {
 	// the caller must use Read instead, for example because the data is not in memory.
 	//
 	// The bytes are not verified. Once the object has changed, the sections may hold any bytes of any object. Their
-	// final recipient must therefore verify them against a checksum of its own, and be entitled to read the whole store.
+	// recipient must therefore verify them against a checksum of its own, and be entitled to read the whole store.
 	Locate(k Key, off, n uint64) []*io.SectionReader
 }
 

@@ -7,13 +7,14 @@
 //	log ────── applied ─────▶   │         ▼
 //	timers ───── due ───────────┘   messenger, store, readers, log, slog
 //
-// Only the loop uses the core. It has its own goroutine, but while it is idle, a goroutine that has just queued an event
-// may run it instead (see borrow.go). In each iteration the loop dequeues a bounded batch of events and then reads the
-// clock once. It passes the events to the core and executes the resulting effects in order. The loop never
-// blocks on the network, the store or the log: their results come back as events. Message bodies are decoded on the
-// goroutines that read the sessions. Pings are handled there too, and the reply reports how long the loop and the disk
-// have been busy with their current work. A hung daemon therefore still replies to pings, and its replies reveal the
-// hang.
+// Only the loop uses the core. It has its own goroutine, but while it is idle, a goroutine that has just queued an
+// event may run it instead (see borrow.go). In each iteration the loop dequeues a bounded batch of events and then
+// reads the clock once. It passes the events to the core and executes the resulting effects in order.
+//
+// The loop never blocks on the network, the store or the log: their results come back as events. Message bodies are
+// decoded on the goroutines that read the sessions. Pings are handled there too, and the reply reports how long the
+// loop and the disk have been busy with their current work. A hung daemon therefore still replies to heartbeats, and
+// its replies reveal the hang.
 //
 // # Connections
 //
