@@ -32,12 +32,12 @@ func (p Pool) readHeadAndRange(ctx context.Context, name string, off, n uint64) 
 	return h, a, err
 }
 
-// readWholePiece reads the checksum and the data of a chunk. checked is true if it has compared the two; otherwise the
+// readWholePiece reads the checksum and the data of a chunk. It reports whether it has compared the two; if not, the
 // OSD has verified the data's blocks.
-func (p Pool) readWholePiece(ctx context.Context, name string, m *manifest, i uint64) (a answer, checked bool, err error) {
+func (p Pool) readWholePiece(ctx context.Context, name string, m *manifest, i uint64) (answer, bool, error) {
 	name = wire.PieceName(m.Generation, i, name)
 	s := all(withName(wire.StepGetXattr, attrSum, nil), readRange(0, m.PieceSize))
-	_, a, err = p.pieces().verifying(true).read(ctx, name, s)
+	_, a, err := p.pieces().verifying(true).read(ctx, name, s)
 	if !a.unverified || sumOf(a.last()) == string(a.parts[0]) {
 		return a, a.unverified, err
 	}

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// calls is the part of a session that tracks outstanding requests and their deadlines. Its methods require the session's
-// mu. A call completes only once, because only the goroutine that takes it from here may complete it.
+// calls is the part of a session that tracks outstanding requests and their deadlines. Its methods require the
+// session's mu. A call completes only once, because only the goroutine that takes it from here may complete it.
 type calls struct {
 	pending callTable
 	lastID  uint64
