@@ -4,11 +4,13 @@
 //	ReadAt, WriteAt     through the page cache, for small and scattered blocks
 //	ReadLong            through the page cache, with readahead
 //	ReadCached          only what the page cache has, without waiting for the disk
-//	WriteDirect         bypasses the page cache, which saves a copy for large blocks
+//	WriteDirect         bypasses the page cache, which is faster for large blocks
+//	WriteGathered       like WriteDirect, for several buffers that are adjacent in the file
 //	Sync                makes the content durable, but not the file's timestamps
 //
 // WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too; other
-// memory is copied first. On macOS, and on file systems without direct I/O, everything goes through the page cache.
+// memory is copied first, and so are large writes if the copy can use a huge page. On macOS, and on file systems
+// without direct I/O, everything goes through the page cache.
 //
 // A Recorder observes every change to a file, so that a test can reconstruct the file's state after a power failure.
 package blockio

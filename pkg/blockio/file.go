@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -122,51 +123,48 @@ func (f *File) WriteAt(b []byte, off int64) (int, error) {
 	return f.random.WriteAt(b, off)
 }
 
-// bounces is a pool of aligned bounce buffers for direct writes from unaligned memory.
-var bounces = sync.Pool{New: func() any { b := Buffer(bounceBytes); return &b }}
-
-const bounceBytes = 1 << 20
-
 // WriteDirect writes to the disk, bypassing the page cache. Offset and length must be aligned.
-func (f *File) WriteDirect(b []byte, off int64) error {
+func (f *File) WriteDirect(b []byte, off int64) error { return f.WriteGathered([][]byte{b}, off) }
+
+// WriteGathered is like WriteDirect for the concatenation of several parts, which it writes with few requests.
+func (f *File) WriteGathered(parts [][]byte, off int64) error {
 	if err := f.poisoned(); err != nil {
 		return err
 	}
 	if f.recorder != nil {
-		f.recorder.Wrote(f.name, off, b)
+		f.recorder.Wrote(f.name, off, slices.Concat(parts...))
 	}
-	if isAligned(b) {
+	write := func(b []byte) error {
 		_, err := f.direct.WriteAt(b, off)
+		off += int64(len(b))
 		return err
 	}
-	bounce := bounces.Get().(*[]byte)
-	defer bounces.Put(bounce)
-	for len(b) > 0 {
-		n := copy(*bounce, b)
-		if _, err := f.direct.WriteAt((*bounce)[:n], off); err != nil {
-			return err
-		}
-		b, off = b[n:], off+int64(n)
+	if len(parts) == 1 && isAligned(parts[0]) && !gainsFromBounce(len(parts[0])) {
+		return write(parts[0])
 	}
-	return nil
+	bounce := takeBounce()
+	defer returnBounce(bounce)
+	filled := 0
+	for _, part := range parts {
+		for len(part) > 0 {
+			if filled == bounceBytes {
+				if err := write(bounce.memory); err != nil {
+					return err
+				}
+				filled = 0
+			}
+			n := copy(bounce.memory[filled:], part)
+			part, filled = part[n:], filled+n
+		}
+	}
+	return write(bounce.memory[:filled])
 }
 
 // WriteDurable is WriteDirect followed by Sync, in a single system call if possible. Offset and length must be aligned.
 // If the disk is full, the error is syscall.ENOSPC and the file remains usable.
 func (f *File) WriteDurable(b []byte, off int64) error {
-	if isAligned(b) {
-		if f.recorder != nil {
-			f.recorder.Wrote(f.name, off, b)
-		}
-		var done bool
-		err := f.sync(func() (err error) {
-			done, err = writeDurable(f.direct, b, off)
-			return err
-		})
-		if done && f.recorder != nil {
-			f.recorder.Synced(f.name)
-		}
-		if done || err != nil {
+	if isAligned(b) && len(b) <= bounceBytes {
+		if done, err := f.writeInOneCall(b, off); done || err != nil {
 			return err
 		}
 	}
@@ -178,6 +176,26 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 		return fmt.Errorf("%v", err)
 	}
 	return nil
+}
+
+// writeInOneCall writes and syncs aligned memory. It reports false if the caller must fall back to separate calls.
+func (f *File) writeInOneCall(b []byte, off int64) (done bool, err error) {
+	if f.recorder != nil {
+		f.recorder.Wrote(f.name, off, b)
+	}
+	if gainsFromBounce(len(b)) {
+		bounce := takeBounce()
+		defer returnBounce(bounce)
+		b = bounce.memory[:copy(bounce.memory, b)]
+	}
+	err = f.sync(func() (err error) {
+		done, err = writeDurable(f.direct, b, off)
+		return err
+	})
+	if done && f.recorder != nil {
+		f.recorder.Synced(f.name)
+	}
+	return done, err
 }
 
 // Sync makes all earlier writes and the file's size durable, but not its timestamps.

@@ -1,0 +1,31 @@
+package blockio
+
+import (
+	"bytes"
+	"os"
+	"runtime"
+	"sync"
+	"syscall"
+	"unsafe"
+)
+
+// hugePagesOnRequest reports whether the kernel provides huge pages, but only for memory that asks for them. In its
+// other modes, a bounce buffer is no different from the Go heap.
+var hugePagesOnRequest = sync.OnceValue(func() bool {
+	mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
+	return bytes.Contains(mode, []byte("[madvise]"))
+})
+
+// newBounce maps memory outside the Go heap, because the heap's pages are usually small and in use already.
+func newBounce() *bounce {
+	const private = syscall.MAP_PRIVATE | syscall.MAP_ANON
+	mapped, err := syscall.Mmap(-1, 0, 2*bounceBytes, syscall.PROT_READ|syscall.PROT_WRITE, private)
+	if err != nil {
+		return &bounce{Buffer(bounceBytes)}
+	}
+	skip := -uintptr(unsafe.Pointer(&mapped[0])) % bounceBytes // a huge page is aligned to its size
+	b := &bounce{mapped[skip:][:bounceBytes]}
+	_ = syscall.Madvise(b.memory, syscall.MADV_HUGEPAGE) // without a huge page, writes are merely slower
+	runtime.AddCleanup(b, func(mapped []byte) { _ = syscall.Munmap(mapped) }, mapped)
+	return b
+}
