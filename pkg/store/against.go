@@ -24,6 +24,7 @@ type State interface {
 func (t *Txn) Against(s State) error {
 	j := checker{state: s}
 	for i := range t.Ops {
+		j.later = t.Ops[i+1:]
 		if err := j.add(&t.Ops[i]); err != nil {
 			return fmt.Errorf("operation %d, %v: %w", i, t.Ops[i].Kind, err)
 		}
@@ -39,6 +40,7 @@ func (t *Txn) Against(s State) error {
 // checker validates the operations of a transaction in order, tracking the effects that later operations depend on.
 type checker struct {
 	state State
+	later []Op                    // the operations after the current one
 	made  []Span                  // spans of new PGs
 	heads map[osdmap.PGID]Version // updated log heads
 	attrs map[Key][]Attr          // updated object attributes
@@ -107,7 +109,21 @@ func (j *checker) head(pg osdmap.PGID) Version {
 	return j.state.Head(pg)
 }
 
+// isFollowedBy reports whether a later operation has one of the given kinds. Recording an effect allocates memory, so
+// it is skipped unless such an operation could depend on it.
+func (j *checker) isFollowedBy(kinds ...OpKind) bool {
+	for i := range j.later {
+		if slices.Contains(kinds, j.later[i].Kind) {
+			return true
+		}
+	}
+	return false
+}
+
 func (j *checker) setHead(pg osdmap.PGID, v Version) {
+	if !j.isFollowedBy(OpAppendLog, OpRewindLog) {
+		return
+	}
 	if j.heads == nil {
 		j.heads = make(map[osdmap.PGID]Version)
 	}
@@ -152,6 +168,9 @@ func (j *checker) attrsOf(k Key) []Attr {
 }
 
 func (j *checker) setAttrs(k Key, attrs []Attr) {
+	if !j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone) {
+		return
+	}
 	if j.attrs == nil {
 		j.attrs = make(map[Key][]Attr)
 	}
@@ -166,6 +185,9 @@ func (j *checker) rowsOf(k Key) uint64 {
 }
 
 func (j *checker) setRows(k Key, n uint64) {
+	if !j.isFollowedBy(OpSetOmap, OpClone, OpCloneOmap) {
+		return
+	}
 	if j.rows == nil {
 		j.rows = make(map[Key]uint64)
 	}
