@@ -56,33 +56,45 @@ const growthStep = 4096
 // piece is an extent: a run of an object's data in adjacent blocks of the file.
 type piece struct {
 	extent
+	data []byte
 	sums []uint64 // the hash of each block
 }
 
-// place writes object data to free blocks, bypassing the page cache. The blocks only become part of the object when a
-// batch refers to them. block is the index of the first block within the object, and allocate is either space.allocate
-// or space.allocateReserved.
-func (b *blockFile) place(seed, block uint64, data []byte, allocate func(n uint64) (extent, error)) (pieces []piece, err error) {
+// assign allocates free blocks for object data, and hashes it. block is the index of the first block within the object,
+// and allocate is either space.allocate or space.allocateReserved.
+func (b *blockFile) assign(seed, block uint64, data []byte, allocate func(n uint64) (extent, error)) (pieces []piece, err error) {
 	for len(data) > 0 {
 		free, err := allocate(uint64(len(data) / store.BlockSize))
 		if err != nil {
 			b.giveBack(pieces)
 			return nil, err
 		}
-		p := piece{extent: free, sums: make([]uint64, free.n)}
-		pieces = append(pieces, p)
-		part := data[:free.n*store.BlockSize]
+		p := piece{extent: free, data: data[:free.n*store.BlockSize], sums: make([]uint64, free.n)}
 		for i := range p.sums {
-			p.sums[i] = blockHash(seed, block, part[i*store.BlockSize:][:store.BlockSize])
+			p.sums[i] = blockHash(seed, block, p.data[i*store.BlockSize:][:store.BlockSize])
 			block++
 		}
-		if err := b.WriteDirect(part, int64(free.start*store.BlockSize)); err != nil {
-			b.giveBack(pieces)
-			return nil, fmt.Errorf("write data: %w", err)
-		}
-		data = data[len(part):]
+		pieces, data = append(pieces, p), data[len(p.data):]
 	}
 	return pieces, nil
+}
+
+// writePieces writes assigned data, bypassing the page cache, with one request for each run of adjacent pieces. The
+// blocks only become part of an object when a batch refers to them. After an error, they are all free again.
+func (b *blockFile) writePieces(pieces []piece) error {
+	var run [][]byte
+	start := 0
+	for i, p := range pieces {
+		if run = append(run, p.data); i+1 < len(pieces) && pieces[i+1].start == p.end() {
+			continue
+		}
+		if err := b.WriteGathered(run, int64(pieces[start].start*store.BlockSize)); err != nil {
+			b.giveBack(pieces)
+			return fmt.Errorf("write data: %w", err)
+		}
+		run, start = run[:0], i+1
+	}
+	return nil
 }
 
 // longRead is the read size, in bytes, at which kernel readahead is enabled.

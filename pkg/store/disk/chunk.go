@@ -115,7 +115,10 @@ func (b *batch) convert(o *object) error {
 		length := uint64(len(c.data))
 		c.grow(chunkSize)
 		first := uint64(n) * blocksPerChunk
-		pieces, err := b.s.blocks.place(o.seed, first, c.data[:blocksOf(length)*store.BlockSize], b.s.blocks.allocateReserved)
+		pieces, err := b.s.blocks.assign(o.seed, first, c.data[:blocksOf(length)*store.BlockSize], b.s.blocks.allocateReserved)
+		if err == nil {
+			err = b.s.blocks.writePieces(pieces)
+		}
 		if err != nil {
 			return err
 		}

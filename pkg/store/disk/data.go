@@ -7,7 +7,7 @@ import (
 )
 
 // Data reaches the block file in one of two ways. A large write goes to free blocks before the batch that refers to
-// those blocks is committed; see blockFile.place. For small writes and partial blocks, the new block contents are
+// those blocks is committed; see stager. For small writes and partial blocks, the new block contents are
 // journaled as part of the batch. These blocks are written in place only after the batch is durable, so that replaying
 // the journal repairs a write torn by a crash.
 
@@ -48,7 +48,7 @@ func (b *batch) write(o *object, off uint64, data []byte, placed []piece) error 
 	return nil
 }
 
-// link attaches blocks that blockFile.place has already written to the object, starting at the given block index.
+// link attaches blocks that blockFile.writePieces has already written to the object, starting at the given block index.
 func (b *batch) link(o *object, block uint64, pieces []piece) error {
 	b.placed = true
 	for _, p := range pieces {

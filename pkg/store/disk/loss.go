@@ -105,7 +105,7 @@ func (s *Store) coverLoss() error {
 		s.uncleanStops++
 	}
 	s.working.set(numberRow(stopsKey, s.uncleanStops))
-	s.show(s.working.copy())
+	s.show(s.working.snapshot())
 	close(s.committerEnded) // makes the checkpoint fail on a full disk instead of waiting for space
 	s.beginCheckpoint(nil)
 	if err := s.endCheckpoint(<-s.running); err != nil {

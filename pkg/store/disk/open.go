@@ -40,7 +40,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 	}
 	s := &Store{
 		id: id, cfg: cfg, dir: dir, start: time.Now(), working: newTable(),
-		committerEnded: make(chan struct{}), wake: make(chan struct{}, 1), staging: make(chan struct{}, stagers),
+		committerEnded: make(chan struct{}), wake: make(chan struct{}, 1),
 		indexWaits: make(chan struct{}, 1), super: superFile{dir, id, found},
 	}
 	if err := s.openIndex(isOld); err != nil {
@@ -208,6 +208,7 @@ func (s *Store) openData(isOld bool) error {
 	if s.blocks, err = openBlocks(s.dir, s.cfg); err != nil {
 		return err
 	}
+	s.stager.blocks, s.stager.done = s.blocks, s.wakeCommitter
 	return s.openJournal(false, s.replay)
 }
 
@@ -232,7 +233,7 @@ func (s *Store) readAll() (err error) {
 	if err := s.blocks.findHoles(); err != nil {
 		return err
 	}
-	s.releaser.replayed = s.working.tree.Len() > 0
+	s.releaser.replayed = !s.working.isEmpty()
 	s.noteIndexSize()
 	s.measure() // measure first, because the size of the index's reserve depends on the store's size
 	s.findReserve(s.shown.index.Bytes())
@@ -242,7 +243,7 @@ func (s *Store) readAll() (err error) {
 }
 
 func (s *Store) readRecords() (err error) {
-	s.shown.recent = s.working.copy()
+	s.shown.recent = s.working.snapshot()
 	if s.tombstones, err = loadTombstones(s.shown); err != nil {
 		return err
 	}

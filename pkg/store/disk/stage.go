@@ -1,34 +1,78 @@
 package disk
 
 import (
+	"slices"
+	"sync"
+
 	"zeph/pkg/store"
 )
 
 // staged tracks a transaction's large payloads, which are written to free blocks while the transaction is queued.
-// Several transactions can be staged concurrently. A nil *staged means that there are no large payloads.
+// A nil *staged means that there are no large payloads.
 type staged struct {
-	ready  chan struct{}   // closed when everything is written
-	pieces map[int][]piece // written block runs, keyed by operation index
+	txn    *store.Txn
+	ready  chan struct{} // closed when everything is written
+	pieces [][]piece     // written block runs, by operation index; nil if err is set
 	err    error
 }
 
-// stagers is the maximum number of transactions staged concurrently.
-const stagers = 4
+const (
+	mostStagers = 4       // maximum number of goroutines that stage payloads
+	groupedSize = 2 << 20 // bytes after which no more transactions are added to a group
+)
 
-// stageLong starts writing a transaction's large payloads. It returns nil if there are none.
-func (s *Store) stageLong(t *store.Txn) *staged {
+// stager writes large payloads in the background. Transactions that arrive during a write form the next group, whose
+// payloads are written together, because a disk takes much longer for many small requests than for one large one.
+type stager struct {
+	blocks *blockFile
+	done   func() // called after each group
+
+	mu      sync.Mutex
+	waiting []*staged
+	bytes   uint64 // size of the waiting transactions
+	running int    // number of goroutines
+}
+
+// start starts writing a transaction's large payloads. It returns nil if there are none.
+func (s *stager) start(t *store.Txn) *staged {
 	if !hasLong(t) {
 		return nil
 	}
-	st := &staged{ready: make(chan struct{}), pieces: make(map[int][]piece)}
-	go func() {
-		s.staging <- struct{}{}
-		st.err = st.write(s.blocks, t)
-		<-s.staging
-		close(st.ready)
-		s.wakeCommitter()
-	}()
+	st := &staged{txn: t, ready: make(chan struct{})}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.waiting, s.bytes = append(s.waiting, st), s.bytes+t.Bytes()
+	if s.running == 0 || s.running < mostStagers && s.bytes >= groupedSize {
+		s.running++
+		go s.run()
+	}
 	return st
+}
+
+func (s *stager) run() {
+	for group := s.take(); len(group) > 0; group = s.take() {
+		stage(s.blocks, group...)
+		for _, st := range group {
+			close(st.ready)
+		}
+		s.done()
+	}
+}
+
+// take returns the next group. If there is none, the calling goroutine must exit.
+func (s *stager) take() (group []*staged) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	n, bytes := 0, uint64(0)
+	for ; n < len(s.waiting) && bytes < groupedSize; n++ {
+		bytes += s.waiting[n].txn.Bytes()
+	}
+	if n == 0 {
+		s.running--
+	}
+	group = slices.Clone(s.waiting[:n])
+	s.waiting, s.bytes = slices.Delete(s.waiting, 0, n), s.bytes-bytes
+	return group
 }
 
 func hasLong(t *store.Txn) bool {
@@ -48,21 +92,35 @@ func longPart(op *store.Op) (first, end uint64) {
 	return 0, 0
 }
 
-func (st *staged) write(blocks *blockFile, t *store.Txn) error {
-	for i := range t.Ops {
-		op := &t.Ops[i]
+// stage writes the payloads of a group of transactions, and records the outcome in each of them.
+func stage(blocks *blockFile, group ...*staged) {
+	var all []piece
+	for _, st := range group {
+		st.err = st.assign(blocks)
+		all = append(all, st.all()...)
+	}
+	if err := blocks.writePieces(all); err != nil {
+		for _, st := range group {
+			st.pieces, st.err = nil, err
+		}
+	}
+}
+
+// assign allocates blocks for the payloads.
+func (st *staged) assign(blocks *blockFile) (err error) {
+	st.pieces = make([][]piece, len(st.txn.Ops))
+	for i := range st.txn.Ops {
+		op := &st.txn.Ops[i]
 		first, end := longPart(op)
 		if end == 0 {
 			continue
 		}
 		data := op.Data[first*store.BlockSize-op.Off : end*store.BlockSize-op.Off]
-		pieces, err := blocks.place(objectSeed(objectKey(op.Key)), first, data, blocks.allocate)
-		if err != nil {
+		if st.pieces[i], err = blocks.assign(objectSeed(objectKey(op.Key)), first, data, blocks.allocate); err != nil {
 			blocks.giveBack(st.all())
-			clear(st.pieces)
+			st.pieces = nil
 			return err
 		}
-		st.pieces[i] = pieces
 	}
 	return nil
 }

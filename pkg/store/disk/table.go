@@ -2,12 +2,10 @@ package disk
 
 import (
 	"bytes"
-
-	"github.com/tidwall/btree"
+	"hash/maphash"
+	"math/bits"
+	"sync/atomic"
 )
-
-// tableIterator is a position in a table.
-type tableIterator = btree.IterG[row]
 
 // row is a key-value pair that has changed since the last checkpoint and is not in the index yet.
 type row struct {
@@ -22,21 +20,6 @@ const rowOverhead = 100
 // bytes returns the row's approximate memory use.
 func (r row) bytes() int { return len(r.key) + len(r.value) + rowOverhead }
 
-// table holds rows sorted by bucket and key. Copies are cheap (copy-on-write) and independent. A copy that is not
-// modified is safe for concurrent reads.
-type table struct {
-	tree *btree.BTreeG[row]
-	size int // memory that the rows use, in bytes
-}
-
-// tableDegree is the B-tree's degree. It is small because the first change to a copied table has to clone every node on
-// the path to the row.
-const tableDegree = 8
-
-func newTable() *table {
-	return &table{tree: btree.NewBTreeGOptions(isBefore, btree.Options{Degree: tableDegree, NoLocks: true})}
-}
-
 func isBefore(a, b row) bool {
 	if a.bucket != b.bucket {
 		return a.bucket < b.bucket
@@ -44,16 +27,154 @@ func isBefore(a, b row) bool {
 	return bytes.Compare(a.key, b.key) < 0
 }
 
-func (t *table) copy() *table { return &table{t.tree.Copy(), t.size} }
+// table holds rows sorted by bucket and key. One goroutine changes it, while others read its snapshots without locks.
+//
+// Nothing is ever removed from a table. A row keeps its earlier values, each stamped with the generation in which it was
+// set, so a snapshot copies nothing: it just ignores later generations. A checkpoint replaces the whole table.
+type table struct {
+	*skipList
+	generation uint64 // values from later generations are invisible
+	size       int    // memory that the rows use, including their earlier values, in bytes
+}
+
+const (
+	skipLevels = 10      // each level has a quarter of the nodes of the one below, so this suits a million rows
+	hashChains = 1 << 14 // a full table has a few rows per chain
+)
+
+// skipList links a table's nodes in key order. It also links them in hash chains, because most accesses are lookups of
+// a single key.
+type skipList struct {
+	head   node
+	chains [hashChains]atomic.Pointer[node]
+}
+
+// node is a key with all its values.
+type node struct {
+	bucket byte
+	hash   uint32
+	key    []byte
+	newest atomic.Pointer[revision]
+	chain  *node                  // next node in the same hash chain
+	next   []atomic.Pointer[node] // next node on each level
+	low    [1]atomic.Pointer[node]
+	first  revision // like low, which backs next in most nodes, this field saves an allocation
+}
+
+// revision is one value of a row. It is immutable.
+type revision struct {
+	value      []byte
+	generation uint64
+	older      *revision
+}
+
+func newTable() *table {
+	return &table{skipList: &skipList{head: node{next: make([]atomic.Pointer[node], skipLevels)}}}
+}
+
+// snapshot returns a read-only table that later changes to t do not affect.
+func (t *table) snapshot() *table {
+	frozen := *t
+	t.generation++
+	return &frozen
+}
+
+func (t *table) isEmpty() bool { return t.size == 0 }
+
+var tableSeed = maphash.MakeSeed()
+
+// find returns the node of a key, or nil, and the key's hash.
+func (l *skipList) find(bucket byte, key []byte) (n *node, hash uint64) {
+	hash = maphash.Bytes(tableSeed, key)
+	n = l.chains[hash%hashChains].Load()
+	for n != nil && (n.hash != uint32(hash) || n.bucket != bucket || !bytes.Equal(n.key, key)) {
+		n = n.chain
+	}
+	return n, hash
+}
+
+// before returns the last node before a row on each level. That is the head if there is no such node.
+func (l *skipList) before(r row) (path [skipLevels]*node) {
+	at, limit := &l.head, (*node)(nil)
+	for level := skipLevels - 1; level >= 0; level-- {
+		next := at.next[level].Load()
+		for next != nil && next != limit && isBefore(row{bucket: next.bucket, key: next.key}, r) {
+			at, next = next, next.next[level].Load()
+		}
+		path[level], limit = at, next
+	}
+	return path
+}
 
 func (t *table) set(r row) {
-	before, replaced := t.tree.Set(r)
-	if t.size += r.bytes(); replaced {
-		t.size -= before.bytes()
+	t.size += r.bytes()
+	n, hash := t.find(r.bucket, r.key)
+	if n != nil {
+		n.newest.Store(&revision{r.value, t.generation, n.newest.Load()})
+		return
 	}
+	chain := &t.chains[hash%hashChains]
+	n = &node{bucket: r.bucket, hash: uint32(hash), key: r.key, chain: chain.Load(), first: revision{r.value, t.generation, nil}}
+	n.newest.Store(&n.first)
+	n.next = n.low[:]
+	if levels := min(skipLevels, 1+bits.LeadingZeros64(hash)/2); levels > 1 {
+		n.next = make([]atomic.Pointer[node], levels)
+	}
+	path := t.before(r)
+	for level := range n.next { // link the lowest level first, so that a reader can always descend from the node
+		n.next[level].Store(path[level].next[level].Load())
+		path[level].next[level].Store(n)
+	}
+	chain.Store(n)
+}
+
+// rowOf returns a node's row. It reports false if the row was first set after the snapshot was taken.
+func (t *table) rowOf(n *node) (row, bool) {
+	for r := n.newest.Load(); r != nil; r = r.older {
+		if r.generation <= t.generation {
+			return row{n.bucket, n.key, r.value}, true
+		}
+	}
+	return row{}, false
 }
 
 // get returns a row. A deleted row has a nil value.
 func (t *table) get(bucket, key []byte) (row, bool) {
-	return t.tree.Get(row{bucket: bucket[0], key: key})
+	if n, _ := t.find(bucket[0], key); n != nil {
+		return t.rowOf(n)
+	}
+	return row{}, false
+}
+
+// tableCursor is a position in a table.
+type tableCursor struct {
+	table *table
+	at    *node // nil if there is no current row
+	row   row
+}
+
+// seek returns a cursor at the first row at or after r.
+func (t *table) seek(r row) tableCursor {
+	c := tableCursor{table: t, at: t.before(r)[0]}
+	c.next() // any node that was inserted since the search is invisible, so the cursor cannot end up before r
+	return c
+}
+
+// seekBefore returns a cursor at the last row before r.
+func (t *table) seekBefore(r row) tableCursor {
+	for n := t.before(r)[0]; n != &t.head; n = t.before(row{bucket: n.bucket, key: n.key})[0] {
+		if found, ok := t.rowOf(n); ok {
+			return tableCursor{t, n, found}
+		}
+	}
+	return tableCursor{table: t}
+}
+
+// next moves to the next row.
+func (c *tableCursor) next() {
+	for visible := false; !visible; c.row, visible = c.table.rowOf(c.at) {
+		if c.at = c.at.next[0].Load(); c.at == nil {
+			return
+		}
+	}
 }

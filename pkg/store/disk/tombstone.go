@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/tidwall/btree"
+
 	"zeph/pkg/boltmeta"
 )
 
@@ -19,18 +21,21 @@ type tombstone struct {
 }
 
 // tombstones is a view's set of range tombstones, indexed by bucket and end key.
-type tombstones struct{ byEnd *table }
+type tombstones struct{ byEnd *btree.BTreeG[row] }
 
-func newTombstones() tombstones { return tombstones{newTable()} }
+func newTombstones() tombstones {
+	return tombstones{btree.NewBTreeGOptions(isBefore, btree.Options{Degree: 8, NoLocks: true})}
+}
 
-func (ts tombstones) copy() tombstones { return tombstones{ts.byEnd.copy()} }
+// copy returns an independent copy. It is cheap, because the tree is copied on write.
+func (ts tombstones) copy() tombstones { return tombstones{ts.byEnd.Copy()} }
 
-func (ts tombstones) isEmpty() bool { return ts.byEnd == nil || ts.byEnd.tree.Len() == 0 }
+func (ts tombstones) isEmpty() bool { return ts.byEnd == nil || ts.byEnd.Len() == 0 }
 
 // from returns the first tombstone that ends at or after a key.
 func (ts tombstones) from(bucket byte, key []byte) (t tombstone, ok bool) {
 	if !ts.isEmpty() {
-		ts.byEnd.tree.Ascend(row{bucket: bucket, key: key}, func(r row) bool {
+		ts.byEnd.Ascend(row{bucket: bucket, key: key}, func(r row) bool {
 			t, ok = tombstone{r.bucket, r.value, r.key}, true
 			return false
 		})
@@ -68,7 +73,7 @@ func loadTombstones(v *view) (tombstones, error) {
 		if err != nil || !ok || len(rest) < 2 {
 			return ts, fmt.Errorf("%w: range tombstone %x is corrupt; %s", boltmeta.ErrDamaged, k, replaceAdvice)
 		}
-		ts.byEnd.set(row{rest[0], bytes.Clone(rest[1:]), bytes.Clone(from)})
+		ts.byEnd.Set(row{rest[0], bytes.Clone(rest[1:]), bytes.Clone(from)})
 	}
 	return ts, c.err()
 }
@@ -77,13 +82,13 @@ func loadTombstones(v *view) (tombstones, error) {
 func (v *view) pgCursor() *cursor { return v.cursor(bucketPGs).until(tombstonePrefix) }
 
 func (b *batch) setTombstone(t tombstone) {
-	b.view.tombstones.byEnd.set(row{t.bucket, t.to, t.from})
+	b.view.tombstones.byEnd.Set(row{t.bucket, t.to, t.from})
 	key := t.key()
 	b.put(row{bucketPGs[0], key, sealed(bucketPGs, key, t.from)})
 }
 
 func (b *batch) dropTombstone(t tombstone) {
-	b.view.tombstones.byEnd.tree.Delete(row{bucket: t.bucket, key: t.to})
+	b.view.tombstones.byEnd.Delete(row{bucket: t.bucket, key: t.to})
 	b.delete(bucketPGs, t.key())
 }
 

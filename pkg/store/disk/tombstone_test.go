@@ -164,7 +164,7 @@ func TestCloseFinishesPurge(t *testing.T) {
 	fillOmap(t, s, keyA, 20)
 	do(t, s, func(t *store.Txn) { t.Remove(keyA) })
 	if err := s.Close(); err != nil || !s.tombstones.isEmpty() {
-		t.Errorf("%d tombstones are left, %v", s.tombstones.byEnd.tree.Len(), err)
+		t.Errorf("%d tombstones are left, %v", s.tombstones.byEnd.Len(), err)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestCorruptTombstoneIsRejected(t *testing.T) {
 	s := openNew(t, dir, Config{})
 	s.committing.Lock()
 	s.working.set(row{bucketPGs[0], tombstone{bucketOmap[0], nil, []byte("z")}.key(), []byte("has no valid hash")})
-	s.show(s.working.copy())
+	s.show(s.working.snapshot())
 	s.committing.Unlock()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

@@ -65,7 +65,7 @@ func (s *Store) markOpen() error {
 		return fmt.Errorf("mark the store as open: %w: free %d KiB on the disk", rejected, stateBytes>>10)
 	}
 	s.working.set(r) // the next checkpoint writes the row to the index
-	s.show(s.working.copy())
+	s.show(s.working.snapshot())
 	return nil
 }
 

@@ -16,16 +16,16 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	if err := s.blocks.Sync(); err != nil { // the rows refer to blocks that were written without a sync
 		return err
 	}
-	it := frozen.tree.Iter()
-	defer it.Release()
+	c := frozen.seek(row{})
 	// Each entry may need a new index page, so limit the entries per commit to what fits in the disk space reserved for
 	// the index.
 	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2)))
 	slice := append(make([]row, 0, most+1), numberRow(startedKey, covering))
-	for more, last := it.First(), false; !last; {
-		for ; more && len(slice) < most; more = it.Next() {
-			slice = append(slice, it.Item())
+	for last := false; !last; {
+		for ; c.at != nil && len(slice) < most; c.next() {
+			slice = append(slice, c.row)
 		}
+		more := c.at != nil
 		if !more {
 			slice = append(slice, numberRow(checkpointKey, covering))
 		}
