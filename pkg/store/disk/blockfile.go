@@ -23,18 +23,17 @@ type blockFile struct {
 	ownsSpace bool // free blocks are preallocated, so writing them works even on a full disk
 }
 
-func openBlocks(dir string, cfg Config) (*blockFile, error) {
+func (b *blockFile) open(dir string, cfg Config) error {
 	f, err := blockio.Open(filepath.Join(dir, blockName), cfg.recorder)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	info, err := os.Stat(f.Name())
 	if err != nil {
-		return nil, errors.Join(err, f.Close())
+		return errors.Join(err, f.Close())
 	}
 	size := uint64(info.Size())
-	b := &blockFile{File: f, ownsSpace: diskspace.CopyOnWrite(f.Name()) == ""}
-	b.file = f
+	b.File, b.file, b.ownsSpace = f, f, diskspace.CopyOnWrite(f.Name()) == ""
 	b.disk = func() uint64 {
 		free, err := cfg.freeSpace(dir)
 		if err != nil {
@@ -47,7 +46,7 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 		b.step = min(growthStep, max(16, cfg.Size/store.BlockSize/32))
 	}
 	b.resize(size / store.BlockSize)
-	return b, nil
+	return nil
 }
 
 // growthStep is the number of blocks (16 MiB) by which the file grows when the disk has enough space.

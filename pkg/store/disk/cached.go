@@ -29,11 +29,11 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 // corruption may just be a block that is being overwritten, and only the store's regular read path can tell the
 // difference.
 func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) error {
-	v, err := c.s.acquire()
+	v, err := c.s.views.acquire()
 	if err != nil {
 		return err
 	}
-	defer c.s.release(v)
+	defer c.s.views.release(v)
 	r := &reader{view: &view{v.recent, v.frozen, &index{Reader: v.index.cached}, v.tombstones}, blocks: c.s.blocks, way: fromMemory}
 	o, err := r.find(k)
 	if err == nil {

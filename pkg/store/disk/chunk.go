@@ -115,9 +115,9 @@ func (b *batch) convert(o *object) error {
 		length := uint64(len(c.data))
 		c.grow(chunkSize)
 		first := uint64(n) * blocksPerChunk
-		pieces, err := b.s.blocks.assign(o.seed, first, c.data[:blocksOf(length)*store.BlockSize], b.s.blocks.allocateReserved)
+		pieces, err := b.c.blocks.assign(o.seed, first, c.data[:blocksOf(length)*store.BlockSize], b.c.blocks.allocateReserved)
 		if err == nil {
-			err = b.s.blocks.writePieces(pieces)
+			err = b.c.blocks.writePieces(pieces)
 		}
 		if err != nil {
 			return err
@@ -147,7 +147,7 @@ func (b *batch) dropChunks(o *object) error {
 			key := numberedKey(o.row, n)
 			b.delete(bucketData, key)
 			b.delete(bucketSums, key)
-			b.s.dropped += blocksPerChunk
+			b.c.checkpoints.dropped += blocksPerChunk
 		}
 	}
 	o.record.chunks = nil

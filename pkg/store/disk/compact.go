@@ -53,7 +53,7 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 	if err := errors.Join(f.compact(ctx, progress), f.Close()); err != nil {
 		return c, fmt.Errorf("directory %s: %w", dir, err)
 	}
-	c.Old = f.store.chunked
+	c.Old = f.store.migration.chunked
 	c.After, err = spaceOf(dir)
 	return c, err
 }
@@ -124,10 +124,10 @@ func moveAll(ctx context.Context, dir string, progress func(string, uint64, uint
 	if err != nil {
 		return err
 	}
-	if s.moverEnded != nil {
+	if s.migration.ended != nil {
 		progress("migrate format 1 objects", 0, 0)
 		select {
-		case <-s.moverEnded:
+		case <-s.migration.ended:
 		case <-ctx.Done():
 		}
 	}
@@ -141,7 +141,7 @@ func packBlockFile(ctx context.Context, dir string, progress func(string, uint64
 		return err
 	}
 	defer func() {
-		go s.commitAll() // start the committer, because Close waits for it to exit
+		go s.committer.run() // start the committer, because Close waits for it to exit
 		err = errors.Join(err, s.Close())
 	}()
 	found := 0
@@ -173,7 +173,7 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 	}
 	name := filepath.Join(f.dir, dbName)
 	copied := name + durable.Suffix
-	err = f.store.copyIndex(ctx, f.store.shown, copied, func(done uint64) {
+	err = f.store.index.copyView(ctx, f.store.views.shown, copied, func(done uint64) {
 		progress("copy "+dbName, done, max(done, pages.Used()))
 	})
 	if err == nil {

@@ -89,8 +89,8 @@ func TestCompactFormat1(t *testing.T) {
 		t.Fatalf("%+v, %v", c, err)
 	}
 	s := reopen(t, dir, Config{})
-	if checkOld(t, s, objects); s.chunked != 0 {
-		t.Errorf("%d objects are in the old form", s.chunked)
+	if checkOld(t, s, objects); s.migration.chunked != 0 {
+		t.Errorf("%d objects are in the old form", s.migration.chunked)
 	}
 	fsckClean(t, s)
 }

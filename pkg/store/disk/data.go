@@ -89,7 +89,7 @@ func (b *batch) prepareChange(o *object, g *blockGroup, block uint64) ([]member,
 
 // free frees a block that nothing uses anymore.
 func (b *batch) free(at uint64) {
-	if at == 0 || at >= lostBlock || b.s.blocks.isShared(at) {
+	if at == 0 || at >= lostBlock || b.c.blocks.isShared(at) {
 		return
 	}
 	delete(b.small, at)
@@ -164,7 +164,7 @@ func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte,
 	i := int(block % groupBlocks)
 	to := g.at[i]
 	if to == 0 || to >= lostBlock || b.families.isUsed(sharers, g, i) {
-		free, err := b.s.blocks.allocateReserved(1)
+		free, err := b.c.blocks.allocateReserved(1)
 		if err != nil {
 			return err
 		}
@@ -190,10 +190,10 @@ func (b *batch) content(o *object, g *blockGroup, i int, block uint64) (content 
 	switch earlier, ok := b.small[at]; {
 	case ok:
 		copy(content, earlier)
-	case at >= b.s.blocks.blocks():
+	case at >= b.c.blocks.blocks():
 		return content, true, nil
 	default:
-		if err := b.s.blocks.readBelow(content, at); err != nil {
+		if err := b.c.blocks.readBelow(content, at); err != nil {
 			return nil, false, err
 		}
 	}

@@ -11,7 +11,7 @@
 // A write takes these steps:
 //
 //	Submit      validates and queues the transaction                     any goroutine
-//	stage       writes large payloads to free blocks and syncs them      up to four goroutines
+//	stage       writes large payloads to free blocks, in groups          up to four goroutines
 //	commit      takes the queued transactions, up to a batch's limits    one goroutine
 //	              checks each against the state, and applies it
 //	              appends the batch to the journal, with one sync        ← durable
@@ -29,13 +29,28 @@
 // After any write error the store is dead and the process should exit, because the state on disk is unknown after a
 // failed sync. The only exception is a full disk; see indexspace.go.
 //
+// # Parts
+//
+// A Store consists of parts that own their state. Each uses only those above it.
+//
+//	env          configuration, data blocks, counters, and whether the store is alive    env.go
+//	views        the state that readers see, and the rows changed since a checkpoint     views.go
+//	indexDB      the bbolt file and its reserve of disk space                            index.go
+//	capacity     used and available space                                                measure.go
+//	queue        submitted transactions, and the staging of their payloads               queue.go
+//	wal          the journal and the state file                                          wal.go
+//	checkpoints  when changed rows are written to the index                              checkpoint.go
+//	releaser     returning unused space to the file system                               release.go
+//	committer    batches                                                                 commit.go
+//	migration    converting format 1 objects                                             mover.go
+//
 // # Files
 //
 //   - disk.go, config.go, mkfs.go, super.go, format.go, lock.go: creating and closing a store
 //   - open.go, marks.go, replay.go, guard.go, indexmap.go: startup checks and repairs
 //   - state.go, unclean.go, loss.go: unclean stops, and batches that the journal has lost
 //   - location.go, volume.go, leftover.go: a moved directory, and one without a super file
-//   - submit.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
+//   - queue.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go: kept writes, clones, and the blocks that they share
 //   - blockfile.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation

@@ -52,7 +52,7 @@ func TestWriteError(t *testing.T) {
 	told := make(chan error, queued)
 	var first store.Txn
 	err := s.Submit(&first, func(error) {
-		if err := s.journal.Close(); err != nil {
+		if err := s.wal.journal.Close(); err != nil {
 			t.Error(err)
 		}
 		for range queued {
@@ -349,18 +349,18 @@ func (s *Store) checkPages(report func(store.Finding)) error {
 	s.committing.Lock()
 	defer s.committing.Unlock()
 	select { // drain any stale signal left by an earlier checkpoint
-	case <-s.indexWaits:
+	case <-s.index.waits:
 	default:
 	}
-	if s.running != nil {
+	if s.checkpoints.running != nil {
 		select {
-		case result := <-s.running:
-			s.running <- result // put the checkpoint's result back for the committer goroutine
-		case <-s.indexWaits:
+		case result := <-s.checkpoints.running:
+			s.checkpoints.running <- result // put the checkpoint's result back for the committer goroutine
+		case <-s.index.waits:
 			return nil // the checkpoint retries until the disk has space, and bbolt cannot check pages meanwhile
 		}
 	}
-	return s.db.View(func(tx *bbolt.Tx) error {
+	return s.index.db.View(func(tx *bbolt.Tx) error {
 		if tooLong(tx) { // bbolt would spend minutes iterating over nonexistent pages
 			report(store.Finding{Part: store.PartIndex, Text: "a page is longer than the file"})
 			return nil
@@ -430,7 +430,7 @@ func TestLongBatchIsCut(t *testing.T) {
 		do(t, s, func(t *store.Txn) { t.SetOmap(key(i), omap...) })
 	}
 	s.committing.Lock()
-	before := s.journal.Last()
+	before := s.wal.journal.Last()
 	var order []int
 	var batches uint64
 	told := make(chan struct{})
@@ -442,7 +442,7 @@ func TestLongBatchIsCut(t *testing.T) {
 				t.Error(err)
 			}
 			if order = append(order, i); len(order) == objects {
-				batches = s.journal.Last() - before
+				batches = s.wal.journal.Last() - before
 				close(told)
 			}
 		})
@@ -471,8 +471,8 @@ func TestRowsAreProgress(t *testing.T) {
 	s := openNew(t, t.TempDir(), Config{})
 	s.committing.Lock()
 	defer s.committing.Unlock()
-	b := s.newBatch()
-	defer s.release(b.view)
+	b := s.committer.newBatch()
+	defer s.views.release(b.view)
 	for round := range 2 {
 		s.since.Store(1)
 		for range 100 {

@@ -54,9 +54,9 @@ func openFolder(dir string, lock *os.File) *Folder {
 func (f *Folder) Close() error {
 	var err error
 	if s := f.store; s != nil {
-		err = errors.Join(s.shown.index.Close(), guard(s.db.Close), s.indexFile.Close())
-		if s.journal != nil {
-			err = errors.Join(err, s.journal.Close())
+		err = errors.Join(s.views.shown.index.Close(), guard(s.index.db.Close), s.index.file.Close())
+		if s.wal.journal != nil {
+			err = errors.Join(err, s.wal.journal.Close())
 		}
 		if s.blocks.File != nil {
 			err = errors.Join(err, s.blocks.Close())
@@ -97,8 +97,8 @@ func (f *Folder) open() {
 		f.problem(f.openJournal())
 	}
 	f.problem(f.store.readRecords())
-	if f.store.pgs == nil {
-		f.store.pgs = newPGTable()
+	if f.store.committer.pgs == nil {
+		f.store.committer.pgs = newPGTable()
 	}
 }
 
@@ -117,19 +117,18 @@ func (f *Folder) openIndex() error {
 	if err != nil {
 		return fmt.Errorf("open %s: %w", dbName, errors.Join(err, guard(db.Close), file.Close()))
 	}
-	s := &Store{dir: f.dir, cfg: Config{}.withDefaults(), id: f.id, start: time.Now(), working: newTable()}
-	s.db, s.indexFile, s.super.format = db, file, f.format
-	s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
-	s.blocks = &blockFile{readOnly: true}
+	s := newStore(f.dir, f.id, f.format, Config{}.withDefaults())
+	s.index.db, s.index.file, s.blocks.readOnly = db, file, true
+	s.views.init(newest)
 	f.store = s
 	if f.format == 0 {
-		s.id, err = s.storedIdentity()
+		s.id, err = s.index.storedIdentity()
 		return err
 	}
 	if f.format == oldFormat {
 		return nil // skip checkSelf, which requires a bucket that format 1 does not have
 	}
-	if err := s.checkSelf(); err != nil {
+	if err := s.index.checkSelf(); err != nil {
 		return fmt.Errorf("%s: %w", dbName, err)
 	}
 	return nil
@@ -147,11 +146,11 @@ func (f *Folder) openJournal() error {
 	if err != nil {
 		return err
 	}
-	err = s.openJournal(true, func(body []byte) error {
+	err = s.wal.open(true, func(body []byte) error {
 		f.pending++
-		return s.replay(body)
+		return s.committer.replay(body)
 	})
-	if err == nil && s.journal.Size() == 0 {
+	if err == nil && s.wal.journal.Size() == 0 {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start will recreate it"))
 	}
 	// Extend the in-memory block count to cover the journaled blocks, as a real replay would extend the file.
@@ -185,7 +184,7 @@ func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.
 // to progress together with the store's total number of objects.
 func (s *Store) outOfAllObjects(progress func(done, all uint64)) func(done uint64) {
 	all := uint64(0)
-	for _, p := range s.pgs.all {
+	for _, p := range s.committer.pgs.all {
 		all += p.state.Stats.Objects
 	}
 	return func(done uint64) { progress(done, max(all, done)) }

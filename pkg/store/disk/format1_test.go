@@ -150,7 +150,7 @@ func checkOld(t *testing.T, s *Store, objects map[uint32]oldObject) {
 func waitMoved(t *testing.T, s *Store) {
 	t.Helper()
 	for {
-		if _, next, err := s.nextChunked(nil); err != nil {
+		if _, next, err := s.migration.nextChunked(nil); err != nil {
 			t.Fatal(err)
 		} else if next == nil {
 			return
@@ -196,8 +196,8 @@ func TestFormat1(t *testing.T) {
 		t.Errorf("super: %s, %v", text, err)
 	}
 	s = reopen(t, dir, Config{})
-	if checkOld(t, s, objects); s.chunked != 0 {
-		t.Errorf("%d objects are in the old form", s.chunked)
+	if checkOld(t, s, objects); s.migration.chunked != 0 {
+		t.Errorf("%d objects are in the old form", s.migration.chunked)
 	}
 }
 
@@ -246,15 +246,15 @@ func TestShrinkAtClose(t *testing.T) {
 	}
 	writeFormat1(t, dir, objects)
 	s := reopen(t, dir, Config{dirtyLimit: 1}) // a checkpoint follows each batch
-	reader, err := s.acquire()
+	reader, err := s.views.acquire()
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-s.moverEnded
+	<-s.migration.ended
 	for st := s.Stats(); st.Checkpointing || st.Checkpoints == 0; st = s.Stats() {
 		time.Sleep(time.Millisecond)
 	}
-	s.release(reader)
+	s.views.release(reader)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +262,7 @@ func TestShrinkAtClose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if used := allocated(info) - s.indexSpare.Load(); used > 10<<20 {
+	if used := allocated(info) - s.index.spare.Load(); used > 10<<20 {
 		t.Errorf("%s takes %d bytes", dbName, used)
 	}
 }

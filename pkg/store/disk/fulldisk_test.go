@@ -124,8 +124,8 @@ func TestFormat1FullDisk(t *testing.T) {
 	s = reopen(t, dir, Config{freeSpace: disk.free})
 	checkOld(t, s, objects)
 	fsckClean(t, s)
-	if index := s.measureIndex(); s.chunked != 0 || index > disk.size/4 {
-		t.Errorf("%d objects are in the old form, and the index takes %d of %d bytes", s.chunked, index, disk.size)
+	if index := s.index.usedBytes(); s.migration.chunked != 0 || index > disk.size/4 {
+		t.Errorf("%d objects are in the old form, and the index takes %d of %d bytes", s.migration.chunked, index, disk.size)
 	}
 	if disk.least.Load() == 0 {
 		t.Error("the store needs more than the disk has")

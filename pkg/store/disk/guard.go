@@ -22,22 +22,22 @@ const replaceAdvice = "if other OSDs have replicas of its objects, replace this 
 
 // checkFile verifies that the index is safe for bbolt to write to. For a large file it checks only the most critical
 // structures; each checkpoint then checks the pages that it replaces, and marks the store as dead if one is corrupt.
-func (s *Store) checkFile(name string) error {
+func (x *indexDB) checkFile(name string) error {
 	info, err := os.Stat(name)
 	if err != nil {
 		return err // fail here, because bbolt would silently create a missing file
 	}
-	noted := isSuspect(s.dir)
-	repaired, err := boltmeta.Repair(name, noted || info.Size() <= s.cfg.checkWhole, asWritten)
-	s.damaged.Add(uint64(len(repaired.Bits)))
+	noted := isSuspect(x.dir)
+	repaired, err := boltmeta.Repair(name, noted || info.Size() <= x.cfg.checkWhole, asWritten)
+	x.damaged.Add(uint64(len(repaired.Bits)))
 	if repaired.Freelist {
-		s.damaged.Add(1)
+		x.damaged.Add(1)
 	}
 	if isCorruptIndex(err) {
 		return fmt.Errorf("%w; %s", err, replaceAdvice)
 	}
 	if err == nil && noted {
-		err = os.Remove(filepath.Join(s.dir, suspectName))
+		err = os.Remove(filepath.Join(x.dir, suspectName))
 	}
 	return err
 }
@@ -49,9 +49,9 @@ func isCorruptIndex(err error) bool {
 }
 
 // noteDamage makes the next Open check the whole index if a batch or a checkpoint failed because of corruption.
-func (s *Store) noteDamage(err error) error {
-	if isCorruptIndex(err) && !isSuspect(s.dir) {
-		return errors.Join(err, noteSuspect(s.dir, err))
+func (e *env) noteDamage(err error) error {
+	if isCorruptIndex(err) && !isSuspect(e.dir) {
+		return errors.Join(err, noteSuspect(e.dir, err))
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// Another process can fill the disk at any moment, so the index preallocates space past its last page (reserveIndex).
+// Another process can fill the disk at any moment, so the index preallocates space past its last page (see reserve).
 // When that reserve runs low, the store reports itself full, which stops client writes and leaves the rest of the
 // reserve for deleting objects. If even a small commit does not fit, the checkpoint waits for space (commitSome) while
 // the changed rows stay in memory and in the journal.
@@ -28,17 +28,17 @@ func hasNoSpace(err error) bool { return diskspace.IsRejectedCommit(err) }
 
 // commitSome commits the longest prefix of rows that fits on the disk. If nothing fits, it waits for space, and returns
 // the write error if the store is closed in the meantime.
-func (s *Store) commitSome(rows []row) (n int, err error) {
+func (x *indexDB) commitSome(rows []row) (n int, err error) {
 	for n = len(rows); ; {
-		switch err := s.commitRows(rows[:n]); {
+		switch err := x.commitRows(rows[:n]); {
 		case err == nil:
-			s.indexFull.Store(false)
+			x.full.Store(false)
 			return n, nil
 		case !hasNoSpace(err):
 			return 0, err
 		case n > fewestRows:
 			n = max(fewestRows, n/4)
-		case !s.awaitSpace():
+		case !x.awaitSpace():
 			return 0, err
 		}
 	}
@@ -46,9 +46,9 @@ func (s *Store) commitSome(rows []row) (n int, err error) {
 
 // writeHeldBlocks writes the blocks that were kept in memory because the disk was full. Like commitSome, it waits for
 // space if necessary.
-func (s *Store) writeHeldBlocks() error {
+func (x *indexDB) writeHeldBlocks() error {
 	for {
-		if err := s.blocks.writeHeld(); !hasNoSpace(err) || !s.awaitSpace() {
+		if err := x.blocks.writeHeld(); !hasNoSpace(err) || !x.awaitSpace() {
 			return err
 		}
 	}
@@ -56,56 +56,47 @@ func (s *Store) writeHeldBlocks() error {
 
 // awaitSpace pauses a checkpoint whose write failed because the disk is full. It reports false if the store is being
 // closed.
-func (s *Store) awaitSpace() bool {
-	s.indexFull.Store(true)
+func (x *indexDB) awaitSpace() bool {
+	x.full.Store(true)
 	select {
-	case s.indexWaits <- struct{}{}:
+	case x.waits <- struct{}{}:
 	default:
 	}
 	select {
-	case <-time.After(min(spacePause, s.cfg.fullPause)):
+	case <-time.After(min(spacePause, x.cfg.fullPause)):
 		return true
-	case <-s.committerEnded:
+	case <-x.committerEnded:
 		return false
 	}
 }
 
-// indexReserve returns how many bytes should be preallocated past the index's last page. It returns 0 while format 1
-// objects remain, because their migration needs the disk space and eventually frees more than it uses.
-func (s *Store) indexReserve() uint64 {
-	if s.chunked > 0 && !s.allMoved.Load() {
-		return 0
-	}
-	return max(leastReserved, min(mostReserved, s.size.Load()/reserveShare))
-}
-
 // findReserve measures the space preallocated past the index's last page when the store opens, and reserves more if
 // necessary. It underestimates if the file has holes.
-func (s *Store) findReserve(end int64) {
-	if info, err := s.indexFile.Stat(); err == nil {
-		s.indexOwned = min(info.Size(), int64(allocated(info)))
+func (x *indexDB) findReserve(end int64) {
+	if info, err := x.file.Stat(); err == nil {
+		x.owned = min(info.Size(), int64(allocated(info)))
 	}
-	s.reserveIndex(end)
+	x.reserve(end)
 }
 
-// reserveIndex preallocates space for more pages in an index that is currently end bytes long. It takes at most half of
+// reserve preallocates space for more pages in an index that is currently end bytes long. It takes at most half of
 // the free space.
-func (s *Store) reserveIndex(end int64) {
-	s.indexOwned = max(s.indexOwned, end)
-	want, have := s.indexReserve(), uint64(s.indexOwned-end)
+func (x *indexDB) reserve(end int64) {
+	x.owned = max(x.owned, end)
+	want, have := x.wantedReserve(), uint64(x.owned-end)
 	if have < want/2 {
-		free, err := s.cfg.freeSpace(s.dir)
+		free, err := x.cfg.freeSpace(x.dir)
 		if err != nil {
 			return
 		}
 		more := min(want-have, free/2) &^ (store.BlockSize - 1)
-		if more > 0 && preallocate(s.db.Path(), s.indexOwned, int64(more)) == nil {
-			s.indexOwned += int64(more)
+		if more > 0 && preallocate(x.db.Path(), x.owned, int64(more)) == nil {
+			x.owned += int64(more)
 			have += more
 		}
-		s.indexLow.Store(have < want/2 && free < want)
+		x.low.Store(have < want/2 && free < want)
 	}
-	s.indexSpare.Store(have)
+	x.spare.Store(have)
 }
 
 // preallocate preallocates a range of a file that holds no data.
@@ -116,4 +107,31 @@ func preallocate(name string, off, n int64) error {
 	}
 	defer f.Close()
 	return blockio.Preallocate(f, off, n)
+}
+
+// noteSize refreshes the cached index sizes that measure uses. It must not be called during a checkpoint.
+func (x *indexDB) noteSize() {
+	x.bytes.Store(x.usedBytes())
+	if info, err := x.file.Stat(); err == nil {
+		x.disk = allocated(info)
+	}
+}
+
+// usedBytes returns the space used by the index, excluding its reserve, free pages and holes. It must not be called
+// during a checkpoint.
+func (x *indexDB) usedBytes() uint64 {
+	info, err := x.file.Stat()
+	if err != nil {
+		return x.bytes.Load()
+	}
+	size := allocated(info)
+	size -= min(size, x.spare.Load())
+	inTree := uint64(x.views.current().index.Bytes())
+	return min(size, inTree-min(inTree, x.freeBytes()))
+}
+
+// freeBytes returns the size of the index's free pages. It must not be called during a checkpoint.
+func (x *indexDB) freeBytes() uint64 {
+	st := x.db.Stats()
+	return uint64(st.FreePageN+st.PendingPageN) * uint64(x.db.Info().PageSize)
 }

@@ -60,11 +60,11 @@ func (f *Folder) Inspect() (*Inspection, error) {
 		Moved: f.moved(), Files: files, Pending: f.pending, PGs: []PGSize{},
 	}
 	if s := f.store; s != nil {
-		in.Old = s.chunked
-		if s.journal != nil {
-			in.Stops, in.Unclean = s.countStops()
+		in.Old = s.migration.chunked
+		if s.wal.journal != nil {
+			in.Stops, in.Unclean = s.wal.countStops()
 		}
-		f.problem(s.look(func(r *reader) error {
+		f.problem(s.views.look(func(r *reader) error {
 			in.Own = 0
 			c := r.cursor(bucketObjects)
 			end := objectBound(store.Key{Pool: 1})
@@ -73,7 +73,7 @@ func (f *Folder) Inspect() (*Inspection, error) {
 			}
 			return c.err()
 		}))
-		in.PGs = sizesOf(s.pgs)
+		in.PGs = sizesOf(s.committer.pgs)
 	}
 	in.Problems = append([]string{}, f.problems...)
 	return in, nil
@@ -159,7 +159,7 @@ func (f *Folder) Objects(pool osdmap.PoolID, name string) (found []ObjectRecord,
 	if f.store == nil {
 		return nil, fmt.Errorf("directory %s: %s cannot be read: zeph-osd store inspect shows why", f.dir, dbName)
 	}
-	err = f.store.look(func(r *reader) error {
+	err = f.store.views.look(func(r *reader) error {
 		found = nil
 		// Scan all objects, because computing the name's hash would require pool settings that are not available
 		// offline.
@@ -178,7 +178,7 @@ func (f *Folder) Objects(pool osdmap.PoolID, name string) (found []ObjectRecord,
 			if err != nil {
 				return err
 			}
-			if p := f.store.pgs.owner(key, func(id osdmap.PGID) *pgRecord { return f.store.pgs.all[id] }); p != nil {
+			if p := f.store.committer.pgs.owner(key, func(id osdmap.PGID) *pgRecord { return f.store.committer.pgs.all[id] }); p != nil {
 				record.PG = p.state.Span.PG.String()
 			}
 			found = append(found, record)

@@ -153,7 +153,7 @@ func (w *keptWrite) savedOmap(v *view) (rows []row, err error) {
 
 // Kept lists the kept writes of a PG, oldest first.
 func (s *Store) Kept(id osdmap.PGID) (list []store.KeptWrite, err error) {
-	err = s.look(func(r *reader) error {
+	err = s.views.look(func(r *reader) error {
 		list = nil
 		p, err := r.findPG(id)
 		if err != nil {

@@ -19,26 +19,26 @@ func markAll(s *Store) (seals map[osdmap.PGID]uint64, err error) {
 		if err := scan(); err != nil {
 			return nil, err
 		}
-		m.claims = claims{counted: &s.sharing.kept}
+		m.claims = claims{counted: &s.committer.sharing.kept}
 	}
 	return m.seals, nil
 }
 
 func (m *marker) owner(k store.Key) *pgRecord {
-	return m.s.pgs.owner(k, func(id osdmap.PGID) *pgRecord { return m.s.pgs.all[id] })
+	return m.s.committer.pgs.owner(k, func(id osdmap.PGID) *pgRecord { return m.s.committer.pgs.all[id] })
 }
 
 // markKept loads the kept writes. It ignores any that belong to no PG, because they can never be undone.
 func (m *marker) markKept() error {
 	s := m.s
-	kept, _, err := readKept(s.shown, keptPrefix, nil)
+	kept, _, err := readKept(s.views.shown, keptPrefix, nil)
 	for _, w := range kept {
 		p := m.owner(w.Key)
 		if p == nil {
 			continue
 		}
-		s.sharing.note(w.Key)
-		s.sharing.kept.add(p.state.Span.PG, w)
+		s.committer.sharing.note(w.Key)
+		s.committer.sharing.kept.add(p.state.Span.PG, w)
 		for n, g := range w.groups {
 			m.mark(m.claims.first(w.Key, n, g))
 		}
@@ -49,10 +49,10 @@ func (m *marker) markKept() error {
 // markObjects marks the blocks that object records refer to.
 func (m *marker) markObjects() error {
 	s := m.s
-	c := s.shown.cursor(bucketObjects)
+	c := s.views.shown.cursor(bucketObjects)
 	for k, v := c.seek(nil); k != nil; k, v = c.next() {
 		if key, _, err := splitObject(k); err == nil && key.Pool > 0 {
-			s.sharing.note(key)
+			s.committer.sharing.note(key)
 			if p := m.owner(key); p != nil {
 				m.seals[p.state.Span.PG] += sealOf(v)
 			}
@@ -61,7 +61,8 @@ func (m *marker) markObjects() error {
 		if err != nil {
 			s.releaser.corrupt = true
 		} else if version == chunkedRecord {
-			s.chunked++
+			s.migration.chunked++
+			s.migrating.Store(true)
 		} else if r, err := decodeRecord(version, payload); err == nil {
 			m.markGroup(k, &r.blocks)
 		} else {
@@ -72,7 +73,7 @@ func (m *marker) markObjects() error {
 }
 
 func (m *marker) markGroups() error {
-	c := m.s.shown.cursor(bucketBlocks)
+	c := m.s.views.shown.cursor(bucketBlocks)
 	for k, v := c.seek(nil); k != nil; k, v = c.next() {
 		var g blockGroup
 		if payload, err := unsealed(bucketBlocks, k, v); err == nil && g.decode(payload) == nil {
@@ -86,7 +87,7 @@ func (m *marker) markGroups() error {
 
 // markGroup marks the blocks of the group that is stored under a key of bucketObjects or bucketBlocks.
 func (m *marker) markGroup(row []byte, g *blockGroup) {
-	if m.s.super.format != format { // in the base format nothing shares blocks, so the key need not be parsed
+	if m.s.committer.super.format != format { // in the base format nothing shares blocks, so the key need not be parsed
 		if key, n, err := splitGroup(row); err == nil {
 			g = m.claims.first(key, n, g)
 		}

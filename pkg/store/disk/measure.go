@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"sync/atomic"
 	"time"
 
 	"zeph/pkg/store"
@@ -16,44 +17,57 @@ const (
 // the headroom is left.
 const headroom = 32 << 20
 
+// capacity tracks how much space the store uses and how much it may use. Only the committer uses the non-atomic fields.
+type capacity struct {
+	*env
+	index *indexDB
+
+	size, used atomic.Uint64 // see store.Stats
+	diskLow    atomic.Bool   // the disk is nearly full, and even overwrites need free space (see headroom)
+	measuredAt atomic.Int64  // when free space was last measured, in ns since start; 0 if never
+	free       uint64        // free disk space as of measuredAt, in bytes
+	overQuota  bool
+	probedAt   time.Time // when overQuota was last checked; zero if never
+}
+
 // measure updates the store's used space and capacity.
-func (s *Store) measure() {
-	used, waiting := s.blocks.counts()
-	total := used*store.BlockSize + s.indexBytes.Load()
-	s.used.Store(total)
-	if size := s.cfg.Size; size > 0 {
-		size -= min(size, s.indexDisk+min(size/keptShare, mostKept))
-		s.blocks.setLimit(max(1, size/store.BlockSize))
+func (c *capacity) measure() {
+	used, waiting := c.blocks.counts()
+	total := used*store.BlockSize + c.index.bytes.Load()
+	c.used.Store(total)
+	if size := c.cfg.Size; size > 0 {
+		size -= min(size, c.index.disk+min(size/keptShare, mostKept))
+		c.blocks.setLimit(max(1, size/store.BlockSize))
 	}
-	if at := s.measuredAt.Load(); at > 0 && s.sinceStart()-at < int64(measureEvery) {
+	if at := c.measuredAt.Load(); at > 0 && c.sinceStart()-at < int64(measureEvery) {
 		return
 	}
-	s.measuredAt.Store(s.sinceStart())
-	free, err := s.cfg.freeSpace(s.dir)
+	c.measuredAt.Store(c.sinceStart())
+	free, err := c.cfg.freeSpace(c.dir)
 	if err != nil {
-		s.size.CompareAndSwap(0, s.cfg.Size)
+		c.size.CompareAndSwap(0, c.cfg.Size)
 		return // keep the previously measured capacity
 	}
-	if s.isOverQuota(free) {
+	if c.isOverQuota(free) {
 		free = 0
 	}
-	s.free = free
+	c.free = free
 	var margin uint64
-	if !s.blocks.ownsSpace {
+	if !c.blocks.ownsSpace {
 		margin = headroom
 	}
-	s.diskLow.Store(free < margin/2)
+	c.diskLow.Store(free < margin/2)
 	free -= min(free, margin)
-	backed := s.blocks.backedBlocks()
+	backed := c.blocks.backedBlocks()
 	reserved := backed - min(backed, used+waiting) // free blocks within the block file
 	most := total + free + (reserved+waiting)*store.BlockSize
 	keep := min(most/keptShare, mostKept)
-	s.blocks.setKeep((margin + keep - min(keep, s.indexSpare.Load())) / store.BlockSize)
-	if s.cfg.Size > 0 {
+	c.blocks.setKeep((margin + keep - min(keep, c.index.spare.Load())) / store.BlockSize)
+	if c.cfg.Size > 0 {
 		// the capacity is the configured size, or less if the disk has too little free space
-		most = min(most, s.cfg.Size)
+		most = min(most, c.cfg.Size)
 	}
-	s.size.Store(max(1, most)) // at least 1, because 0 would mean no limit
+	c.size.Store(max(1, most)) // at least 1, because 0 would mean no limit
 }
 
 // The block file must leave part of the disk free for the index and the journal, because otherwise a full store could
@@ -63,31 +77,16 @@ const (
 	mostKept  = 256 << 20 // upper bound, in bytes
 )
 
-// noteIndexSize refreshes the cached index sizes that measure uses. It must not be called during a checkpoint.
-func (s *Store) noteIndexSize() {
-	s.indexBytes.Store(s.measureIndex())
-	if info, err := s.indexFile.Stat(); err == nil {
-		s.indexDisk = allocated(info)
-	}
+// space returns the store's capacity and usage.
+func (c *capacity) space() store.Stats {
+	return store.Stats{Size: c.size.Load(), Used: c.used.Load()}
 }
 
-// measureIndex returns the space used by the index, excluding its reserve, free pages and holes. It must not be called
-// during a checkpoint.
-func (s *Store) measureIndex() uint64 {
-	info, err := s.indexFile.Stat()
-	if err != nil {
-		return s.indexBytes.Load()
+// indexReserve returns how many bytes should be preallocated past the index's last page. It returns 0 while format 1
+// objects remain, because their migration needs the disk space and eventually frees more than it uses.
+func (c *capacity) indexReserve() uint64 {
+	if c.migrating.Load() {
+		return 0
 	}
-	size := allocated(info)
-	size -= min(size, s.indexSpare.Load())
-	s.mu.Lock()
-	inTree := uint64(s.shown.index.Bytes())
-	s.mu.Unlock()
-	return min(size, inTree-min(inTree, s.freeIndexBytes()))
-}
-
-// freeIndexBytes returns the size of the index's free pages. It must not be called during a checkpoint.
-func (s *Store) freeIndexBytes() uint64 {
-	st := s.db.Stats()
-	return uint64(st.FreePageN+st.PendingPageN) * uint64(s.db.Info().PageSize)
+	return max(leastReserved, min(mostReserved, c.size.Load()/reserveShare))
 }

@@ -9,6 +9,7 @@ import (
 
 // meter counts the committer's work for Stats. Any goroutine may read it.
 type meter struct {
+	txns        atomic.Uint64
 	batches     atomic.Uint64
 	syncing     atomic.Int64 // total time spent making batches durable, in nanoseconds
 	longest     atomic.Int64 // longest time spent on one batch

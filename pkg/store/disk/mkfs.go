@@ -102,8 +102,8 @@ func makeFiles(dir string, cfg Config) error {
 	if err := journal.Create(name, cfg.journal(0)); err != nil {
 		return fmt.Errorf("create the journal: %w", err)
 	}
-	blocks, err := openBlocks(dir, cfg)
-	if err != nil {
+	blocks := new(blockFile)
+	if err := blocks.open(dir, cfg); err != nil {
 		return err
 	}
 	return errors.Join(blocks.Close(), durable.SyncDir(dir))

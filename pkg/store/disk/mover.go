@@ -7,15 +7,33 @@ import (
 	"zeph/pkg/store"
 )
 
-// moveChunked migrates the data of format 1 objects to the block file, one object at a time. Each move is an ordinary
+// migration converts the objects of format 1 in the background.
+type migration struct {
+	*env
+	views *views
+	queue *queue
+
+	chunked uint64        // number of format 1 objects found by Open
+	ended   chan struct{} // closed when the migration stops; nil if it was never started
+}
+
+func (m *migration) start() {
+	m.ended = make(chan struct{})
+	go func() {
+		defer close(m.ended)
+		m.run()
+	}()
+}
+
+// run migrates the data of format 1 objects to the block file, one object at a time. Each move is an ordinary
 // transaction, so a crash leaves every object intact. It returns when all objects are migrated or the store is closed;
 // an unfinished migration resumes after the next Open.
-func (s *Store) moveChunked() {
+func (m *migration) run() {
 	for from, refused := []byte(nil), false; ; {
-		k, next, err := s.nextChunked(from)
+		k, next, err := m.nextChunked(from)
 		if err != nil || next == nil && !refused {
-			s.allMoved.Store(err == nil)
-			s.wakeCommitter() // so that the committer reclaims the space of the last objects migrated
+			m.migrating.Store(err != nil)
+			m.wakeCommitter() // so that the committer reclaims the space of the last objects migrated
 			return
 		}
 		from = next
@@ -23,28 +41,28 @@ func (s *Store) moveChunked() {
 			refused = false // rescan for objects that were skipped while the store was full
 			continue
 		}
-		began, before := time.Now(), s.txns.Load()
+		began, before := time.Now(), m.meter.txns.Load()
 		pause := time.Duration(0)
-		switch err := s.move(k); {
+		switch err := m.move(k); {
 		case errors.Is(err, store.ErrFull):
-			refused, pause = true, s.cfg.fullPause
+			refused, pause = true, m.cfg.fullPause
 		case err != nil:
 			return
 		// other transactions are running, so pause to limit the migration to 1/4 of the time
-		case s.txns.Load() > before+1:
+		case m.meter.txns.Load() > before+1:
 			pause = 3 * time.Since(began)
 		}
 		select {
 		case <-time.After(pause):
-		case <-s.committerEnded:
+		case <-m.committerEnded:
 			return
 		}
 	}
 }
 
 // nextChunked returns the next format 1 object and the position after it.
-func (s *Store) nextChunked(from []byte) (k store.Key, next []byte, err error) {
-	err = s.look(func(r *reader) error {
+func (m *migration) nextChunked(from []byte) (k store.Key, next []byte, err error) {
+	err = m.views.look(func(r *reader) error {
 		c := r.cursor(bucketObjects)
 		for row, value := c.seek(from); row != nil; row, value = c.next() {
 			version, _, err := unsealedAs(bucketObjects, row, value)
@@ -63,11 +81,11 @@ func (s *Store) nextChunked(from []byte) (k store.Key, next []byte, err error) {
 
 // move converts an object from format 1 by submitting a transaction that leaves its content unchanged. It is a no-op if
 // the object has been removed in the meantime.
-func (s *Store) move(k store.Key) error {
+func (m *migration) move(k store.Key) error {
 	t, outcome := new(store.Txn), make(chan error, 1)
 	t.Zero(k, 0, 0)
 	for {
-		err := s.submit(t, func(err error) { outcome <- err }, true)
+		err := m.queue.submit(t, func(err error) { outcome <- err }, true)
 		if err == nil {
 			return <-outcome
 		}
@@ -76,7 +94,7 @@ func (s *Store) move(k store.Key) error {
 		}
 		select {
 		case <-time.After(100 * time.Millisecond):
-		case <-s.committerEnded:
+		case <-m.committerEnded:
 			return err
 		}
 	}

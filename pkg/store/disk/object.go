@@ -150,9 +150,9 @@ func (b *batch) remove(o *object) error {
 			return err
 		}
 	}
-	b.s.releaser.deleted += row{key: o.row}.bytes()
+	b.c.checkpoints.deleted += row{key: o.row}.bytes()
 	for _, a := range o.record.attrs {
-		b.s.releaser.deleted += len(a.Name) + len(a.Value)
+		b.c.checkpoints.deleted += len(a.Name) + len(a.Value)
 	}
 	b.changeOmap(o, omapChange{cleared: true})
 	o.there, o.broken, o.lost, o.dirty = false, false, false, true

@@ -22,37 +22,39 @@ type omapChange struct {
 }
 
 // OmapBytes returns the total length of the keys and values in an object's omap.
-func (s *Store) OmapBytes(k store.Key) (uint64, error) {
-	s.mu.Lock()
-	size := s.omapSizes[k]
-	if size != nil && size.measured && s.dead == nil {
-		defer s.mu.Unlock()
+func (s *Store) OmapBytes(k store.Key) (uint64, error) { return s.views.omapBytes(k) }
+
+func (vs *views) omapBytes(k store.Key) (uint64, error) {
+	vs.mu.Lock()
+	size := vs.omapSizes[k]
+	if size != nil && size.measured && vs.alive() == nil {
+		defer vs.mu.Unlock()
 		return uint64(max(0, size.bytes)), nil
 	}
-	v, err := s.acquireLocked()
+	v, err := vs.acquireLocked()
 	first := size == nil && err == nil
 	// Register the size entry and acquire the view in the same critical section, so that the entry accumulates exactly
 	// the changes that the view does not include.
 	if first {
 		size = new(omapSize)
-		if s.omapSizes == nil {
-			s.omapSizes = make(map[store.Key]*omapSize)
+		if vs.omapSizes == nil {
+			vs.omapSizes = make(map[store.Key]*omapSize)
 		}
-		s.omapSizes[k] = size
+		vs.omapSizes[k] = size
 	}
-	s.mu.Unlock()
+	vs.mu.Unlock()
 	if err != nil {
 		return 0, err
 	}
-	defer s.release(v)
+	defer vs.release(v)
 
 	rows, bytes, err := (&reader{view: v}).measureOmap(k)
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if first && s.omapSizes[k] == size {
+	vs.mu.Lock()
+	defer vs.mu.Unlock()
+	if first && vs.omapSizes[k] == size {
 		if size.bytes, size.measured = size.bytes+bytes, true; err != nil || rows <= smallOmap {
-			delete(s.omapSizes, k)
+			delete(vs.omapSizes, k)
 		}
 	}
 	return uint64(bytes), err
@@ -87,11 +89,11 @@ func (b *batch) changeOmap(o *object, c omapChange) {
 	} else if info.Shard != 0 {
 		info.OmapBytes = uint64(max(0, int64(info.OmapBytes)+c.bytes))
 	}
-	if b.s.omapChanges == nil {
-		b.s.omapChanges = make(map[store.Key]omapChange)
+	if b.c.views.omapChanges == nil {
+		b.c.views.omapChanges = make(map[store.Key]omapChange)
 	}
-	earlier := b.s.omapChanges[o.key]
-	b.s.omapChanges[o.key] = omapChange{earlier.bytes + c.bytes, earlier.cleared || c.cleared}
+	earlier := b.c.views.omapChanges[o.key]
+	b.c.views.omapChanges[o.key] = omapChange{earlier.bytes + c.bytes, earlier.cleared || c.cleared}
 }
 
 // setShard sets an object's shard number. When the object becomes a shard, it measures the omap.
@@ -109,13 +111,13 @@ func (o *object) setShard(v *view, shard uint8) (err error) {
 }
 
 // showOmapChanges applies the recorded changes to the known sizes when their batch becomes visible. mu must be held.
-func (s *Store) showOmapChanges() {
-	for k, c := range s.omapChanges {
+func (vs *views) showOmapChanges() {
+	for k, c := range vs.omapChanges {
 		if c.cleared {
-			delete(s.omapSizes, k)
-		} else if size := s.omapSizes[k]; size != nil {
+			delete(vs.omapSizes, k)
+		} else if size := vs.omapSizes[k]; size != nil {
 			size.bytes += c.bytes
 		}
 	}
-	s.omapChanges = nil
+	vs.omapChanges = nil
 }

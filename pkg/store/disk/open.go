@@ -1,19 +1,12 @@
 package disk
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
-
-	"go.etcd.io/bbolt"
 
 	"zeph/pkg/blockio"
-	"zeph/pkg/boltmeta"
-	"zeph/pkg/durable"
 )
 
 // open opens the store's files. If it hits a corrupt page that the initial check of a large index skipped, it repairs
@@ -38,12 +31,8 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 	if err := id.check(cfg.Want); err != nil {
 		return nil, fmt.Errorf("directory %s: %w", dir, err)
 	}
-	s := &Store{
-		id: id, cfg: cfg, dir: dir, start: time.Now(), working: newTable(),
-		committerEnded: make(chan struct{}), wake: make(chan struct{}, 1),
-		indexWaits: make(chan struct{}, 1), super: superFile{dir, id, found},
-	}
-	if err := s.openIndex(isOld); err != nil {
+	s := newStore(dir, id, found, cfg)
+	if err := s.index.open(isOld); err != nil {
 		return nil, fmt.Errorf("directory %s: open %s: %w", dir, dbName, explainMap(err))
 	}
 	err = s.openData(isOld)
@@ -51,7 +40,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 		err = s.readAll()
 	}
 	if err == nil && !cfg.acceptLoss {
-		err = s.markOpen()
+		err = s.wal.markOpen()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", dir, errors.Join(err, s.closeOpened()))
@@ -61,129 +50,14 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 
 // closeOpened closes the files of a store that could not be opened completely.
 func (s *Store) closeOpened() error {
-	err := errors.Join(s.shown.index.Close(), s.indexFiles.close(), s.state.close())
-	if s.journal != nil {
-		err = errors.Join(err, s.journal.Close())
+	err := errors.Join(s.views.shown.index.Close(), s.index.indexFiles.close(), s.wal.state.close())
+	if s.wal.journal != nil {
+		err = errors.Join(err, s.wal.journal.Close())
 	}
-	if s.blocks != nil {
+	if s.blocks.File != nil {
 		err = errors.Join(err, s.blocks.Close())
 	}
 	return err
-}
-
-func (s *Store) openIndex(isOld bool) (err error) {
-	name := filepath.Join(s.dir, dbName)
-	info, err := os.Stat(name)
-	if err != nil {
-		return err // fail here, because bbolt would silently create a missing file
-	}
-	if err := os.Remove(name + durable.Suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err // could not remove the temporary file left by an interrupted Compact or rebuild
-	}
-	if err := blockio.DropCache(name); err != nil {
-		return err
-	}
-	if err := s.checkFile(name); err != nil {
-		return err
-	}
-	if isOld { // release bbolt's free pages, since the new files may need the space
-		if _, err := boltmeta.PunchFree(name); err != nil {
-			return err
-		}
-	}
-	if s.indexFiles, err = openIndexFiles(name, info.Size(), s.cfg); err != nil {
-		return err
-	}
-	if isOld {
-		s.cfg.committing(name)
-		err = boltmeta.Update(s.db, makeBuckets)
-		s.cfg.committed(name)
-		if err != nil {
-			return errors.Join(err, s.indexFiles.close())
-		}
-	}
-	newest, err := openIndexCommit(s.db, s.indexFile)
-	if err == nil {
-		s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
-		if err = s.checkSelf(); err != nil {
-			err = errors.Join(err, newest.Close())
-		}
-	}
-	if err != nil {
-		return errors.Join(err, s.indexFiles.close())
-	}
-	return nil
-}
-
-// indexFiles holds the handles of an open index.
-type indexFiles struct {
-	db        *bbolt.DB
-	paths     *boltmeta.Paths
-	indexFile *os.File // for reads
-}
-
-// openIndexFiles opens an index of the given size in bytes.
-func openIndexFiles(name string, size int64, cfg Config) (f indexFiles, err error) {
-	space := cmp.Or(cfg.mapBytes, mapSize(size, addressLimit()))
-	f.db, err = boltmeta.Open(name, fileMode, bbolt.Options{
-		Timeout:         time.Second, // the directory is already locked, so this should never wait
-		FreelistType:    bbolt.FreelistMapType,
-		InitialMmapSize: space,
-		MaxSize:         space,
-		OpenFile:        cfg.openFile,
-	})
-	if err != nil {
-		return f, err
-	}
-	if f.paths, err = boltmeta.OpenPaths(name, int(size)); err != nil {
-		return f, errors.Join(err, guard(f.db.Close))
-	}
-	if f.indexFile, err = os.Open(name); err != nil {
-		return f, errors.Join(err, guard(f.db.Close), f.paths.Close())
-	}
-	return f, nil
-}
-
-// close waits for all readers and closes the handles. It does nothing if f is nil.
-func (f *indexFiles) close() error {
-	if f == nil {
-		return nil
-	}
-	return errors.Join(guard(f.db.Close), f.paths.Close(), f.indexFile.Close())
-}
-
-// checkSelf returns an error if the index belongs to another store or is missing a bucket.
-func (s *Store) checkSelf() error {
-	for _, name := range buckets {
-		if !s.shown.index.Has(name) {
-			return fmt.Errorf("bucket %s is missing", name)
-		}
-	}
-	got, err := s.storedIdentity()
-	if err != nil {
-		return err
-	}
-	if got != s.id {
-		return fmt.Errorf("it belongs to store %v, but the directory belongs to store %v: %w", got.Store, s.id.Store, ErrOtherStore)
-	}
-	return nil
-}
-
-// storedIdentity returns the identity in the index.
-func (s *Store) storedIdentity() (Identity, error) {
-	value, err := s.shown.get(bucketSelf, identityKey)
-	if err != nil {
-		return Identity{}, err
-	}
-	text, err := unsealed(bucketSelf, identityKey, value)
-	if err != nil {
-		return Identity{}, fmt.Errorf("identity: %w", err)
-	}
-	id, _, err := parseSuper(string(text))
-	if err != nil {
-		return Identity{}, fmt.Errorf("identity: %w", err)
-	}
-	return id, nil
 }
 
 // openData opens the journal and the block file, and replays the batches that are not in the index yet. For a format 1
@@ -193,23 +67,21 @@ func (s *Store) openData(isOld bool) error {
 		if err := makeFiles(s.dir, s.cfg); err != nil {
 			return err
 		}
-		if err := errors.Join(s.super.raise(format, &s.cfg)); err != nil {
+		if err := errors.Join(s.committer.super.raise(format, &s.cfg)); err != nil {
 			return err
 		}
 	}
 	name := filepath.Join(s.dir, blockName)
 	if _, err := os.Stat(name); err != nil {
-		return err // fail here, because openBlocks would silently create a missing file
+		return err // fail here, because blockFile.open would silently create a missing file
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err
 	}
-	var err error
-	if s.blocks, err = openBlocks(s.dir, s.cfg); err != nil {
+	if err := s.blocks.open(s.dir, s.cfg); err != nil {
 		return err
 	}
-	s.stager.blocks, s.stager.done = s.blocks, s.wakeCommitter
-	return s.openJournal(false, s.replay)
+	return s.wal.open(false, s.committer.replay)
 }
 
 // readAll reads the records of all objects to determine which blocks are in use.
@@ -233,37 +105,37 @@ func (s *Store) readAll() (err error) {
 	if err := s.blocks.findHoles(); err != nil {
 		return err
 	}
-	s.releaser.replayed = !s.working.isEmpty()
-	s.noteIndexSize()
-	s.measure() // measure first, because the size of the index's reserve depends on the store's size
-	s.findReserve(s.shown.index.Bytes())
-	s.noteIndexSize()
-	s.measure()
+	s.checkpoints.replayed = !s.views.working.isEmpty()
+	s.index.noteSize()
+	s.capacity.measure() // measure first, because the size of the index's reserve depends on the store's size
+	s.index.findReserve(s.views.shown.index.Bytes())
+	s.index.noteSize()
+	s.capacity.measure()
 	return nil
 }
 
 func (s *Store) readRecords() (err error) {
-	s.shown.recent = s.working.snapshot()
-	if s.tombstones, err = loadTombstones(s.shown); err != nil {
+	s.views.shown.recent = s.views.working.snapshot()
+	if s.views.tombstones, err = loadTombstones(s.views.shown); err != nil {
 		return err
 	}
-	s.shown.tombstones = s.tombstones.copy()
-	if s.pgs, err = loadPGs(s.shown); err != nil {
+	s.views.shown.tombstones = s.views.tombstones.copy()
+	if s.committer.pgs, err = loadPGs(s.views.shown); err != nil {
 		return err
 	}
 	counted, err := markAll(s)
 	if err != nil {
 		return err
 	}
-	s.blocks.holdBack(s.replayed) // another replay would overwrite them
-	s.replayed = nil
-	for id, p := range s.pgs.all {
+	s.blocks.holdBack(s.committer.replayed) // another replay would overwrite them
+	s.committer.replayed = nil
+	for id, p := range s.committer.pgs.all {
 		switch {
 		case p.broken:
 		case !p.counts:
 			p.seals, p.counts = counted[id], true
 		case p.seals != counted[id]:
-			s.lostWrites.Store(id, true)
+			s.committer.lostWrites.Store(id, true)
 			s.damaged.Add(1)
 		}
 	}

@@ -40,7 +40,7 @@ func TestOtherProgramFillsDisk(t *testing.T) {
 		for i := range objects / 2 {
 			do(t, s, func(t *store.Txn) { t.Remove(key(i)) })
 		}
-		for !s.indexFull.Load() {
+		for !s.index.full.Load() {
 			do(t, s, entry)
 		}
 		late := uint64(0)
@@ -92,12 +92,12 @@ func TestRestartOnFullDisk(t *testing.T) {
 		do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 		smalldisk.Fill(t, filepath.Join(dir, "other"))
 		last := uint64(0)
-		for !s.indexFull.Load() {
+		for !s.index.full.Load() {
 			last++
 			do(t, s, func(t *store.Txn) {
 				t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: last}, Entry: noise(2000, last)})
 			})
-			for s.Stats().Checkpointing && !s.indexFull.Load() {
+			for s.Stats().Checkpointing && !s.index.full.Load() {
 				// Wait for the checkpoint to finish or run out of space. Otherwise the next write might wait for the
 				// checkpoint, and so hang until disk space is freed.
 				time.Sleep(time.Millisecond)

@@ -51,7 +51,7 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 			return fmt.Errorf("move data: %w", err)
 		}
 	}
-	for _, w := range s.sharing.kept.all() {
+	for _, w := range s.committer.sharing.kept.all() {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -59,9 +59,9 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 			return fmt.Errorf("move data: %w", err)
 		}
 	}
-	b := s.newBatch()
-	err := s.checkpointNow(b)
-	if s.release(b.view); err != nil || s.releaser.replayed {
+	b := s.committer.newBatch()
+	err := s.checkpoints.runNow(b)
+	if s.views.release(b.view); err != nil || s.checkpoints.replayed {
 		return err
 	}
 	progress("truncate the file "+blockName, 0, 0)
@@ -73,8 +73,8 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 
 // commit moves a batch of objects, starting at a key. It returns the key to continue from, or nil when it is done.
 func (p *packer) commit(from []byte) (next []byte, err error) {
-	b := p.s.newBatch()
-	defer func() { p.s.release(b.view) }() // use a closure, because a checkpoint may replace b.view before this runs
+	b := p.s.committer.newBatch()
+	defer func() { p.s.views.release(b.view) }() // use a closure, because a checkpoint may replace b.view before this runs
 	c := b.view.cursor(bucketObjects)
 	k, _ := c.seek(from)
 	for limit := p.moved + packBlocks; k != nil && p.moved < limit && len(b.objects) < packObjects; k, _ = c.next() {
@@ -94,8 +94,8 @@ func (p *packer) commit(from []byte) (next []byte, err error) {
 
 // moveKept relocates the blocks of a kept write that lie past the new end of the file, in a batch of its own.
 func (p *packer) moveKept(w *keptWrite) error {
-	b := p.s.newBatch()
-	defer func() { p.s.release(b.view) }()
+	b := p.s.committer.newBatch()
+	defer func() { p.s.views.release(b.view) }()
 	for _, n := range w.numbers() {
 		if err := p.moveGroup(b, w.Key, n, w.groups[n]); errors.Is(err, errNoRoom) {
 			break
@@ -116,13 +116,13 @@ func (p *packer) persist(b *batch) (err error) {
 	}
 	clear(p.kept)
 	if err = b.flush(); err == nil {
-		err = p.s.persist(b)
+		err = p.s.committer.persist(b)
 	}
 	if err != nil {
 		_ = p.s.kill(err) // fatal, because the in-memory rows now include a batch that is not durable
 		return err
 	}
-	return p.s.checkpointIfDue()
+	return p.s.checkpoints.startIfDue()
 }
 
 // moveObject relocates an object's blocks that lie past the new end of the file.

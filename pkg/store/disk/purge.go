@@ -23,7 +23,7 @@ func (b *batch) deleteRange(bucket, from, to []byte) error {
 		return err
 	}
 	b.eager -= size
-	b.s.releaser.deleted += size
+	b.c.checkpoints.deleted += size
 	if more {
 		b.cover(tombstone{bucket[0], from, to})
 		return nil
@@ -40,7 +40,7 @@ func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, size int, err 
 	for k, value := c.seek(from); k != nil; k, value = c.next() {
 		size += len(k) + len(value)
 		if n++; n%1024 == 0 {
-			b.s.progress()
+			b.c.progress()
 		}
 	}
 	if err := c.err(); err != nil || n == 0 {
@@ -61,15 +61,15 @@ func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more
 
 // isPurgeDue reports whether a batch should purge rows even if it has no transactions. Purging pauses during a
 // checkpoint, so that it never causes writers to stall. It also pauses if it would use up the remaining disk space.
-func (s *Store) isPurgeDue() bool {
-	return !s.tombstones.isEmpty() && !s.diskLow.Load() && (s.running == nil || s.isClosing() && !s.indexFull.Load())
+func (c *committer) isPurgeDue() bool {
+	return !c.views.tombstones.isEmpty() && !c.capacity.diskLow.Load() && (c.checkpoints.running == nil || c.isClosing() && !c.index.full.Load())
 }
 
 // purgeBeforeClose briefly purges deleted rows, so that a clean shutdown rarely leaves tombstones behind. Release 0.2
 // rejects a store that has tombstones.
-func (s *Store) purgeBeforeClose() error {
-	for started := time.Now(); s.isPurgeDue() && time.Since(started) < s.cfg.closePurge; {
-		if _, err := s.commit(nil); err != nil {
+func (c *committer) purgeBeforeClose() error {
+	for started := time.Now(); c.isPurgeDue() && time.Since(started) < c.cfg.closePurge; {
+		if _, err := c.commit(nil); err != nil {
 			return err
 		}
 	}
@@ -81,10 +81,10 @@ func (s *Store) purgeBeforeClose() error {
 // journal.
 func (b *batch) purge(room int) error {
 	limit := b.bytes + len(b.changed)*rowOverhead
-	if b.s.isPurgeDue() {
+	if b.c.isPurgeDue() {
 		limit += purgeBytes
 	}
-	limit = min(limit, max(room, 1), b.s.cfg.mostPurged)
+	limit = min(limit, max(room, 1), b.c.cfg.mostPurged)
 	all := &view{recent: b.view.recent, frozen: b.view.frozen, index: b.view.index} // a view without tombstones
 	for limit > 0 {
 		t, ok := b.view.tombstones.from(0, nil)
@@ -104,9 +104,9 @@ func (b *batch) purge(room int) error {
 		} else {
 			b.dropTombstone(t)
 		}
-		b.s.releaser.deleted += size
+		b.c.checkpoints.deleted += size
 		if t.bucket == bucketOmap[0] {
-			b.s.purged += size
+			b.c.checkpoints.purged += size
 		}
 		limit -= size + row{key: t.to, value: t.from}.bytes()
 	}

@@ -21,12 +21,12 @@ const (
 // isOverQuota reports whether a disk quota keeps the store from growing. It probes when the store opens, and afterwards
 // only while the store is over quota. That is sufficient because a strict store (see Config.Strict) must be reopened
 // after a write hits the quota, and reopening probes again.
-func (s *Store) isOverQuota(free uint64) bool {
-	if s.cfg.Strict && (s.probedAt.IsZero() || s.overQuota && time.Since(s.probedAt) >= probeEvery) {
-		s.probedAt = time.Now()
-		s.overQuota = errors.Is(probe(filepath.Join(s.dir, probeName), min(probeBytes, int64(free/2))), syscall.EDQUOT)
+func (c *capacity) isOverQuota(free uint64) bool {
+	if c.cfg.Strict && (c.probedAt.IsZero() || c.overQuota && time.Since(c.probedAt) >= probeEvery) {
+		c.probedAt = time.Now()
+		c.overQuota = errors.Is(probe(filepath.Join(c.dir, probeName), min(probeBytes, int64(free/2))), syscall.EDQUOT)
 	}
-	return s.overQuota
+	return c.overQuota
 }
 
 func probe(name string, n int64) error {

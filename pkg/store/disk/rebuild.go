@@ -25,54 +25,54 @@ const (
 )
 
 // isRebuildDue reports whether the index should be replaced with a copy. It must not be called during a checkpoint.
-func (s *Store) isRebuildDue() bool {
-	used, free, reserve := s.indexBytes.Load(), s.freeIndexBytes(), s.indexReserve()
+func (x *indexDB) isRebuildDue(diskFree uint64) bool {
+	used, free, reserve := x.bytes.Load(), x.freeBytes(), x.wantedReserve()
 	isMigrating := reserve == 0
-	if isMigrating || s.retired != nil || used > mostRebuilt || time.Now().Before(s.rebuildAfter) {
+	if isMigrating || x.retired != nil || used > mostRebuilt || time.Now().Before(x.rebuildAfter) {
 		return false
 	}
-	hasRoom := s.free > 2*(used+reserve)+s.blocks.kept()*store.BlockSize
-	isOverSize := s.cfg.Size > 0 && s.indexDisk+s.blocks.backedBlocks()*store.BlockSize > s.cfg.Size
+	hasRoom := diskFree > 2*(used+reserve)+x.blocks.kept()*store.BlockSize
+	isOverSize := x.cfg.Size > 0 && x.disk+x.blocks.backedBlocks()*store.BlockSize > x.cfg.Size
 	return hasRoom && (free > reserve+2*used || isOverSize && free > reserve)
 }
 
-// rebuildIndex replaces the index with a copy that has no free pages. It runs as the last step of a checkpoint, so
+// rebuild replaces the index with a copy that has no free pages. It runs as the last step of a checkpoint, so
 // nothing else writes to the index. If the copy cannot be made, the store carries on with the old file.
-func (s *Store) rebuildIndex() error {
+func (x *indexDB) rebuild() error {
 	began := time.Now()
-	defer func() { s.rebuildAfter = time.Now().Add(rebuildPause * time.Since(began)) }()
-	name := s.db.Path()
-	owned, err := s.prepareIndex(name + durable.Suffix)
+	defer func() { x.rebuildAfter = time.Now().Add(rebuildPause * time.Since(began)) }()
+	name := x.db.Path()
+	owned, err := x.prepareCopy(name + durable.Suffix)
 	if err != nil {
-		_ = s.noteDamage(err)
+		_ = x.noteDamage(err)
 		_ = os.Remove(name + durable.Suffix) // if this fails, the next attempt or the next Open removes it
 		return nil
 	}
-	if err := s.cfg.ReplaceIndex(func() error { return durable.Rename(name+durable.Suffix, name) }); err != nil {
+	if err := x.cfg.ReplaceIndex(func() error { return durable.Rename(name+durable.Suffix, name) }); err != nil {
 		return err
 	}
-	s.cfg.committed(name)
-	files, err := openIndexFiles(name, owned, s.cfg)
+	x.cfg.committed(name)
+	files, err := openIndexFiles(name, owned, x.cfg)
 	if err != nil {
 		return explainMap(err)
 	}
-	old := s.indexFiles
-	s.indexFiles, s.retired, s.indexOwned = files, &old, owned
-	return s.renewIndex(false)
+	old := x.indexFiles
+	x.indexFiles, x.retired, x.owned = files, &old, owned
+	return x.renew(false)
 }
 
-// prepareIndex copies the latest committed state of the index to the path copied, and preallocates the index's reserve
+// prepareCopy copies the latest committed state of the index to the path copied, and preallocates the index's reserve
 // at the end of the copy. It returns the file offset at which the reserve ends.
-func (s *Store) prepareIndex(copied string) (owned int64, err error) {
-	v, err := s.acquire()
+func (x *indexDB) prepareCopy(copied string) (owned int64, err error) {
+	v, err := x.views.acquire()
 	if err != nil {
 		return 0, err
 	}
-	defer s.release(v)
+	defer x.views.release(v)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	err = s.copyIndex(ctx, &view{recent: newTable(), index: v.index}, copied, func(uint64) {
-		if s.keepAlive(); s.isClosing() {
+	err = x.copyView(ctx, &view{recent: newTable(), index: v.index}, copied, func(uint64) {
+		if x.keepAlive(); x.isClosing() {
 			cancel()
 		}
 	})
@@ -83,29 +83,29 @@ func (s *Store) prepareIndex(copied string) (owned int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	end, reserve := int64(pages.Pages)*int64(pages.PageSize), int64(s.indexReserve())
+	end, reserve := int64(pages.Pages)*int64(pages.PageSize), int64(x.wantedReserve())
 	if err = preallocate(copied, end, reserve); errors.Is(err, errors.ErrUnsupported) {
 		return end, nil
 	}
 	return end + reserve, err
 }
 
-// closeRetiredIndex closes the file that a rebuild has replaced, once its last reader has finished. This frees its
+// closeRetired closes the file that a rebuild has replaced, once its last reader has finished. This frees its
 // space. It must not be called during a checkpoint.
-func (s *Store) closeRetiredIndex() {
-	if s.retired != nil && s.retired.db.Stats().OpenTxN == 0 {
-		_ = s.retired.close() // nothing depends on this file any more
-		s.retired = nil
+func (x *indexDB) closeRetired() {
+	if x.retired != nil && x.retired.db.Stats().OpenTxN == 0 {
+		_ = x.retired.close() // nothing depends on this file any more
+		x.retired = nil
 	}
 }
 
-// copyIndex writes the rows of a view to a new, durable bbolt file, and verifies it. progress receives the number of
+// copyView writes the rows of a view to a new, durable bbolt file, and verifies it. progress receives the number of
 // bytes copied so far. After an error, the caller must remove the file.
-func (s *Store) copyIndex(ctx context.Context, v *view, copied string, progress func(done uint64)) error {
+func (x *indexDB) copyView(ctx context.Context, v *view, copied string, progress func(done uint64)) error {
 	if err := os.RemoveAll(copied); err != nil {
 		return err
 	}
-	info, err := s.indexFile.Stat()
+	info, err := x.file.Stat()
 	if err != nil {
 		return err
 	}

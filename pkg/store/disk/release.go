@@ -22,20 +22,20 @@ const (
 	shedPause = 4 // the pause after a time slice is this many times the slice's duration
 )
 
-// releaser is the committer's state for returning unused space to the file system.
+// releaser returns unused space to the file system. Only the committer uses it.
 type releaser struct {
+	*env
+	index       *indexDB
+	capacity    *capacity
+	checkpoints *checkpoints
+
 	due      time.Time               // when releaseIfDue next has work to do: measuring space usage or releasing blocks
 	reviewAt time.Time               // when to measure space usage next; see reviewSpace
 	history  [demandReviews]activity // activity totals at the most recent calls to reviewSpace, oldest first
 	demand   uint64                  // blocks allocated during the period that history covers
-	deleted  int                     // approximate bytes of rows deleted since the last checkpoint started
 	// address below which to look for more blocks to release; 0 if there is nothing to release
 	below uint64
 
-	// replayed is set until a checkpoint covers the batches that Open replayed. The blocks that those batches freed
-	// look unused to Open, but must not be returned to the file system yet: if the end of the journal is later lost,
-	// objects will refer to those blocks again.
-	replayed bool
 	// corrupt is set if Open found an unreadable object record. That object's blocks look free but still hold its data.
 	corrupt bool
 }
@@ -44,21 +44,21 @@ type releaser struct {
 type activity struct{ blocks, txns uint64 }
 
 // releaseIfDue reviews space usage or returns some excess blocks to the file system, if either is due.
-func (s *Store) releaseIfDue() {
-	r, began := &s.releaser, time.Now()
+func (r *releaser) releaseIfDue() {
+	began := time.Now()
 	if began.Before(r.due) {
 		return
 	}
-	s.committing.Lock()
-	defer s.committing.Unlock()
-	s.progress()
-	defer s.since.Store(0)
+	r.committing.Lock()
+	defer r.committing.Unlock()
+	r.progress()
+	defer r.since.Store(0)
 	if !began.Before(r.reviewAt) {
-		r.reviewAt = began.Add(s.cfg.reviewEvery)
-		s.reviewSpace()
+		r.reviewAt = began.Add(r.cfg.reviewEvery)
+		r.reviewSpace()
 	}
 	began = time.Now()
-	for s.shedSome() {
+	for r.shedSome() {
 		if took := time.Since(began); took >= shedSlice {
 			r.due = time.Now().Add(shedPause * took)
 			return
@@ -69,32 +69,30 @@ func (s *Store) releaseIfDue() {
 
 // reviewSpace measures recent block allocations (the demand) and starts a pass that returns excess free blocks to the
 // file system. It also starts a checkpoint if that would allow more space to be returned.
-func (s *Store) reviewSpace() {
-	r := &s.releaser
-	then, now := r.history[0], activity{s.blocks.allocatedSoFar(), s.txns.Load()}
+func (r *releaser) reviewSpace() {
+	then, now := r.history[0], activity{r.blocks.allocatedSoFar(), r.meter.txns.Load()}
 	r.history[copy(r.history[:], r.history[1:])] = now
 	r.demand = now.blocks - then.blocks
-	if !r.replayed && !r.corrupt {
+	if !r.checkpoints.replayed && !r.corrupt {
 		r.below = math.MaxUint64
 	}
-	if s.running != nil {
+	if r.checkpoints.running != nil {
 		return
 	}
-	s.closeRetiredIndex()
-	s.rebuilding = s.isRebuildDue()
-	freesBlocks := s.blocks.holdsBack(r.demand) || r.replayed && s.blocks.excess(r.demand) > 0
-	freesPages := s.rebuilding || now.txns-then.txns < quietTxns && r.deleted > quietDeleted
+	r.index.closeRetired()
+	r.checkpoints.rebuilding = r.index.isRebuildDue(r.capacity.free)
+	freesBlocks := r.blocks.holdsBack(r.demand) || r.checkpoints.replayed && r.blocks.excess(r.demand) > 0
+	freesPages := r.checkpoints.rebuilding || now.txns-then.txns < quietTxns && r.checkpoints.deleted > quietDeleted
 	if freesBlocks || freesPages {
-		s.beginCheckpoint(nil)
+		r.checkpoints.begin(nil)
 	}
 }
 
 // shedSome returns one run of excess blocks to the file system, and reports whether there may be more.
-func (s *Store) shedSome() bool {
-	r := &s.releaser
+func (r *releaser) shedSome() bool {
 	if r.below > 0 {
-		if n := s.blocks.excess(r.demand); n > 0 {
-			r.below = s.blocks.shed(r.below, n)
+		if n := r.blocks.excess(r.demand); n > 0 {
+			r.below = r.blocks.shed(r.below, n)
 		} else {
 			r.below = 0
 		}

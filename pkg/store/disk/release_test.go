@@ -33,9 +33,9 @@ func review(t *testing.T, s *Store, n int) {
 	s.committing.Lock()
 	defer s.committing.Unlock()
 	for range n {
-		for s.reviewSpace(); s.shedSome(); {
+		for s.releaser.reviewSpace(); s.releaser.shedSome(); {
 		}
-		_, err := s.awaitCheckpoint()
+		_, err := s.checkpoints.await()
 		must(t, err)
 	}
 }
@@ -260,21 +260,21 @@ func TestRebuildIndex(t *testing.T) {
 	s := openWithObjects(t, dir, cfg, 3)
 	fillIndex(t, s, benchKey(0))
 	settle(t, s)
-	old, err := s.acquire()
+	old, err := s.views.acquire()
 	must(t, err)
 	removeObjects(t, s, 0, 1)
 	settle(t, s)
-	if _, space := onDisk(t, dir, dbName); space > 2*leastReserved || s.indexSpare.Load() < leastReserved {
-		t.Errorf("the index takes %d bytes, of which %d are its reserve", space, s.indexSpare.Load())
+	if _, space := onDisk(t, dir, dbName); space > 2*leastReserved || s.index.spare.Load() < leastReserved {
+		t.Errorf("the index takes %d bytes, of which %d are its reserve", space, s.index.spare.Load())
 	}
 	if !replaced.Load() {
 		t.Error("the index was replaced without a call to ReplaceIndex")
 	}
 	value, err := old.get(bucketOmap, rowKey(objectKey(benchKey(0)), "0 0"))
-	if s.release(old); value == nil || err != nil {
+	if s.views.release(old); value == nil || err != nil {
 		t.Errorf("the old snapshot: %d bytes, %v", len(value), err)
 	}
-	if review(t, s, 1); s.retired != nil {
+	if review(t, s, 1); s.index.retired != nil {
 		t.Error("the old file is still open")
 	}
 	putObjects(t, s, 3, 4)
@@ -307,7 +307,7 @@ func TestPowerLossWhileReleasing(t *testing.T) {
 	s, err := openLocked(dir, cfg)
 	must(t, err)
 	must(t, s.pack(context.Background(), func(string, uint64, uint64) {}))
-	go s.commitAll()
+	go s.committer.run()
 	must(t, s.Close())
 
 	draw := rand.New(rand.NewPCG(1, 1))

@@ -10,7 +10,7 @@ import (
 var errBatch = errors.New("it cannot be decoded")
 
 // replay reapplies a batch from the journal; see batch.encode. The next checkpoint syncs its blocks.
-func (s *Store) replay(body []byte) error {
+func (c *committer) replay(body []byte) error {
 	scan := scanner{rest: body}
 	rows := scan.uint()
 	for ; rows > 0 && !scan.failed && len(scan.rest) > 0; rows-- {
@@ -24,17 +24,17 @@ func (s *Store) replay(body []byte) error {
 			r.value = bytes.Clone(scan.rest[:n-1])
 			scan.rest = scan.rest[n-1:]
 		}
-		s.working.set(r)
+		c.views.working.set(r)
 	}
 	for rows == 0 && !scan.failed && len(scan.rest) > 0 {
 		at := scan.uint()
 		if len(scan.rest) < store.BlockSize {
 			return errBatch
 		}
-		if err := s.blocks.write(at, scan.rest[:store.BlockSize]); err != nil {
+		if err := c.blocks.write(at, scan.rest[:store.BlockSize]); err != nil {
 			return err
 		}
-		s.replayed = append(s.replayed, at)
+		c.replayed = append(c.replayed, at)
 		scan.rest = scan.rest[store.BlockSize:]
 	}
 	if rows > 0 || scan.failed {

@@ -39,7 +39,7 @@ func TestRotThenWrite(t *testing.T) {
 // leaveToRot closes a store and returns a function that opens corrupted copies of it. The corruption is in the freelist
 // for a quarter of the copies, in a page header for half of them, and at a random position for the rest.
 func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
-	name := s.Store.(*Store).db.Path()
+	name := s.Store.(*Store).index.db.Path()
 	if err := s.Store.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -118,7 +118,7 @@ func (f *families) sharers(o *object, n uint32) ([]member, error) {
 // overwritten nor freed. members are the groups at g's offset in its family.
 func (f *families) isUsed(members []member, g *blockGroup, i int) bool {
 	isUser := func(m member) bool { return m.group != g && m.group.at[i] == g.at[i] }
-	return f.b.s.blocks.isShared(g.at[i]) || slices.ContainsFunc(members, isUser)
+	return f.b.c.blocks.isShared(g.at[i]) || slices.ContainsFunc(members, isUser)
 }
 
 // release frees g's ith block unless something else uses it; see isUsed.

@@ -26,14 +26,14 @@ func (b *batch) splitPG(p *pgState) error {
 	parent.state.Head, parent.state.Stats.LogEntries = p.state.Head, p.state.Stats.LogEntries
 	for _, half := range []pgRecord{parent, child} {
 		id := half.state.Span.PG
-		b.s.lostWrites.Delete(id)
+		b.c.lostWrites.Delete(id)
 		if lost {
 			half.seals++ // make the hash sum wrong on purpose, so that every later Open still detects the lost write
-			b.s.lostWrites.Store(id, true)
+			b.c.lostWrites.Store(id, true)
 		}
 		b.pgs[id] = &pgState{pgRecord: half, dirty: true}
 	}
-	b.s.pgs.note(second)
+	b.c.pgs.note(second)
 	b.keeper.index.split(whole.PG, second)
 	return b.dropRows(second.PG) // clear any orphaned rows, as when a PG is created
 }
@@ -47,7 +47,7 @@ func (b *batch) countObjects(span store.Span) (p pgRecord, intact bool, err erro
 	for k, value := c.seek(objectBound(first)); k != nil; k, value = c.next() {
 		intact = p.add(k, value) && intact
 		if p.state.Stats.Objects%1024 == 0 {
-			b.s.progress() // so that counting a large PG is not mistaken for a hung disk
+			b.c.progress() // so that counting a large PG is not mistaken for a hung disk
 		}
 	}
 	return p, intact, c.err()

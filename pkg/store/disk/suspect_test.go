@@ -42,7 +42,7 @@ func testSuspect(t *testing.T, text string, write func(*Store, store.Key) error)
 			t.SetRows(pgOne, store.Row{Key: "pg row of " + key(i).Name})
 		}
 	})
-	name := s.db.Path()
+	name := s.index.db.Path()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -29,8 +29,8 @@ func isBefore(a, b row) bool {
 
 // table holds rows sorted by bucket and key. One goroutine changes it, while others read its snapshots without locks.
 //
-// Nothing is ever removed from a table. A row keeps its earlier values, each stamped with the generation in which it was
-// set, so a snapshot copies nothing: it just ignores later generations. A checkpoint replaces the whole table.
+// Nothing is ever removed from a table. A row keeps its earlier values, each stamped with the generation in which it
+// was set, so a snapshot copies nothing: it just ignores later generations. A checkpoint replaces the whole table.
 type table struct {
 	*skipList
 	generation uint64 // values from later generations are invisible
@@ -57,8 +57,10 @@ type node struct {
 	newest atomic.Pointer[revision]
 	chain  *node                  // next node in the same hash chain
 	next   []atomic.Pointer[node] // next node on each level
-	low    [1]atomic.Pointer[node]
-	first  revision // like low, which backs next in most nodes, this field saves an allocation
+
+	// These fields save two allocations for each new row.
+	low   [1]atomic.Pointer[node] // backs next if the node has one level
+	first revision
 }
 
 // revision is one value of a row. It is immutable.
@@ -114,7 +116,8 @@ func (t *table) set(r row) {
 		return
 	}
 	chain := &t.chains[hash%hashChains]
-	n = &node{bucket: r.bucket, hash: uint32(hash), key: r.key, chain: chain.Load(), first: revision{r.value, t.generation, nil}}
+	n = &node{bucket: r.bucket, hash: uint32(hash), key: r.key, chain: chain.Load()}
+	n.first = revision{value: r.value, generation: t.generation}
 	n.newest.Store(&n.first)
 	n.next = n.low[:]
 	if levels := min(skipLevels, 1+bits.LeadingZeros64(hash)/2); levels > 1 {

@@ -61,7 +61,7 @@ func waitPurged(t testing.TB, s *Store) {
 	t.Helper()
 	for ; ; time.Sleep(time.Millisecond) {
 		s.committing.Lock()
-		done := s.tombstones.isEmpty() && s.running == nil
+		done := s.views.tombstones.isEmpty() && s.checkpoints.running == nil
 		s.committing.Unlock()
 		if err := s.alive(); err != nil {
 			t.Fatal(err)
@@ -163,8 +163,8 @@ func TestCloseFinishesPurge(t *testing.T) {
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 	fillOmap(t, s, keyA, 20)
 	do(t, s, func(t *store.Txn) { t.Remove(keyA) })
-	if err := s.Close(); err != nil || !s.tombstones.isEmpty() {
-		t.Errorf("%d tombstones are left, %v", s.tombstones.byEnd.Len(), err)
+	if err := s.Close(); err != nil || !s.views.tombstones.isEmpty() {
+		t.Errorf("%d tombstones are left, %v", s.views.tombstones.byEnd.Len(), err)
 	}
 }
 
@@ -173,8 +173,8 @@ func TestCorruptTombstoneIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
 	s.committing.Lock()
-	s.working.set(row{bucketPGs[0], tombstone{bucketOmap[0], nil, []byte("z")}.key(), []byte("has no valid hash")})
-	s.show(s.working.snapshot())
+	s.views.working.set(row{bucketPGs[0], tombstone{bucketOmap[0], nil, []byte("z")}.key(), []byte("has no valid hash")})
+	s.views.show()
 	s.committing.Unlock()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -203,9 +203,9 @@ func BenchmarkRemovePG(b *testing.B) {
 					started := time.Now()
 					do(b, s, write)
 					longest = max(longest, time.Since(started))
-					s.mu.Lock()
-					purging = !s.shown.tombstones.isEmpty()
-					s.mu.Unlock()
+					s.views.mu.Lock()
+					purging = !s.views.shown.tombstones.isEmpty()
+					s.views.mu.Unlock()
 				}
 			}
 			b.ReportMetric(float64(longest.Milliseconds()), "longest-ms")

@@ -9,17 +9,17 @@ import (
 // store's PG logs against another replica.
 
 // Warnings returns messages, meant for logging, about the problems that Open recovered from.
-func (s *Store) Warnings() []string { return s.warnings }
+func (s *Store) Warnings() []string { return s.wal.warnings }
 
 // countStops returns the number of unclean shutdowns, and whether the most recent shutdown was unclean.
-func (s *Store) countStops() (stops uint64, unclean bool) {
-	st := s.state
-	backup, err := s.shown.number(stopsKey)
+func (w *wal) countStops() (stops uint64, unclean bool) {
+	st := w.state
+	backup, err := w.views.shown.number(stopsKey)
 	hadState := err == nil
-	covered, _ := s.shown.number(checkpointKey) // cannot fail: openJournal has already read this key
+	covered, _ := w.views.shown.number(checkpointKey) // cannot fail: wal.open has already read this key
 	// Release 0.2 does not update the state file. If it shut down uncleanly, the journal has batches that are newer
 	// than both the last checkpoint and the last batch recorded in the state file.
-	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
+	unclean = w.journal.Last() > max(covered, st.Durable) || w.journal.Torn() && !(st.Torn && w.journal.Last() == st.Durable)
 	if st.saved {
 		unclean = unclean || !st.Closed || backup > st.UncleanStops
 	} else {
@@ -38,70 +38,45 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 // The index keeps a backup of the count, in case the state file is lost. If the state file cannot be written because
 // the disk is full, the backup is incremented instead. The next Open counts an unclean stop if the backup exceeds the
 // count in the state file.
-func (s *Store) markOpen() error {
+func (w *wal) markOpen() error {
 	var unclean bool
-	if s.uncleanStops, unclean = s.countStops(); unclean {
-		s.warnUnclean()
+	if w.uncleanStops, unclean = w.countStops(); unclean {
+		w.warnUnclean()
 	}
-	s.state.Covered, _ = s.shown.number(checkpointKey)
-	backup := s.uncleanStops
-	rejected := s.saveState(false)
+	w.state.Covered, _ = w.views.shown.number(checkpointKey)
+	backup := w.uncleanStops
+	rejected := w.saveState(false)
 	if isRejected(rejected) {
 		backup++
-		s.warnings = append(s.warnings, fmt.Sprintf("%v: the next start will count this as an unclean stop", rejected))
+		w.warnings = append(w.warnings, fmt.Sprintf("%v: the next start will count this as an unclean stop", rejected))
 	} else if rejected != nil {
 		return rejected
 	}
-	if was, err := s.shown.number(stopsKey); err == nil && was == backup {
+	if was, err := w.views.shown.number(stopsKey); err == nil && was == backup {
 		return nil
 	}
 	r := numberRow(stopsKey, backup)
-	switch err := s.commitRows([]row{r}); {
+	switch err := w.index.commitRows([]row{r}); {
 	case err == nil:
-		return s.renewIndex(false)
+		return w.index.renew(false)
 	case !hasNoSpace(err):
 		return err
 	case rejected != nil:
 		return fmt.Errorf("mark the store as open: %w: free %d KiB on the disk", rejected, stateBytes>>10)
 	}
-	s.working.set(r) // the next checkpoint writes the row to the index
-	s.show(s.working.snapshot())
+	w.views.working.set(r) // the next checkpoint writes the row to the index
+	w.views.show()
 	return nil
 }
 
-func (s *Store) warnUnclean() {
+func (w *wal) warnUnclean() {
 	text := "the store was not closed cleanly"
-	if _, err := s.shown.number(stopsKey); err == nil && !s.state.saved {
-		text = fmt.Sprintf("the file %s is missing or corrupt, so the last stop counts as unclean", s.state.name)
+	if _, err := w.views.shown.number(stopsKey); err == nil && !w.state.saved {
+		text = fmt.Sprintf("the file %s is missing or corrupt, so the last stop counts as unclean", w.state.name)
 	}
-	if s.journal.Torn() {
+	if w.journal.Torn() {
 		text += fmt.Sprintf("; discarded the incomplete batch %d at the end of the journal, which is normal after a power "+
-			"failure, but loses acknowledged writes without another replica if the disk has corrupted it", s.journal.Last()+1)
+			"failure, but loses acknowledged writes without another replica if the disk has corrupted it", w.journal.Last()+1)
 	}
-	s.warnings = append(s.warnings, text)
-}
-
-// saveState durably records where the journal currently ends.
-func (s *Store) saveState(closed bool) error {
-	st := state{
-		UncleanStops: s.uncleanStops, Covered: s.state.Covered, Durable: s.journal.Last(), Closed: closed, Torn: s.journal.Torn(),
-	}
-	inUse := s.journal.InUse()
-	st.Count = uint8(copy(st.Segments[:], inUse[max(0, len(inUse)-len(st.Segments)):]))
-	return s.state.save(st)
-}
-
-// noteDurable records in the state file that the newest batch is durable, before the batch is acknowledged. The file is
-// synced only for the first batch of a segment. A full copy-on-write file system may reject the update, which is
-// harmless, because the previously recorded batch number is still a valid lower bound.
-func (s *Store) noteDurable() (err error) {
-	if inUse := s.journal.InUse(); inUse[len(inUse)-1].First == s.journal.Last() {
-		err = s.saveState(false)
-	} else {
-		err = s.state.advance(s.journal.Last())
-	}
-	if isRejected(err) {
-		return nil
-	}
-	return err
+	w.warnings = append(w.warnings, text)
 }

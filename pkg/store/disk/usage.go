@@ -52,12 +52,12 @@ func (f *Folder) Usage() (*Usage, error) {
 	if f.store == nil {
 		return u, nil
 	}
-	if f.store.journal != nil && f.pending > 0 {
-		u.Journal.Used = uint64(f.store.journal.Bytes())
+	if f.store.wal.journal != nil && f.pending > 0 {
+		u.Journal.Used = uint64(f.store.wal.journal.Bytes())
 	}
 	used, _ := f.store.blocks.counts()
 	u.Block.Used = used * store.BlockSize
-	err = f.store.look(func(r *reader) error {
+	err = f.store.views.look(func(r *reader) error {
 		u.Buckets = u.Buckets[:0]
 		for _, name := range buckets {
 			b := BucketSize{Bucket: string(name)}

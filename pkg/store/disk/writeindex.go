@@ -6,116 +6,105 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// writeIndex writes the frozen table to the index in several commits. Only the last commit records the newest journal
+// write writes the frozen table to the index in several commits. Only the last commit records the newest journal
 // batch that the checkpoint covers, so if the store crashes before that commit, the next Open replays all of the
-// checkpoint's batches.
-func (s *Store) writeIndex(frozen *table, covering uint64) error {
-	if err := s.writeHeldBlocks(); err != nil {
+// checkpoint's batches. If rebuild is set, the index is then replaced with a compacted copy.
+func (x *indexDB) write(frozen *table, covering uint64, rebuild bool) error {
+	if err := x.writeHeldBlocks(); err != nil {
 		return err
 	}
-	if err := s.blocks.Sync(); err != nil { // the rows refer to blocks that were written without a sync
+	if err := x.blocks.Sync(); err != nil { // the rows refer to blocks that were written without a sync
 		return err
 	}
-	c := frozen.seek(row{})
+	rows := frozen.seek(row{})
 	// Each entry may need a new index page, so limit the entries per commit to what fits in the disk space reserved for
 	// the index.
-	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2)))
+	most := min(x.cfg.sliceRows, max(64, int(x.blocks.kept()/2)))
 	slice := append(make([]row, 0, most+1), numberRow(startedKey, covering))
 	for last := false; !last; {
-		for ; c.at != nil && len(slice) < most; c.next() {
-			slice = append(slice, c.row)
+		for ; rows.at != nil && len(slice) < most; rows.next() {
+			slice = append(slice, rows.row)
 		}
-		more := c.at != nil
+		more := rows.at != nil
 		if !more {
 			slice = append(slice, numberRow(checkpointKey, covering))
 		}
 		for len(slice) > 0 {
-			n, err := s.commitSome(slice)
+			n, err := x.commitSome(slice)
 			if err != nil {
 				return err
 			}
 			slice = slice[:copy(slice, slice[n:])]
 			last = !more && len(slice) == 0
-			if err := s.renewIndex(last); err != nil {
+			if err := x.renew(last); err != nil {
 				return err
 			}
-			if err := s.shrinkIndex(); err != nil {
+			if err := x.shrink(); err != nil {
 				return err
 			}
 		}
 	}
-	if s.rebuilding {
-		return s.rebuildIndex()
+	if rebuild {
+		return x.rebuild()
 	}
 	return nil
 }
 
 // commitRows writes rows to the index in one commit.
-func (s *Store) commitRows(rows []row) error {
-	if err := s.paths.Begin(); err != nil {
+func (x *indexDB) commitRows(rows []row) error {
+	if err := x.paths.Begin(); err != nil {
 		return explainMap(err)
 	}
-	s.cfg.committing(s.db.Path())
-	err := boltmeta.Update(s.db, func(tx *bbolt.Tx) error {
-		w := indexWriter{tx: tx, paths: s.paths}
+	x.cfg.committing(x.db.Path())
+	err := boltmeta.Update(x.db, func(tx *bbolt.Tx) error {
+		w := indexWriter{tx: tx, paths: x.paths}
 		for n, r := range rows {
 			if err := w.write(r); err != nil {
 				return err
 			}
-			s.shrinks = s.shrinks || r.bucket == bucketData[0]
+			x.shrinks = x.shrinks || r.bucket == bucketData[0]
 			if n%64 == 0 {
-				s.keepAlive()
+				x.keepAlive()
 			}
 		}
 		return nil
 	})
 	if err == nil {
-		s.cfg.committed(s.db.Path())
-		s.keepAlive()
+		x.cfg.committed(x.db.Path())
+		x.keepAlive()
 	}
 	return explainMap(err)
 }
 
-// shrinkIndex returns free index pages to the file system after format 1 object data has been deleted from the index.
+// shrink returns free index pages to the file system after format 1 object data has been deleted from the index.
 // Otherwise bbolt would keep the pages for new entries. A reader that still has an older commit open may need those
 // pages, in which case shrinking is deferred to a later call.
-func (s *Store) shrinkIndex() error {
-	s.mu.Lock()
-	used := s.openIndexes > 1
-	s.mu.Unlock()
-	if !s.shrinks || used {
+func (x *indexDB) shrink() error {
+	if !x.shrinks || x.views.usesOldIndex() {
 		return nil
 	}
-	s.shrinks = false
-	_, err := boltmeta.PunchFree(s.db.Path())
+	x.shrinks = false
+	_, err := boltmeta.PunchFree(x.db.Path())
 	return err
 }
 
 // keepAlive reports progress on behalf of a write that is waiting for the checkpoint, so that the write does not look
 // stalled.
-func (s *Store) keepAlive() {
-	if since := s.since.Load(); since > 0 && !s.indexFull.Load() {
-		s.since.CompareAndSwap(since, s.sinceStart())
+func (x *indexDB) keepAlive() {
+	if since := x.since.Load(); since > 0 && !x.full.Load() {
+		x.since.CompareAndSwap(since, x.sinceStart())
 	}
 }
 
-// renewIndex switches readers to the newest index commit. If that is the checkpoint's last commit, it also drops the
+// renew switches readers to the newest index commit. If that is the checkpoint's last commit, it also drops the
 // frozen table, whose entries are now all in the index.
-func (s *Store) renewIndex(last bool) error {
-	newest, err := openIndexCommit(s.db, s.indexFile)
+func (x *indexDB) renew(last bool) error {
+	newest, err := openIndexCommit(x.db, x.file)
 	if err != nil {
 		return err
 	}
-	s.reserveIndex(newest.Bytes())
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	before := s.shown
-	s.shown = &view{before.recent, before.frozen, newest, before.tombstones}
-	s.openIndexes++
-	if last {
-		s.shown.frozen = nil
-	}
-	s.releaseIndex(before.index)
+	x.reserve(newest.Bytes())
+	x.views.setIndex(newest, last)
 	return nil
 }
 

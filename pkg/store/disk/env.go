@@ -1,0 +1,69 @@
+package disk
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"zeph/pkg/store"
+)
+
+// env is what all parts of a store share: its configuration, its data blocks, its counters, and whether it is running.
+type env struct {
+	id     Identity
+	cfg    Config
+	dir    string
+	blocks *blockFile
+
+	meter     meter
+	damaged   atomic.Uint64 // see store.Stats
+	migrating atomic.Bool   // format 1 objects are left
+
+	start time.Time
+	since atomic.Int64 // when the current write last made progress, in ns since start; 0 if idle
+
+	wake           chan struct{} // signals that there may be something to commit
+	committing     sync.Mutex    // held while the committer is working
+	committerEnded chan struct{} // closed when the committer goroutine exits
+	closing        atomic.Bool
+	dead           atomic.Pointer[error] // the fatal error that stopped the store; nil while it is healthy
+}
+
+// kill marks the store as dead. If the store is already dead, kill keeps and returns the original reason.
+func (e *env) kill(why error) (before error) {
+	if e.dead.CompareAndSwap(nil, new(fmt.Errorf("%w: %w", why, store.ErrDead))) {
+		return nil
+	}
+	return e.alive()
+}
+
+// alive returns the error that stopped the store, or nil.
+func (e *env) alive() error {
+	if err := e.dead.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (e *env) isClosing() bool { return e.closing.Load() }
+
+func (e *env) wakeCommitter() {
+	select {
+	case e.wake <- struct{}{}:
+	default: // a wakeup is already pending
+	}
+}
+
+// progress records that the current write is making progress, so that Stats does not report it as stalled.
+func (e *env) progress() { e.since.Store(e.sinceStart()) }
+
+// stalled returns how long the current write has made no progress, or 0 if there is none.
+func (e *env) stalled() time.Duration {
+	if since := e.since.Load(); since > 0 {
+		return time.Duration(e.sinceStart() - since)
+	}
+	return 0
+}
+
+func (e *env) sinceStart() int64 { return max(1, int64(time.Since(e.start))) }
