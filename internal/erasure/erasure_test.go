@@ -58,7 +58,8 @@ func dirtyBuffer(n int) []byte { return bytes.Repeat([]byte{0xdb}, n) }
 
 // shardsOf returns the shards of an object, each padded to the object's size.
 func shardsOf(c Code, object []byte) (shards [][]byte) {
-	for _, w := range c.Encode(0, []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(object))}}, object, nil, dirtyBuffer) {
+	steps := []wire.Step{{Op: wire.StepWriteFull, Length: uint64(len(object))}}
+	for _, w := range c.Encode(0, steps, object, nil, dirtyBuffer) {
 		shards = append(shards, apply(nil, w.Steps, w.Bulk))
 	}
 	return shards
@@ -75,7 +76,8 @@ func objectFrom(c Code, shards [][]byte, indexes []int) *Object {
 
 // The stored bytes must never change, and must be the same in WebAssembly (make wasm-test).
 func TestGolden(t *testing.T) {
-	for c, want := range map[Code]string{{2, 1}: "b1dbb28962e27a9b", {4, 2}: "4fb4c44f5f4edf63", {20, 12}: "247ceef099b856f5"} {
+	hashes := map[Code]string{{2, 1}: "b1dbb28962e27a9b", {4, 2}: "4fb4c44f5f4edf63", {20, 12}: "247ceef099b856f5"}
+	for c, want := range hashes {
 		object := randomBytes(rand.New(rand.NewPCG(1, 2)), 100_001)
 		if got := fmt.Sprintf("%.8x", sha256.Sum256(bytes.Join(shardsOf(c, object), nil))); got != want {
 			t.Errorf("%v: the shards have the hash %s, want %s", c, got, want)
@@ -110,8 +112,8 @@ func TestStepsOnShardsEqualStepsOnBytes(t *testing.T) {
 			var bulk []byte
 			for range 1 + r.IntN(4) {
 				s := wire.Step{Offset: offset(), Length: offset() >> (5 * r.IntN(2)), Op: []wire.StepOp{
-					wire.StepWrite, wire.StepWrite, wire.StepWrite, wire.StepZero, wire.StepTruncate, wire.StepWriteFull,
-					wire.StepRemove, wire.StepSetXattr,
+					wire.StepWrite, wire.StepWrite, wire.StepWrite, wire.StepZero, wire.StepTruncate,
+					wire.StepWriteFull, wire.StepRemove, wire.StepSetXattr,
 				}[r.IntN(8)]}
 				if steps = append(steps, s); s.Op.Uses()&wire.SendsBulk != 0 {
 					bulk = append(bulk, randomBytes(r, s.Length)...)
@@ -154,7 +156,7 @@ func TestReplaced(t *testing.T) {
 		{"an append", []wire.Step{{Op: wire.StepWrite, Offset: size, Length: 5}}, nil},
 		{"a whole stripe", []wire.Step{{Op: wire.StepWrite, Offset: 4 * block, Length: 4 * block}}, nil},
 		{"all of the last stripe", []wire.Step{{Op: wire.StepWrite, Offset: 8 * block, Length: 3 * block}}, nil},
-		{"a write after truncation", []wire.Step{{Op: wire.StepTruncate}, {Op: wire.StepWrite, Offset: 1, Length: 5}}, nil},
+		{"after truncation", []wire.Step{{Op: wire.StepTruncate}, {Op: wire.StepWrite, Offset: 1, Length: 5}}, nil},
 		{"one block", []wire.Step{{Op: wire.StepWrite, Offset: block, Length: block}}, []Range{{block, 2 * block}}},
 		{"both ends", []wire.Step{{Op: wire.StepZero, Offset: 4*block - 1, Length: 4*block + 2}},
 			[]Range{{4*block - 1, 4 * block}, {8 * block, 8*block + 1}}},
@@ -208,10 +210,11 @@ func TestCheckFolds(t *testing.T) {
 
 func BenchmarkEncode(b *testing.B) {
 	object, space := make([]byte, 4<<20), make([]byte, 6<<20)
+	steps := []wire.Step{{Op: wire.StepWriteFull, Length: 4 << 20}}
 	b.SetBytes(int64(len(object)))
 	for b.Loop() {
 		left := space
-		Code{4, 2}.Encode(0, []wire.Step{{Op: wire.StepWriteFull, Length: 4 << 20}}, object, nil, func(n int) (buffer []byte) {
+		Code{4, 2}.Encode(0, steps, object, nil, func(n int) (buffer []byte) {
 			buffer, left = left[:n], left[n:]
 			return buffer
 		})

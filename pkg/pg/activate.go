@@ -64,7 +64,8 @@ func (p *peering) prepareActivation(q *peer) {
 	leftOut := q.target && !q.info.Incomplete && p.isBehind(q.info, q.degraded(), p.own.log.head())
 	renumbered := q.info.Shard != 0 && q.info.Shard != q.shard
 	switch {
-	case renumbered, leftOut, slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
+	case renumbered, leftOut,
+		slices.Contains(p.disjoint, q.id) || last.Compare(p.own.log.tail) < 0 || q.hasNoCopy && !p.own.log.tail.IsZero():
 		p.sometimes("pg backfills a member from the start")
 		a.Restart, a.Full, a.Since = true, true, p.own.log.tail
 		a.Dups = slices.Clone(p.own.results.trimmed)

@@ -150,7 +150,8 @@ func (f *backfill) isHeldByFlag() bool {
 func (f *backfill) stepBatch(b *batch) {
 	switch b.step {
 	case idle:
-		if !f.recovery.isRecovered(&f.own.missing) || !f.recovery.isRecovered(&b.target.missing) || f.now.Mono < b.retry {
+		if !f.recovery.isRecovered(&f.own.missing) || !f.recovery.isRecovered(&b.target.missing) ||
+			f.now.Mono < b.retry {
 			return
 		}
 		if f.recovery.pace.refill(); f.recovery.pace.hasBudget() {

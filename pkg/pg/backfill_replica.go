@@ -25,7 +25,8 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 			}
 			for _, it := range got.items {
 				reply.Objects = append(reply.Objects, wire.PGScanObj{
-					Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size, Shard: it.Info.Shard,
+					Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version),
+					Size: it.Info.Size, Shard: it.Info.Shard,
 				})
 				reply.Upto = cursorAt(it.Key)
 			}

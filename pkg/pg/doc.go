@@ -31,7 +31,7 @@
 //	    │           ├─ scrubber   compares the replicas, with its reservations
 //	    │           ├─ gatherer   erasure-coded pools: collects shards for reads and recovery
 //	    │           └─ settler    erasure-coded pools: decides when writes can no longer be undone
-//	    ├─ replica ─── subWriter, subReader, recoveryReplica, scrubReplica, and a grant for each kind of reservation
+//	    ├─ replica ─── subWriter, subReader, recoveryReplica, scrubReplica, and grants of reservations
 //	    └─ leaseBounds            leases that other incarnations may hold; outlives intervals
 //
 // The parts share three values: the host (clock, settings, map, effects), the localCopy (info, log, missing objects)

@@ -76,7 +76,8 @@ func (ga *gatherer) requestMore(job *gathering, s *stretch) bool {
 			expected.add(from.shard)
 		}
 	}
-	if !slices.ContainsFunc(s.requests, ga.isPrompt) { // as a last resort, a replica may have another shard than expected
+	// As a last resort, ask everyone, because a replica may have a different shard than expected.
+	if !slices.ContainsFunc(s.requests, ga.isPrompt) {
 		for _, from := range sources {
 			ga.request(job, s, from, s.hull)
 		}
@@ -171,9 +172,10 @@ func (ga *gatherer) request(job *gathering, s *stretch, from source, columns era
 		PGHead: wire.PGHead{PG: wire.PG(ga.cfg.PG), Interval: ga.iv.First, Round: ga.group.round, To: to.GID},
 		Object: objectOf(job.key), Version: job.version, Offset: columns.From, Length: columns.Len(),
 	}
+	send := core.Send{To: to, Class: job.class, Type: wire.TypeSubRead, Epoch: ga.Epoch(), Body: body}
+	send.Reserved = job.class == wire.Data
 	ga.call(core.Call{
-		Send:   core.Send{To: to, Class: job.class, Type: wire.TypeSubRead, Epoch: ga.Epoch(), Body: body, Reserved: job.class == wire.Data},
-		Expect: int(columns.Len()), Timeout: subWriteTimeout, Patience: 12 * subWriteTimeout,
+		Send: send, Expect: int(columns.Len()), Timeout: subWriteTimeout, Patience: 12 * subWriteTimeout,
 	}, func(a core.Answered) {
 		reply, _ := a.Body.(*wire.SubReadReply)
 		ga.handleReply(job, s, r, reply, a.Bulk)
@@ -205,7 +207,8 @@ func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, rep
 	if !r.useless {
 		s.Pieces = append(s.Pieces, piece)
 	}
-	if r.trusted && (r.useless || len(reply.Damage) > 0) && !job.reported.has(r.shard) && ga.isNewest(job.shardedObject) {
+	isBad := r.useless || len(reply.Damage) > 0
+	if r.trusted && isBad && !job.reported.has(r.shard) && ga.isNewest(job.shardedObject) {
 		job.reported.add(r.shard)
 		ga.noteBadShard(job.key, r.peer, len(reply.Damage) > 0)
 	}

@@ -55,8 +55,8 @@ func (ga *gatherer) readThroughView(k store.Key, read core.Read, then func(any))
 	})
 }
 
-// objectView is a store.Reader whose Read returns an object's data rather than the local shard. Without objects, it only
-// records the ranges that are read. It deliberately does not forward store.Locator, which would expose the shard.
+// objectView is a store.Reader whose Read returns an object's data rather than the local shard. Without objects, it
+// only records the ranges that are read. It deliberately does not forward store.Locator, which would expose the shard.
 type objectView struct {
 	store.Reader
 	info    store.Info        // the object as the first run saw it

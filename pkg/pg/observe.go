@@ -28,7 +28,8 @@ func (pg *PG) isSoleLeader(now core.Time) bool {
 
 // IsActive reports whether the PG's state includes "active".
 func (pg *PG) IsActive() bool {
-	return pg.pri != nil && pg.pri.peering.isActive() && pg.removing == nil && !pg.removed && !pg.pri.peering.isOnlyPeered()
+	return pg.pri != nil && pg.pri.peering.isActive() && pg.removing == nil && !pg.removed &&
+		!pg.pri.peering.isOnlyPeered()
 }
 
 // IsClean reports whether the PG is active, clean and not laggy.

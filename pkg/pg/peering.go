@@ -159,7 +159,8 @@ func (p *peering) chooseAuthority() {
 		return
 	}
 	p.blocked, p.why = nil, ""
-	p.auth = authority{osd: auth.osd, info: *auth.info, end: auth.info.LastUpdate, settled: auth.info.Settled, requested: never}
+	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
+	p.auth.end, p.auth.settled = auth.info.LastUpdate, auth.info.Settled
 	want := p.chooseActing(auth)
 	if !p.isActingSet(want) {
 		p.becomeTarget(want, auth)
@@ -304,7 +305,8 @@ func (p *peering) fetchLog() {
 		if len(a.log.entries) > 0 {
 			after = a.log.head()
 		}
-		p.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, &wire.PGQuery{Log: true, After: after, K: uint8(p.pool.K)}, nil)
+		query := &wire.PGQuery{Log: true, After: after, K: uint8(p.pool.K)}
+		p.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, query, nil)
 	}
 }
 

@@ -16,8 +16,8 @@ func isCandidate(info *wire.PGInfo, historyLES osdmap.Epoch) bool {
 	return !info.Incomplete && info.LES >= historyLES
 }
 
-// authoritativeShard is authoritative for an erasure-coded pool. In the returned info, LastUpdate is where the log is to
-// end, and Settled is the newest version that is known to be settled.
+// authoritativeShard is authoritative for an erasure-coded pool. In the returned info, LastUpdate is where the log is
+// to end, and Settled is the newest version that is known to be settled.
 func (p *peering) authoritativeShard() (best candidate, ok bool) {
 	var candidates []candidate
 	var settled wire.PGVersion
@@ -65,7 +65,8 @@ func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire
 	if len(suspect) > 1 {
 		end = earlier(end, suspect[1])
 	}
-	// If all members have replied and a write is on fewer than k of them, keeping it could only make its object unfound.
+	// If all members have replied and a write is on fewer than k of them, keeping it could only make its object
+	// unfound.
 	if len(suspect) > 0 && len(p.unheard()) == 0 {
 		end = earlier(end, later(suspect[0], heldBy(candidates, p.code().K)))
 	}

@@ -92,10 +92,12 @@ func (p *peering) whyPeered() (why []string) {
 		have = fmt.Sprintf("shards available: %d of %d; reads need %d", len(p.iv.Acting), p.iv.Size, p.pool.K)
 	}
 	if p.iv.isBelowMinSize() {
-		why = append(why, fmt.Sprintf("%s; min_size is %d, so clients are not served until there are more", have, p.iv.MinSize))
+		why = append(why, fmt.Sprintf("%s; min_size is %d, so clients are not served until there are more",
+			have, p.iv.MinSize))
 	}
 	if n := len(p.group.doubts); n > 0 {
-		text := fmt.Sprintf("in doubt: the last write to %s is on fewer than %d shards, and must be recovered or undone",
+		text := fmt.Sprintf("in doubt: the last write to %s is on fewer than %d shards, "+
+			"and must be recovered or undone",
 			units.CountText(n, "object"), p.iv.MinSize)
 		if unheard := p.unheard(); len(unheard) > 0 {
 			text += fmt.Sprintf("; if recovery cannot, start %s, or use zeph osd lost", namesOf(unheard))
@@ -128,11 +130,13 @@ func (p *peering) waitsFor() (Waits, bool) {
 	case p.phase != active || p.state() == sActivating:
 		return Waits{Text: fmt.Sprintf("for pg %v to peer", p.cfg.PG)}, true
 	case p.iv.isBelowMinSize() && p.isErasure():
-		return Waits{Text: fmt.Sprintf("for more shards of pg %v: it has %d, and min_size is %d", p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
+		return Waits{Text: fmt.Sprintf("for more shards of pg %v: it has %d, and min_size is %d",
+			p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
 	case p.iv.isBelowMinSize():
 		return Waits{Text: fmt.Sprintf("for more replicas of pg %v: it has %d, and min_size is %d", p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
 	case p.group.inDoubt:
-		return Waits{fmt.Sprintf("for pg %v to recover or undo the writes that are in doubt", p.cfg.PG), p.unheard()}, true
+		text := fmt.Sprintf("for pg %v to recover or undo the writes that are in doubt", p.cfg.PG)
+		return Waits{text, p.unheard()}, true
 	case p.bounds.olderLeases() > 0:
 		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to expire", p.cfg.PG)}, true
 	}

@@ -38,7 +38,10 @@ func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64)
 	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, &p.gather, pg)
 	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub, &p.gather)
 	p.gather = gatherer{host: h, own: own, group: g, recovery: &p.recovery, scrub: &p.scrub}
-	p.settler = settler{host: h, own: own, group: g, peering: &p.peering, history: &p.history, recovery: &p.recovery, writes: &p.queue.writer}
+	p.settler = settler{
+		host: h, own: own, group: g, peering: &p.peering, history: &p.history, recovery: &p.recovery,
+		writes: &p.queue.writer,
+	}
 	p.scrub = scrubber{
 		host: h, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
 		reservations: newReservations(g, forScrub),

@@ -33,7 +33,8 @@ type queue struct {
 }
 
 // init wires the queue, its writer and its lister to the primary's other parts.
-func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker, gather shardReads, pg restarter) {
+func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker,
+	gather shardReads, pg restarter) {
 	*qu = queue{
 		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, gather: gather,
 		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, pg: pg},

@@ -30,8 +30,8 @@ func TestRandomErasure(t *testing.T) {
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			code := []struct{ k, size, minSize int }{{2, 3, 2}, {2, 4, 3}, {4, 6, 5}}[seed%3]
-			c := newChaos(t, uint64(seed), code.size, fmt.Sprintf("k=%d size=%d min=%d raw=%s", code.k, code.size, code.minSize,
-				"0,1,2,3,4,5"[:2*code.size-1]))
+			c := newChaos(t, uint64(seed), code.size, fmt.Sprintf("k=%d size=%d min=%d raw=%s",
+				code.k, code.size, code.minSize, "0,1,2,3,4,5"[:2*code.size-1]))
 			c.run(100)
 			c.finish()
 		})

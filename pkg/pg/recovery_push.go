@@ -73,10 +73,7 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	if tr.batch != 0 {
 		rec.backfill.batches[tr.to.id].pushFailed(tr)
 	} else {
-		if rec.pushNotBefore == nil {
-			rec.pushNotBefore = map[store.Key]time.Duration{}
-		}
-		rec.pushNotBefore[tr.key] = rec.now.Mono + rec.settings.Repeat
+		rec.delayPush(tr.key)
 	}
 	if got.absent {
 		rec.logWarn("pg cannot push an object: the stored version is different", "object", tr.key.String(), "need", tr.need.String())
@@ -95,6 +92,14 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	}
 }
 
+// delayPush keeps recovery from pushing an object again immediately.
+func (rec *recovery) delayPush(k store.Key) {
+	if rec.pushNotBefore == nil {
+		rec.pushNotBefore = map[store.Key]time.Duration{}
+	}
+	rec.pushNotBefore[k] = rec.now.Mono + rec.settings.Repeat
+}
+
 // handlePushed handles the acknowledgement or rejection of a pushed part.
 func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 	q, k := rec.group.peerOf(id), rec.keyOf(a.Object)
@@ -110,6 +115,9 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		rec.endTransfer(tr)
 		rec.reservations.backOff(q, tr.growth)
 		q.missing.interrupted = false // the objects will not be recovered soon, so they count as degraded (10.7)
+		if rec.group.inDoubt {        // the settler demands the object again after every event
+			rec.delayPush(k)
+		}
 		if tr.batch != 0 {
 			rec.backfill.batches[id].pushFailed(tr)
 		}

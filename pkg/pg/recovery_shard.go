@@ -9,8 +9,8 @@ import (
 )
 
 // In an erasure-coded pool, pulls and pushes take the attributes and omap from one replica, as usual. The primary adds
-// the data, which it copies or decodes from the other shards (23.15). Each part carries the next range of the receiver's
-// shard and the next page of the omap.
+// the data, which it copies or decodes from the other shards (23.15). Each part carries the next range of the
+// receiver's shard and the next page of the omap.
 
 // partReader returns a function that reads a part of an object. For a shard, it leaves out the data.
 func (h *host) partReader(k store.Key, need wire.PGVersion, at part) func(store.Reader) any {
@@ -62,7 +62,8 @@ func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then fu
 			tr.partBytes = doubtfulPartBytes
 		}
 	}
-	columns := code.Clip(erasure.Range{From: p.Offset, To: p.Offset + wholeBlocks(p.Offset, tr.partBytes)}, int(shard), p.Size)
+	columns := erasure.Range{From: p.Offset, To: p.Offset + wholeBlocks(p.Offset, tr.partBytes)}
+	columns = code.Clip(columns, int(shard), p.Size)
 	p.Last = p.Last && columns.To >= code.Length(int(shard), p.Size)
 	rec.gather.readShard(shardedObject{tr.key, tr.need, p.Size}, shard, columns, func(got *gathered) {
 		defer got.release()
@@ -101,8 +102,8 @@ func (rec *recovery) isRecovered(m *missing) bool {
 
 // hasRecoveredActing reports whether isRecovered holds for all acting OSDs.
 func (rec *recovery) hasRecoveredActing() bool {
-	return rec.isRecovered(&rec.own.missing) &&
-		!slices.ContainsFunc(rec.group.members(), func(q *peer) bool { return !q.target && !rec.isRecovered(&q.missing) })
+	isRecovering := func(q *peer) bool { return !q.target && !rec.isRecovered(&q.missing) }
+	return rec.isRecovered(&rec.own.missing) && !slices.ContainsFunc(rec.group.members(), isRecovering)
 }
 
 // pushUnfound records that a transfer's object cannot be decoded, so the target will record it as missing.
@@ -113,8 +114,8 @@ func (b *batch) pushUnfound(tr *transfer) {
 	}
 }
 
-// passUnfound removes the unfound objects of an erasure-coded PG from a batch's listings, and notes them for the target.
-// The primary may have no shard of them, so its listing alone would get the target's shard deleted.
+// passUnfound removes the unfound objects of an erasure-coded PG from a batch's listings, and notes them for the
+// target. The primary may have no shard of them, so its listing alone would get the target's shard deleted.
 func (f *backfill) passUnfound(b *batch) {
 	b.unfound = nil
 	if !f.isErasure() {
@@ -135,7 +136,9 @@ func (f *backfill) passUnfound(b *batch) {
 	}
 	isPassed := func(k store.Key) bool { return !passed[k].IsZero() }
 	b.ownObjects = slices.DeleteFunc(b.ownObjects, func(it store.Item) bool { return isPassed(it.Key) })
-	b.targetObjects = slices.DeleteFunc(b.targetObjects, func(o wire.PGScanObj) bool { return isPassed(f.keyOf(o.Object)) })
+	b.targetObjects = slices.DeleteFunc(b.targetObjects, func(o wire.PGScanObj) bool {
+		return isPassed(f.keyOf(o.Object))
+	})
 }
 
 // noteUnfound records the objects that a backfill batch has passed as missing. It must precede the move of the cursor.

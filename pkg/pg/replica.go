@@ -221,7 +221,8 @@ func (rep *replica) handleHistory(h *wire.PGHistory) {
 	}
 	newer := h.HistoryLES > rep.own.info.HistoryLES || h.LEC > rep.own.info.LEC || h.Cleared > rep.own.info.Cleared
 	compared := h.Scrubbed > rep.own.info.Scrubbed && h.Inconsistent == 0
-	if newer || !rep.own.isSettled(h.Settled) || h.Scrubbed > rep.own.info.Scrubbed || h.DeepScrubbed > rep.own.info.DeepScrubbed {
+	newer = newer || !rep.own.isSettled(h.Settled)
+	if newer || h.Scrubbed > rep.own.info.Scrubbed || h.DeepScrubbed > rep.own.info.DeepScrubbed {
 		rep.own.mergeHistory(&wire.PGInfo{
 			HistoryLES: h.HistoryLES, LEC: h.LEC, Cleared: h.Cleared,
 			Scrubbed: h.Scrubbed, DeepScrubbed: h.DeepScrubbed, Inconsistent: h.Inconsistent,

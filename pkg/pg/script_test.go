@@ -81,7 +81,7 @@ import (
 //	swap c1 OBJ KEY OLD NEW  sets an omap key if it has the value OLD
 //	replace c1 OBJ OLD NEW   writes an object if its data starts with OLD
 //	touch c1 OBJ MS      sets the modification time
-//	writeat c1 OBJ OFFSET TEXT …  writes at each offset, in one request. A text such as a*4K,b*10 stands for runs of bytes
+//	writeat c1 OBJ OFFSET TEXT …  writes at each offset, in one request; a TEXT of a*4K,b*10 is runs of bytes
 //	truncate c1 OBJ SIZE; zero c1 OBJ OFFSET LENGTH; readat c1 OBJ OFFSET LENGTH
 //	bigkeys c1 OBJ N     sets N omap entries of 64 KiB each
 //	read c1 OBJ [to=0] [epoch=E]

@@ -67,7 +67,9 @@ func (s *scrubber) compareCopies(k store.Key) {
 	}
 	order := func() {
 		for _, w := range in.Wrong {
-			s.orders = append(s.orders, &repairOrder{osd: w.OSD, key: k, need: want, delete: deleted, discard: w.OSD == mismatch, sent: never})
+			s.orders = append(s.orders, &repairOrder{
+				osd: w.OSD, key: k, need: want, delete: deleted, discard: w.OSD == mismatch, sent: never,
+			})
 		}
 	}
 	sharded := s.isErasure() && !deleted && !want.IsZero()

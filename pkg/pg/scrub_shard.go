@@ -13,8 +13,8 @@ import (
 // The shards of an object have different data, so a deep scrub cannot compare their digests. It checks instead that
 // their folds form a valid stripe (23.17).
 
-// foldShard replaces the digest of a shard's data with its fold. The fold includes the hole after the shard's end, which
-// a later write may turn into data. foldShard does I/O, so it runs outside the state machine.
+// foldShard replaces the digest of a shard's data with its fold. The fold includes the hole after the shard's end,
+// which a later write may turn into data. foldShard does I/O, so it runs outside the state machine.
 func foldShard(r store.Reader, k store.Key, o *wire.PGScrubObj) {
 	if o.Data = 0; len(o.Damage) > 0 {
 		return
@@ -49,13 +49,15 @@ func (s *scrubber) checkParity(in *Inconsistency) (wrongOSD osdmap.OSDID) {
 	case ok:
 		return osdmap.NoOSD
 	case shard == 0:
-		in.Why = "the parity does not match the data, although all checksums are correct, and too few shards agree to tell which is wrong"
+		in.Why = "the parity does not match the data, although all checksums are correct, " +
+			"and too few shards agree to tell which is wrong"
 		return osdmap.NoOSD
 	}
 	s.sometimes("pg scrub finds a wrong shard with valid checksums")
 	wrongOSD = osds[shard-1]
 	in.Right = slices.DeleteFunc(in.Right, func(id osdmap.OSDID) bool { return id == wrongOSD })
-	in.Wrong = append(in.Wrong, WrongCopy{OSD: wrongOSD, What: fmt.Sprintf("shard %d does not match the other shards", shard)})
+	what := fmt.Sprintf("shard %d does not match the other shards", shard)
+	in.Wrong = append(in.Wrong, WrongCopy{OSD: wrongOSD, What: what})
 	return wrongOSD
 }
 

@@ -1,7 +1,6 @@
 package pg
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 
@@ -90,8 +89,8 @@ func (c *localCopy) activateShard(t *store.Txn, shard uint8, settled, ownHead wi
 func (c *localCopy) forgetOwnHead() { c.info.Adopted, c.info.OwnHead = false, wire.PGVersion{} }
 
 // undoInsteadOfRemoving adapts a log merge to a shard (23.9). A replica removes the objects of divergent entries and
-// fetches them again, but a shard may be one of only k. So the store undoes those entries instead, and checkUndone finds
-// out later whether that restored the objects. It also performs the unsettled deletions, each of which needs a
+// fetches them again, but a shard may be one of only k. So the store undoes those entries instead, and checkUndone
+// finds out later whether that restored the objects. It also performs the unsettled deletions, each of which needs a
 // transaction of its own to be undoable.
 //
 // changed and removed are merge's changes to the missing set and to the store.
@@ -137,7 +136,8 @@ func (c *localCopy) undoBeforeReplacing(t *store.Txn, auth *pglog) {
 func (c *localCopy) checkUndone(then func()) {
 	var keys []store.Key
 	if c.isErasure() {
-		keys = slices.DeleteFunc(slices.Clone(c.missing.keys), func(k store.Key) bool { return !c.missing.need[k].Unchecked })
+		isChecked := func(k store.Key) bool { return !c.missing.need[k].Unchecked }
+		keys = slices.DeleteFunc(slices.Clone(c.missing.keys), isChecked)
 	}
 	if len(keys) == 0 {
 		then()
@@ -229,7 +229,7 @@ func (c *localCopy) addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []by
 	}
 	end := min(p.Size, wholeBlocksEnd(c.code().Length(int(c.info.Shard), p.Size)))
 	if n := uint64(len(bulk)); over && n > 0 { // only overwriting a whole block clears its corruption
-		bulk = slices.Concat(bulk, bytes.Repeat([]byte{0}, int(min(end, wholeBlocksEnd(p.Offset+n))-p.Offset-n)))
+		bulk = slices.Concat(bulk, make([]byte, min(end, wholeBlocksEnd(p.Offset+n))-p.Offset-n))
 	}
 	addPart(t, k, p, bulk, over)
 	if p.Last {

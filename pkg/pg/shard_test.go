@@ -74,11 +74,13 @@ func (op *clientOp) fillPartial(name string, target wire.Target, args []string) 
 		steps = []wire.Step{{Op: wire.StepZero, Offset: number(args[1]), Length: number(args[2])}}
 	case "bigkeys":
 		for i := range number(args[1]) {
-			steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: fmt.Sprintf("%05d", i), Length: store.MaxRowValue - 5})
+			key := fmt.Sprintf("%05d", i)
+			steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: key, Length: store.MaxRowValue - 5})
 		}
 		op.bulk = make([]byte, len(steps)*(store.MaxRowValue-5))
 	case "readat":
-		op.read = &wire.Read{Target: target, Steps: []wire.Step{{Op: wire.StepRead, Offset: number(args[1]), Length: number(args[2])}}}
+		steps = []wire.Step{{Op: wire.StepRead, Offset: number(args[1]), Length: number(args[2])}}
+		op.read = &wire.Read{Target: target, Steps: steps}
 		return true
 	default:
 		return false
@@ -120,8 +122,8 @@ func (w *world) objectsOn(o *testOSD) []store.Item {
 	return items
 }
 
-// decode returns an object's data, as computed from the first k acting OSDs. It also checks that all acting OSDs have the
-// shards of that data.
+// decode returns an object's data, as computed from the first k acting OSDs. It also checks that all acting OSDs have
+// the shards of that data.
 func (w *world) decode(acting []osdmap.OSDID, k store.Key) ([]byte, error) {
 	pool, _ := w.newest().Pool(1)
 	object := erasure.Object{Code: erasure.Code{K: w.k, M: int(pool.Size) - w.k}}
@@ -131,14 +133,16 @@ func (w *world) decode(acting []osdmap.OSDID, k store.Key) ([]byte, error) {
 			return nil, fmt.Errorf("osd.%d has shard %d of %s: %v", id, info.Shard, k.Name, err)
 		}
 		object.Size = info.Size
-		object.Pieces = append(object.Pieces, erasure.Piece{Shard: int(info.Shard), Range: erasure.Range{To: info.Size}, Data: data})
+		piece := erasure.Piece{Shard: int(info.Shard), Range: erasure.Range{To: info.Size}, Data: data}
+		object.Pieces = append(object.Pieces, piece)
 	}
 	all, data := object.Pieces, make([]byte, object.Size)
 	object.Pieces = all[:w.k]
 	object.Read(data, erasure.Range{To: object.Size})
 	for i, p := range all {
 		want := make([]byte, object.Size)
-		if object.ReadShard(want, p.Shard, erasure.Range{To: object.Length(p.Shard, object.Size)}); !bytes.Equal(want, p.Data) {
+		object.ReadShard(want, p.Shard, erasure.Range{To: object.Length(p.Shard, object.Size)})
+		if !bytes.Equal(want, p.Data) {
 			return nil, fmt.Errorf("osd.%d: shard %d of %s does not match", acting[i], p.Shard, k.Name)
 		}
 	}

@@ -49,8 +49,8 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 			if !u.scanned || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {
 				u.changed[op.Key] = h.txns
 			}
-		// These operations can drop objects without an OpRemove, so restart the tracking from scratch.
-		case store.OpMakePG, store.OpSplitPG, store.OpRemovePG:
+		// These operations can drop or change objects without naming them, so restart the tracking from scratch.
+		case store.OpMakePG, store.OpSplitPG, store.OpRemovePG, store.OpUndo:
 			h.omaps = nil
 			u = h.trackedOmaps()
 		}

@@ -24,7 +24,8 @@ type subReader struct {
 func (pg *PG) handleSubRead(r core.Received, s *wire.SubRead) {
 	pg.adoptIntervalStart(r)
 	_, from, _ := pg.headFor(r)
-	if pg.isDiscarded() || !pg.isErasure() || !pg.isCurrent(r) || pg.rep == nil || from != pg.iv.Primary || !pg.enterRound(s.Round) {
+	fromPrimary := pg.isCurrent(r) && pg.rep != nil && from == pg.iv.Primary
+	if pg.isDiscarded() || !pg.isErasure() || !fromPrimary || !pg.enterRound(s.Round) {
 		pg.fail(r.Request, wire.Busy.Errorf("pg %v: the sender is not its primary in epoch %d", pg.cfg.PG, pg.Epoch()))
 		return
 	}
@@ -36,7 +37,7 @@ func (sr *subReader) handle(r core.Received, s *wire.SubRead, activated bool) {
 	k, columns := sr.keyOf(s.Object), erasure.Range{From: s.Offset, To: s.Offset + min(s.Length, store.MaxWrite)}
 	read := func() {
 		sr.readColumns(k, s.Version, columns, r.Class, func(got *columnsRead) {
-			sr.unanswered = slices.DeleteFunc(sr.unanswered, func(other core.Request) bool { return other == r.Request })
+			sr.unanswered = slices.DeleteFunc(sr.unanswered, func(id core.Request) bool { return id == r.Request })
 			sr.emit(core.Reply{To: r.Request, Epoch: sr.Epoch(), Body: &got.SubReadReply, Bulk: got.data})
 		})
 	}
@@ -65,7 +66,8 @@ type columnsRead struct {
 
 // readColumns reads a range of the local shard of an object, provided that it has version v. class is wire.Data if the
 // read is for a client.
-func (h *host) readColumns(k store.Key, v wire.PGVersion, columns erasure.Range, class wire.Class, then func(*columnsRead)) {
+func (h *host) readColumns(k store.Key, v wire.PGVersion, columns erasure.Range, class wire.Class,
+	then func(*columnsRead)) {
 	code := h.code()
 	h.readWith(core.Read{Client: class == wire.Data, Do: func(r store.Reader) any {
 		got, err := readShard(r, code, k, store.Version(v), columns)
@@ -73,7 +75,8 @@ func (h *host) readColumns(k store.Key, v wire.PGVersion, columns erasure.Range,
 			return &columnsRead{}
 		}
 		if err != nil { // treat any error as corruption; if the store has failed, the OSD exits anyway
-			return &columnsRead{SubReadReply: wire.SubReadReply{Damage: []wire.PGDamage{{Part: store.PartObject.String()}}}}
+			got = new(columnsRead)
+			got.Damage = []wire.PGDamage{{Part: store.PartObject.String()}}
 		}
 		return got
 	}}, func(res any) { then(res.(*columnsRead)) })
@@ -81,7 +84,8 @@ func (h *host) readColumns(k store.Key, v wire.PGVersion, columns erasure.Range,
 
 // readShard reads around corrupt blocks, so that they cost only their own stripes. It does I/O, so it runs outside the
 // state machine.
-func readShard(r store.Reader, code erasure.Code, k store.Key, v store.Version, columns erasure.Range) (*columnsRead, error) {
+func readShard(r store.Reader, code erasure.Code, k store.Key, v store.Version,
+	columns erasure.Range) (*columnsRead, error) {
 	info, err := r.Stat(k)
 	got := &columnsRead{SubReadReply: wire.SubReadReply{Shard: info.Shard}}
 	isWanted := func() bool { return info.Version == v && info.Shard == got.Shard && info.Shard != 0 }
@@ -93,8 +97,10 @@ func readShard(r store.Reader, code erasure.Code, k store.Key, v store.Version, 
 		data, info, err = r.Read(got.data, k, columns.From, columns.Len())
 		bad := erasure.Range{From: columns.To, To: columns.To}
 		if corrupt, ok := errors.AsType[*store.CorruptError](err); ok && corrupt.Part == store.PartData {
-			bad = columns.Intersect(erasure.Range{From: corrupt.Off, To: wholeBlocksEnd(corrupt.Off + max(1, corrupt.Len))})
-			got.Damage = append(got.Damage, wire.PGDamage{Part: corrupt.Part.String(), Offset: bad.From, Length: bad.Len()})
+			end := wholeBlocksEnd(corrupt.Off + max(1, corrupt.Len))
+			bad = columns.Intersect(erasure.Range{From: corrupt.Off, To: end})
+			damage := wire.PGDamage{Part: corrupt.Part.String(), Offset: bad.From, Length: bad.Len()}
+			got.Damage = append(got.Damage, damage)
 			data, info, err = r.Read(got.data, k, columns.From, bad.From-columns.From)
 		}
 		got.data, columns.From = append(data, make([]byte, bad.Len())...), bad.To

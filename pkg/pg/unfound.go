@@ -24,7 +24,8 @@ func (rec *recovery) markUnfound(tr *transfer) {
 	rec.markUndecodable(tr.key, tr.need, len(tr.damagedAt) > 0)
 }
 
-// markUndecodable marks an object as unfound. In an erasure-coded pool the primary may have its own shard of it (23.16).
+// markUndecodable marks an object as unfound. In an erasure-coded pool the primary may have its own shard of it
+// (23.16).
 func (rec *recovery) markUndecodable(k store.Key, need wire.PGVersion, corrupt bool) {
 	if rec.unfound == nil {
 		rec.unfound = map[store.Key]lostObject{}

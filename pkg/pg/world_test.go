@@ -157,8 +157,8 @@ func scriptCrush(n int) *crush.Map {
 		Rules: []crush.Rule{{ID: 0, Name: "replicated", Type: crush.Replicated, MinSize: 1, MaxSize: 10, Steps: []crush.Step{
 			{Op: crush.OpTake, Arg1: -1}, {Op: crush.OpChooseleafFirstn, Arg2: 0}, {Op: crush.OpEmit}}}},
 	}
-	m.Rules = append(m.Rules, crush.Rule{ID: 1, Name: "erasure", Type: crush.Erasure, MinSize: 1, MaxSize: 10, Steps: []crush.Step{
-		{Op: crush.OpTake, Arg1: -1}, {Op: crush.OpChooseleafIndep}, {Op: crush.OpEmit}}})
+	indep := []crush.Step{{Op: crush.OpTake, Arg1: -1}, {Op: crush.OpChooseleafIndep}, {Op: crush.OpEmit}}
+	m.Rules = append(m.Rules, crush.Rule{ID: 1, Name: "erasure", Type: crush.Erasure, MaxSize: 10, Steps: indep})
 	for i := range n {
 		m.Devices = append(m.Devices, crush.Device{ID: crush.ItemID(i), Name: fmt.Sprintf("osd.%d", i)})
 		m.Buckets[0].Items = append(m.Buckets[0].Items, crush.Item{ID: crush.ItemID(i), Weight: crush.One})
@@ -254,8 +254,8 @@ func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }
 
 func (w *world) config(o *testOSD) Config {
 	return Config{
-		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, Gather: NewGatherMemory(w.gather),
-		Settings: w.set,
+		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops,
+		Gather: NewGatherMemory(w.gather), Settings: w.set,
 	}
 }
 

@@ -24,7 +24,8 @@ type encoding struct {
 
 // encode returns the write for each shard, or nil if the changes are the same for all shards. If ready is false, the
 // operation has failed or must wait.
-func (ws *writer) encode(o *object, op *operation, next *projected, changes []wire.Step, data []byte) (shards []erasure.Write, ready bool) {
+func (ws *writer) encode(o *object, op *operation, next *projected,
+	changes []wire.Step, data []byte) (shards []erasure.Write, ready bool) {
 	if !ws.isErasure() {
 		return nil, true
 	}
@@ -110,7 +111,7 @@ func (ws *writer) checkOmap(o *object, op *operation, next *projected, changes [
 		return false
 	case *enc.omapBytes > store.MaxShardOmap:
 		ws.queue.endOp(op, nil, nil, wire.TooLarge.Errorf(
-			"the omap would have %d bytes, but an erasure-coded pool allows at most %s per object; use a replicated pool",
+			"the omap would have %d bytes, but the limit in an erasure-coded pool is %s; use a replicated pool",
 			*enc.omapBytes, units.SizeText(store.MaxShardOmap)))
 		return false
 	}
@@ -162,7 +163,9 @@ func omapBytesAfter(sizes map[string]int, t *store.Txn) (sum uint64) {
 		case op.Kind == store.OpDeleteOmap && op.To == store.AfterRow(op.From):
 			delete(sizes, op.From)
 		case op.Kind == store.OpDeleteOmap || op.Kind == store.OpRemove:
-			maps.DeleteFunc(sizes, func(key string, _ int) bool { return key >= op.From && (op.To == "" || key < op.To) })
+			maps.DeleteFunc(sizes, func(key string, _ int) bool {
+				return key >= op.From && (op.To == "" || key < op.To)
+			})
 		}
 	}
 	for key, n := range sizes { // the order does not matter

@@ -68,6 +68,14 @@ func TestReached(t *testing.T) {
 			t.Errorf("never reached: %s, with %v", a.state, a.faults)
 		}
 	}
+	for seed := uint64(1); seed <= uint64(*reached) && len(without(rareErasure, all)) > 0; seed++ {
+		for state, n := range Run(Options{Seed: seed, Erasure: codes}).Reached {
+			all[state] += n
+		}
+	}
+	for _, state := range without(rareErasure, all) {
+		t.Errorf("never reached: %s, with erasure pools", state)
+	}
 }
 
 // TestBeyondTheBudget makes all disks lose acknowledged writes, a failure that no cluster can detect. Even so, the

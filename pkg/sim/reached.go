@@ -21,9 +21,25 @@ var Rare = []string{
 	"pg waits for an older lease to run out",
 }
 
+// rareErasure is like Rare, for states that only runs with an erasure pool can reach.
+var rareErasure = []string{
+	"pg cannot restore a shard by undoing a write",
+	"pg decodes a shard",
+	"pg has two members with the same shard number",
+	"pg peers again to undo writes in doubt",
+	"pg stray undoes a write to uncover a shard",
+}
+
 // NotReached returns the rare states that a set of runs never reached, given the sum of their counts.
-func NotReached(reached map[string]int) []string {
-	return slices.DeleteFunc(slices.Clone(Rare), func(state string) bool { return reached[state] > 0 })
+func NotReached(reached map[string]int) []string { return without(Rare, reached) }
+
+// NotReachedWithErasure is like NotReached, for runs with erasure pools.
+func NotReachedWithErasure(reached map[string]int) []string {
+	return without(slices.Concat(Rare, rareErasure), reached)
+}
+
+func without(states []string, reached map[string]int) []string {
+	return slices.DeleteFunc(slices.Clone(states), func(state string) bool { return reached[state] > 0 })
 }
 
 // countRareState counts a rare state.

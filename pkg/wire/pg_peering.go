@@ -7,7 +7,7 @@ type PGQuery struct {
 	PGHead
 	Log   bool      `cbor:"5,keyasint,omitzero"` // also request the log
 	After PGVersion `cbor:"6,keyasint,omitzero"` // requests log entries after this version
-	K     uint8     `cbor:"7,keyasint,omitzero"` // the pool's number of data shards; 0: the sender takes it for replicated
+	K     uint8     `cbor:"7,keyasint,omitzero"` // number of data shards; 0: a replicated pool
 }
 
 // PGNotify carries a replica's info, in reply to a PGQuery. Stray replicas also send it unsolicited, with Round set to

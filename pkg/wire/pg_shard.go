@@ -1,7 +1,7 @@
 package wire
 
-// SubRead requests a range of the shard that an OSD holds of an object in an erasure-coded pool. Offset and Length refer
-// to the shard, not to the object. The range may extend past the end of the shard.
+// SubRead requests a range of the shard that an OSD holds of an object in an erasure-coded pool. Offset and Length
+// refer to the shard, not to the object. The range may extend past the end of the shard.
 type SubRead struct {
 	PGHead
 	Object  PGObject  `cbor:"5,keyasint"`

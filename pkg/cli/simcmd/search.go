@@ -118,7 +118,11 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 		out.Last = out.First + uint64(out.Runs) - 1
 	}
 	// A scenario restricts what can happen, so report unreached rare states only for searches without one.
-	if o.Scenario == nil {
+	switch {
+	case o.Scenario != nil:
+	case o.Erasure != nil:
+		out.Missed = sim.NotReachedWithErasure(out.reached)
+	default:
 		out.Missed = sim.NotReached(out.reached)
 	}
 	slices.SortFunc(out.Bad, func(a, b badRun) int { return cmp.Compare(a.Seed, b.Seed) })
