@@ -32,6 +32,7 @@ type File struct {
 // syncState serializes a file's syncs and remembers whether one has failed.
 type syncState struct {
 	datasync func(*os.File) error  // Datasync, or a substitute in tests
+	busy     atomic.Bool           // see SetBusy
 	syncing  sync.Mutex            // held during a sync, because only one of two concurrent syncs would see an error
 	poison   atomic.Pointer[error] // returned by all calls after a failed sync
 }
@@ -135,7 +136,7 @@ func (f *File) WriteGathered(parts [][]byte, off int64) error {
 		f.recorder.Wrote(f.name, off, slices.Concat(parts...))
 	}
 	write := func(b []byte) error {
-		_, err := f.direct.WriteAt(b, off)
+		err := writeYielding(f.direct, b, off)
 		off += int64(len(b))
 		return err
 	}
@@ -178,6 +179,10 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 	return nil
 }
 
+// SetBusy tells WriteDurable whether other goroutines are likely to have work while it waits for the disk. If so, it
+// makes sure that they can run, even in a process with one processor. That delays its own return slightly.
+func (f *File) SetBusy(busy bool) { f.busy.Store(busy) }
+
 // writeInOneCall writes and syncs aligned memory. It reports false if the caller must fall back to separate calls.
 func (f *File) writeInOneCall(b []byte, off int64) (done bool, err error) {
 	if f.recorder != nil {
@@ -189,7 +194,7 @@ func (f *File) writeInOneCall(b []byte, off int64) (done bool, err error) {
 		b = bounce.memory[:copy(bounce.memory, b)]
 	}
 	err = f.sync(func() (err error) {
-		done, err = writeDurable(f.direct, b, off)
+		done, err = writeDurable(f.direct, b, off, f.busy.Load())
 		return err
 	})
 	if done && f.recorder != nil {

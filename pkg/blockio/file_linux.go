@@ -11,8 +11,12 @@ import (
 // wait for unrelated writes to other files on the same file system.
 func Datasync(f *os.File) error {
 	for {
-		if err := syscall.Fdatasync(int(f.Fd())); !errors.Is(err, syscall.EINTR) {
-			return os.NewSyscallError("fdatasync", err)
+		switch _, e := diskCall(true, syscall.SYS_FDATASYNC, f.Fd(), 0, 0, 0, 0, 0); e {
+		case 0:
+			return nil
+		case syscall.EINTR:
+		default:
+			return os.NewSyscallError("fdatasync", e)
 		}
 	}
 }
@@ -63,14 +67,14 @@ const durably = 2 // RWF_DSYNC of pwritev2
 
 // writeDurable writes and syncs in one system call. It reports false if the caller must fall back to separate calls,
 // because the system does not support this or the disk is full.
-func writeDurable(f *os.File, b []byte, off int64) (done bool, err error) {
+func writeDurable(f *os.File, b []byte, off int64, yield bool) (done bool, err error) {
 	if preadv2 == 0 || len(b) == 0 {
 		return false, nil
 	}
 	const pwritev2 = preadv2 + 1
 	part := syscall.Iovec{Base: unsafe.SliceData(b)}
 	part.SetLen(len(b))
-	n, _, e := syscall.Syscall6(pwritev2, f.Fd(), uintptr(unsafe.Pointer(&part)), 1, uintptr(off), 0, durably)
+	n, e := diskCall(yield, pwritev2, f.Fd(), uintptr(unsafe.Pointer(&part)), 1, uintptr(off), 0, durably)
 	switch e {
 	case 0:
 		return int(n) == len(b), nil

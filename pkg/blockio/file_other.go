@@ -17,7 +17,12 @@ func adviseUnneeded(*os.File) {}
 
 func readCached(*os.File, []byte, int64) bool { return false }
 
-func writeDurable(*os.File, []byte, int64) (done bool, err error) { return false, nil }
+func writeYielding(f *os.File, b []byte, off int64) error {
+	_, err := f.WriteAt(b, off)
+	return err
+}
+
+func writeDurable(*os.File, []byte, int64, bool) (done bool, err error) { return false, nil }
 
 // Reserve returns errors.ErrUnsupported, because this platform cannot preallocate.
 func Reserve(*os.File, int64, int64) error { return errors.ErrUnsupported }
