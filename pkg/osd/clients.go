@@ -65,6 +65,9 @@ func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target, sent osdmap.Epoch) *
 func (c *Core) pgSettings() pg.Settings {
 	s := c.set.PG
 	s.Busy = c.ops.busy
+	if c.set.RecoveryBytes < defaultRecoveryBytes || c.set.RecoveryOps < defaultRecoveryOps {
+		s.IdleDepth = 0 // the operator wants recovery to be slow
+	}
 	return s
 }
 

@@ -26,7 +26,8 @@ type Settings struct {
 	MaxBackfills uint64 // PGs that recover concurrently; default 2
 	MaxScrubs    uint64 // PGs that scrub concurrently; default 1
 
-	// Recovery rate limits for all of this OSD's PGs combined. They apply only while clients are active.
+	// Recovery rate limits for all of this OSD's PGs combined. They apply while clients are active. A limit that is
+	// below its default also slows down recovery while they are idle.
 	RecoveryBytes uint64 // bytes pushed per second; default 64 MiB
 	RecoveryOps   uint64 // pushes per second; default 500
 
@@ -57,6 +58,11 @@ var settings = []setting{
 	{name: "osd_scrub_min_interval", duration: func(s *Settings) *time.Duration { return &s.PG.ScrubMin }},
 }
 
+const (
+	defaultRecoveryBytes = 64 << 20
+	defaultRecoveryOps   = 500
+)
+
 // filled returns the settings with each zero field replaced by its default.
 func (s Settings) filled() Settings {
 	s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, 500*time.Millisecond)
@@ -70,8 +76,8 @@ func (s Settings) filled() Settings {
 	s.PG.ScrubMin = cmp.Or(s.PG.ScrubMin, 24*time.Hour)
 	s.PG.ScrubMax = cmp.Or(s.PG.ScrubMax, 7*24*time.Hour)
 	s.PG.DeepScrub = cmp.Or(s.PG.DeepScrub, 7*24*time.Hour)
-	s.RecoveryBytes = cmp.Or(s.RecoveryBytes, 64<<20)
-	s.RecoveryOps = cmp.Or(s.RecoveryOps, 500)
+	s.RecoveryBytes = cmp.Or(s.RecoveryBytes, defaultRecoveryBytes)
+	s.RecoveryOps = cmp.Or(s.RecoveryOps, defaultRecoveryOps)
 	// divide the OSD's rate among the PGs that can recover concurrently
 	s.PG.RecoveryBytes = int(min(s.RecoveryBytes/s.MaxBackfills+1, 1<<30))
 	s.PG.RecoveryRate = int(min(s.RecoveryOps/s.MaxBackfills+1, 1<<30))

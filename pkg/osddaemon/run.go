@@ -153,6 +153,10 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	return s.Serve(ctx, w, machine)
 }
 
+// idleRecoveryDepth is the number of small objects that a PG recovers at once while clients are idle. At this depth, a
+// disk spends more time writing them than syncing.
+const idleRecoveryDepth = 32
+
 // core builds the OSD's core.
 func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, w *world.World, st *disk.Store, hasKey bool) (*osd.Core, error) {
 	cfg := osd.Config{
@@ -162,6 +166,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
 		GatherBytes: uint64(messageMemory(daemon.Memory()) / 8), Buffer: buffers.Get,
 	}
+	cfg.Settings.PG.IdleDepth = idleRecoveryDepth
 	if err := cfg.Validate(); err != nil {
 		return nil, daemon.Usage(err)
 	}

@@ -173,14 +173,15 @@ func (f *backfill) chooseBatch(b *batch) {
 		b.keys.from, _ = f.own.span().Bounds()
 	}
 	b.step = choosing
-	f.own.readPage(b.keys, f.settings.Batch, func(got page) {
+	limits := f.recovery.pace.batchLimits()
+	f.own.readPage(b.keys, limits.objects, func(got page) {
 		if got.err != nil || len(got.items) == 0 && got.more {
 			f.abandonBatch(b)
 			return
 		}
 		b.keys.end = !got.more
 		b.keys.to = b.keys.from
-		if n := batchLength(got.items, max(1, uint64(f.pool.K))); n > 0 {
+		if n := batchLength(got.items, max(1, uint64(f.pool.K)), limits.bytes); n > 0 {
 			b.keys.end = b.keys.end && n == len(got.items)
 			b.keys.to = got.items[n-1].Key
 		}
@@ -188,15 +189,11 @@ func (f *backfill) chooseBatch(b *batch) {
 	})
 }
 
-// batchBytes caps the size of a batch, because writes to its objects are blocked while it runs. An object larger than
-// this forms a batch of its own.
-const batchBytes = 4 << 20
-
 // batchLength returns how many of the leading items fit in one batch. The target receives 1/k of each object.
-func batchLength(items []store.Item, k uint64) int {
+func batchLength(items []store.Item, k, bytes uint64) int {
 	var sum uint64
 	for i, it := range items {
-		if sum += it.Info.Size / k; sum > batchBytes {
+		if sum += it.Info.Size / k; sum > bytes {
 			return max(i, 1)
 		}
 	}
@@ -301,7 +298,7 @@ func (f *backfill) compareBatch(b *batch) {
 // the recovery rate limiter, because client writes to the batch's objects are blocked until the batch completes.
 func (f *backfill) pushBatch(b *batch) {
 	rec := f.recovery
-	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < 2*f.settings.RecoveryOps {
+	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < rec.pace.batchLimits().transfers {
 		tr := b.queue[0]
 		b.queue = b.queue[1:]
 		b.pushes++

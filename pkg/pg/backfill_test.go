@@ -59,7 +59,7 @@ func TestBatchLength(t *testing.T) {
 		for _, size := range test.sizes {
 			items = append(items, store.Item{Info: store.Info{Size: size}})
 		}
-		if got := batchLength(items, 1); got != test.want {
+		if got := batchLength(items, 1, batchBytes); got != test.want {
 			t.Errorf("sizes %v: %d, expected %d", test.sizes, got, test.want)
 		}
 	}

@@ -12,7 +12,7 @@ type pace struct {
 	ops    uint64        // client operation count at the last refill
 	began  bool          // the budget has been initialized
 	busy   bool          // clients were active at the last refill
-	short  bool          // the last object was smaller than longSize
+	streak int           // number of consecutive objects smaller than longSize
 	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
 }
 
@@ -24,23 +24,50 @@ const (
 // idleFactor is how much faster recovery runs while clients are idle.
 const idleFactor = 8
 
+// isUnlimited reports whether recovery runs at full speed; see Settings.IdleDepth.
+func (p *pace) isUnlimited() bool { return !p.busy && p.settings.IdleDepth > 0 }
+
 // hasBudget reports whether recovery may copy the next object or start the next batch.
 func (p *pace) hasBudget() bool {
-	return p.bytes > 0 && p.pushes > 0 && !(p.busy && p.now.Mono < p.rest)
+	return p.isUnlimited() || p.bytes > 0 && p.pushes > 0 && !(p.busy && p.now.Mono < p.rest)
 }
 
 // transfersAtOnce returns how many objects recovery may currently transfer concurrently.
 func (p *pace) transfersAtOnce() int {
-	if p.busy && !p.short {
+	switch {
+	case p.busy && p.streak == 0:
 		return 1
+	case p.isUnlimited(): // ramp up gradually, because the size of the next objects is unknown
+		return max(p.settings.RecoveryOps, min(p.streak, p.settings.IdleDepth))
 	}
 	return p.settings.RecoveryOps
+}
+
+// batchBytes is the size limit of a backfill batch while clients are active.
+const batchBytes = 4 << 20
+
+// batchLimits bounds a backfill batch.
+type batchLimits struct {
+	objects   int
+	bytes     uint64 // an object larger than this forms a batch of its own
+	transfers int    // objects in flight
+}
+
+// batchLimits returns the current limits. Batches are small while clients are active, because writes to a batch's
+// objects are blocked while it runs.
+func (p *pace) batchLimits() batchLimits {
+	if p.isUnlimited() {
+		return batchLimits{idleFactor * p.settings.Batch, 4 * batchBytes, 2 * p.settings.IdleDepth}
+	}
+	return batchLimits{p.settings.Batch, batchBytes, 2 * p.settings.RecoveryOps}
 }
 
 // transferred records that recovery has copied an object of n bytes. If a client was waiting for the object, the usual
 // pause after a large transfer is skipped.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
-	p.short = n < longSize
+	if p.streak++; n >= longSize {
+		p.streak = 0
+	}
 	if !forClient {
 		p.copied(n, began)
 	}
@@ -56,6 +83,9 @@ func (p *pace) copied(n uint64, began time.Duration) {
 
 // spend charges one push of n bytes to the budget.
 func (p *pace) spend(n int) {
+	if p.isUnlimited() {
+		return
+	}
 	p.bytes -= int64(n) + 1024
 	p.pushes -= 1000
 }

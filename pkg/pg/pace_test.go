@@ -38,3 +38,21 @@ func TestRecoveryRests(t *testing.T) {
 		}
 	}
 }
+
+// TestIdleRecovery checks that only idle recovery ignores its budget, and that it widens only for small objects.
+func TestIdleRecovery(t *testing.T) {
+	for busy, atOnce := range map[bool]int{false: 32, true: 4} {
+		p := pace{host: &host{settings: Settings{Busy: busy, IdleDepth: 32}.withDefaults()}}
+		p.refill()
+		for range 1000 {
+			p.spend(4 << 10)
+			p.transferred(4<<10, 0, false)
+		}
+		if p.hasBudget() == busy || p.transfersAtOnce() != atOnce {
+			t.Errorf("busy %v: budget %v, %d at once, expected %d", busy, p.hasBudget(), p.transfersAtOnce(), atOnce)
+		}
+		if p.transferred(4<<20, 0, false); p.transfersAtOnce() > 4 {
+			t.Errorf("busy %v: %d at once after a large object", busy, p.transfersAtOnce())
+		}
+	}
+}
