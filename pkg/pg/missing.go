@@ -16,7 +16,8 @@ const missingPrefix = "missing/"
 // missing is the set of objects that are in a replica's log but not in its store.
 type missing struct {
 	need map[store.Key]wire.PGMissing
-	keys []store.Key // in ascending order
+	keys []store.Key    // in ascending order
+	low  wire.PGVersion // lowest needed version; meaningless if the set is empty
 
 	// interrupted is set if every object in the set is missing only because an interval change interrupted an
 	// unacknowledged write to it. In that case the replica still has every acknowledged write (10.7).
@@ -42,13 +43,31 @@ func (s *missing) set(k store.Key, m wire.PGMissing) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); !found {
 		s.keys = slices.Insert(s.keys, at, k)
 	}
+	old, had := s.need[k]
 	s.need[k], s.interrupted = m, false
+	if len(s.keys) == 1 || m.Need.Compare(s.low) <= 0 {
+		s.low = m.Need
+	} else if had && old.Need == s.low {
+		s.findLow()
+	}
 }
 
 func (s *missing) remove(k store.Key) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); found {
 		s.keys = slices.Delete(s.keys, at, at+1)
-		delete(s.need, k)
+		wasLow := s.need[k].Need == s.low
+		if delete(s.need, k); wasLow {
+			s.findLow()
+		}
+	}
+}
+
+// findLow recomputes the lowest needed version. Doing this for every recovered object would take quadratic time.
+func (s *missing) findLow() {
+	for i, k := range s.keys {
+		if v := s.need[k].Need; i == 0 || v.Compare(s.low) < 0 {
+			s.low = v
+		}
 	}
 }
 
@@ -62,15 +81,7 @@ func (s *missing) list() []wire.PGMissing {
 }
 
 // lowestNeed returns the lowest needed version, or false if nothing is missing.
-func (s *missing) lowestNeed() (wire.PGVersion, bool) {
-	var low wire.PGVersion
-	for i, k := range s.keys {
-		if v := s.need[k].Need; i == 0 || v.Compare(low) < 0 {
-			low = v
-		}
-	}
-	return low, len(s.keys) > 0
-}
+func (s *missing) lowestNeed() (wire.PGVersion, bool) { return s.low, len(s.keys) > 0 }
 
 // versionKey encodes a version as a key that sorts in version order. Missing-set entries are keyed by version because
 // object names can exceed the key length limit, and no two objects share a version.
