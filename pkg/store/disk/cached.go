@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"os"
+	"sync"
 
 	"zeph/pkg/blockio"
 	"zeph/pkg/osdmap"
@@ -25,6 +26,21 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 	return len(b), nil
 }
 
+// cachedRead is the working memory of one read. It is pooled, because it would be most of the garbage of a small read.
+type cachedRead struct {
+	reader reader
+	view   view
+	index  index
+	object object
+}
+
+var cachedReads = sync.Pool{New: func() any { return new(cachedRead) }}
+
+func (m *cachedRead) recycle() {
+	*m = cachedRead{object: object{row: m.object.row[:0]}}
+	cachedReads.Put(m)
+}
+
 // look runs a read against the last durable state. Every error except "not found" becomes ErrUncached, because apparent
 // corruption may just be a block that is being overwritten, and only the store's regular read path can tell the
 // difference.
@@ -34,10 +50,13 @@ func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) e
 		return err
 	}
 	defer c.s.views.release(v)
-	r := &reader{view: &view{v.recent, v.frozen, &index{Reader: v.index.cached}, v.tombstones}, blocks: c.s.blocks, way: fromMemory}
-	o, err := r.find(k)
-	if err == nil {
-		err = read(r, o)
+	m := cachedReads.Get().(*cachedRead)
+	defer m.recycle()
+	m.index.Reader = v.index.cached
+	m.view = view{v.recent, v.frozen, &m.index, v.tombstones}
+	m.reader = reader{view: &m.view, blocks: c.s.blocks, way: fromMemory}
+	if err = m.reader.load(&m.object, k); err == nil {
+		err = read(&m.reader, &m.object)
 	}
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return store.ErrUncached
@@ -79,12 +98,19 @@ func (c cachedReader) Attrs(k store.Key) (attrs []store.Attr, info store.Info, e
 	return attrs, info, err
 }
 
-// Omap always returns ErrUncached, as do all the methods below.
-func (cachedReader) Omap(store.Key, string, string, int) ([]store.Row, bool, error) {
-	return nil, false, store.ErrUncached
+// Omap serves only objects without an omap, because listing a page of entries would take too long.
+func (c cachedReader) Omap(k store.Key, from, to string, max int) (rows []store.Row, more bool, err error) {
+	err = c.look(k, func(r *reader, o *object) (err error) {
+		if o.record.info.OmapRows > 0 {
+			return store.ErrUncached
+		}
+		rows, more, err = r.rows(bucketOmap, o.row, from, to, max)
+		return err
+	})
+	return rows, more, err
 }
 
-// List returns ErrUncached.
+// List always returns ErrUncached, as do all the methods below.
 func (cachedReader) List(store.Key, store.Key, int) ([]store.Item, bool, error) {
 	return nil, false, store.ErrUncached
 }

@@ -23,10 +23,10 @@ type object struct {
 	groups  map[uint32]*blockGroup // groups that were read or changed, except for the first
 }
 
-func newObject(k store.Key) *object {
-	o := &object{key: k, row: objectKey(k)}
+// setKey sets the key of an empty object. It reuses the memory of o.row, if there is any.
+func (o *object) setKey(k store.Key) {
+	o.key, o.row = k, appendObject(slices.Grow(o.row[:0], keyLength(k)), k)
 	o.seed = objectSeed(o.row)
-	return o
 }
 
 // isIntact reports whether the object exists and its record can be read.
@@ -34,14 +34,20 @@ func (o *object) isIntact() bool { return o.there && !o.broken }
 
 // loadObject reads the row of an object.
 func loadObject(v *view, k store.Key) (*object, error) {
-	o := newObject(k)
+	o := new(object)
+	return o, o.load(v, k)
+}
+
+// load reads the row of an object into o, which must be empty.
+func (o *object) load(v *view, k store.Key) error {
+	o.setKey(k)
 	value, lost, err := v.object(o.row)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if value == nil {
 		o.there, o.broken, o.lost = lost, lost, lost
-		return o, nil
+		return nil
 	}
 	o.there, o.seal = true, sealOf(value)
 	version, payload, err := unsealedAs(bucketObjects, o.row, value)
@@ -50,7 +56,7 @@ func loadObject(v *view, k store.Key) (*object, error) {
 	}
 	o.broken = err != nil
 	o.longest = o.record.info.Size
-	return o, nil
+	return nil
 }
 
 // object returns the value of an object's row, or nil. lost is set if the row is missing but may once have existed. A
