@@ -116,7 +116,7 @@ internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 
 gateway/s3/index     io    client                                            errgroup
-gateway/s3/bucket    io    gateway/s3/index                                  errgroup
+gateway/s3/bucket    io    gateway/s3/index                                  errgroup,semaphore
 gateway/s3/internal/authz  io    -                                           -
 gateway/s3/api       io    gateway/s3/bucket,gateway/s3/internal/authz       versitygw,fiber,fasthttp,aws,crc64nvme,sio
 gateway/s3/s3test    io    gateway/s3/api,zephtest                           -
@@ -158,6 +158,7 @@ var libraries = map[string]string{
 	"oauth2":      "golang.org/x/oauth2",
 	"oidc":        "github.com/coreos/go-oidc/v3",
 	"pflag":       "github.com/spf13/pflag", // cobra's flags
+	"semaphore":   "golang.org/x/sync/semaphore",
 	"sio":         "github.com/minio/sio",
 	"prometheus":  "github.com/prometheus/client_golang",
 	"progress":    "github.com/cheggaaa/pb/v3",

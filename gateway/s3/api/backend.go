@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"strings"
+	"sync/atomic"
 
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/auth"
@@ -20,6 +21,8 @@ type s3Backend struct {
 	kms   *kms
 	rules ruleCache
 	acls  bool // Config.ACLs
+
+	formDisk atomic.Int64 // bytes of form uploads that are buffered on disk
 
 	ctx  context.Context // canceled by Shutdown
 	stop context.CancelFunc
@@ -77,14 +80,14 @@ func query(ctx context.Context, name string) string {
 	return ""
 }
 
-// header returns a copy of a request header, or of the form field with that name for a form upload. It is used for
-// headers that versitygw does not pass on.
+// header returns a copy of a request header, or of the equivalent field for a form upload. It is used for headers that
+// versitygw does not pass on.
 func header(ctx context.Context, name string) string {
 	r := requestOf(ctx)
 	if r == nil {
 		return ""
 	}
-	return strings.Clone(r.Get(name, r.fields()[name]))
+	return strings.Clone(r.option(name))
 }
 
 // with returns a copy of a map with one entry added.

@@ -130,33 +130,47 @@ func (b *s3Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, 
 	err = b.store.Create(b.ctx, n)
 	if errors.Is(err, bucket.ErrBucketExists) {
 		if old, oldErr := b.store.Bucket(b.ctx, n.Name); oldErr == nil && old.Owner == n.Owner {
-			return b.recreate(requestOf(ctx), &n)
+			return b.recreate(requestOf(ctx), old, &n)
 		}
 	}
 	return apiError(err, subject{bucket: n.Name})
 }
 
 // recreate handles a request to create a bucket that the caller already owns. As on AWS, the request fails except in
-// us-east-1, where it resets the bucket's ACL. It also fails if it asks for a setting that the bucket does not have.
-func (b *s3Backend) recreate(r *request, n *bucket.Bucket) error {
+// us-east-1, where it replaces the bucket's ACL. It also fails if it asks for a setting that the bucket does not have.
+func (b *s3Backend) recreate(r *request, old, n *bucket.Bucket) error {
 	owned := s3err.GetBucketErr(s3err.ErrBucketAlreadyOwnedByYou, n.Name)
 	if r == nil || utils.ContextKeyRegion.Get(r) != DefaultRegion {
 		return owned
 	}
+	if r.target = old; r.acl != nil {
+		if err := r.authorize(r.subject(), auth.PutBucketAclAction); err != nil {
+			return err
+		}
+	}
 	return b.change(n.Name, func(e *bucket.Bucket) error {
 		differs := func(setting string) bool { return !bytes.Equal(n.Settings[setting], e.Settings[setting]) }
-		if e.Owner != n.Owner || r.acl != nil && differs(settingACL) ||
-			r.has(ownershipHeader) && differs(settingOwnership) ||
+		if e.Owner != n.Owner || r.has(ownershipHeader) && differs(settingOwnership) ||
 			n.Settings[settingTags] != nil && differs(settingTags) ||
 			n.Settings[settingLock] != nil && e.Settings[settingLock] == nil {
 			return owned
 		}
-		// Release 0.2 rejected this request, so resetting an ACL that it stored would take access away on upgrade.
 		rules, err := aclRules(e)
-		if err == nil && !rules.LegacyACL {
-			e.Settings = with(e.Settings, settingACL, n.Settings[settingACL])
+		switch {
+		case err != nil:
+			return err
+		// Release 0.2 rejected this request, so replacing an ACL that it stored would take access away on upgrade.
+		case rules.LegacyACL && r.acl != nil:
+			return owned
+		case rules.LegacyACL:
+			return nil
+		case r.acl != nil && rules.Ownership == authz.BucketOwnerEnforced && r.acl.GrantsBeyond(e.Owner):
+			return s3err.GetAPIError(s3err.ErrInvalidBucketAclWithObjectOwnership)
+		case r.acl != nil && rules.Block.BlockPublicAcls && r.acl.IsPublic():
+			return blocked("ACLs", "BlockPublicAcls")
 		}
-		return err
+		e.Settings = with(e.Settings, settingACL, n.Settings[settingACL])
+		return nil
 	})
 }
 

@@ -30,7 +30,7 @@ func classOf(o *bucket.Object) types.StorageClass {
 
 // checkClass rejects a request that names an unknown storage class.
 func (r *request) checkClass() error {
-	class := types.StorageClass(r.Get(classHeader, r.fields()[classHeader]))
+	class := types.StorageClass(r.option(classHeader))
 	if class != "" && !slices.Contains(storageClasses, class) {
 		return invalid("InvalidStorageClass", "The storage class %q is not valid. Use one of %s.", class, storageClasses)
 	}

@@ -81,7 +81,13 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if o.Extra, err = b.extra(ctx, to.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
-	key, err := b.newKey(ctx, to, &o)
+	// Clients copy an object onto itself to edit its metadata or restore a version, which must not decrypt it. AWS
+	// applies SSE-S3 in that case, because that is the default of all its buckets.
+	fallback := ""
+	if srcKey != nil && from.bucket == to.bucket && from.key == to.key {
+		fallback = modeS3
+	}
+	key, err := b.newKey(ctx, to, &o, fallback)
 	if err != nil {
 		return none, err
 	}

@@ -45,7 +45,7 @@ func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.Cre
 	if in.ChecksumAlgorithm != "" {
 		o.Checksums = map[string]string{text(&in.ChecksumAlgorithm): "", checksumType: text(&in.ChecksumType)}
 	}
-	key, err := b.newKey(ctx, of, &o)
+	key, err := b.newKey(ctx, of, &o, "")
 	if err != nil {
 		return none, err
 	}

@@ -105,7 +105,7 @@ func (b *s3Backend) PutObject(ctx context.Context, in s3response.PutObjectInput)
 	if err != nil {
 		return none, err
 	}
-	key, err := b.newKey(ctx, of, &o)
+	key, err := b.newKey(ctx, of, &o, "")
 	if err != nil {
 		return none, err
 	}

@@ -36,6 +36,7 @@ type request struct {
 	admission
 	op          *operation
 	bucket, key string
+	v2          bool              // the signature is of version 2; set by authenticate
 	meta        map[string]string // x-amz-meta-* parameters of the URL, by lowercase name
 	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
 	markers     []bool            // set by the backend: whether each entry of ListObjectVersions is a delete marker
@@ -71,6 +72,9 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 	}
 	r := &request{Ctx: ctx, router: rt}
 	ctx.Locals(requestKey{}, r)
+	// ProcessController sets these headers again, and would duplicate them because it spells them in lowercase.
+	ctx.Response().Header.Del(utils.HeaderAmzRequestID)
+	ctx.Response().Header.Del(utils.HeaderAmzID2)
 	utils.ContextKeyRegion.Set(r, rt.region)
 	utils.ContextKeyStartTime.Set(r, time.Now())
 	utils.ContextKeyRootAccessKey.Set(r, rt.root.Access)
@@ -161,8 +165,11 @@ func (r *request) authenticate() error {
 		return r.authenticateV2()
 	}
 	stream := r.op.body == streamBody
-	if err := middlewares.VerifyPresignedV4Signature(r.root, r.backend.access, r.region, stream)(r); err != nil {
-		return err
+	if utils.IsPresignedURLAuth(r) {
+		if err := middlewares.VerifyPresignedV4Signature(r.root, r.backend.access, r.region, stream)(r); err != nil {
+			return err
+		}
+		return r.openPayload()
 	}
 	// A request without a bucket (ListBuckets) may be signed for any region, because the client may not know the region
 	// yet. HEAD and GetBucketAcl need no payload hash, because curl does not send one.

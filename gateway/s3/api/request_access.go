@@ -210,7 +210,7 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	}
 	f := &facts{r: r, of: of}
 	decision, err := f.decide(action, stage)
-	if err != nil || decision == authz.Allowed {
+	if err != nil || decision == authz.Allowed || decision == authz.NotAllowed && r.initiated(of, action) {
 		return err
 	}
 	// A caller who may list a key is also told that it does not exist.
@@ -223,6 +223,17 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 		}
 	}
 	return r.denial(decision, of, action)
+}
+
+// initiated reports whether an action aborts or lists an upload that the caller started and may still continue. As on
+// AWS, that needs no permission of its own, so a client that may only upload can clean up after a failure.
+func (r *request) initiated(of subject, action auth.Action) bool {
+	if action != auth.AbortMultipartUploadAction && action != auth.ListMultipartUploadPartsAction || r.anonymous() ||
+		r.decide(of, auth.PutObjectAction, authz.Continuing) != nil {
+		return false
+	}
+	u, err := r.backend.store.Upload(r.backend.ctx, of.bucket, of.key, strings.Clone(r.Query("uploadId")))
+	return err == nil && u.Owner == r.account().Access
 }
 
 // denial returns the error for a request that is not allowed.

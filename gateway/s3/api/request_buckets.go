@@ -18,7 +18,7 @@ func (r *request) createBucket() (*response, error) {
 	r.Request().SetBody(bytes.Replace(r.BodyRaw(), noRegion, nil, 1))
 	// A version 2 signature names no region, so the bucket's location decides.
 	var config struct{ LocationConstraint string }
-	if r.anyRegion && r.signedV2() && xml.Unmarshal(r.BodyRaw(), &config) == nil && config.LocationConstraint != "" {
+	if r.anyRegion && r.v2 && xml.Unmarshal(r.BodyRaw(), &config) == nil && config.LocationConstraint != "" {
 		utils.ContextKeyRegion.Set(r, config.LocationConstraint)
 	}
 	return r.controller.CreateBucket(r)

@@ -32,7 +32,8 @@ func TestDetails(t *testing.T) {
 		"storage-classes": testStorageClasses, "part-checksums": testPartChecksums, "create-again": testCreateAgain,
 		"default-retention": testDefaultRetention, "unconfigured": testUnconfigured, "health": testHealth,
 		"responses": testResponses, "transitions": testTransitions, "long-keys": testLongKeys,
-		"expect": testExpect,
+		"expect": testExpect, "form-limits": testFormLimits, "presigned-hash": testPresignedHash,
+		"initiator": testInitiator,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base
@@ -103,9 +104,62 @@ func testV2URLs(w *wire) {
 		c.want("SignatureDoesNotMatch", plain+"&X-Amz-Copy-Source="+w.bucket+"/a", "")
 		c.want("AccessDenied", plain+"&legal-hold", "")
 		c.want("AccessDenied", "PUT /k?"+presign(-time.Minute, "PUT", "", path+"/k"), "new")
+		version := "&" + presign(year, "GET", "", path+"/k?response-expires=0&versionId=null")
+		c.want("200", "GET /k?response-expires=0&versionId=null"+version, "")
+		c.want("AccessDenied", "GET /k?response-expires=0%26versionId%3Dnull"+version, "")
 		c.want("200", "GET /?list-type=2&prefix=a&"+presign(year, "GET", "", path+"/"), "")
 	}
 	w.intact()
+}
+
+func testPresignedHash(w *wire) {
+	const hash = "X-Amz-Content-Sha256=8f434346648f6b96df89dda901c5176b10a6d83961dd3c1ac88b59b2dc327aa4" // of "hi"
+	w.presign = true
+	w.want("XAmzContentSHA256Mismatch", "PUT /k?"+hash, "ho")
+	w.want("200", "PUT /a?"+hash, "hi")
+	w.intact()
+}
+
+func testInitiator(w *wire) {
+	const upload = `{"Effect":"Allow","Principal":"*","Action":"s3:PutObject","Resource":"ARN/*"}`
+	w.policy(upload)
+	guest := w.as(alice)
+	own, other := "/a?uploadId="+guest.begin("a"), "/a?uploadId="+w.begin("a")
+	guest.want("AccessDenied", "GET "+other, "")
+	guest.want("AccessDenied", "DELETE "+other, "")
+	w.as(nobody).want("AccessDenied", "DELETE "+own, "")
+	w.policy(upload, `{"Effect":"Deny","Principal":"*","Action":"s3:AbortMultipartUpload","Resource":"ARN/*"}`)
+	guest.want("200", "GET "+own, "")
+	guest.want("AccessDenied", "DELETE "+own, "")
+	w.want("204", "DELETE /?policy", "")
+	guest.want("AccessDenied", "GET "+own, "")
+	w.policy(upload)
+	guest.want("204", "DELETE "+own, "")
+}
+
+func testFormLimits(w *wire) {
+	w.policy(allowAll)
+	post := func(result, header string, fields ...string) {
+		w.Helper()
+		w.as(nobody).want(result, "POST /", string(formBytes(fields...)), formType, header)
+	}
+	// A form's signature covers no headers, so they must not override its fields.
+	post("204", classHeader+": STANDARD", "key=a", classHeader+"=GLACIER", "file=1")
+	w.has(w.send("HEAD /a", "").header.Get(classHeader), "GLACIER")
+	post("InvalidArgument", "Accept: */*", "key=k", "acl=private", "x-amz-acl=public-read", "file=1")
+
+	var used atomic.Int64
+	used.Store(maxFormDisk - 1)
+	for extra, fits := range []bool{true, true, false} {
+		form := formBytes("file=" + strings.Repeat("x", fileMemory+extra))
+		_, file, err := readForm(bytes.NewReader(form), "cut", &used)
+		if err == nil {
+			w.must(file.Close())
+		}
+		if (err == nil) != fits || used.Load() != maxFormDisk-1 {
+			w.Errorf("%d bytes on disk: got %v, and %d bytes remain free", extra, err, maxFormDisk-used.Load())
+		}
+	}
 }
 
 // formBytes returns a form with the boundary "cut". A field named file gets the file name a.txt.
@@ -249,6 +303,11 @@ func testCreateAgain(w *wire) {
 	w.as(nobody).want("200", "GET /", "")
 	w.want("200", "PUT /", "")
 	w.as(nobody).want("AccessDenied", "GET /", "")
+	w.want("200", "PUT /", "", "x-amz-object-ownership: ObjectWriter", "x-amz-acl: authenticated-read")
+	w.as(alice).want("200", "GET /", "")
+	w.want("200", "PUT /?publicAccessBlock", "<"+publicBlockElement+"><BlockPublicAcls>true</BlockPublicAcls></"+
+		publicBlockElement+">")
+	w.want("AccessDenied", "PUT /", "", "x-amz-object-ownership: ObjectWriter", "x-amz-acl: public-read")
 }
 
 func testDefaultRetention(w *wire) {
@@ -312,6 +371,11 @@ func testResponses(w *wire) {
 	keys := regexp.MustCompile("<Key>(.)").FindAllString(w.send("GET /k?tagging", "").body, -1)
 	w.has(strings.ReplaceAll(strings.Join(keys, ""), "<Key>", ""), "abcde")
 	w.has(fmt.Sprint(w.want("304", "GET /k", "", "If-None-Match: "+etag).header), etag, "max-age=1", "Last-Modified")
+	for _, line := range []string{"HEAD /k", "GET /k", "GET /", "GET /missing", "PUT /a"} {
+		if h := w.send(line, "").header; len(h.Values("x-amz-request-id")) != 1 || len(h.Values("x-amz-id-2")) != 1 {
+			w.Errorf("%s: want one of each request ID, got %v", line, h)
+		}
+	}
 	w.want("BadRequest", "PUT /k", "", "x-amz-tagging: a&b&c&d&e&f&g&h&i&j&k")
 	w.want("PreconditionFailed", "PUT /copy", "", w.source("k"), "x-amz-copy-source-if-none-match: "+etag)
 }
@@ -407,7 +471,7 @@ func FuzzForm(f *testing.F) {
 	f.Add(formBytes("key=${filename}", "X-Amz-Meta-A=1", "x-amz-meta-a=2", "file=data", "submit=1"))
 	f.Add(formBytes("file=1", "file=2"))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		fields, file, err := readForm(bytes.NewReader(body), "cut")
+		fields, file, err := readForm(bytes.NewReader(body), "cut", new(atomic.Int64))
 		if err != nil {
 			return
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/utils"
 
 	"zeph/gateway/s3/internal/authz"
 )
@@ -113,6 +114,8 @@ func (f *facts) value(key string) string {
 		return strconv.FormatBool(r.Secure())
 	case "aws:sourceip":
 		return r.IP()
+	case "s3:authtype", "s3:signatureversion", "s3:signatureage", "s3:x-amz-content-sha256":
+		return f.signature(key)
 	case "s3:versionid":
 		return f.of.version
 	case "s3:tlsversion":
@@ -141,6 +144,33 @@ func (f *facts) value(key string) string {
 		return ""
 	}
 	return r.option(strings.TrimPrefix(key, "s3:")) // the remaining keys are named after their headers
+}
+
+// signature returns the value of a condition key that describes the request's signature.
+func (f *facts) signature(key string) string {
+	r := f.r
+	if r.anonymous() {
+		return ""
+	}
+	kind, date := "REST-HEADER", ""
+	if r.op.body == formBody {
+		kind, date = "POST", r.option("x-amz-date")
+	} else if utils.IsPresignedURLAuth(r) {
+		kind, date = "REST-QUERY-STRING", r.Query("X-Amz-Date")
+	}
+	switch signed, err := time.Parse(v4DateFormat, date); {
+	case key == "s3:authtype":
+		return kind
+	case key == "s3:signatureversion" && r.v2:
+		return "AWS"
+	case key == "s3:signatureversion":
+		return v4Algorithm
+	case key == "s3:x-amz-content-sha256" && r.op.body != formBody:
+		return r.payloadHash()
+	case key == "s3:signatureage" && !r.v2 && err == nil:
+		return strconv.FormatInt(time.Since(signed).Milliseconds(), 10)
+	}
+	return ""
 }
 
 // lockInput returns a lock setting, which is a header in an upload and an element in a retention or legal hold request.
@@ -183,7 +213,8 @@ func (f *facts) decode(doc []byte, into any) {
 	}
 }
 
-// option returns the value of a header, given its lowercase name. For a form upload, it returns the equivalent field.
+// option returns the value of a header, given its lowercase name. For a form upload, it returns the equivalent field and
+// never the header, which the form's signature does not cover.
 func (r *request) option(name string) string {
 	if r.op.body != formBody {
 		return r.Get(name)

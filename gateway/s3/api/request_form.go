@@ -21,8 +21,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// Form fields that have a meaning in S3 are checked against an allow-list, as headers are. All other fields, such as a
-// web page's submit button, are ignored.
+// Form fields that have a meaning in S3 are checked against an allow-list, as headers are. Other fields, such as a web
+// page's submit button, have no effect, but a signed form's policy must cover those that precede the file.
 const (
 	gatedFields = gatedHeaders + " " + gatedOnWrite + " redirect content-md5"
 	formFields  = "x-amz-algorithm x-amz-credential x-amz-date x-amz-signature x-amz-security-token x-amz-meta-* " +
@@ -33,6 +33,11 @@ const (
 const (
 	fieldsV2 = "awsaccesskeyid signature policy"
 	fieldsV4 = "policy x-amz-algorithm x-amz-credential x-amz-date x-amz-signature"
+)
+
+const (
+	v4Algorithm  = "AWS4-HMAC-SHA256"
+	v4DateFormat = "20060102T150405Z"
 )
 
 // formKey is the key of the *formFile among the request's values.
@@ -48,7 +53,7 @@ func (r *request) authenticateForm() error {
 	if err != nil || kind != fiber.MIMEMultipartForm {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
 	}
-	fields, file, err := readForm(r.bodyReader(), params["boundary"])
+	fields, file, err := readForm(r.bodyReader(), params["boundary"], &r.backend.formDisk)
 	if err != nil {
 		return err
 	}
@@ -69,6 +74,8 @@ func (r *request) authenticateForm() error {
 		switch {
 		case name == "bucket" && value != r.bucket:
 			err = forbidden("The form names the bucket %s, but was sent to %s.", value, r.bucket)
+		case name == "x-amz-acl" && value != "" && value != r.option(name):
+			err = invalid("InvalidArgument", "The form fields acl and x-amz-acl have different values.")
 		case name == "tagging":
 			err = taggingSchema.check([]byte(value))
 		case lists(gatedFields, name):
@@ -91,7 +98,7 @@ func (r *request) fields() map[string]string {
 func (r *request) verifyForm(fields map[string]string) error {
 	has := func(name string) bool { _, ok := fields[name]; return ok }
 	required, verify := fieldsV4, r.verifyFormV4
-	if has("awsaccesskeyid") {
+	if r.v2 = has("awsaccesskeyid"); r.v2 {
 		required, verify = fieldsV2, r.verifyFormV2
 	}
 	signed, missing := false, ""
@@ -132,10 +139,10 @@ func (r *request) verifyFormV2(fields map[string]string) (auth.Account, error) {
 // verifyFormV4 replaces versitygw's check, which rejects a form an hour after it was signed, whatever its policy says.
 func (r *request) verifyFormV4(fields map[string]string) (auth.Account, error) {
 	var none auth.Account
-	if algorithm := fields["x-amz-algorithm"]; algorithm != "AWS4-HMAC-SHA256" {
+	if algorithm := fields["x-amz-algorithm"]; algorithm != v4Algorithm {
 		return none, s3err.GetInvalidArgumentErr(s3err.InvalidArgOnlyAws4HmacSha256, algorithm)
 	}
-	if _, err := time.Parse("20060102T150405Z", fields["x-amz-date"]); err != nil {
+	if _, err := time.Parse(v4DateFormat, fields["x-amz-date"]); err != nil {
 		return none, s3err.GetInvalidArgumentErr(s3err.InvalidArgDateHeader, fields["x-amz-date"])
 	}
 	credential, policy, signature := fields["x-amz-credential"], fields["policy"], fields["x-amz-signature"]

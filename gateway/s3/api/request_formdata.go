@@ -9,6 +9,7 @@ import (
 	"mime/multipart"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"github.com/versity/versitygw/s3err"
 )
@@ -17,17 +18,20 @@ const (
 	// s3Fields are the form fields that have a meaning in S3.
 	s3Fields = gatedFields + " " + fieldsV2 + " bucket key acl tagging content-* cache-control expires success_action_*"
 
-	maxFields  = 1 << 20 // total bytes in the names and values of a form's fields
-	fileMemory = 1 << 20 // a larger file is buffered on disk
+	maxFields  = 1 << 20   // total bytes in the names and values of a form's fields
+	fileMemory = 256 << 10 // a larger file is buffered on disk
+	// maxFormDisk limits the disk space of all forms together, because a form is buffered before its signature is
+	// verified. It leaves room for one upload of the maximum size.
+	maxFormDisk = maxUpload + 1<<30
 )
 
 // readForm reads the body of a form upload. It returns the fields by lowercase name, with ${filename} expanded, and the
-// file, which the caller must close.
+// file, which the caller must close. used counts the disk space of all forms.
 //
 // S3 ignores everything that follows the file. readForm does so only for fields that mean nothing to S3, such as a
 // submit button, because some clients send the file first.
-func readForm(body io.Reader, boundary string) (fields map[string]string, file *formFile, err error) {
-	f := &form{fields: inputSet{}, budget: maxFields}
+func readForm(body io.Reader, boundary string, used *atomic.Int64) (fields map[string]string, file *formFile, err error) {
+	f := &form{fields: inputSet{}, budget: maxFields, used: used}
 	parts := multipart.NewReader(body, boundary)
 	for err == nil {
 		var part *multipart.Part
@@ -63,6 +67,7 @@ type form struct {
 	fields inputSet
 	file   *formFile // nil until the file has been reached
 	budget int       // bytes left for further fields
+	used   *atomic.Int64
 }
 
 // add reads one part of the form. The file may be an ordinary field without a file name, which is how some scripts send
@@ -76,7 +81,7 @@ func (f *form) add(part *multipart.Part) error {
 		if f.file != nil {
 			return s3err.GetInvalidArgumentErr(s3err.InvalidArgPOSTFileRequired, "2")
 		}
-		f.file = &formFile{name: filename[strings.LastIndexByte(filename, '\\')+1:]}
+		f.file = &formFile{name: filename[strings.LastIndexByte(filename, '\\')+1:], used: f.used}
 		return f.file.fill(part)
 	}
 	data, err := io.ReadAll(io.LimitReader(part, int64(f.budget)+1))
@@ -117,6 +122,9 @@ type formFile struct {
 	name string // base name of the file; empty if the client sent none
 	size int64
 	disk *os.File // holds the data beyond fileMemory; nil for a small file
+
+	used    *atomic.Int64 // disk space of all forms
+	written int64         // this file's share of used
 }
 
 // fill buffers the file's data.
@@ -131,12 +139,20 @@ func (f *formFile) fill(data io.Reader) error {
 	if err := os.Remove(f.disk.Name()); err != nil { // the open file stays usable, and a crash leaves nothing behind
 		return err
 	}
-	n, err := io.Copy(f.disk, io.LimitReader(data, maxUpload-f.size+1))
+	n, err := io.Copy(f, io.LimitReader(data, maxUpload-f.size+1))
 	if f.size += n; f.size > maxUpload {
 		return s3err.GetEntityTooLargeErr(f.size, maxUpload)
 	}
 	f.Reader = io.MultiReader(f.Reader, io.NewSectionReader(f.disk, 0, n))
 	return err
+}
+
+// Write appends to the file on disk, unless all forms together would exceed maxFormDisk.
+func (f *formFile) Write(p []byte) (int, error) {
+	if f.written += int64(len(p)); f.used.Add(int64(len(p))) > maxFormDisk {
+		return 0, s3err.GetAPIError(s3err.ErrSlowDown)
+	}
+	return f.disk.Write(p)
 }
 
 // Length returns the file's size.
@@ -147,5 +163,7 @@ func (f *formFile) Close() error {
 	if f.disk == nil {
 		return nil
 	}
+	f.used.Add(-f.written)
+	f.written = 0
 	return f.disk.Close()
 }

@@ -150,6 +150,17 @@ func testPolicyConditions(w *wire) {
 		guest.want("AccessDenied", "GET /k", "", "Referer: http://*.test", "X-Forwarded-Proto: https", "X-Forwarded-For: 192.0.2.1")
 	}
 
+	presigned := w.as(alice)
+	presigned.presign = true
+	for _, condition := range []string{
+		`{"StringEquals":{"s3:authType":"REST-QUERY-STRING","s3:signatureversion":"AWS4-HMAC-SHA256"}}`,
+		`{"NumericLessThan":{"s3:signatureAge":600000},"StringEquals":{"s3:x-amz-content-sha256":"UNSIGNED-PAYLOAD"}}`,
+	} {
+		deny("s3:GetObject", condition)
+		presigned.want("AccessDenied", "GET /k", "")
+		guest.want("200", "GET /k", "")
+	}
+
 	w.policy(`{"Effect":"Allow","Principal":"*","Action":"s3:ListBucket","Resource":"ARN",` +
 		`"Condition":{"StringLike":{"s3:prefix":"${aws:username}/*"}}}`)
 	guest.want("200", "GET /?prefix=alice%2F", "")

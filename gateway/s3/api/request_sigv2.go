@@ -47,6 +47,7 @@ func (r *request) signedV2() bool {
 func (r *request) authenticateV2() error {
 	var accessKey, signature, date string
 	var err error
+	r.v2 = true
 	presigned := utils.IsPresignedURLAuthV2(r)
 	switch authorization := r.Get(fiber.HeaderAuthorization); {
 	case presigned && authorization != "", r.Query("X-Amz-Algorithm") != "":
@@ -123,6 +124,8 @@ func (r *request) checkSignatureV2(account auth.Account, accessKey, signature, d
 	}
 	all, common := r.subresourcesV2()
 	switch {
+	case r.hidesSubresource():
+		return forbidden("The signature is ambiguous, because a value contains a subresource. Use Signature Version 4.")
 	case matches(all):
 		return nil
 	case !matches(common):
@@ -210,6 +213,20 @@ func (r *request) subresourcesV2() (all, common string) {
 	return strings.Replace(all, "&", "?", 1), strings.Replace(common, "&", "?", 1)
 }
 
+// hidesSubresource reports whether the value of a subresource contains another one. The string to sign holds values
+// unescaped, so escaping the & before versionId would turn a URL for one version into a URL for the current version.
+func (r *request) hidesSubresource() bool {
+	for name, value := range r.Request().URI().QueryArgs().All() {
+		for _, rest := range strings.Split(string(value), "&")[1:] {
+			hidden, _, _ := strings.Cut(rest, "=")
+			if lists(v2Subresources, string(name)) && lists(v2Subresources, hidden) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // signer returns the account that an access key belongs to, and its version 4 signing key for a date and region.
 func (r *request) signer(accessKey, token, date, region string) (auth.Account, []byte, error) {
 	root := auth.Account{Access: r.root.Access, Secret: r.root.Secret, Role: auth.RoleAdmin}
@@ -230,10 +247,15 @@ func (r *request) logIn(account auth.Account) {
 	utils.ContextKeyAuthenticated.Set(r, true)
 }
 
-// openPayload prepares the body of a request with a version 2 signature for reading. Such a request needs no
-// x-amz-content-sha256 header, but the header is honored if it is present.
+// payloadHash returns the request's x-amz-content-sha256, which a presigned URL may have in its query.
+func (r *request) payloadHash() string {
+	return cmp.Or(r.input("x-amz-content-sha256"), "UNSIGNED-PAYLOAD")
+}
+
+// openPayload prepares the body of a request with a presigned URL or a version 2 signature for reading. Such a request
+// needs no x-amz-content-sha256, but the value is honored if it is present.
 func (r *request) openPayload() error {
-	hash := cmp.Or(r.Get("x-amz-content-sha256"), "UNSIGNED-PAYLOAD")
+	hash := r.payloadHash()
 	stream, chunked := r.op.body == streamBody, utils.IsUnsignedStreamingPayload(hash)
 	if !utils.IsValidSha256PayloadHeader(hash) || utils.IsStreamingPayload(hash) && !(stream && chunked) {
 		return s3err.GetInvalidArgumentErr(s3err.InvalidArgSHA256Payload, hash)

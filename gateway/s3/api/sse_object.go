@@ -46,8 +46,8 @@ type objectKey struct {
 }
 
 // newKey decides how to encrypt a new object or upload, from the request and the bucket's default. It generates the
-// object's key and adds the envelope to o.Extra.
-func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object) (*objectKey, error) {
+// object's key and adds the envelope to o.Extra. fallback is the mode to use if neither specifies one.
+func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object, fallback string) (*objectKey, error) {
 	s, err := parseEncryption(ctx)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,8 @@ func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object) (*
 		return nil, err
 	}
 	e := envelope{}
-	if e.encryption, err = rule.apply(s); err != nil || e.Mode == "" {
+	e.encryption, err = rule.apply(s)
+	if e.Mode = cmp.Or(e.Mode, fallback); err != nil || e.Mode == "" {
 		return nil, err
 	}
 	if err := checkKMSCaller(ctx, e.encryption); err != nil {

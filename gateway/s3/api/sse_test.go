@@ -216,6 +216,9 @@ func testEncryptedCopies(w *wire) {
 			// A copy onto itself changes the encryption, or keeps the data in place if the encryption is the same.
 			if to.name == "plain" {
 				headers = append(headers, "x-amz-metadata-directive: REPLACE")
+				if from.name != "plain" { // editing the metadata must not decrypt the object
+					to = sseModes[0]
+				}
 			}
 			w.reports(w.want("200", "PUT /a", "", headers...), to.write...)
 			w.holds("/a", data, to)

@@ -34,9 +34,9 @@ var (
 		s3:x-amz-server-side-encryption-customer-algorithm s3:x-amz-storage-class s3:x-amz-website-redirect-location`)
 
 	// Keys lists the names of all condition keys.
-	Keys = slices.Concat(legacyKeys, callerKeys, creationKeys, strings.Fields(`aws:requestedregion s3:existingobjecttag
-		s3:if-match s3:if-none-match s3:tlsversion s3:x-amz-content-sha256 s3:x-amz-copy-source
-		s3:x-amz-metadata-directive`))
+	Keys = slices.Concat(legacyKeys, callerKeys, creationKeys, strings.Fields(`aws:requestedregion s3:authtype
+		s3:existingobjecttag s3:if-match s3:if-none-match s3:signatureage s3:signatureversion s3:tlsversion
+		s3:x-amz-content-sha256 s3:x-amz-copy-source s3:x-amz-metadata-directive`))
 )
 
 // parseKey parses the name of a condition key. Case matters only in a tag's key.
