@@ -116,9 +116,13 @@ func (p *peering) wouldShortenLog() bool {
 	return ok && auth.info.LastUpdate.Compare(p.own.log.head()) < 0
 }
 
-// before returns the version of the entry that precedes version v in the log, or the log's tail.
+// before returns the version that precedes the entry with version v in the PG's history.
 func (l *pglog) before(v wire.PGVersion) wire.PGVersion {
-	return (&pglog{l.tail, l.entries[:l.after(wire.PGVersion{Epoch: v.Epoch, Seq: v.Seq - 1})]}).head()
+	previous := wire.PGVersion{Epoch: v.Epoch, Seq: v.Seq - 1}
+	if older := (pglog{l.tail, l.entries[:l.after(previous)]}); older.head().Seq == previous.Seq {
+		return older.head()
+	}
+	return previous // a split removed its entry, so it was not the last of an older epoch (21.3)
 }
 
 // upTo returns the log without its entries after version v.

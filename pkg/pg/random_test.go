@@ -40,16 +40,17 @@ func TestRandomErasure(t *testing.T) {
 
 // chaos is one random run.
 type chaos struct {
-	t       *testing.T
-	w       *world
-	rand    *core.Rand
-	lines   []string
-	size    int // of the pool
-	words   int
-	open    map[string]string // commands still awaiting a final reply, keyed by the word that they append
-	acked   map[string]bool
-	objects []string
-	rotten  bool // a replica may still be corrupt
+	t        *testing.T
+	w        *world
+	rand     *core.Rand
+	lines    []string
+	size     int // of the pool
+	words    int
+	open     map[string]string // commands still awaiting a final reply, keyed by the word that they append
+	acked    map[string]bool
+	objects  []string
+	lostTail bool // a disk has lost acknowledged writes
+	rotten   bool // a replica may still be corrupt
 }
 
 func newChaos(t *testing.T, seed uint64, size int, pool string) *chaos {
@@ -95,6 +96,8 @@ func (c *chaos) osd() *testOSD { return c.w.osds[c.rand.IntN(len(c.w.osds))] }
 func (c *chaos) run(steps int) {
 	for range steps {
 		switch n := c.rand.IntN(100); {
+		case n < 5 && c.w.isErasure():
+			c.tear()
 		case n < 40:
 			c.append()
 		case n < 46:
@@ -150,6 +153,39 @@ func (c *chaos) isolate() {
 		c.do("crash %d keep=9", p.id)
 	}
 	c.do("heal")
+}
+
+// tear lets a few writes reach only some shards, and then stops some OSDs. Once in a run with parity to spare, one of
+// their disks also loses those writes.
+func (c *chaos) tear() {
+	for _, o := range c.w.osds {
+		c.do("disk %d mark", o.id)
+		if c.rand.Chance(250_000) {
+			c.do("drop *>%d sub-write", o.id)
+		}
+	}
+	for range 1 + c.rand.IntN(3) {
+		c.append()
+	}
+	var stopped []*testOSD
+	for _, o := range c.w.osds {
+		if o.running && c.w.newest().IsUp(o.id) && c.rand.Chance(300_000) {
+			c.do("%s %d", []string{"crash", "stop"}[c.rand.IntN(2)], o.id)
+			stopped = append(stopped, o)
+		}
+	}
+	if len(stopped) > 0 && !c.lostTail && !c.rotten && c.size > c.w.k+1 {
+		c.lostTail = true
+		stopped[0].uncleanStops++
+		c.do("disk %d revert", stopped[0].id)
+	}
+	for _, o := range stopped {
+		c.do("map down %d", o.id)
+	}
+	c.do("heal")
+	for _, o := range stopped[:c.rand.IntN(len(stopped)+1)] {
+		c.do("map up %d", o.id)
+	}
 }
 
 // slow delays one type of message for a while.

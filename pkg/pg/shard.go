@@ -52,17 +52,15 @@ func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
 
 // held returns the version up to which this replica has its shard of every unsettled write.
 func (c *localCopy) held() wire.PGVersion {
-	held := earlier(c.info.Settled, c.log.head())
 	for _, e := range c.unsettled() {
 		m, missing := c.missing.need[c.keyOf(e.Object)]
 		// If only a newer, adopted write to the object is missing, the store still has this one.
 		isOwn := c.info.Adopted && e.Version.Compare(c.info.OwnHead) <= 0 && m.Need != e.Version
 		if missing && !m.Unchecked && !isOwn {
-			break
+			return c.log.before(e.Version)
 		}
-		held = e.Version
 	}
-	return held
+	return c.log.head()
 }
 
 // activateShard updates a shard's info for an activation, after the log has been merged and before info.les is raised.

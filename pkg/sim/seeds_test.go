@@ -34,6 +34,7 @@ var regressions = []struct {
 	{"checker: an OSD that had been away for long missed an object that had been removed meanwhile, and that no other OSD needs to have", Options{Seed: 201000088, Seconds: 55, Scenario: soaked("loaded", "purge relay")}},
 	{"checker: an OSD that was partitioned rolled back a write of an older interval, which a later interval had found in its log and acknowledged", Options{Seed: 316001057, Seconds: 340,
 		Scenario: soaked("one-pg", "all churn crash late pair")}},
+	{"a stray that undid a write to uncover a shard also dropped the versions that a split had moved away", Options{Seed: 1322, Erasure: codes}},
 	{"checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease", Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
 		"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")}},
 }
