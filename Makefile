@@ -272,6 +272,10 @@ soak-heartbeat: build ## run ten minutes of full load, in which no OSD may be ma
 	@go build -buildvcs=false -o bin/soak-heartbeat ./scripts/soak-heartbeat
 	@bin/soak-heartbeat $(ARGS)
 
+soak-watch: build ## measure watch and notify on real processes, and kill the primary 100 times
+	@go build -buildvcs=false -o bin/soak-watch ./scripts/soak-watch
+	@bin/soak-watch $(ARGS)
+
 soak-lab: build ## inject random faults into real processes, and check every reply
 	@go build -buildvcs=false -o bin/soak-lab ./scripts/soak-lab
 	@bin/soak-lab $(ARGS)

@@ -136,6 +136,7 @@ scripts/demo         io    lab,units,internal/loadgen                        -
 scripts/bench-failure       io  lab,internal/loadgen                         -
 scripts/bench-crowd         io  lab,internal/loadgen                         -
 scripts/soak-heartbeat      io  lab,internal/loadgen                         -
+scripts/soak-watch   io    lab                                               -
 scripts/soak-lab     io    chaos                                             -
 scripts/hunt         io    sim                                               -
 scripts/image-tar    io    -                                                 x509roots

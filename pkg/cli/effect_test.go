@@ -76,6 +76,9 @@ func TestLookingChangesNothing(t *testing.T) {
 		if cmd.HasSubCommands() || cmdline.EffectOf(cmd) != cmdline.Looks || strings.HasPrefix(path, "lab ") {
 			return
 		}
+		if path == "watch" { // it never exits
+			return
+		}
 		args := strings.Fields(path)
 		for _, word := range strings.Fields(cmd.Use)[1:] {
 			if value := values[word]; value != "" {

@@ -39,6 +39,7 @@ func (o *Objecter) answered(ev core.Answered) {
 		return // the operation has already completed, and noteVersion has recorded the reply's PG version
 	}
 	op.calledPeers = slices.DeleteFunc(op.calledPeers, func(p core.Peer) bool { return p == c.to.Peer })
+	op.repliedSend = c.sent
 	o.settle(op, c, ev)
 	if !op.ended && len(op.calledPeers) == 0 {
 		o.release(op)

@@ -13,7 +13,7 @@ type budget struct {
 func (o *Objecter) admit(op *op) bool {
 	b := &o.budget
 	switch {
-	case op.charged:
+	case op.charged, op.kind.isAboutWatchers():
 		return true
 	case op.queued:
 		return false

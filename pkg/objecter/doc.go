@@ -8,6 +8,7 @@
 //	MonCommand          to the monitors           NewMap    there is a newer osdmap
 //	OSDCommand          to an OSD or a PG's primary
 //	LookUp, GetMap      a pool, the osdmap
+//	Watch, Notify       events of an object; ListWatchers
 //	Cancel              abandon an operation
 //
 // An operation passes through these states. A new map can move it from any state to any other:
@@ -52,6 +53,7 @@
 //	limit.go               error messages for steps that are too large
 //	budget.go, timer.go    limits on operations in flight; one timer for everything
 //	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors
+//	watch.go               watches, their leases, and notifies
 //	cutoff.go              OSDs that only this client cannot reach
 //	unreachable.go         failing operations early during an outage
 package objecter

@@ -76,6 +76,7 @@ type Objecter struct {
 	armed    time.Duration // when the earliest timer fires
 	budget   budget
 	paths    paths
+	notifies []uint64 // request ids of the pending notifies, ascending
 
 	// madeEpoch is the newest osdmap epoch produced by one of this client's commands. Later operations use that map or
 	// a newer one, because in an older map a pool name may still refer to a different pool. (Ceph instead delays the
@@ -119,7 +120,8 @@ func New(cfg Config) *Objecter {
 func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 	o.now, o.out = now, o.out[:0]
 	switch ev := ev.(type) {
-	case Write, Read, Traced, List, ListPool, MonCommand, OSDCommand, LookUp, GetMap, GetOldMaps:
+	case Write, Read, Traced, List, ListPool, MonCommand, OSDCommand, LookUp, GetMap, GetOldMaps,
+		Watch, Notify, ListWatchers:
 		o.begin(ev)
 	case Cancel:
 		if op := o.byToken[ev.Token]; op != nil {

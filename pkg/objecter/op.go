@@ -33,6 +33,9 @@ type op struct {
 	verifies   bool // see wire.Read
 	byPosition bool // for ListPool: route the request to the PG that contains the cursor
 
+	watch       *WatchState   // set for a Watch
+	repliedSend time.Duration // when the attempt that ended most recently was sent
+
 	begun     time.Duration
 	deadline  time.Duration
 	notBefore time.Duration // earliest time of the next attempt; 0 means now
@@ -81,10 +84,13 @@ const (
 	lookUp
 	getMap
 	askMons
+	watch
+	notify
+	listWatchers
 )
 
 // changes reports whether an operation of this kind may modify state, and so must not be executed twice.
-func (k kind) changes() bool { return k == write || k == monCommand || k == osdCommand }
+func (k kind) changes() bool { return k == write || k == notify || k == monCommand || k == osdCommand }
 
 // forMons reports whether an operation is executed by the monitors, in which case it needs no osdmap.
 func (k kind) forMons() bool { return k == monCommand || k == askMons }
@@ -108,6 +114,7 @@ func (o *Objecter) begin(ev core.Event) {
 	op.begun = o.now.Mono
 	op.deadline = o.now.Mono + cmp.Or(timeout, o.cfg.Timeout)
 	op.mon, op.needEpoch = -1, o.madeEpoch
+	o.beginWatchOp(op)
 	o.byToken[op.token] = op
 	o.ops.add(op)
 	o.wakes.add(op)
@@ -134,6 +141,8 @@ func newOp(ev core.Event) (*op, time.Duration) {
 		op, _ := newOp(List{Token: ev.Token, Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max})
 		op.pool, op.byPosition, op.body.(*wire.List).Omap = ev.Pool, true, ev.Omap
 		return op, ev.Timeout
+	case Watch, Notify, ListWatchers:
+		return newWatchOp(ev)
 	case MonCommand:
 		return &op{token: ev.Token, kind: monCommand, what: ev.Name,
 			body: &wire.Command{Name: ev.Name, Args: ev.Args}, reply: maxPart}, ev.Timeout
@@ -163,6 +172,10 @@ func (op *op) check() error {
 		}
 	case read:
 		if err := wire.CheckSteps(op.steps, wire.InRead, len(op.bulk)); err != nil {
+			return err
+		}
+	case notify:
+		if err := wire.CheckNotifyPayload(len(op.bulk)); err != nil {
 			return err
 		}
 	default:
@@ -227,6 +240,9 @@ func (o *Objecter) finish(op *op, d Done) {
 	if op.queued {
 		op.queued = false
 		o.budget.queued--
+	}
+	if op.kind.isAboutWatchers() {
+		d = o.finishWatchOp(op, d)
 	}
 	d.Token, d.PG, d.Sends, d.Epoch = op.token, op.pg, op.sends, o.epoch()
 	o.emit(d)

@@ -53,7 +53,7 @@ func (o *Objecter) resolve(op *op) {
 	}
 	switch pool, ok := o.maps.m.Pool(op.pool.ID); {
 	case !ok:
-	case op.kind == write || op.kind == read:
+	case op.kind == write || op.kind == read || op.kind.isAboutWatchers():
 		op.pg = op.obj.PG(&pool)
 	case op.byPosition:
 		op.pg = pool.PGOf(op.body.(*wire.List).From.Hash)

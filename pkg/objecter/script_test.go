@@ -31,6 +31,9 @@ import (
 //	monitors answer|wait                       answer calls for maps at once from now on, and count them · wait for the command maps (the default)
 //	write|read TOKEN POOL/OBJECT STEP… [timeout T]
 //	mon TOKEN NAME… · lookup TOKEN POOL · getmap TOKEN [fresh] · oldmap TOKEN E · list TOKEN PG · osd TOKEN PG NAME · cancel TOKEN
+//	watch TOKEN POOL/OBJECT [reply TEXT]       continue the script's one watch, after acknowledging the last notify
+//	notify TOKEN POOL/OBJECT · ok N [WAITS…]   send a notify · let it succeed, or time out
+//	ok N V notify ID floor ID                  reply to a watch with a notify
 //	ok N V [epoch E]                           let call N succeed, at version V
 //	ok N TEXT… [makes E]                       let a command succeed, and make epoch E with its result
 //	refused N CODE V                           let a step of call N fail
@@ -68,6 +71,9 @@ type play struct {
 
 	reach  map[string]string // how each OSD responds to pings, as set by the "reach" command
 	events []due
+
+	watchState WatchState
+	notified   wire.Asker // the notify in the last reply to the watch
 }
 
 // due is an event scheduled for a later time.
@@ -232,6 +238,10 @@ func (p *play) answer(w []string) {
 			ev.Body = &wire.WriteReply{Version: version(p.t, w[2])}
 		case wire.TypeRead:
 			ev.Body = &wire.ReadReply{Version: version(p.t, w[2]), Results: make([]wire.Result, len(c.Body.(*wire.Read).Steps))}
+		case wire.TypeWatch:
+			p.watchReply(w, &ev)
+		case wire.TypeNotify:
+			ev.Body = &wire.NotifyReply{Waits: strings.Join(w[2:], " ")}
 		case wire.TypeList:
 			ev.Body = &wire.ListReply{}
 		default:
@@ -278,6 +288,10 @@ func (p *play) begin(w []string) {
 	case "read":
 		steps, bulk := stepsOf(p.t, w[3:])
 		p.step(Read{Token: p.token(w[1]), Object: object(w[2]), Steps: steps, Bulk: bulk, Timeout: timeout})
+	case "watch":
+		p.watch(w)
+	case "notify":
+		p.step(Notify{Token: p.token(w[1]), Object: object(w[2]), Timeout: timeout})
 	case "list":
 		p.step(List{Token: p.token(w[1]), PG: pgid(p.t, w[2]), Timeout: timeout})
 	case "mon":
@@ -384,6 +398,10 @@ func showBody(c core.Call) string {
 		return fmt.Sprintf("read id %d pg %v %s %s", c.ID, osdmap.PGID(b.PG), b.Object, showSteps(b.Steps))
 	case *wire.List:
 		return fmt.Sprintf("list id %d pg %v", c.ID, osdmap.PGID(b.PG))
+	case *wire.Watch:
+		return showWatch(c, b)
+	case *wire.Notify:
+		return fmt.Sprintf("notify id %d %s floor %d", c.ID, b.Object, b.Floor)
 	case *wire.CutOff:
 		return fmt.Sprintf("cannot reach %v run %d, for %d ms", b.OSD, b.GID, b.For)
 	case *wire.Command:
@@ -412,6 +430,10 @@ func showDone(d Done) string {
 		return "ok " + b.Version.String()
 	case *wire.ReadReply:
 		return "ok " + b.Version.String()
+	case []WatchEvent:
+		return showEvents(b)
+	case *wire.NotifyReply:
+		return "ok"
 	case *wire.CommandReply:
 		return "ok " + strconv.Quote(b.Text)
 	case *wire.GetMapsReply:

@@ -12,9 +12,10 @@ import (
 
 // call is a request in flight. Its op is nil for a map request.
 type call struct {
-	op *op
-	n  uint64
-	to core.Dest
+	op   *op
+	n    uint64
+	to   core.Dest
+	sent time.Duration
 
 	span store.Span // for ListPool: the PG's hash range at the time the request was sent
 }
@@ -163,6 +164,9 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 		body := *op.body.(*wire.List)
 		body.PG, body.Timeout = target.PG, millis(left)
 		return wire.Data, wire.TypeList, &body
+	case watch, notify, listWatchers:
+		typ, body := o.watchMessage(op, target, millis(left))
+		return wire.Data, typ, body
 	case askMons:
 		return wire.Control, wire.TypeGetMaps, op.body
 	}
@@ -184,7 +188,7 @@ func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.
 	}
 	o.lastCall++
 	n := o.lastCall
-	o.calls[n] = &call{op: op, n: n, to: s.To}
+	o.calls[n] = &call{op: op, n: n, to: s.To, sent: o.now.Mono}
 	s.Epoch = o.epoch()
 	if s.Trace != 0 {
 		o.emit(core.Measure{Token: core.Token{N: n}})

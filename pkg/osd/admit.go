@@ -15,6 +15,7 @@ import (
 //
 //	message                              allowed without a ticket          an authenticated sender needs
 //	read, list; write                    unless clients must authenticate  r; w, and r if a step compares
+//	watch, watchers; notify              the same                          r; w
 //	get maps, osd stats, config show     the same                          any ticket
 //	pg query; osd ops                    the same                          r on the whole pool; r on all pools
 //	all other commands                   the same                          allow *
@@ -116,6 +117,11 @@ func needsOf(body any) (osdmap.PGID, caps.Perm, caps.Scope) {
 			}
 		}
 		return osdmap.PGID(b.PG), need, scopeOf(&b.Target)
+	case *wire.Watch, *wire.Watchers:
+		on := wire.WatchTarget(b)
+		return osdmap.PGID(on.PG), caps.Read, scopeOf(on)
+	case *wire.Notify:
+		return osdmap.PGID(b.PG), caps.Write, scopeOf(&b.Target)
 	case *wire.List:
 		s := caps.Scope{Namespace: b.Namespace, Namespaces: b.All, Everything: true}
 		if of, ok := wire.NamespaceOfPieces(b.Namespace); ok {

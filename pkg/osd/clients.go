@@ -13,15 +13,7 @@ import (
 // fromClient passes a client operation to its PG. It rejects operations that the local osdmap maps to another OSD, and
 // operations that exceed the limits.
 func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, bytes uint64) {
-	if m.Request == 0 {
-		return // a one-way message cannot be answered, so ignore the operation
-	}
-	if what := c.gate.beyondCaps(&m); what != "" {
-		c.gate.noAccess(&m, what)
-		return
-	}
-	if err := c.checkTarget(id, on, m.Epoch); err != nil {
-		c.fail(m.Request, err)
+	if !c.admitClient(&m, id, on) {
 		return
 	}
 	if err := c.ops.checkLimits(bytes); err != nil {
@@ -31,6 +23,22 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 	c.gate.countUse(&m, id.Pool)
 	c.ops.begin(m.Request, op{since: c.now.Mono, pg: id, from: m.From, typ: m.Type, on: on, bytes: bytes, client: true})
 	c.give(c.pgs.get(id), m)
+}
+
+// admitClient reports whether a client's request is permitted and was sent to the right OSD. If not, it rejects it.
+func (c *Core) admitClient(m *core.Received, id osdmap.PGID, on *wire.Target) bool {
+	if m.Request == 0 {
+		return false // a one-way message cannot be answered, so ignore the operation
+	}
+	if what := c.gate.beyondCaps(m); what != "" {
+		c.gate.noAccess(m, what)
+		return false
+	}
+	err := c.checkTarget(id, on, m.Epoch)
+	if err != nil {
+		c.fail(m.Request, err)
+	}
+	return err == nil
 }
 
 // checkTarget returns an error if an operation was sent to the wrong PG or OSD. sent is the epoch of the sender's

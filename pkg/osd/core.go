@@ -5,6 +5,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/pg"
 )
 
 // Core is the state machine of one OSD; see core.Core for its events and effects. The OSD starts on its first event.
@@ -32,6 +33,7 @@ type Core struct {
 	beacons      *beacons
 	commands     *commands
 
+	watches pg.WatchLoad  // updated by the PGs
 	todo    []todo        // events to deliver to PGs at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 

@@ -77,6 +77,8 @@ func (c *Core) deliver(m core.Received) {
 		c.fromClient(m, osdmap.PGID(b.PG), &b.Target, 0)
 	case *wire.List:
 		c.fromClient(m, osdmap.PGID(b.PG), nil, 0)
+	case *wire.Watch, *wire.Notify, *wire.Watchers:
+		c.fromWatcher(m, wire.WatchTarget(b))
 	default:
 		c.fail(m.Request, wire.NoHandler.Errorf("osd.%d does not handle messages of type %v", int32(c.cfg.ID), m.Type))
 	}

@@ -30,6 +30,7 @@ import (
 //	rot N pg P · rot N key OBJ                      corrupt a PG's record · make an object's record unreadable
 //	append OBJ TEXT · create OBJ · remove OBJ · read OBJ · list [from=HASH] [max=N]
 //	     [epoch=E] [resend=ID]                      send a client's request, routed by the map of an epoch
+//	watch OBJ · notify OBJ TEXT · busy N           renew a watch · notify · show whether an OSD is busy
 //	wait TIME · pgs [P] · show N                    let time pass · show the primaries' states · show an OSD's replicas
 type clusterPlay struct {
 	t *testing.T
@@ -62,10 +63,12 @@ func (p *clusterPlay) do(words []string) []string {
 		p.trimMaps()
 	case "rot":
 		p.rot(p.osds[p.number(args[0])], args[1], args[2])
-	case "append", "create", "remove", "read", "list":
+	case "append", "create", "remove", "read", "watch", "notify", "list":
 		p.request(verb, args, opt)
 	case "wait":
 		p.wait(p.duration(args[0]))
+	case "busy":
+		p.printf("busy: %v", p.osds[p.number(args[0])].core.ops.busy)
 	case "pgs":
 		p.showPGs(args)
 	case "show":
@@ -221,6 +224,14 @@ func (p *clusterPlay) request(verb string, args []string, opt map[string]string)
 }
 
 func setOperation(r *core.Received, on wire.Target, verb string, data []byte, resend bool) {
+	if verb == "watch" {
+		r.Type, r.Body = wire.TypeWatch, &wire.Watch{Target: on, Cookie: 1}
+		return
+	}
+	if verb == "notify" {
+		r.Type, r.Body, r.Bulk = wire.TypeNotify, &wire.Notify{Target: on}, data
+		return
+	}
 	if verb == "read" {
 		r.Type, r.Body = wire.TypeRead, &wire.Read{Target: on, Steps: []wire.Step{{Op: wire.StepRead}}}
 		return
@@ -240,6 +251,10 @@ func outcome(body any, bulk []byte, err error) string {
 			return code.Error()
 		}
 		return strconv.Quote(string(bulk))
+	case *wire.WatchReply:
+		return fmt.Sprintf("granted, payload %q", bulk)
+	case *wire.NotifyReply:
+		return fmt.Sprintf("done, %+v", b.Watchers)
 	case *wire.ListReply:
 		var names []string
 		for _, o := range b.Objects {

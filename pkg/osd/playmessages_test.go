@@ -52,6 +52,12 @@ func (p *play) message(w []string) {
 	case "list":
 		_, all := args["all"]
 		m.Type, m.Body = wire.TypeList, &wire.List{PG: target.PG, Namespace: target.Namespace, All: all}
+	case "watch":
+		m.Type, m.Body = wire.TypeWatch, &wire.Watch{Target: target}
+	case "notify":
+		m.Type, m.Body = wire.TypeNotify, &wire.Notify{Target: target}
+	case "watchers":
+		m.Type, m.Body = wire.TypeWatchers, &wire.Watchers{Target: target}
 	case "subwrite":
 		m.Type, m.Body = wire.TypeSubWrite, &wire.SubWrite{Target: target}
 	case "getmaps":

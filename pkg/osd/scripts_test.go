@@ -46,7 +46,7 @@ import (
 //	osd N reaches|misses                      osd.N reaches the ports of osd.0 when it is asked to probe them ·
 //	                                          does not reach the data port
 //	refused N CLASS TIMES                     osd.N refuses that many connections on CLASS
-//	from NAME GID EPOCH write|read|list|leases|subwrite|getmaps|stats|query|repair [pg=P]
+//	from NAME GID EPOCH write|read|list|watch|notify|watchers|leases|subwrite|getmaps|stats|query|repair [pg=P]
 //	     [bulk=N] [timeout=T] [id=N] [resend] [oneway] [asked]
 //	     [object=NAME] [ns=NAME] [all] [compare]
 //	                                          osd.0 receives a message; oneway: it is not a request;

@@ -56,7 +56,8 @@ func (g *gate) noteSender(m *core.Received) {
 // countUse counts a client operation.
 func (g *gate) countUse(m *core.Received, pool osdmap.PoolID) {
 	if m.Who.HasTicket() {
-		g.usage.uses.add(use{m.Who.Claims.Entity, m.Who.Claims.Login, pool, m.Type == wire.TypeWrite}, 1)
+		writes := m.Type == wire.TypeWrite || m.Type == wire.TypeNotify
+		g.usage.uses.add(use{m.Who.Claims.Entity, m.Who.Claims.Login, pool, writes}, 1)
 	}
 }
 

@@ -30,6 +30,7 @@ type clientOp struct {
 	write *wire.Write
 	read  *wire.Read
 	list  *wire.List
+	watch any // a request about watchers; see fillWatch
 	bulk  []byte
 	floor wire.PGVersion
 }
@@ -159,7 +160,7 @@ func (op *clientOp) fill(name string, args []string) bool {
 		op.bulk = nil
 		op.list = &wire.List{PG: wire.PG(thePG)}
 	default:
-		return op.fillPartial(name, target, args)
+		return op.fillWatch(name, target, args) || op.fillPartial(name, target, args)
 	}
 	return true
 }
@@ -213,6 +214,8 @@ func (w *world) sendOp(op *clientOp, opts map[string]string) {
 	switch {
 	case op.write != nil:
 		r.Type, r.Body = wire.TypeWrite, copied(op.write)
+	case op.watch != nil:
+		r.Type, r.Body = watchType(op.watch), copied(op.watch)
 	case op.read != nil:
 		r.Type, r.Body = wire.TypeRead, copied(op.read)
 	default:
@@ -279,6 +282,8 @@ func (w *world) clientAnswer(op *clientOp, body any, bulk []byte, failed *wire.E
 		}
 		w.printf("%s: %q, version %v", op, bulk, b.Version)
 		w.printTimes(b.Times)
+	case *wire.WatchReply, *wire.NotifyReply, *wire.WatchersReply:
+		w.printf("%s: %s", op, watchAnswer(b, bulk))
 	case *wire.ListReply:
 		var names []string
 		for _, o := range b.Objects {

@@ -27,6 +27,7 @@
 //	    │           ├─ lease      the right to serve reads
 //	    │           ├─ history    records when the PG became active and clean
 //	    │           ├─ queue      client operations, with its writer and lister
+//	    │           ├─ watchers   watches and notifies, in memory only
 //	    │           ├─ recovery   missing objects, with its backfill, pace and reservations
 //	    │           ├─ scrubber   compares the replicas, with its reservations
 //	    │           ├─ gatherer   erasure-coded pools: collects shards for reads and recovery
@@ -100,6 +101,7 @@
 //	subwrite.go         writes on the other replicas
 //	read.go, list.go    reads and listings
 //	steps.go            the steps of a write; the steps of a read are in readsteps.go
+//	watch*.go           watches and notifies
 //	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects; full stores
 //	unfound.go          objects that no replica has
 //	backfill*.go        rebuilds replicas that cannot be recovered from the log

@@ -77,6 +77,9 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Gather == nil {
 		cfg.Gather = NewGatherMemory(0)
 	}
+	if cfg.Watches == nil {
+		cfg.Watches = new(WatchLoad)
+	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
 		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},

@@ -50,6 +50,17 @@ type readLease interface {
 	silentMembers() []osdmap.OSDID // members whose lease acknowledgement is outstanding
 }
 
+// versions is the interface through which the watchers access the queue.
+type versions interface {
+	checkTarget(*wire.Target) (store.Key, *wire.Error)
+	readVersion(store.Key, func(wire.PGVersion, *wire.Error))
+}
+
+// writeObserver is the interface through which the queue accesses the watchers.
+type writeObserver interface {
+	noteWrite(store.Key) // a write to the object has completed
+}
+
 // locker is implemented by components of the primary that block writes to the objects they are working on.
 type locker interface {
 	locks(store.Key) bool

@@ -21,6 +21,7 @@ var parts = [][]string{
 	{"queue", "object", "operation", "writer", "write", "lister", "listing", "encoding"},
 	{"recovery", "transfer", "backfill", "batch"},
 	{"pace"},
+	{"watchers", "watched", "watch", "notify"},
 	{"reservations", "reservation"},
 	{"scrubber", "scrub", "scrubKind", "schedule", "repairOrder"},
 	{"gatherer", "gathering", "stretch", "shardRequest"},

@@ -21,6 +21,7 @@ type primary struct {
 	queue    queue
 	recovery recovery
 	scrub    scrubber
+	watchers watchers
 	gather   gatherer
 	settler  settler
 
@@ -42,6 +43,8 @@ func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64)
 		host: h, own: own, group: g, peering: &p.peering, history: &p.history, recovery: &p.recovery,
 		writes: &p.queue.writer,
 	}
+	p.watchers = newWatchers(h, &p.peering, &p.lease, &p.queue, round == 1 && h.iv.First == own.info.Created)
+	p.queue.reportWritesTo(&p.watchers)
 	p.scrub = scrubber{
 		host: h, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
 		reservations: newReservations(g, forScrub),
@@ -97,6 +100,7 @@ func (p *primary) afterEvent() {
 		p.settler.proceed()
 	}
 	p.queue.afterEvent()
+	p.watchers.afterEvent()
 	if p.peering.isActive() {
 		p.recovery.proceed()
 		p.history.proceed(p.peering.clean())
@@ -117,6 +121,7 @@ func (p *primary) tick() {
 	p.readStats()
 	p.queue.runAll()
 	p.scrub.tick()
+	p.watchers.tick()
 }
 
 // due returns the earliest time at which the primary needs a tick.
@@ -124,7 +129,7 @@ func (p *primary) due() time.Duration {
 	if !p.isIdle() {
 		return 0
 	}
-	return min(p.lease.due(), p.statsDue(), p.scrub.due(), p.settler.due())
+	return min(p.lease.due(), p.watchers.due(), p.statsDue(), p.scrub.due(), p.settler.due())
 }
 
 // isIdle reports whether the primary has nothing to do but renew its lease: no operation is waiting, no message needs
@@ -149,6 +154,7 @@ func (p *primary) needsNothing(q *peer) bool {
 
 // stop fails every pending request because the interval or round is ending.
 func (p *primary) stop(reason *wire.Error) {
+	p.watchers.stop(reason)
 	p.queue.dropClients(reason)
 	p.recovery.failCommands(reason)
 	p.queue.writer.clearAllUnacked()

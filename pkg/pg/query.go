@@ -31,6 +31,9 @@ type Query struct {
 	Flight  int             `json:"writes_under_way"`
 	Want    []osdmap.OSDID  `json:"want_acting,omitempty"`
 
+	Watchers int            `json:"watchers,omitempty"` // number of watches on all objects
+	Watched  []QueryWatched `json:"watched,omitempty"`  // the first 100 objects that have watchers
+
 	// Unconfirmed lists the OSDs whose logs may be incomplete after an unclean shutdown. It is empty unless the PG is
 	// down for that reason.
 	Unconfirmed []osdmap.OSDID `json:"unconfirmed,omitempty"`
@@ -115,6 +118,7 @@ func (pg *PG) Query() Query {
 // describe adds primary-only information to the "pg query" reply.
 func (p *primary) describe(q *Query) {
 	p.peering.describe(q)
+	p.watchers.describe(q)
 	q.Lease = p.lease.left(p.now.Mono).Milliseconds()
 	for _, k := range p.recovery.unfoundKeys() {
 		q.Unfound = append(q.Unfound, k.String())

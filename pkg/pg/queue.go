@@ -20,6 +20,7 @@ type queue struct {
 	peering  progress
 	lease    readLease
 	recovery healing
+	observer writeObserver
 	gather   shardReads
 
 	writer writer
@@ -72,8 +73,9 @@ type operation struct {
 	started  bool
 	done     bool // every request in requests has been answered
 	traced   *traced
-	sections []*io.SectionReader // the rest of the reply's bulk data; see core.Reply
-	encoding *encoding           // nil unless this is a write to an erasure-coded pool
+	then     func(any, *wire.Error) // receives the result of an internal read, which has no requests
+	sections []*io.SectionReader    // the rest of the reply's bulk data; see core.Reply
+	encoding *encoding              // nil unless this is a write to an erasure-coded pool
 }
 
 // handleWrite adds a client write to its object's queue.
@@ -111,6 +113,15 @@ func (qu *queue) handleList(r core.Received, l *wire.List) {
 
 // check validates an operation and returns the key of its object.
 func (qu *queue) check(t *wire.Target, steps []wire.Step, in wire.Uses, bulk int) (store.Key, *wire.Error) {
+	k, err := qu.checkTarget(t)
+	if err != nil {
+		return k, err
+	}
+	return k, checkSteps(steps, in, bulk)
+}
+
+// checkTarget validates the name of an object and returns its key.
+func (qu *queue) checkTarget(t *wire.Target) (store.Key, *wire.Error) {
 	if t.Object == "" || len(t.Object) > store.MaxName || len(t.Namespace) > store.MaxNamespace {
 		return store.Key{}, wire.Denied.Errorf("name or namespace too long: %d and %d bytes, the limits are %d and %d", len(t.Object), len(t.Namespace), store.MaxName, store.MaxNamespace)
 	}
@@ -118,7 +129,7 @@ func (qu *queue) check(t *wire.Target, steps []wire.Step, in wire.Uses, bulk int
 	if !ok {
 		return k, wire.Denied.Errorf("object %q does not belong to pg %v", t.Object, qu.cfg.PG)
 	}
-	return k, checkSteps(steps, in, bulk)
+	return k, nil
 }
 
 // enqueue appends an operation to the queue of its object.
@@ -249,6 +260,9 @@ func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 	op.done = true
 	if qu.byAsker[op.asker] == op {
 		delete(qu.byAsker, op.asker)
+	}
+	if op.then != nil {
+		op.then(body, err)
 	}
 	for _, r := range op.requests {
 		if err != nil {

@@ -85,6 +85,8 @@ import (
 //	truncate c1 OBJ SIZE; zero c1 OBJ OFFSET LENGTH; readat c1 OBJ OFFSET LENGTH
 //	bigkeys c1 OBJ N     sets N omap entries of 64 KiB each
 //	read c1 OBJ [to=0] [epoch=E]
+//	watch c1 OBJ [seen=E'S] [ack=GID.ID] [reply=TEXT]  starts a watch, or with seen renews it; gids count from 100
+//	unwatch c1 OBJ; notify c1 OBJ TEXT; watchers c1 OBJ
 //	stat c1 OBJ; list c1; xattr c1 OBJ; omap c1 OBJ KEY VALUE; omapget c1 OBJ
 //
 // Time, and checks:

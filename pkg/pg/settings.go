@@ -19,6 +19,8 @@ type Config struct {
 	Space *SpaceTracker // shared by all PGs of the OSD; if nil, the PG creates its own
 	Rare  core.Rare     // counts rare states in simulations; may be nil
 
+	Watches *WatchLoad // shared by all PGs of the OSD; if nil, the PG creates its own
+
 	Gather *GatherMemory // shared by all PGs of the OSD; if nil, the PG creates its own
 	// Buffer returns n bytes with undefined contents for the shards of a write. The PG releases them with core.Recycle.
 	// If Buffer is nil, the PG allocates them.

@@ -62,7 +62,7 @@ func (s *Scenario) AllPools() []Pool {
 
 // fill sets a workload's defaults. Writers and Readers get defaults only if neither is set.
 func (w *Workload) fill() {
-	if *w == (Workload{Tenants: w.Tenants, Objects: w.Objects, Hot: w.Hot, Lanes: w.Lanes, Think: w.Think, Rate: w.Rate, Append: w.Append, Swap: w.Swap, Remove: w.Remove}) {
+	if *w == (Workload{Tenants: w.Tenants, Watchers: w.Watchers, Objects: w.Objects, Hot: w.Hot, Lanes: w.Lanes, Think: w.Think, Rate: w.Rate, Append: w.Append, Swap: w.Swap, Remove: w.Remove}) {
 		w.Writers, w.Readers = 2, 2
 	}
 	w.Lanes = cmp.Or(w.Lanes, 1)

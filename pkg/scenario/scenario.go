@@ -99,6 +99,9 @@ type Workload struct {
 	// Number of clients that are authorized for only some objects but try to access all of them. A nonzero value
 	// enables authentication. Simulator only.
 	Tenants int `json:"tenants,omitempty" yaml:"tenants"`
+	// Number of clients that watch an object. A nonzero value adds two clients that together send ten notifies a
+	// second. Simulator only.
+	Watchers int `json:"watchers,omitempty" yaml:"watchers"`
 	// Number of concurrent streams of operations (lanes) per client. Default 1.
 	Lanes int `json:"lanes" yaml:"lanes"`
 	// Number of objects for writes and compare-and-swap. Appends go to a separate set of objects, a quarter as large.

@@ -32,6 +32,7 @@ type client struct {
 	lastSeen        map[string]string   // last value read or written, by object; swaps use it as the expected value
 	process         int                 // incarnation number, incremented by each crash
 	tenant          *tenant             // nil if the client's caps allow everything
+	onStart         func()              // starts the client's other work in each incarnation; may be nil
 }
 
 // request is an in-flight operation or command.
@@ -87,6 +88,9 @@ func (cl *client) carryOut(_ *Node, e core.Effect) {
 // start starts issuing operations in every lane. If Options.Ops lists the operations explicitly, they are scheduled
 // only on the first call, because their timers survive a client crash.
 func (cl *client) start() {
+	if cl.onStart != nil {
+		cl.onStart()
+	}
 	if cl.c.opt.Ops != nil {
 		if cl.ops == 0 {
 			cl.scheduleGivenOperations()
@@ -221,7 +225,7 @@ func (cl *client) begin(kind history.Kind, object string, lane bool, timeout tim
 
 // eventFor returns the objecter event that executes an operation.
 func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time.Duration) core.Event {
-	at := objecter.Object{Pool: objecter.Pool{Name: cl.c.poolOf(op.Object).Name}, Name: op.Object}
+	at := cl.c.objectNamed(op.Object)
 	if op.Kind == history.Read {
 		steps := []wire.Step{cl.readStep(op)}
 		if strings.HasPrefix(op.Object, "reg.") {

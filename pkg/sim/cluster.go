@@ -105,6 +105,7 @@ type Cluster struct {
 	commands       commands
 	splits         splits
 	upmaps         upmaps
+	watching       watching
 	reached        map[string]int // number of times the daemons hit each rare code path, by name
 	coded
 }
@@ -233,6 +234,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 	}
 	c.operator = c.addClient("operator", true)
 	c.addTenants()
+	c.addWatchers()
 	c.w.onExit = c.daemonExited
 	return c
 }

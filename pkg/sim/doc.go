@@ -32,6 +32,7 @@
 //	client.go, op.go, commands.go    client operations and operator commands
 //	client_erasure.go, coder.go      operations on erasure pools; the checkers' own erasure coder
 //	keys.go, tenants.go              authentication; clients with restricted caps
+//	watchers.go                      clients that watch and notify, and their checkers
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
 //	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on
 //	conditions.go                    evaluation of a scenario's conditions and claims

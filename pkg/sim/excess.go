@@ -38,7 +38,7 @@ func (c *Cluster) historyWithinBudget() []history.Operation {
 // losses lists the invariants that may be violated once the fault budget is exceeded. Each of them can be broken by
 // losing data, or by waiting for data that was lost. The other invariants must hold no matter what is destroyed: no
 // daemon aborts, no map epoch goes backwards, no read returns data that was never written, and replicas agree.
-var losses = []string{"I1", "I2", "I3", "I4", "I5", "I7", "I10", "I11", "I12"}
+var losses = []string{"I1", "I2", "I3", "I4", "I5", "I7", "I10", "I11", "I12", "I13"}
 
 // isExcusable reports whether a violation can be ignored, because it is a form of data loss and the fault budget has
 // been exceeded.

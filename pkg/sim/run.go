@@ -203,6 +203,7 @@ func (c *Cluster) endAndJudge(st *striker) {
 	if c.cfg.hasFault("balance") {
 		c.awaitRest()
 	}
+	c.judgeWatchers()
 	if c.lister != nil {
 		c.lister.stopped = true
 	}

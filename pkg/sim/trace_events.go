@@ -27,6 +27,9 @@ func subjectOf(body any) subject {
 	case interface{ Head() *wire.PGHead }:
 		return subject{pg: osdmap.PGID(b.Head().PG)}
 	}
+	if on := wire.WatchTarget(body); on != nil {
+		return subject{osdmap.PGID(on.PG), on.Object}
+	}
 	return subject{}
 }
 

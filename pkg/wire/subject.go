@@ -30,6 +30,8 @@ func SubjectOf(t Type, f Flags, data []byte) (s Subject) {
 		s.Code = firstFailure(b.Results)
 	case *SubWrite:
 		s.setTarget(&b.Target)
+	case *Watch, *Notify, *Watchers:
+		s.setTarget(WatchTarget(b))
 	case *List:
 		s.PG, s.HasPG, s.Namespace = b.PG, true, b.Namespace
 	case *Command:
@@ -63,7 +65,7 @@ func tellsSubject(body any) bool {
 	case *Error, *Write, *WriteReply, *Read, *ReadReply, *SubWrite, *List, *Command, *Forward, interface{ Head() *PGHead }:
 		return true
 	}
-	return false
+	return WatchTarget(body) != nil
 }
 
 func (s *Subject) setTarget(t *Target) {

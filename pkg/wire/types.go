@@ -42,6 +42,13 @@ const (
 	TypeLogLines Type = 41 // published: new lines of the cluster log
 )
 
+// The message types of watch and notify.
+const (
+	TypeWatch    Type = 45 // registers, renews or removes a watch on an object
+	TypeNotify   Type = 46 // sends a payload to the watchers of an object
+	TypeWatchers Type = 47 // lists the watchers of an object
+)
+
 // The types that the OSDs of a PG exchange.
 const (
 	TypePGQuery      Type = 50 // requests a replica's info or log
@@ -105,6 +112,10 @@ var types = []row{
 	TypeTicket:   {"ticket", Classes(0).With(Control), body[TicketAsk], body[TicketReply]},
 	TypeList:     {"list", Classes(0).With(Data), body[List], body[ListReply]},
 	TypeLogLines: {"log lines", 0, body[LogLines], nil},
+
+	TypeWatch:    {"watch", Classes(0).With(Data), body[Watch], body[WatchReply]},
+	TypeNotify:   {"notify", Classes(0).With(Data), body[Notify], body[NotifyReply]},
+	TypeWatchers: {"watchers", Classes(0).With(Data), body[Watchers], body[WatchersReply]},
 
 	TypePGQuery:      {"pg query", Classes(0).With(Control), body[PGQuery], nil},
 	TypePGNotify:     {"pg notify", Classes(0).With(Control), body[PGNotify], nil},

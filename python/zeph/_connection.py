@@ -4,6 +4,7 @@ Requests are retried until they succeed, fail or time out. A write is executed a
 """
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import datetime
 import functools
@@ -11,7 +12,7 @@ import secrets
 import threading
 import time
 import weakref
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple, NoReturn, Optional
 
 from zeph import _cluster, errors
@@ -116,7 +117,8 @@ class Connection:
         self._places = Places(self._monitors)
         tickets.ask = self._monitors.ticket
         self._monitors.follow(MonitorCache(file), closed)
-        self._lock = threading.Lock()           # guards _newest
+        self._lock = threading.Lock()           # guards the two fields below
+        self._notifies: set[int] = set()        # request ids of the pending notifies
         self._newest: dict[PG, Version] = {}    # newest version seen for each PG
 
     def __reduce__(self) -> NoReturn:
@@ -166,17 +168,41 @@ class Connection:
         answer, _ = self._ask_osd(type, pool, object_hash(namespace, name), body, steps, expect)
         return answer.body, answer.bulk
 
+    def new_request(self, timeout: float, changes: bool = False) -> Request:
+        """Returns a request with a new id."""
+        return Request(next(self._client.ids), changes, _deadline(timeout))
+
+    @contextlib.contextmanager
+    def notifying(self, timeout: float) -> Iterator[tuple[Request, int]]:
+        """Provides the request for a notify, and the lowest request id among the pending notifies."""
+        with self._lock:
+            request = self.new_request(timeout, True)
+            self._notifies.add(request.id)
+            floor = min(self._notifies)
+        try:
+            yield request, floor
+        finally:
+            with self._lock:
+                self._notifies.remove(request.id)
+
+    def about_watchers(self, type: Type, pool: int, namespace: str, name: str, request: Request, body: Body, bulk: bytes) -> tuple[Body, bytes]:
+        """Sends a watch, a notify or a request for watchers. Returns the reply's body and bulk."""
+        body = {**body, 2: namespace, 4: name}
+        answer, _ = self._ask_osd(type, pool, object_hash(namespace, name), body, request=request, bulk=bulk)
+        return answer.body, bytes(answer.bulk)
+
     def _ask_osd(self, type: Type, pool: int, hash: int, body: Body, steps: Sequence[Step] = (),
-                 expect: int = 0) -> tuple[Answer, Place]:
+                 expect: int = 0, request: Optional[Request] = None, bulk: bytes = b"") -> tuple[Answer, Place]:
         """Sends a request to the primary of the PG that contains a hash, until it replies.
 
         Each send looks the PG up again, because it may have split. The result includes the place that replied.
         """
-        request = Request(next(self._client.ids), type == Type.WRITE, _deadline(self.osd_timeout))
-        need, bulk = MAY_READ | MAY_WRITE if request.changes else MAY_READ, b"".join(s.data for s in steps)
+        request = request or self.new_request(self.osd_timeout, type == Type.WRITE)
+        need = {Type.WRITE: MAY_READ | MAY_WRITE, Type.NOTIFY: MAY_WRITE}.get(type, MAY_READ)
+        bulk, has_steps = bulk or b"".join(s.data for s in steps), type in (Type.READ, Type.WRITE)
         try:
             while True:
-                if type != Type.LIST:
+                if has_steps:
                     self._places.wait_while_paused(request)
                 place = self._places.place(pool, hash, request)
                 self._complete(type, body, place, request)
@@ -184,7 +210,7 @@ class Connection:
                 answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, hash, place, request))
                 if answer:
                     self._places.note(answer.header.epoch)
-                    if type != Type.LIST:
+                    if has_steps:
                         self._see(place.pg, _version(answer.body.get(1)))
                     _check_results(answer.body.get(2 if request.changes else 4) if steps else None, steps)
                     return answer, place
@@ -205,7 +231,7 @@ class Connection:
     def _complete(self, type: Type, body: Body, place: Place, request: Request) -> None:
         """Sets the fields of a body that depend on the place, the time and earlier sends."""
         body[1] = {1: place.pg[0], 2: place.pg[1]}
-        if request.changes:
+        if type == Type.WRITE:
             if not request.open:    # this counts as the first send
                 request.runs.clear()
                 with self._lock:
@@ -213,7 +239,8 @@ class Connection:
             body[7] = _version_body(request.floor_in(place.pg))
             body[8] = request.open > 0
         left = request.deadline - time.monotonic()
-        body[6 if type == Type.LIST else 5] = max(1, int(1000 * (left - min(left / 8, MARGIN))))
+        wait = min(left - min(left / 8, MARGIN), request.longest_wait or left)
+        body[6 if type == Type.LIST else 5] = max(1, int(1000 * wait))
 
     def _see(self, pg: PG, version: Version) -> None:
         """Records a version of a PG, if it is the newest so far."""

@@ -31,6 +31,8 @@ class Request:
         self.open = 0                       # sends that may still have an effect
         self.runs: set[int] = set()         # gids of the daemons that may have received them
         self.last = "it was not sent"       # what happened to the last send
+        self.sent = 0.0                     # when the last send started
+        self.longest_wait: Optional[float] = None   # seconds that one send may wait at an OSD, if limited
         self._tries = 0
         self._floor, self._floor_pg, self._floor_epoch = Version(), (0, 0), 0
 
@@ -112,7 +114,7 @@ class Client:
 
         Returns None, after a pause, if it should be sent again. Network.call describes silence and moved.
         """
-        began = time.monotonic()
+        began = request.sent = time.monotonic()
         ticket = None if self.network.is_connected(to) else self._tickets.show(to.entity, request.deadline)
         try:
             return self.network.call(to, call, request.deadline, silence, ticket, moved)

@@ -38,6 +38,7 @@ class Type(enum.IntEnum):
     HELLO, CREDIT, PING = 1, 2, 3
     WRITE, READ = 6, 7
     COMMAND, TICKET, LIST = 31, 37, 40
+    WATCH, NOTIFY, WATCHERS = 45, 46, 47
 
 
 class Flag(enum.IntFlag):
@@ -67,7 +68,7 @@ class Code(enum.IntEnum):
 
     BUSY, INTERNAL, NOT_FOUND, EXISTS, MISMATCH, WRONG_PRIMARY, INTERRUPTED = 14, 16, 19, 20, 21, 22, 23
     FORGOTTEN, NO_POOL, EXPIRED, NO_ACCESS, LOG_IN_AGAIN = 24, 25, 30, 35, 36
-    UNKNOWN_STEP = 18
+    UNKNOWN_TYPE, UNKNOWN_STEP = 4, 18
 
 
 class Version(NamedTuple):

@@ -6,13 +6,14 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
-from typing import Any, BinaryIO, Iterator, Literal, Mapping, cast, overload
+from typing import Any, BinaryIO, Generator, Iterator, Literal, Mapping, Sequence, cast, overload
 
-from zeph import _copy, _get, _list, _put
+from zeph import _copy, _get, _list, _put, _watch
 from zeph._connection import Connection, Step
 from zeph._put import Conditions, Data, Stored
 from zeph._reader import ObjectReader, open_stream
 from zeph._record import PIECES, Record, Records, parse_pairs
+from zeph._watch import Watcher, WatchEvent
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
 from zeph._writer import ObjectWriter, TextWriter, Upload
@@ -319,6 +320,44 @@ class Pool:
         for key in keys:
             write.remove_omap(key)
         self.apply(name, write)
+
+    # Watch and notify.
+
+    def watch(self, name: str) -> Generator[WatchEvent, None, None]:
+        """Yields the events of an object, which need not exist. Once started, the watch survives any outage.
+
+        started:  the watch is in effect, at first and after each lapse; read the state that it protects now
+        notified: a notify has arrived; it is yielded at most once, and acknowledged when the loop body finishes
+        changed:  the object was written or removed; several changes may be reported as one
+        lapsed:   the watch was not renewed in time, so events may be missed until it has started again
+
+        The loop renews the watch, so a body that takes more than 3 s may be followed by a lapse.
+        """
+        with self._doing("watch", name):
+            yield from _watch.Subscription(self._connection, self._target(name)).events()
+
+    def notify(self, name: str, payload: Bytes = b"", *, timeout: float | None = None) -> Sequence[Watcher]:
+        """Sends up to 64 KiB to the watchers of an object, and returns once each has acknowledged it or has lapsed.
+
+        Raises Unknown if a watcher has done neither within timeout seconds, or within the connection's timeout.
+        """
+        watchers, error = self._notify(name, payload, timeout)
+        if error:
+            with self._doing("notify", name):
+                raise error
+        return watchers
+
+    def _notify(self, name: str, payload: Bytes, timeout: float | None) -> tuple[Sequence[Watcher], Error | None]:
+        with self._doing("notify", name):
+            return _watch.notify(self._connection, self._target(name), payload, timeout)
+
+    def watchers(self, name: str) -> Sequence[Watcher]:
+        """Lists the watchers of an object. A client that has crashed stays in the list for about 5 s."""
+        with self._doing("list watchers of", name):
+            return _watch.list_watchers(self._connection, self._target(name))
+
+    def _target(self, name: str) -> _watch.Target:
+        return self.id, self.namespace, name
 
     @contextmanager
     def _doing(self, verb: str, name: str, suffix: str = "") -> Iterator[None]:

@@ -64,7 +64,7 @@ func hazards() []string {
 			all = append(all, fmt.Sprintf("H%d", n))
 		}
 	}
-	return all
+	return append(all, "H91", "H92", "H93", "H94", "H95", "H96")
 }
 
 // TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a test script

@@ -52,6 +52,9 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 	if s.End == scenario.Few {
 		faults = append(faults, "end: few")
 	}
+	if s.Workload.Watchers > 0 {
+		faults = append(faults, "workload: watchers")
+	}
 	if s.Workload.Tenants > 0 {
 		faults = append(faults, "workload: tenants")
 	}

@@ -3,6 +3,7 @@ package app
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
@@ -10,6 +11,19 @@ import (
 
 // Print writes a result to stdout in the format selected with -o.
 func (a *App) Print(r render.Result) error { return a.Output.Write(a.Stdout, r) }
+
+// PrintLine prints one result of a stream, as a single line in JSON or as a separate document in YAML.
+func (a *App) PrintLine(r render.Result) error {
+	switch a.Output {
+	case render.FormatJSON:
+		return json.NewEncoder(a.Stdout).Encode(r)
+	case render.FormatYAML:
+		if _, err := io.WriteString(a.Stdout, "---\n"); err != nil {
+			return err
+		}
+	}
+	return a.Print(r)
+}
 
 // PrintDone prints the outcome of a change: text on stderr by default, or JSON or YAML on stdout with -o.
 func (a *App) PrintDone(raw []byte, text string) error {

@@ -60,9 +60,15 @@ func (r *objectRead) line(text string) {
 	r.out.WriteString(text + "\n")
 }
 
-// dump prints a value in hexadecimal, 16 bytes per line.
+// dump prints the size and content of an omap value.
 func (r *objectRead) dump(value []byte) {
 	fmt.Fprintf(r.out, "value (%d bytes) :\n", len(value))
+	r.hexdump(value)
+	r.out.WriteString("\n")
+}
+
+// hexdump prints a value in hexadecimal, 16 bytes per line.
+func (r *objectRead) hexdump(value []byte) {
 	for at := 0; at < len(value); at += 16 {
 		row := slices.Clone(value[at:min(at+16, len(value))])
 		half := min(8, len(row))
@@ -77,7 +83,6 @@ func (r *objectRead) dump(value []byte) {
 	if len(value) > 0 {
 		fmt.Fprintf(r.out, "%08x\n", len(value))
 	}
-	r.out.WriteString("\n")
 }
 
 var radosStat = reading(func(ctx context.Context, r *objectRead) error {

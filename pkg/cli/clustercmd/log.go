@@ -3,9 +3,7 @@ package clustercmd
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"time"
@@ -98,7 +96,7 @@ func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Argume
 			if only.hides(l) {
 				continue
 			}
-			if err := printLine(a, &logOne{l}); err != nil {
+			if err := a.PrintLine(&logOne{l}); err != nil {
 				return err
 			}
 		}
@@ -120,19 +118,6 @@ func logLines(ctx context.Context, a *app.App, c app.Commander, asked app.Argume
 	var lines status.LogLines
 	err = app.UnmarshalAnswer(raw, &lines)
 	return lines.Lines, err
-}
-
-// printLine prints one log entry, as a single line in JSON or as a separate document in YAML.
-func printLine(a *app.App, l render.Result) error {
-	switch a.Output {
-	case render.FormatJSON:
-		return json.NewEncoder(a.Stdout).Encode(l)
-	case render.FormatYAML:
-		if _, err := io.WriteString(a.Stdout, "---\n"); err != nil {
-			return err
-		}
-	}
-	return a.Print(l)
 }
 
 // logOne is a single line of the log.

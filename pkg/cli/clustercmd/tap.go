@@ -209,7 +209,7 @@ func runTaps(ctx context.Context, taps []*tap) error {
 				if t.inBucket {
 					line.Daemon = t.daemon
 				}
-				if err := printLine(t.a, &line); err != nil {
+				if err := t.a.PrintLine(&line); err != nil {
 					return err
 				}
 			}

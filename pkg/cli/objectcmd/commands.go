@@ -12,5 +12,6 @@ func Commands(a *app.App) []*cobra.Command {
 		hintAtOrder(a, putCommand(a)), hintAtOrder(a, getCommand(a)), hintAtOrder(a, appendCommand(a)), hintAtOrder(a, casCommand(a)),
 		hintAtTransfer(cpCommand(a)), catCommand(a), lsCommand(a), duCommand(a), statCommand(a), rmCommand(a),
 		truncateCommand(a), xattrCommand(a), omapCommand(a), gcCommand(a), benchCommand(a), traceCommand(a),
+		watchCommand(a), notifyCommand(a), watchersCommand(a),
 	}
 }

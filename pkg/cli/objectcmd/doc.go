@@ -10,6 +10,7 @@
 //	object.go                             stat, rm, append, cas, gc
 //	copy.go                               cp of an object, a prefix or a pool
 //	ls.go, du.go, xattr.go                listings, space, xattrs and omaps
+//	watch.go                              watch, notify, watchers
 //	folder.go, filenames.go               put and get of directories; mapping object names to files
 //	inputfile.go                          input files
 //	parallel.go, progress.go              concurrent work on many objects, and the progress bar

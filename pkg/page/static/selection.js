@@ -139,6 +139,7 @@ function ofPG(page, name) {
     ...reasons(page, pg).map(text => h('p', {}, sentence(text))),
     pg.blocked_by.length > 0 && h('p', {}, `It is waiting for ${list(pg.blocked_by.map(osdName))}.`),
     h('p', {}, `${count(pg.objects, 'object')} including chunks, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`),
+    ...watched(page, pg).map(text => h('p', {}, text)),
     ...checks.slice(0, 1).flatMap(check => explained(page, check, { PG: name })),
   ]
 }
@@ -163,6 +164,33 @@ function reasons(page, pg) {
     }, () => {}) // the PG may have no primary, which is already shown
   }
   return answer.why
+}
+
+/** the primary's latest list of a PG's watched objects, and when it was requested */
+const watches = { pg: '', asked: 0, lines: /** @type {string[]} */ ([]) }
+
+/**
+ * watched describes the watched objects in a PG of a running cluster. It queries the primary at most every two seconds,
+ * and redraws if the result has changed.
+ * @param {Page} page
+ * @param {PG} pg
+ */
+function watched(page, pg) {
+  if (!page.source.ask || page.at < page.last) return []
+  if (watches.pg !== pg.pg) Object.assign(watches, { pg: pg.pg, asked: 0, lines: [] })
+  if (Date.now() - watches.asked >= 2000) {
+    watches.asked = Date.now()
+    page.source.ask('pg query', { pg: pg.pg }).then(({ detail }) => {
+      /** @type {{ object: string }[]} */
+      const objects = detail.watched ?? []
+      const names = objects.slice(0, 3).map(o => o.object).join(', ') + (objects.length > 3 ? ', …' : '')
+      const lines = objects.length > 0 ? [`${count(detail.watchers, 'watcher')} on ${names}.`] : []
+      if (watches.pg !== pg.pg || lines.join() === watches.lines.join()) return
+      watches.lines = lines
+      page.changed()
+    }).catch(() => {}) // the PG may have no primary, which is already shown
+  }
+  return watches.lines
 }
 
 /**

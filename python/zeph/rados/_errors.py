@@ -108,7 +108,7 @@ class NoSpace(OSError):
 
 
 class NotConnected(OSError):
-    """A watch has lost its connection. Zeph never raises this."""
+    """A watch has lapsed."""
 
 
 class ConnectionShutdown(OSError):
@@ -138,7 +138,7 @@ _TRANSLATED: list[tuple[type[errors.Error], type[Error], int]] = [
 
 def translate(error: errors.Error) -> Error:
     """Translates a Zeph error to this module's exception."""
-    if error.code == Code.UNKNOWN_STEP:
+    if error.code in (Code.UNKNOWN_STEP, Code.UNKNOWN_TYPE):
         return unsupported(f"{error} (this call needs the current release on all OSDs that store the object)")
     if isinstance(error, errors.TooLarge) and "steps, the limit is 1024" in str(error):  # from releases 0.1 and 0.2
         return OSError(f"{error} (upgrade the OSDs to change more omap keys in one operation)", _errno.EFBIG)

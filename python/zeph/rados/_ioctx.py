@@ -25,6 +25,7 @@ from zeph.rados._objects import execute
 from zeph.rados._operations import KeyType, OmapIterator, ReadOp, WriteOp, number_of
 from zeph.rados._reads import Scan, compare_extent, size_and_time
 from zeph.rados._unsupported import SnapIterator
+from zeph.rados._watch import Watch, notify_in_background
 
 LIBRADOS_ALL_NSPACES = "\001"
 LIBRADOS_SNAP_HEAD = 2 ** 64 - 2
@@ -33,7 +34,6 @@ _MISSING = {
     **dict.fromkeys(("create_snap", "remove_snap", "lookup_snap", "snap_rollback", "create_self_managed_snap", "remove_self_managed_snap",
                      "set_self_managed_snap_write", "rollback_self_managed_snap"), "snapshots"),
     **dict.fromkeys(("execute", "aio_execute"), "object classes"),
-    **dict.fromkeys(("watch", "notify", "aio_notify"), "notifications"),
     **dict.fromkeys(("application_metadata_get", "application_metadata_set", "application_metadata_remove", "application_metadata_list"),
                     "metadata for applications"),
     "set_osdmap_full_try": "way to write to a full pool; removals always work",
@@ -344,6 +344,34 @@ class Ioctx:
         """Executes the reads."""
         check_operation_flags(flag)
         self._execute(oid, read_op._submit(oid))
+
+    # Watch and notify
+
+    def watch(self, obj: str, callback: Callback, error_callback: Callback | None = None, timeout: int | None = None) -> Watch:
+        """Calls callback(notify_id, notifier_id, watch_id, data) for each notify, and error_callback(watch_id, error)
+        if the watch lapses.
+        """
+        if timeout not in (None, 0, 5):
+            raise unsupported(f"watch: timeout {timeout}: Zeph's watches always lapse after 5 s")
+        return Watch(self._in_turn(obj), obj, callback, error_callback)
+
+    def notify(self, obj: str, msg: str = "", timeout_ms: int = 5000) -> bool:
+        """Sends a message to the watchers of an object. Raises TimedOut if one does not acknowledge it in time."""
+        check_text(msg=msg)
+        with translated():
+            self._in_turn(obj).notify(obj, msg.encode(), timeout=timeout_ms / 1000 or None)
+        return True
+
+    def aio_notify(self, obj: str, oncomplete: Callback, msg: str = "", timeout_ms: int = 5000) -> Completion:
+        """Notifies, in the background. Calls oncomplete(completion, result, acknowledgements, timeouts)."""
+        check_text(obj=obj, msg=msg)
+        self._check_name(obj)
+        pool, completion = self._in_turn(obj), Completion(oncomplete, None)
+        completion.ioctx = self
+        # Notifies have their own queue, because the watchers that they wait for may use the object.
+        self._background.start(self, key_of(pool, obj + "\0"), completion,
+                               lambda: notify_in_background(pool, obj, msg.encode(), timeout_ms / 1000 or None), (-errno.EIO, None, None))
+        return completion
 
     # Locks
 

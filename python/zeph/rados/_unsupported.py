@@ -32,13 +32,6 @@ class SnapIterator:
         raise StopIteration
 
 
-@refuses(dict.fromkeys(("get_id", "check", "close"), "notifications"))
-class Watch:
-    """A subscription to an object's notifications. Unsupported."""
-
-    __init__ = stub("Watch", "notifications")
-
-
 class MonitorLog:
     """A subscription to the cluster log. Unsupported."""
 

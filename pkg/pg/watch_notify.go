@@ -1,0 +1,155 @@
+package pg
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"zeph/pkg/core"
+	"zeph/pkg/wire"
+)
+
+// notify is a notify in progress.
+type notify struct {
+	parked
+	asker   wire.Asker
+	from    string
+	floor   uint64
+	payload []byte
+	unacked int            // number of watches that have yet to acknowledge it
+	results []wire.Watcher // the watches that have acknowledged it or lapsed
+}
+
+const (
+	// maxNotifyBytes limits the memory of an OSD's notifies in progress. It is well below a session's flow-control
+	// window, so that a client's own notifies cannot block the acknowledgements that they are waiting for.
+	maxNotifyBytes = 16 << 20
+	notifyOverhead = 1 << 10 // bytes charged for each request, in addition to its payload
+
+	maxNotifyResults = 10 * wire.MaxWatchers // keeps the reply to a notify within the message size limit
+)
+
+// reserve charges a request with a payload of n bytes to the OSD's limit.
+func (ws *watchers) reserve(n int) *wire.Error {
+	if ws.cfg.Watches.notifyBytes+n+notifyOverhead > maxNotifyBytes {
+		return wire.Busy.Errorf("%v has %d MiB of notifies in progress", ws.cfg.OSD, maxNotifyBytes>>20)
+	}
+	ws.cfg.Watches.notifyBytes += n + notifyOverhead
+	return nil
+}
+
+// release undoes reserve.
+func (ws *watchers) release(n int) { ws.cfg.Watches.notifyBytes -= n + notifyOverhead }
+
+// handleNotify queues a notify for all watchers of an object.
+func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify) *wire.Error {
+	if err := wire.CheckNotifyPayload(len(r.Bulk)); err != nil {
+		return err
+	}
+	asker := wire.Asker{GID: r.From.GID, Request: r.ID}
+	if i := slices.IndexFunc(o.notifies, func(n *notify) bool { return n.asker == asker }); i >= 0 {
+		ws.emit(core.Drop{To: o.notifies[i].request}) // the client has given up on the earlier attempt
+		o.notifies[i].request = r.Request
+		return nil
+	}
+	if err := ws.reserve(len(r.Bulk)); err != nil {
+		return err
+	}
+	n := &notify{
+		parked: ws.park(r, body.Timeout), asker: asker, from: r.From.Entity.String(), floor: body.Floor, payload: r.Bulk,
+	}
+	for _, w := range o.watches {
+		n.offerTo(w)
+	}
+	o.notifies = append(o.notifies, n)
+	return nil
+}
+
+// offerTo makes the notify wait for a watch. A watch that has returned after a lapse loses its earlier result.
+func (n *notify) offerTo(w *watch) {
+	n.results = slices.DeleteFunc(n.results, func(r wire.Watcher) bool { return isSameWatch(&r, &w.who) })
+	n.unacked++
+	w.unacked = append(w.unacked, n)
+}
+
+// acknowledge records the watcher's reply to a notify, if that notify is waiting for it.
+func (w *watch) acknowledge(asker wire.Asker, reply []byte) {
+	i := slices.IndexFunc(w.unacked, func(n *notify) bool { return n.asker == asker })
+	if i < 0 {
+		return
+	}
+	n, result := w.unacked[i], w.who
+	result.Reply = reply
+	n.results = append(n.results, result)
+	n.unacked--
+	w.unacked = slices.Delete(w.unacked, i, i+1)
+}
+
+// completeNotifies replies to the notifies that wait for no watcher, and to all listings. The caller has checked that
+// the object can have no watchers that this primary does not know.
+func (ws *watchers) completeNotifies(o *watched) {
+	o.notifies = slices.DeleteFunc(o.notifies, func(n *notify) bool {
+		if n.unacked == 0 {
+			ws.endNotify(n, "")
+		}
+		return n.unacked == 0
+	})
+	for _, l := range o.listings {
+		reply := &wire.WatchersReply{}
+		for _, w := range o.watches {
+			reply.Watchers = append(reply.Watchers, w.who)
+		}
+		ws.emit(core.Reply{To: l.request, Epoch: ws.Epoch(), Body: reply})
+		ws.release(0)
+	}
+	o.listings = nil
+}
+
+// endNotify replies to a notify. waits is empty unless the notify has timed out.
+func (ws *watchers) endNotify(n *notify, waits string) {
+	ws.emit(core.Reply{To: n.request, Epoch: ws.Epoch(), Body: &wire.NotifyReply{Watchers: n.results, Waits: waits}})
+	ws.release(len(n.payload))
+}
+
+// expireNotifies ends the notifies and listings that have timed out.
+func (ws *watchers) expireNotifies(o *watched) {
+	o.notifies = slices.DeleteFunc(o.notifies, func(n *notify) bool {
+		if !ws.now.After(n.deadline) {
+			return false
+		}
+		waits := ws.graceText()
+		if late := o.withdraw(n); len(late) > 0 {
+			waits = "for an acknowledgement from " + strings.Join(late, ", ")
+		}
+		ws.endNotify(n, ws.waitsFor(waits))
+		return true
+	})
+	o.listings = slices.DeleteFunc(o.listings, func(l parked) bool {
+		if !ws.now.After(l.deadline) {
+			return false
+		}
+		ws.fail(l.request, wire.Expired.Errorf("object %v: it waited %s", o.key, ws.waitsFor(ws.graceText())))
+		ws.release(0)
+		return true
+	})
+}
+
+// graceText describes the wait for the end of the grace period.
+func (ws *watchers) graceText() string {
+	return fmt.Sprintf("for watchers to reconnect, which takes %v after pg %v has peered", wire.WatchLease, ws.cfg.PG)
+}
+
+// withdraw stops delivering a notify. It records the watches that have not acknowledged it as late, and returns the
+// names of their clients.
+func (o *watched) withdraw(n *notify) (clients []string) {
+	for _, w := range o.watches {
+		if i := slices.Index(w.unacked, n); i >= 0 {
+			w.unacked = slices.Delete(w.unacked, i, i+1)
+			late := w.who
+			late.Late = true
+			n.results, clients = append(n.results, late), append(clients, late.Client)
+		}
+	}
+	slices.Sort(clients)
+	return slices.Compact(clients)
+}

@@ -1,0 +1,121 @@
+package pg
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"zeph/pkg/core"
+	"zeph/pkg/wire"
+)
+
+// fillWatch builds the request for the commands watch, unwatch, notify and watchers. It returns false for any other.
+func (op *clientOp) fillWatch(name string, target wire.Target, args []string) bool {
+	switch name {
+	case "notify":
+		op.watch = &wire.Notify{Target: target, Timeout: 10_000}
+	case "watchers":
+		op.watch = &wire.Watchers{Target: target}
+	case "watch", "unwatch":
+		w := &wire.Watch{Target: target, Cookie: 1, Start: true, Close: name == "unwatch"}
+		op.watch, op.bulk = w, nil
+		for _, arg := range args[1:] {
+			switch key, value, _ := strings.Cut(arg, "="); key {
+			case "seen":
+				w.Start = false
+				fmt.Sscanf(value, "%d'%d", &w.Version.Epoch, &w.Version.Seq)
+			case "ack":
+				fmt.Sscanf(value, "%d.%d", &w.Ack.GID, &w.Ack.Request)
+			case "reply":
+				op.bulk = []byte(value)
+			}
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// watchType returns the message type of a request that fillWatch has built.
+func watchType(body any) wire.Type {
+	switch body.(type) {
+	case *wire.Watch:
+		return wire.TypeWatch
+	case *wire.Notify:
+		return wire.TypeNotify
+	}
+	return wire.TypeWatchers
+}
+
+// watchAnswer describes the reply to a request that fillWatch has built.
+func watchAnswer(body any, bulk []byte) string {
+	switch b := body.(type) {
+	case *wire.WatchReply:
+		if b.Notify == (wire.Asker{}) {
+			return fmt.Sprintf("version %v", b.Version)
+		}
+		return fmt.Sprintf("version %v, notify %d.%d %q from %s", b.Version, b.Notify.GID, b.Notify.Request, bulk, b.From)
+	case *wire.NotifyReply:
+		if b.Waits != "" {
+			return fmt.Sprintf("timed out waiting %s %v", b.Waits, watcherNames(b.Watchers))
+		}
+		return fmt.Sprintf("done %v", watcherNames(b.Watchers))
+	}
+	return fmt.Sprint(watcherNames(body.(*wire.WatchersReply).Watchers))
+}
+
+func watcherNames(all []wire.Watcher) (names []string) {
+	for _, w := range all {
+		switch {
+		case w.Lapsed:
+			w.Client += ":lapsed"
+		case w.Late:
+			w.Client += ":late"
+		case len(w.Reply) > 0:
+			w.Client += ":" + string(w.Reply)
+		}
+		names = append(names, w.Client)
+	}
+	return names
+}
+
+// TestWatchLimits exceeds each limit, and checks that an interval change releases everything that was counted.
+func TestWatchLimits(t *testing.T) {
+	w := &world{t: t}
+	w.do("cluster 3")
+	w.do("until clean")
+	pg, id := w.osds[0].pg, uint64(0)
+	send := func(body any, bulk int) string {
+		id++
+		effects := pg.Step(w.time(w.osds[0]), core.Received{
+			From: core.Peer{Entity: clientEntity("c"), GID: 7}, Epoch: pg.Epoch(), Request: core.Request(id), ID: id,
+			Body: body, Bulk: make([]byte, bulk),
+		})
+		if i := slices.IndexFunc(effects, func(e core.Effect) bool { _, ok := e.(core.Fail); return ok }); i >= 0 {
+			return effects[i].(core.Fail).Err.Error()
+		}
+		return ""
+	}
+	on := func(object int) wire.Target { return wire.Target{PG: wire.PG(thePG), Object: fmt.Sprint(object)} }
+	want := func(got, text string) {
+		t.Helper()
+		if !strings.Contains(got, text) || text == "" && got != "" {
+			t.Fatalf("request %d: got %q, want %q", id, got, text)
+		}
+	}
+	for i := range wire.MaxOSDWatchers {
+		want(send(&wire.Watch{Target: on(i / wire.MaxWatchers), Cookie: id + 1}, 0), "")
+	}
+	want(send(&wire.Watch{Target: on(0), Cookie: id + 1}, 0), "the object already has 100 watchers")
+	want(send(&wire.Watch{Target: on(-1), Cookie: id + 1}, 0), "osd.0 already has 10000 watchers")
+	want(send(&wire.Watch{Target: on(0), Cookie: 1}, wire.MaxNotifyReply+1), "the limit is 4096")
+	want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload+1), "the limit is 65536")
+	for range maxNotifyBytes / (wire.MaxNotifyPayload + notifyOverhead) {
+		want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "")
+	}
+	want(send(&wire.Notify{Target: on(0)}, wire.MaxNotifyPayload), "busy: osd.0 has 16 MiB of notifies")
+	if w.do("map down 2"); *pg.cfg.Watches != (WatchLoad{}) {
+		t.Errorf("after an interval change: %+v", *pg.cfg.Watches)
+	}
+}

@@ -1,0 +1,255 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/objecter"
+	"zeph/pkg/wire"
+)
+
+// watching is the watch and notify workload. It exists only if the scenario sets workload.watchers.
+type watching struct {
+	watchers  []*watcher
+	notifiers []*notifier
+	sent      int // notifies sent so far, used to number their payloads
+	succeeded int
+	lapses    int
+	stopped   bool // the watchers have been checked and no longer renew
+}
+
+// watcher is a client that watches one of the workload's objects, as a loop over client.Pool.Watch does.
+type watcher struct {
+	*client
+	rand   *core.Rand
+	object string
+
+	// The remaining fields belong to the current incarnation.
+	state    *objecter.WatchState
+	since    time.Duration   // when the watch last started; 0 while it has lapsed
+	version  wire.PGVersion  // the newest version reported
+	received map[string]bool // by payload; true once the notify is acknowledged
+	handling bool            // the application is handling a notify
+	missed   string          // a notify that succeeded without this watcher, whose next event must be a lapse
+}
+
+// notifier is a client that sends a notify every notifyEvery, without waiting for the previous one.
+type notifier struct {
+	*client
+	rand *core.Rand
+}
+
+const (
+	notifyEvery    = 200 * time.Millisecond // the two notifiers together send ten notifies a second
+	watchedObjects = 2
+)
+
+// addWatchers adds the watchers and notifiers. Every other one gets no hints about new maps, and so keeps talking to a
+// primary that has been replaced.
+func (c *Cluster) addWatchers() {
+	add := func(name string, i int) (*client, *core.Rand) {
+		name = fmt.Sprint(name, i)
+		cl := c.addClient(name, i%2 == 0)
+		cl.readsPerMillion = 1_000_000 // for the operations that the load fault adds
+		c.clients = append(c.clients, cl)
+		return cl, core.RandFor(c.cfg.Seed, name)
+	}
+	objects := min(watchedObjects, c.cfg.Workload.Objects)
+	for i := range c.cfg.Workload.Watchers {
+		w := &watcher{object: fmt.Sprint("reg.", i/2%objects)}
+		w.client, w.rand = add("watcher", i)
+		w.onStart = w.begin
+		c.watching.watchers = append(c.watching.watchers, w)
+	}
+	for i := range min(2, 2*c.cfg.Workload.Watchers) {
+		n := new(notifier)
+		n.client, n.rand = add("notifier", i)
+		n.onStart = n.keepNotifying
+		c.watching.notifiers = append(c.watching.notifiers, n)
+	}
+}
+
+// after calls do after a delay, unless the client crashes first.
+func (cl *client) after(delay time.Duration, do func()) {
+	life := cl.process
+	cl.c.w.After(delay, func() {
+		if cl.process == life {
+			do()
+		}
+	})
+}
+
+// objectNamed returns the objecter's name for one of the workload's objects.
+func (c *Cluster) objectNamed(name string) objecter.Object {
+	return objecter.Object{Pool: objecter.Pool{Name: c.poolOf(name).Name}, Name: name}
+}
+
+// begin starts a new watch.
+func (w *watcher) begin() {
+	w.state, w.received = new(objecter.WatchState), map[string]bool{}
+	w.since, w.handling, w.missed = 0, false, ""
+	w.renew()
+}
+
+// renew waits for the next events and handles them.
+func (w *watcher) renew() {
+	if w.c.watching.stopped {
+		return
+	}
+	w.submit(func(t core.Token) core.Event {
+		return objecter.Watch{Token: t, Object: w.c.objectNamed(w.object), State: w.state}
+	}, func(d objecter.Done) {
+		if d.Err != nil { // the watch could not start, so the application tries again
+			w.c.w.Note(w.n.name, "watch failed", d.Err.Error())
+			w.since = 0
+			w.after(100*time.Millisecond, w.begin)
+			return
+		}
+		for _, ev := range d.Body.([]objecter.WatchEvent) {
+			w.judgeEvent(&ev)
+			if ev.Kind == objecter.WatchNotified { // always the last event
+				w.handling = true
+				w.after(w.drawHandlingTime(), func() { w.acknowledge(&ev) })
+				return
+			}
+		}
+		w.renew()
+	})
+}
+
+// drawHandlingTime returns how long the application takes to handle a notify. In a run with random faults, it sometimes
+// takes so long that the watch lapses.
+func (w *watcher) drawHandlingTime() time.Duration {
+	if w.rand.IntN(200) == 0 && len(w.c.cfg.Faults) > 0 && !w.stopped {
+		return drawDuration(w.rand, 0, 7*time.Second)
+	}
+	return drawDuration(w.rand, 0, time.Millisecond)
+}
+
+func (w *watcher) acknowledge(ev *objecter.WatchEvent) {
+	w.received[string(ev.Payload)], w.handling = true, false
+	w.state.Acknowledge(ev.Notify, ev.Payload)
+	w.renew()
+}
+
+// judgeEvent records an event, and checks it against the earlier ones (I13).
+func (w *watcher) judgeEvent(ev *objecter.WatchEvent) {
+	c, payload := w.c, string(ev.Payload)
+	c.w.trace.begin(c.w.now, w.n.name, "watch").str("type", ev.Kind.String()).
+		str("object", w.object).str("value", payload).end(nil)
+	if w.missed != "" && ev.Kind != objecter.WatchLapsed {
+		w.lost(w.missed)
+	}
+	w.missed, w.version = "", ev.Version
+	switch ev.Kind {
+	case objecter.WatchStarted:
+		w.since = c.w.now
+	case objecter.WatchLapsed:
+		w.since = 0
+		c.watching.lapses++
+	case objecter.WatchNotified:
+		if _, again := w.received[payload]; again {
+			c.violation("a notify is delivered twice (I13)", w.n.name+": "+payload, c.objectSubject(w.object))
+		}
+		w.received[payload] = false
+	}
+}
+
+func (w *watcher) lost(payload string) {
+	text := fmt.Sprintf("%s succeeded, but %s has not acknowledged it and its watch has not lapsed", payload, w.n.name)
+	w.c.violation("a notify is lost (I13)", text, w.c.objectSubject(w.object))
+}
+
+func (n *notifier) keepNotifying() {
+	n.after(notifyEvery, func() {
+		if n.stopped {
+			return
+		}
+		if !n.c.idle {
+			n.notify(pick(n.rand, n.c.watching.watchers...).object, func(objecter.Done) {})
+		}
+		n.keepNotifying()
+	})
+}
+
+// notify sends a notify with a unique payload, and checks its result.
+func (n *notifier) notify(object string, then func(objecter.Done)) {
+	c := n.c
+	c.watching.sent++
+	payload, began := fmt.Sprint("notify ", c.watching.sent), c.w.now
+	const timeout = 20 * time.Second
+	n.submit(func(t core.Token) core.Event {
+		return objecter.Notify{Token: t, Object: c.objectNamed(object), Payload: []byte(payload), Timeout: timeout}
+	}, func(d objecter.Done) {
+		c.w.trace.begin(c.w.now, n.n.name, "notified").str("object", object).str("value", payload).
+			text("error", errorText(d.Err)).end(nil)
+		if d.Err == nil {
+			c.watching.succeeded++
+			c.judgeNotify(object, payload, began)
+		}
+		then(d)
+	})
+}
+
+// judgeNotify checks a notify that has succeeded: each watch that started before it has acknowledged it, or has lapsed
+// by its own clock (I13).
+func (c *Cluster) judgeNotify(object, payload string, began time.Duration) {
+	for _, w := range c.watching.watchers {
+		switch {
+		case w.object != object || !w.n.Up() || w.since == 0 || w.since > began || w.received[payload]:
+		case w.state.IsValid(w.n.Time()):
+			w.lost(payload)
+		default:
+			w.missed = payload
+		}
+	}
+}
+
+// judgeWatchers checks that every watch works after the faults: it replies to a notify, and knows the final version of
+// its object (I13). It then stops the watchers.
+func (c *Cluster) judgeWatchers() {
+	all := c.watching.watchers
+	if len(all) == 0 {
+		return
+	}
+	const patience = 30 * time.Second
+	unsettled := func(w *watcher) bool { return w.handling || !w.state.IsValid(w.n.Time()) }
+	c.runUntil(patience, func() bool { return c.openOperations() == 0 && !slices.ContainsFunc(all, unsettled) })
+	n, open := c.watching.notifiers[0], 0
+	for _, w := range all {
+		open++
+		n.notify(w.object, func(d objecter.Done) {
+			reply, _ := d.Body.(*wire.NotifyReply)
+			replied := func(r wire.Watcher) bool { return r.GID == w.n.GID() && w.received[string(r.Reply)] }
+			if d.Err != nil || !slices.ContainsFunc(reply.Watchers, replied) {
+				text := fmt.Sprintf("%s has not replied to a notify after the faults: %s", w.n.name, errorText(d.Err))
+				c.violation("a watch is stuck (I13)", text, c.objectSubject(w.object))
+			}
+			open--
+		})
+	}
+	c.runUntil(patience, func() bool { return open == 0 })
+	for _, w := range all {
+		c.judgeWatchedVersion(w)
+	}
+	c.watching.stopped = true
+}
+
+// judgeWatchedVersion checks that a watcher learns the version that a read of its object returns.
+func (c *Cluster) judgeWatchedVersion(w *watcher) {
+	var read *wire.ReadReply
+	done := false
+	w.submit(func(t core.Token) core.Event {
+		return objecter.Read{Token: t, Object: c.objectNamed(w.object), Steps: []wire.Step{{Op: wire.StepStat}}}
+	}, func(d objecter.Done) {
+		read, _ = d.Body.(*wire.ReadReply)
+		done = true
+	})
+	// An object that cannot be read is reported by another checker.
+	if !c.runUntil(15*time.Second, func() bool { return done && (read == nil || read.Version == w.version) }) && done {
+		text := fmt.Sprintf("%s knows version %v, but the object has %v", w.n.name, w.version, read.Version)
+		c.violation("a change is not reported (I13)", text, c.objectSubject(w.object))
+	}
+}
