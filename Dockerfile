@@ -21,6 +21,8 @@ ENV PATH=/usr/bin ZEPH_CLUSTER=/cluster/zeph.yaml
 COPY --chown=65532:65532 deploy/data /cluster
 COPY --chown=65532:65532 deploy/data /keys
 COPY --chown=65532:65532 deploy/data /data
+# The S3 gateway buffers uploads here.
+COPY --chown=65532:65532 deploy/data /tmp
 USER 65532:65532
 EXPOSE 9283 9000
 CMD ["zeph", "lab", "up", "--foreground", "--page-listen", "0.0.0.0:9283"]

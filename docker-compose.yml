@@ -151,9 +151,11 @@ services:
       ZEPH_S3_ACCESS_KEY: "${ZEPH_S3_ACCESS_KEY:-}"
       ZEPH_S3_SECRET_KEY: "${ZEPH_S3_SECRET_KEY:-}"
       ZEPH_S3_BUCKETS: "${ZEPH_S3_BUCKETS:-}"
+      ZEPH_S3_ACLS: "${ZEPH_S3_ACLS:-false}"
       ZEPH_S3_KMS_KEY: "${ZEPH_S3_KMS_KEY:-}"
       ZEPH_S3_MASTER_KEY: "${ZEPH_S3_MASTER_KEY:-}"
-    volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
+      TMPDIR: /data # uploads are spooled here, because a tmpfs would count against mem_limit
+    volumes: ["cluster:/cluster:ro", "keys:/keys:ro", "/data"]
     tmpfs: [/tmp]
 
   # Keeps its data until the container is removed.

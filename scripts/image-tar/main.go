@@ -83,7 +83,7 @@ func run(from, to, name, arch, version, revision string) error {
 func layer(from string) ([]byte, error) {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
-	for _, dir := range []string{"cluster/", "data/", "keys/"} {
+	for _, dir := range []string{"cluster/", "data/", "keys/", "tmp/"} {
 		if err := w.WriteHeader(&tar.Header{Name: dir, Mode: 0o755, Uid: user, Gid: user, Typeflag: tar.TypeDir}); err != nil {
 			return nil, err
 		}

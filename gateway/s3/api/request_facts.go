@@ -213,8 +213,8 @@ func (f *facts) decode(doc []byte, into any) {
 	}
 }
 
-// option returns the value of a header, given its lowercase name. For a form upload, it returns the equivalent field and
-// never the header, which the form's signature does not cover.
+// option returns the value of a header, given its lowercase name. For a form upload, it returns the equivalent field
+// and never the header, which the form's signature does not cover.
 func (r *request) option(name string) string {
 	if r.op.body != formBody {
 		return r.Get(name)
