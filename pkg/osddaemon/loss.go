@@ -82,7 +82,7 @@ func adoptIncarnation(st *disk.Store, currentMap func() (*osdmap.Map, error), ma
 	return os.RemoveAll(marker)
 }
 
-// checkReplicated returns an error unless every pool acknowledges a write only after two OSDs have stored it.
+// checkReplicated returns an error unless every pool acknowledges a write only once it can survive the loss of one OSD.
 func checkReplicated(currentMap func() (*osdmap.Map, error)) error {
 	m, err := currentMap()
 	if err != nil {
@@ -91,6 +91,9 @@ func checkReplicated(currentMap func() (*osdmap.Map, error)) error {
 	for pool := range m.Pools() {
 		if pool.MinSize < 2 {
 			return fmt.Errorf("pool %s accepts writes with a single replica", pool.Name)
+		}
+		if pool.MinSize <= pool.K {
+			return fmt.Errorf("pool %s accepts writes with only the %d shards that reads need", pool.Name, pool.K)
 		}
 	}
 	return nil

@@ -103,6 +103,29 @@ func TestOpenStoreAfterLoss(t *testing.T) {
 	}
 }
 
+// TestLossInErasurePool checks that an OSD does not discard writes on its own if it may hold one of only k shards.
+func TestLossInErasurePool(t *testing.T) {
+	t.Parallel()
+	replicated := mapOf(t, stoppedStore(t), 2)
+	for minSize, isSafe := range map[uint32]bool{2: false, 3: true} {
+		pool, _ := replicated.Pool(1)
+		pool.ID, pool.Name, pool.Type, pool.K, pool.MinSize = 2, "coded", osdmap.Erasure, 2, minSize
+		c := replicated.Next(0)
+		c.RemovedPools, c.Pools = []osdmap.PoolID{1}, []osdmap.Pool{pool}
+		c.Crush = &crush.Map{
+			Tunables: crush.DefaultTunables(), Types: []crush.Type{{Name: "osd"}},
+			Rules: []crush.Rule{{Name: "r", Type: crush.Erasure, MinSize: 1, MaxSize: 10}},
+		}
+		m, err := replicated.Apply(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := checkReplicated(func() (*osdmap.Map, error) { return m, nil }); (err == nil) != isSafe {
+			t.Errorf("k 2, min_size %d: %v", minSize, err)
+		}
+	}
+}
+
 // TestAdoptionSurvivesRestart makes the monitors unreachable just after the store's data loss has been accepted, at
 // which point the store no longer shows any sign of the loss. On its next start the OSD must still record the
 // incarnation (gid) that the osdmap lists for it, or the monitors would reject the store.
