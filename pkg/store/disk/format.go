@@ -1,7 +1,9 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"zeph/internal/diskspace"
@@ -36,14 +38,18 @@ type superFile struct {
 }
 
 // raise makes sure that the store has at least the given format. The change is durable when raise returns, and so
-// before any batch that an older release would misread. If the disk is full, it returns store.ErrFull as refused.
+// before any batch that an older release would misread. If the disk has no room even for overwriting the file, it
+// returns store.ErrFull as refused.
 func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
 	if to <= f.format {
 		return nil, nil
 	}
 	name := filepath.Join(f.dir, superName)
 	cfg.committing(name)
-	if err := writeSuper(f.dir, f.id, to); diskspace.IsFull(err) {
+	if err = writeSuper(f.dir, f.id, to); diskspace.IsFull(err) {
+		err = overwriteSuper(name, f.id.textIn(to))
+	}
+	if diskspace.IsFull(err) {
 		return fmt.Errorf("raise the store's format to %d: %w: %w", to, err, store.ErrFull), nil
 	} else if err != nil {
 		return nil, fmt.Errorf("raise the store's format to %d: %w", to, err)
@@ -51,4 +57,16 @@ func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
 	cfg.committed(name)
 	f.format = to
 	return nil, nil
+}
+
+// overwriteSuper changes the super file in place, which needs no new block. A full store must accept deletions, and the
+// first one that is kept or cloned raises the format. The write is atomic because the text keeps its length and lies
+// within one sector.
+func overwriteSuper(name, text string) error {
+	f, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Sync(), f.Close())
 }

@@ -145,3 +145,27 @@ func TestReserveSurvivesRelease(t *testing.T) {
 		fsckClean(t, s)
 	})
 }
+
+// TestFormatIsRaisedOnFullDisk removes objects on a full disk in the two ways that need a newer format.
+func TestFormatIsRaisedOnFullDisk(t *testing.T) {
+	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
+		data, v := filepath.Join(dir, "osd.3"), store.Version{Epoch: 1, Seq: 1}
+		s := openNew(t, data, Config{})
+		do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1); t.WriteFull(keyA, []byte("a")); t.Touch(keyB) })
+		smalldisk.Fill(t, filepath.Join(dir, "other"))
+		clone := keyA
+		clone.Clone = v
+		for i, remove := range []func(*store.Txn){
+			func(t *store.Txn) { t.Keep(pgOne, v); t.Remove(keyB) },
+			func(t *store.Txn) { t.Clone(keyA, clone); t.Remove(keyA) },
+		} {
+			do(t, s, remove)
+			if _, got, err := readSuper(data); err != nil || got != shardFormat+i {
+				t.Fatalf("format %d, error %v, want %d", got, err, shardFormat+i)
+			}
+		}
+		must(t, os.Remove(filepath.Join(dir, "other")))
+		must(t, s.Close())
+		fsckClean(t, reopen(t, data, Config{}))
+	})
+}

@@ -81,6 +81,37 @@ func testSuspect(t *testing.T, text string, write func(*Store, store.Key) error)
 	fsckClean(t, s)
 }
 
+// TestKeyOfRecordIsRepaired flips two bits in the key of an object's record, which puts it out of order. To find them,
+// the repair at startup must recognize the records of every version as intact.
+func TestKeyOfRecordIsRepaired(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := openNew(t, dir, Config{})
+	const objects = 400
+	key := func(i int) store.Key { return store.Key{Pool: 1, Name: fmt.Sprintf("object %03d", i)} }
+	do(t, s, func(t *store.Txn) {
+		t.MakePG(pgOne, 1)
+		for i := range objects {
+			t.SetShardVersion(key(i), store.Version{Epoch: 1, Seq: 1}, 0, uint8(i%2)) // record versions 2 and 3
+		}
+	})
+	name := s.index.db.Path()
+	must(t, s.Close())
+	all, err := os.ReadFile(name)
+	must(t, err)
+	victim := key(objects / 2).Name
+	if n := bytes.Count(all, []byte(victim)); n != 1 {
+		t.Fatalf("the index has %d copies of the key", n)
+	}
+	all[bytes.Index(all, []byte(victim))] ^= 0x90
+	must(t, os.WriteFile(name, all, fileMode))
+	s = reopen(t, dir, Config{})
+	if _, err := s.Stat(key(objects / 2)); err != nil || s.Stats().Damaged != 2 {
+		t.Errorf("stat: %v; %d bits were repaired, expected 2", err, s.Stats().Damaged)
+	}
+	fsckClean(t, s)
+}
+
 // leafBeforeLeaf returns the page number of a leaf that contains text and is followed by another leaf page. The caller
 // extends the leaf over the next page; if that were a branch or free page, opening the store would already detect the
 // overlap.
