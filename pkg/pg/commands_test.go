@@ -243,7 +243,7 @@ func (w *world) mapCommand(line string) {
 			if f[1] != "none" {
 				c.PGTemp[thePG] = w.ids(f[1])
 			}
-		case "size", "min", "lease", "split":
+		case "size", "min", "lease", "split", "quota":
 			w.changePool(c, f)
 		case "remove":
 			c.RemovedPools = []osdmap.PoolID{1}
@@ -293,6 +293,8 @@ func (w *world) changePool(c *osdmap.Change, f []string) {
 	switch f[0] {
 	case "split":
 		c.Pools[0].PGNum, c.Require = 2, osdmap.FeatureSplit
+	case "quota":
+		c.Pools[0].Flags |= osdmap.PoolFull | osdmap.PoolFullQuota
 	case "size":
 		c.Pools[0].Size = uint32(n)
 	case "min":

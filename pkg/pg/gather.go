@@ -38,6 +38,7 @@ type gathering struct {
 	shardedObject
 	class     wire.Class // wire.Data for a client, wire.Bulk for recovery
 	stretches []*stretch
+	completed int // number of complete stretches
 	memory    claim
 	started   bool
 	corrupt   bool            // a source has reported corruption
@@ -51,6 +52,7 @@ type stretch struct {
 	wanted         []erasure.Range // the wanted columns of each shard, starting with shard 1
 	hull           erasure.Range   // covers all wanted columns
 	decoding       bool            // the wanted shards alone are not enough
+	complete       bool            // the pieces determine all wanted columns
 	requests       []*shardRequest
 }
 
@@ -113,7 +115,7 @@ func (ga *gatherer) afterEvent() {
 			return
 		}
 		ga.jobs[at].started = true
-		ga.advance(ga.jobs[at])
+		ga.advance(ga.jobs[at], ga.jobs[at].stretches...)
 	}
 }
 
@@ -124,13 +126,14 @@ func (ga *gatherer) tick() {
 			s.requests = slices.DeleteFunc(s.requests, func(r *shardRequest) bool { return r.state == requestFailed })
 		}
 		if job.started {
-			ga.advance(job)
+			ga.advance(job, job.stretches...)
 		}
 	}
 }
 
-// advance sends the requests that a job needs next, or finishes it.
-func (ga *gatherer) advance(job *gathering) {
+// advance sends the requests that the given stretches of a job need next, or finishes the job. A reply advances only
+// its own stretch, because a job may have thousands.
+func (ga *gatherer) advance(job *gathering, stretches ...*stretch) {
 	if job.then == nil {
 		return
 	}
@@ -138,17 +141,18 @@ func (ga *gatherer) advance(job *gathering) {
 		ga.finish(job, gatherOutdated)
 		return
 	}
-	complete := true
-	for _, s := range job.stretches {
-		if s.isComplete() {
-			continue
-		}
-		if complete = false; !ga.requestMore(job, s) {
+	for _, s := range stretches {
+		switch {
+		case s.complete:
+		case s.canReadWanted():
+			s.complete = true
+			job.completed++
+		case !ga.requestMore(job, s):
 			ga.finish(job, gatherUndecodable)
 			return
 		}
 	}
-	if complete {
+	if job.completed == len(job.stretches) {
 		ga.finish(job, gatherComplete)
 	}
 }
@@ -160,7 +164,7 @@ func (ga *gatherer) isNewest(o shardedObject) bool {
 	return e == nil || versionAfter(e) == o.version
 }
 
-func (s *stretch) isComplete() bool {
+func (s *stretch) canReadWanted() bool {
 	for i, columns := range s.wanted {
 		if !s.CanRead(i+1, columns) {
 			return false

@@ -189,7 +189,7 @@ func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, rep
 		ga.recycle(data)
 		return
 	}
-	defer ga.advance(job)
+	defer ga.advance(job, s)
 	if reply == nil {
 		r.state = requestFailed
 		return

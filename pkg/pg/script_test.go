@@ -28,6 +28,7 @@ import (
 //	map lost 0           marks osd.0 lost (it must be down); "map purge 0" removes it
 //	map size 3, min 2    changes the pool; "map lease 5s" changes its lease duration
 //	map split            splits the PG; the script follows the half that keeps its id
+//	map quota            marks the pool as having reached its quota
 //	map remove           removes the pool
 //	map nothing          makes an epoch without changes; "map flag norecover" and "map unflag norecover" change flags
 //	auto upthru off      the monitor does not record up_thru by itself; also "auto temp off", and "on" for both

@@ -16,11 +16,14 @@ import (
 
 // encoding holds what has been prepared for a write so far. It is valid for one version of the object.
 type encoding struct {
-	base      wire.PGVersion
-	omapBytes *uint64         // exact size of the omap after the write; nil until it is measured
-	replaced  [][]byte        // see erasure.Code.Replaced; nil until the bytes are read
-	shards    []erasure.Write // nil until the write is encoded
+	base     wire.PGVersion
+	omap     *omapSize       // exact size of the omap after the write; nil until it is measured
+	replaced [][]byte        // see erasure.Code.Replaced; nil until the bytes are read
+	shards   []erasure.Write // nil until the write is encoded
 }
+
+// omapSize is the number of entries in an omap, and the total length of their keys and values.
+type omapSize struct{ entries, bytes uint64 }
 
 // encode returns the write for each shard, or nil if the changes are the same for all shards. If ready is false, the
 // operation has failed or must wait.
@@ -98,25 +101,37 @@ func (ws *writer) readReplaced(o *object, op *operation, ranges []erasure.Range)
 	})
 }
 
-// checkOmap enforces the limit on the size of an omap, which keeps a write small enough to be undone. It returns false
+// checkOmap enforces the limits on the size of an omap, which keep a write small enough to be undone. It returns false
 // if the operation has failed or must wait. The projected size is only an upper bound, so the omap is measured before a
 // write is rejected.
 func (ws *writer) checkOmap(o *object, op *operation, next *projected, changes []wire.Step, data []byte) bool {
-	enc := op.encoding
+	size, most := op.encoding.omap, maxShardOmapEntries(o.key)
 	switch {
-	case next.omapBytes <= store.MaxShardOmap:
+	case next.omapBytes <= store.MaxShardOmap && next.rows <= most:
 		return true
-	case enc.omapBytes == nil:
+	case size == nil:
 		ws.measureOmap(o, op, changes, data)
 		return false
-	case *enc.omapBytes > store.MaxShardOmap:
+	case size.bytes > store.MaxShardOmap:
 		ws.queue.endOp(op, nil, nil, wire.TooLarge.Errorf(
 			"the omap would have %d bytes, but the limit in an erasure-coded pool is %s; use a replicated pool",
-			*enc.omapBytes, units.SizeText(store.MaxShardOmap)))
+			size.bytes, units.SizeText(store.MaxShardOmap)))
+		return false
+	case size.entries > most:
+		ws.queue.endOp(op, nil, nil, wire.TooLarge.Errorf("the omap would have %d entries, but the limit in an "+
+			"erasure-coded pool is %d for a name of this length; use a replicated pool", size.entries, most))
 		return false
 	}
-	next.omapBytes = *enc.omapBytes
+	next.rows, next.omapBytes = size.entries, size.bytes
 	return true
+}
+
+// maxShardOmapEntries returns the maximum number of entries in an object's omap. Removing the object copies all of them
+// in one transaction, and the store repeats the object's name in each, so a limit on the bytes of keys and values alone
+// would let that transaction grow past 1 GiB.
+func maxShardOmapEntries(k store.Key) uint64 {
+	const entryOverhead = 64 // bytes that the store adds to a copied entry, besides the name
+	return store.MaxTxnBytes / uint64(len(k.Namespace)+len(k.Name)+entryOverhead)
 }
 
 // measureOmap computes the size that the omap will have after a write, and then retries the write.
@@ -140,11 +155,11 @@ func (ws *writer) measureOmap(o *object, op *operation, changes []wire.Step, dat
 			}
 			more = again
 		}
-		return omapBytesAfter(sizes, &t)
+		return omapSizeAfter(sizes, &t)
 	}, func(res any) {
 		o.readers--
 		if err, failed := res.(error); !failed {
-			enc.omapBytes = new(res.(uint64))
+			enc.omap = new(res.(omapSize))
 		} else if !ws.queue.handleReadError(k, err) && !op.done {
 			ws.queue.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: %v", k, err))
 		}
@@ -152,8 +167,8 @@ func (ws *writer) measureOmap(o *object, op *operation, changes []wire.Step, dat
 	})
 }
 
-// omapBytesAfter applies a transaction to an omap, given as the length of each key's value, and returns its size.
-func omapBytesAfter(sizes map[string]int, t *store.Txn) (sum uint64) {
+// omapSizeAfter applies a transaction to an omap, given as the length of each key's value, and returns its size.
+func omapSizeAfter(sizes map[string]int, t *store.Txn) (size omapSize) {
 	for _, op := range t.Ops {
 		switch {
 		case op.Kind == store.OpSetOmap:
@@ -169,9 +184,9 @@ func omapBytesAfter(sizes map[string]int, t *store.Txn) (sum uint64) {
 		}
 	}
 	for key, n := range sizes { // the order does not matter
-		sum += uint64(len(key) + n)
+		size.entries, size.bytes = size.entries+1, size.bytes+uint64(len(key)+n)
 	}
-	return sum
+	return size
 }
 
 // largest returns the steps and payload that take the most space on any member. That is a parity shard's if the write

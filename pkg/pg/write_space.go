@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/internal/erasure"
 	"zeph/internal/headroom"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -31,16 +32,20 @@ func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false
 // throttle decides whether a write may be ordered now, must wait, or must be rejected with err. If the write must wait,
 // throttle records why, so that mayContinue can tell when to retry it. If it may be ordered, growth is an upper bound
 // on the bytes that it adds (see growthOf).
-func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growth uint64, v verdict, err *wire.Error) {
+func (ws *writer) throttle(k store.Key, shards []erasure.Write,
+	changes []wire.Step, data []byte) (growth uint64, v verdict, err *wire.Error) {
 	if ws.laggingBytes > maxLaggingBytes {
 		ws.throttled, ws.targetsCaughtUp = true, false
 		return 0, spaceLater, nil
 	}
-	growth = growthOf(k, changes, bulk)
-	if !grows(changes) {
+	steps, bulk := largest(shards, changes, data)
+	growth = growthOf(k, steps, bulk)
+	if !grows(steps) {
 		return growth, enoughSpace, nil
 	}
-	if ws.pool.Flags&osdmap.PoolFullQuota != 0 {
+	// Truncating or zeroing part of a stripe writes parity, which needs space in the stores but adds nothing to the pool.
+	addsData := grows(changes)
+	if addsData && ws.pool.Flags&osdmap.PoolFullQuota != 0 {
 		return 0, noSpace, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name)
 	}
 	ws.spaceNews = ws.space.news
@@ -48,9 +53,9 @@ func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growt
 	switch {
 	case v == noSpace:
 		return 0, noSpace, ws.rejectFor(full, growth)
-	case ws.m.Has(osdmap.FlagFull):
+	case addsData && ws.m.Has(osdmap.FlagFull):
 		return 0, noSpace, wire.Full.Errorf("the cluster is full; zeph health names the full OSDs")
-	case ws.pool.Flags&osdmap.PoolFull != 0:
+	case addsData && ws.pool.Flags&osdmap.PoolFull != 0:
 		return 0, noSpace, wire.Full.Errorf("pool '%s' is full", ws.pool.Name)
 	}
 	ws.throttled = ws.throttled || v == spaceLater
