@@ -10,7 +10,8 @@ import (
 
 // A goroutine keeps its processor during an ordinary system call, until the runtime's monitor thread notices. That can
 // take milliseconds. If the process has only one processor, nothing else runs meanwhile, so an OSD could not receive
-// the next writes while it syncs. The runtime keeps these two functions available for this purpose (go.dev/issue/67401).
+// the next writes while it syncs. The runtime keeps these two functions available for this purpose; see
+// go.dev/issue/67401.
 
 //go:linkname entersyscallblock runtime.entersyscallblock
 func entersyscallblock()
@@ -45,7 +46,8 @@ func yieldingCall(trap, a1, a2, a3, a4, a5, a6 uintptr) (n uintptr, e syscall.Er
 // writeYielding is f.WriteAt, but lets other goroutines run during the call.
 func writeYielding(f *os.File, b []byte, off int64) error {
 	for len(b) > 0 && unsafe.Sizeof(uintptr(0)) == 8 { // 32-bit systems pass the offset differently
-		n, e := diskCall(true, syscall.SYS_PWRITE64, f.Fd(), uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)), uintptr(off), 0, 0)
+		n, e := diskCall(true, syscall.SYS_PWRITE64,
+			f.Fd(), uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)), uintptr(off), 0, 0)
 		if e == syscall.EINTR || e == 0 && n == 0 {
 			break
 		} else if e != 0 {
