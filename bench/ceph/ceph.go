@@ -17,8 +17,6 @@ import (
 
 const (
 	cephName  = "ceph"
-	cephPool  = "bench"
-	cephOSDs  = 3
 	cephStart = 5 * time.Minute // startup timeout; startup normally takes ten seconds on an idle machine
 )
 
@@ -27,11 +25,13 @@ const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-
 // ceph is a Ceph cluster whose daemons (a monitor, a manager and the OSDs) run as child processes.
 type ceph struct {
 	folder  string
-	daemons []*exec.Cmd // in start order, so the OSDs are last
+	pool    string
+	size    int         // number of OSDs
+	daemons []*exec.Cmd // those that are running: the monitor, the manager, and then the OSDs
 }
 
 // cephConf is the ceph.conf template. It overrides Ceph's defaults only as needed to run on one machine without
-// authentication.
+// authentication, to report PG states promptly, and to recover without pauses on a disk that claims to be rotational.
 const cephConf = `[global]
 fsid = %[1]s
 mon_host = [v2:127.0.0.1:%[2]d]
@@ -52,14 +52,17 @@ osd_pool_default_pg_autoscale_mode = off
 bluestore_block_size = 10737418240
 mon_data_avail_warn = 1
 mon_data_avail_crit = 0
+mon_allow_pool_delete = true
+mgr_stats_period = 1
+osd_recovery_sleep_hdd = 0
+osd_recovery_sleep_hybrid = 0
 [client]
 log_file =
 admin_socket =
 `
 
-// startCeph starts a Ceph cluster whose pool matches the default pool of a Zeph lab (local cluster): 32 PGs, size 3,
-// min_size 2.
-func startCeph(ctx context.Context) (*ceph, error) {
+// startCeph starts a Ceph cluster whose pool matches the pool of startZeph.
+func startCeph(ctx context.Context, o options) (*ceph, error) {
 	for _, name := range []string{"monmaptool", "ceph-mon", "ceph-mgr", "ceph-osd", "ceph", "cc"} {
 		if _, err := exec.LookPath(name); err != nil {
 			return nil, fmt.Errorf("%s is not installed: on Debian, run %s; or measure without Ceph, with -ceph=false", name, install)
@@ -69,16 +72,16 @@ func startCeph(ctx context.Context) (*ceph, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &ceph{folder: folder}
+	c := &ceph{folder: folder, pool: "bench", size: o.osds()}
 	ctx, cancel := context.WithTimeout(ctx, cephStart)
 	defer cancel()
-	if err := c.start(ctx); err != nil {
+	if err := c.start(ctx, o); err != nil {
 		return nil, errors.Join(err, c.end())
 	}
 	return c, nil
 }
 
-func (c *ceph) start(ctx context.Context) error {
+func (c *ceph) start(ctx context.Context, o options) error {
 	if err := c.buildLoad(ctx); err != nil {
 		return err
 	}
@@ -100,7 +103,7 @@ func (c *ceph) start(ctx context.Context) error {
 	if err := errors.Join(c.daemon("ceph-mon", "a"), c.daemon("ceph-mgr", "x")); err != nil {
 		return err
 	}
-	for i := range cephOSDs {
+	for i := range c.size {
 		id, uuid := strconv.Itoa(i), newUUID()
 		if err := os.Mkdir(filepath.Join(c.folder, "osd."+id), 0o755); err != nil {
 			return err
@@ -115,10 +118,19 @@ func (c *ceph) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := c.run(ctx, nil, "ceph", "osd", "pool", "create", cephPool, "32", "32", "replicated", "--size", "3"); err != nil {
+	if o.erasure {
+		for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} { // a scrub would change what cleanSince reads
+			if err := c.setFlag(ctx, flag, true); err != nil {
+				return err
+			}
+		}
+		return c.createErasurePool(ctx, o.seconds)
+	}
+	pgs := strconv.Itoa(poolPGs)
+	if err := c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3"); err != nil {
 		return err
 	}
-	return c.waitClean(ctx)
+	return c.waitClean(ctx, poolPGs)
 }
 
 // cephStatus is the part of ceph status output that the benchmark uses.
@@ -135,16 +147,16 @@ type cephStatus struct {
 	} `json:"pgmap"`
 }
 
-// clean reports whether all OSDs are up and every PG has all its replicas.
-func (s *cephStatus) clean() bool {
-	return s.OSDs.Up == cephOSDs && s.PGs.All >= 32 && len(s.PGs.States) == 1 && s.PGs.States[0].Name == "active+clean"
+// clean reports whether the given numbers of OSDs and PGs exist, and every PG has all its replicas.
+func (s *cephStatus) clean(osds, pgs int) bool {
+	return s.OSDs.Up == osds && s.PGs.All >= pgs && len(s.PGs.States) == 1 && s.PGs.States[0].Name == "active+clean"
 }
 
-func (c *ceph) waitClean(ctx context.Context) error {
+func (c *ceph) waitClean(ctx context.Context, pgs int) error {
 	for {
 		var s cephStatus
 		err := c.run(ctx, &s, "ceph", "status", "--format", "json")
-		if err == nil && s.clean() {
+		if err == nil && s.clean(c.size, pgs) {
 			return nil
 		}
 		select {
@@ -192,19 +204,18 @@ func (c *ceph) name() string { return cephName }
 
 func (c *ceph) osds() ([]int, error) {
 	var pids []int
-	for _, d := range c.daemons[len(c.daemons)-cephOSDs:] {
+	for _, d := range c.daemons[2:] {
 		pids = append(pids, d.Process.Pid)
 	}
 	return pids, nil
 }
 
-func (c *ceph) bench(ctx context.Context, r row, seconds float64) *exec.Cmd {
-	return c.load(ctx, r.op, r, seconds)
+func (c *ceph) bench(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
+	return c.load(ctx, r, objects, seconds)
 }
 
-func (c *ceph) clear(ctx context.Context, r row) error {
-	r.inFlight = 16
-	return output(c.load(ctx, "remove", r, 0), nil)
+func (c *ceph) clear(ctx context.Context, objects int) error {
+	return output(c.load(ctx, row{"remove", 1, 16}, objects, 0), nil)
 }
 
 // freePort returns a free port below the kernel's ephemeral range, for the monitor. The other Ceph daemons pick their

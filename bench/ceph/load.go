@@ -18,7 +18,7 @@ func (c *ceph) buildLoad(ctx context.Context) error {
 	return nil
 }
 
-func (c *ceph) load(ctx context.Context, operation string, r row, seconds float64) *exec.Cmd {
-	return command(ctx, filepath.Join(c.folder, "load"), c.conf(), cephPool, operation, strconv.Itoa(r.size), strconv.Itoa(r.inFlight),
-		strconv.Itoa(r.objects()), fmt.Sprint(seconds))
+func (c *ceph) load(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
+	return command(ctx, filepath.Join(c.folder, "load"), c.conf(), c.pool, r.op, strconv.Itoa(r.size), strconv.Itoa(r.inFlight),
+		strconv.Itoa(objects), fmt.Sprint(seconds))
 }

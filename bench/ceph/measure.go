@@ -14,15 +14,25 @@ import (
 	"zeph/bench/internal/figures"
 )
 
+// poolPGs is the number of PGs in the pool under test.
+const poolPGs = 32
+
 // system is a cluster under test: Ceph, or one build of Zeph.
 type system interface {
 	name() string
 	osds() ([]int, error) // returns the process IDs of the OSDs
 	// bench returns a command that runs the workload of row r. The command prints its result and exits right after the
 	// measurement, leaving its objects in place.
-	bench(ctx context.Context, r row, seconds float64) *exec.Cmd
-	clear(ctx context.Context, r row) error // removes the objects that bench left behind
+	bench(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd
+	clear(ctx context.Context, objects int) error // removes the objects that bench left behind
 	end() error
+
+	states(ctx context.Context) (pgStates, error)
+	// cleanSince returns when the last PG became clean. Call it as soon as states shows that all of them are.
+	cleanSince(ctx context.Context) (time.Time, error)
+	setFlag(ctx context.Context, flag string, on bool) error
+	stopLast(ctx context.Context) error // stops the OSD with the highest id
+	startLast(ctx context.Context) error
 }
 
 // reading is the result of one measurement.
@@ -89,6 +99,9 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 	if err != nil {
 		return err
 	}
+	if c, ok := systems[0].(*ceph); ok && o.erasure {
+		r.Plugin = c.pool
+	}
 	if err := save(r.header); err != nil {
 		return err
 	}
@@ -120,7 +133,7 @@ func start(ctx context.Context, o options, progress io.Writer) ([]system, error)
 	var systems []system
 	if o.ceph {
 		fmt.Fprintln(progress, "starting Ceph")
-		c, err := startCeph(ctx)
+		c, err := startCeph(ctx, o)
 		if err != nil {
 			return nil, fmt.Errorf("ceph: %w", err)
 		}
@@ -128,7 +141,7 @@ func start(ctx context.Context, o options, progress io.Writer) ([]system, error)
 	}
 	for _, b := range o.builds {
 		fmt.Fprintf(progress, "starting %s of %s\n", b.name, b.folder)
-		z, err := startZeph(ctx, b)
+		z, err := startZeph(ctx, b, o)
 		if err != nil {
 			return systems, fmt.Errorf("%s: %w", b.name, err)
 		}
@@ -138,11 +151,22 @@ func start(ctx context.Context, o options, progress io.Writer) ([]system, error)
 }
 
 func measureOne(ctx context.Context, s system, r row, seconds float64) (reading, error) {
+	switch r.op {
+	case "degraded":
+		return measureDegraded(ctx, s, r, seconds)
+	case "rebuild":
+		return measureRebuild(ctx, s, r, seconds)
+	}
+	return measureLoad(ctx, s, r, seconds)
+}
+
+// measureLoad measures a workload that only involves a client.
+func measureLoad(ctx context.Context, s system, r row, seconds float64) (reading, error) {
 	osds, err := s.osds()
 	if err != nil {
 		return reading{}, err
 	}
-	cmd := s.bench(ctx, r, seconds)
+	cmd := s.bench(ctx, r, r.objects(), seconds)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	w, err := watch(cmd, osds)
@@ -156,5 +180,5 @@ func measureOne(ctx context.Context, s system, r row, seconds float64) (reading,
 	last := w.last(time.Duration(took * float64(time.Second)))
 	perOp := func(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1000 / side.Ops }
 	return reading{System: s.name(), Op: r.op, Size: r.size, InFlight: r.inFlight, Ops: side.PerSecond, P50: side.P50 / 1000, P99: side.P99 / 1000,
-		OSDs: perOp(last.osds), Client: perOp(last.client), Peak: float64(w.peak) / (1 << 20)}, s.clear(ctx, r)
+		OSDs: perOp(last.osds), Client: perOp(last.client), Peak: float64(w.peak) / (1 << 20)}, s.clear(ctx, r.objects())
 }

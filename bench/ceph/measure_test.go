@@ -56,8 +56,26 @@ func TestCephIsClean(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &s); err != nil {
 			t.Fatal(err)
 		}
-		if s.clean() != want {
+		if s.clean(3, 32) != want {
 			t.Errorf("%s: clean is %v", text, !want)
+		}
+	}
+}
+
+func TestPGStates(t *testing.T) {
+	for _, c := range []struct {
+		states                  pgStates
+		missing, present, clean bool
+	}{
+		{states: pgStates{}},
+		{states: pgStates{"active+clean": 32}, present: true, clean: true},
+		{states: pgStates{"active+clean": 31, "peering": 1}},
+		{states: pgStates{"active+undersized+degraded": 31, "active+clean": 1}},
+		{states: pgStates{"active+undersized+degraded": 30, "active+undersized": 2}, missing: true},
+		{states: pgStates{"active+recovery_wait+degraded": 30, "active+clean": 2}, present: true},
+	} {
+		if s := c.states; isMissingAnOSD(s) != c.missing || hasAllOSDs(s) != c.present || isClean(s) != c.clean {
+			t.Errorf("%+v: got %v, %v, %v", c, isMissingAnOSD(s), hasAllOSDs(s), isClean(s))
 		}
 	}
 }

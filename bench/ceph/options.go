@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 // options selects what to measure and how to show the results.
 type options struct {
 	ceph    bool
+	erasure bool
 	builds  []build
 	rows    []row
 	turns   int
@@ -34,12 +36,17 @@ type build struct {
 
 // row is one workload, which becomes one row of the results table.
 type row struct {
-	op       string // write or read
+	op       string // one of operations
 	size     int    // object size in bytes
 	inFlight int    // number of concurrent operations
 }
 
 const allRows = "write:4K:1,write:4K:16,write:4K:64,read:4K:1,read:4K:16,read:4K:64,write:64K:16,read:64K:16,write:4M:4,read:4M:4"
+
+var operations = []string{"write", "read", "overwrite", "degraded", "rebuild"}
+
+// overwritten is the size of the objects in an overwrite row, as in zeph bench overwrite.
+const overwritten = 1 << 20
 
 var formats = []string{"text", "markdown", "json"}
 
@@ -53,7 +60,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		o.builds = append(o.builds, b)
 		return err
 	})
-	rows := fs.String("rows", allRows, "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT")
+	fs.BoolVar(&o.erasure, "erasure", false, "measure a 4+2 erasure pool on six OSDs instead of three replicas on three")
+	rows := fs.String("rows", "", "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT (default: all that have a target)")
 	fs.IntVar(&o.turns, "turns", 5, "number of turns, of which medians are shown")
 	fs.Float64Var(&o.seconds, "seconds", 5, "duration of each measurement in `seconds`")
 	fs.StringVar(&o.format, "o", "text", "output `format`: "+strings.Join(formats, ", ")+"; json prints each measurement at once, as a line")
@@ -68,7 +76,10 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		}
 		o.builds = []build{{"zeph", filepath.Dir(self)}}
 	}
-	for _, text := range strings.Split(*rows, ",") {
+	if *rows == "" && o.erasure {
+		*rows = erasureRows
+	}
+	for _, text := range strings.Split(cmp.Or(*rows, allRows), ",") {
 		r, err := parseRow(text)
 		if err != nil {
 			return options{}, err
@@ -86,6 +97,14 @@ func (o *options) validate(rest []string) error {
 		}
 		names = append(names, b.name)
 	}
+	for _, r := range o.rows {
+		switch {
+		case !o.erasure && (r.op == "degraded" || r.op == "rebuild"):
+			return fmt.Errorf("row %q needs -erasure", r)
+		case r.op == "overwrite" && r.size > overwritten:
+			return fmt.Errorf("row %q: expected a size of at most 1M", r)
+		}
+	}
 	switch {
 	case len(rest) > 0:
 		return fmt.Errorf("unexpected argument %q", rest[0])
@@ -101,6 +120,14 @@ func (o *options) validate(rest []string) error {
 	return nil
 }
 
+// osds returns the number of OSDs in each cluster.
+func (o *options) osds() int {
+	if o.erasure {
+		return erasureOSDs
+	}
+	return 3
+}
+
 func parseBuild(s string) (build, error) {
 	name, folder, _ := strings.Cut(s, "=")
 	if name == "" || folder == "" {
@@ -113,19 +140,31 @@ func parseBuild(s string) (build, error) {
 // parseRow parses a row such as write:4K:16.
 func parseRow(s string) (row, error) {
 	parts := strings.Split(strings.TrimSpace(s), ":")
-	if len(parts) == 3 && (parts[0] == "write" || parts[0] == "read") {
+	if len(parts) == 3 && slices.Contains(operations, parts[0]) {
 		size, err := units.ParseSize(parts[1])
 		inFlight, err2 := strconv.Atoi(parts[2])
 		if err == nil && err2 == nil && size > 0 && size <= 64<<20 && inFlight > 0 && inFlight <= 1024 {
 			return row{parts[0], int(size), inFlight}, nil
 		}
 	}
-	return row{}, fmt.Errorf("row %q: expected write or read, a size of at most 64M, and 1 to 1024 in flight, such as write:4K:16", s)
+	return row{}, fmt.Errorf("row %q: expected write or read (or overwrite, degraded, rebuild), a size of at most 64M, "+
+		"and 1 to 1024 in flight, such as write:4K:16", s)
 }
 
 func (r row) String() string {
+	switch r.op {
+	case "degraded":
+		r.op = "degraded read"
+	case "rebuild":
+		return fmt.Sprintf("rebuild an OSD, objects of %s", figures.Size(r.size))
+	}
 	return fmt.Sprintf("%s %s, %d in flight", r.op, figures.Size(r.size), r.inFlight)
 }
 
 // objects returns the number of objects that the workload uses. The formula is the same as in zeph bench.
-func (r row) objects() int { return max(r.inFlight, min(1024, 64<<20/r.size)) }
+func (r row) objects() int {
+	if r.op == "overwrite" {
+		r.size = overwritten
+	}
+	return max(r.inFlight, min(1024, 64<<20/r.size))
+}

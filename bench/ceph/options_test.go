@@ -31,6 +31,18 @@ func TestOptions(t *testing.T) {
 	}
 }
 
+func TestErasureRowsHaveTargets(t *testing.T) {
+	o, err := parseOptions([]string{"-erasure"}, io.Discard)
+	if err != nil || len(o.rows) != len(erasureTargets) {
+		t.Fatalf("%d rows for %d targets: %v", len(o.rows), len(erasureTargets), err)
+	}
+	for _, r := range o.rows {
+		if erasureTargets[r] == 0 {
+			t.Errorf("%v has no target", r)
+		}
+	}
+}
+
 func TestBadOptions(t *testing.T) {
 	for args, want := range map[string]string{
 		"-zeph new":                 "expected NAME=DIR",
@@ -41,6 +53,8 @@ func TestBadOptions(t *testing.T) {
 		"-rows read:0:1":            "a size of at most 64M",
 		"-rows read:65M:1":          "a size of at most 64M",
 		"-rows read:4K:0":           "1 to 1024 in flight",
+		"-rows rebuild:4M:4":        "needs -erasure",
+		"-rows overwrite:2M:1":      "at most 1M",
 		"-turns 0":                  "-turns 0: expected 1 to 1000",
 		"-seconds NaN":              "-seconds NaN: expected 0.1 to 3600",
 		"-o xml":                    "expected one of text, markdown, json",

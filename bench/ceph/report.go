@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -25,6 +26,8 @@ type header struct {
 	Command string  `json:"command"`
 	Machine string  `json:"machine"`
 	Seconds float64 `json:"seconds"` // duration of each measurement
+	Erasure bool    `json:"erasure,omitempty"`
+	Plugin  string  `json:"plugin,omitempty"` // the erasure code plugin that Ceph used
 }
 
 func readReport(file string) (*report, error) {
@@ -60,6 +63,12 @@ func readReport(file string) (*report, error) {
 // show prints the tables.
 func (r *report) show(w io.Writer, format string) error {
 	about := fmt.Sprintf("%s s for each measurement, systems in turns. %s", strconv.FormatFloat(r.Seconds, 'f', -1, 64), r.Machine)
+	if r.Plugin != "" {
+		about = fmt.Sprintf("Ceph uses %s. %s", r.Plugin, about)
+	}
+	if r.Erasure {
+		about = fmt.Sprintf("Erasure pools, %d+%d. %s", dataShards, parityShards, about)
+	}
 	if format == "markdown" {
 		about = fmt.Sprintf("`%s`: %s", r.Command, about)
 	}
@@ -128,12 +137,21 @@ func (r *report) medians() figures.Table {
 				for _, got := range all {
 					values = append(values, field(got))
 				}
-				line = append(line, figures.Number(stats.Median(values)))
+				line = append(line, number(stats.Median(values)))
 			}
 			t.Rows = append(t.Rows, append(line, strconv.Itoa(len(all))))
 		}
 	}
 	return t
+}
+
+// number formats a figure that a row may not have. A rebuild has no client, so its latencies and client CPU time are 0,
+// and their ratios are NaN.
+func number(v float64) string {
+	if v == 0 || math.IsNaN(v) {
+		return "-"
+	}
+	return figures.Number(v)
 }
 
 // base returns the name of the baseline system: Ceph if it was measured, and the first Zeph build otherwise.
@@ -148,7 +166,10 @@ func (r *report) base() string {
 // ratios compares each system with the baseline system. It computes the ratios separately for each round of
 // measurements and reports their median, which reduces the effect of background load that lasts a whole round.
 func (r *report) ratios() figures.Table {
-	base := r.base()
+	base, targets := r.base(), rateTargets
+	if r.Erasure {
+		targets = erasureTargets
+	}
 	t := figures.Table{Title: "Ratios to " + base, Words: 2, Head: []string{"", "", "ops/s", "p99", "OSDs' CPU", "client's CPU"}}
 	if base == cephName {
 		t.Head = append(t.Head, "target for ops/s", "targets")
@@ -162,13 +183,13 @@ func (r *report) ratios() figures.Table {
 			if !ok {
 				continue
 			}
-			line := []string{w.String(), system, figures.Number(c.ops), figures.Number(c.p99), figures.Number(c.osds), figures.Number(c.client)}
+			line := []string{w.String(), system, figures.Number(c.ops), number(c.p99), figures.Number(c.osds), number(c.client)}
 			if base == cephName {
 				target := "-"
-				if want, ok := rateTargets[w]; ok {
+				if want, ok := targets[w]; ok {
 					target = "≥ " + figures.Number(want)
 				}
-				line = append(line, target, c.verdict(rateTargets[w]))
+				line = append(line, target, c.verdict(targets[w]))
 			}
 			t.Rows = append(t.Rows, line)
 		}
@@ -205,9 +226,9 @@ func (c comparison) verdict(rate float64) string {
 		met  bool
 	}{
 		{"ops/s", c.ops >= rate},
-		{"p99", c.p99 < p99Target},
+		{"p99", c.p99 < p99Target || math.IsNaN(c.p99)},
 		{"OSDs' CPU", c.osds < cpuTarget},
-		{"client's CPU", c.client < cpuTarget},
+		{"client's CPU", c.client < cpuTarget || math.IsNaN(c.client)},
 	} {
 		if !target.met {
 			missed = append(missed, target.name)

@@ -14,3 +14,9 @@ var rateTargets = map[row]float64{
 	{"write", 64 << 10, 16}: 3, {"read", 64 << 10, 16}: 1.3,
 	{"write", 4 << 20, 4}: 3, {"read", 4 << 20, 4}: 1.2,
 }
+
+// erasureTargets is like rateTargets, for -erasure.
+var erasureTargets = map[row]float64{
+	{"write", 4 << 10, 16}: 2.5, {"overwrite", 4 << 10, 16}: 3, {"read", 4 << 10, 16}: 2.5,
+	{"write", 4 << 20, 4}: 2.5, {"read", 4 << 20, 4}: 1, {"degraded", 4 << 20, 4}: 1, {"rebuild", 4 << 20, 4}: 1,
+}

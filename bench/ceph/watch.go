@@ -50,16 +50,23 @@ func watch(cmd *exec.Cmd, osds []int) (*watched, error) {
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", cmd.Path, err)
 			}
-			for _, pid := range osds {
-				peak, err := process.PeakMemory(pid)
-				if err != nil {
-					return nil, err
-				}
-				w.peak = max(w.peak, peak)
+			if err := w.notePeak(osds); err != nil {
+				return nil, err
 			}
 			return w, w.sample(osds, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 		}
 	}
+}
+
+func (w *watched) notePeak(osds []int) error {
+	for _, pid := range osds {
+		peak, err := process.PeakMemory(pid)
+		if err != nil {
+			return err
+		}
+		w.peak = max(w.peak, peak)
+	}
+	return nil
 }
 
 func (w *watched) sample(osds []int, client time.Duration) error {

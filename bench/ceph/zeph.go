@@ -2,33 +2,58 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"zeph/pkg/lab"
+	"zeph/pkg/status"
 )
 
 // zeph is a local Zeph cluster (lab) that runs the daemons of one build. That build's zeph binary is the client.
 type zeph struct {
 	build build
 	lab   *lab.Scratch
+	last  string // name of the OSD with the highest id
 }
 
-func startZeph(ctx context.Context, b build) (*zeph, error) {
+// startZeph starts a lab with one OSD per host, and a pool named demo that has a replica or shard on each OSD.
+func startZeph(ctx context.Context, b build, o options) (*zeph, error) {
 	program := func(name string) string { return filepath.Join(b.folder, name) }
 	for _, name := range []string{"zeph", "zeph-mon", "zeph-osd"} {
 		if _, err := os.Stat(program(name)); err != nil {
 			return nil, fmt.Errorf("%w: run make build, or name another directory with -zeph", err)
 		}
 	}
-	l, err := lab.NewScratch(ctx, "bench-beside", lab.Options{OSDs: 3, Hosts: 3, Racks: 1, Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}})
+	l, err := lab.NewScratch(ctx, "bench-beside", lab.Options{OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure,
+		Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}})
 	if err != nil {
 		return nil, err
 	}
-	return &zeph{b, l}, nil
+	z := &zeph{b, l, fmt.Sprint("osd.", o.osds()-1)}
+	if o.erasure {
+		if err := z.createErasurePool(ctx); err != nil {
+			return nil, errors.Join(err, z.end())
+		}
+	}
+	return z, nil
+}
+
+func (z *zeph) createErasurePool(ctx context.Context) error {
+	for _, args := range [][]string{
+		{"flag", "set", "noout"},
+		{"osd", "erasure-code-profile", "set", "bench", fmt.Sprint("k=", dataShards), fmt.Sprint("m=", parityShards)},
+		{"pool", "create", "demo", "erasure", "bench", "--pg-num", strconv.Itoa(poolPGs)},
+	} {
+		if err := output(z.command(ctx, args...), nil); err != nil {
+			return err
+		}
+	}
+	return waitFor(ctx, z, isClean)
 }
 
 func (z *zeph) name() string { return z.build.name }
@@ -39,7 +64,7 @@ func (z *zeph) osds() ([]int, error) {
 	daemons, err := z.lab.List()
 	var pids []int
 	for _, d := range daemons {
-		if d.Kind == lab.OSD {
+		if d.Kind == lab.OSD && d.Pid != 0 {
 			pids = append(pids, d.Pid)
 		}
 	}
@@ -50,11 +75,32 @@ func (z *zeph) command(ctx context.Context, args ...string) *exec.Cmd {
 	return command(ctx, filepath.Join(z.build.folder, "zeph"), append([]string{"--cluster", z.lab.ClusterFile()}, args...)...)
 }
 
-func (z *zeph) bench(ctx context.Context, r row, seconds float64) *exec.Cmd {
+func (z *zeph) bench(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
 	return z.command(ctx, "bench", r.op, "demo", "--keep", "-o", "json", "--size", strconv.Itoa(r.size), "--threads", strconv.Itoa(r.inFlight),
-		"--objects", strconv.Itoa(r.objects()), "--seconds", fmt.Sprint(seconds))
+		"--objects", strconv.Itoa(objects), "--seconds", fmt.Sprint(seconds))
 }
 
-func (z *zeph) clear(ctx context.Context, _ row) error {
+func (z *zeph) clear(ctx context.Context, _ int) error {
 	return output(z.command(ctx, "rm", "-r", "--yes", "demo/bench-"), nil)
 }
+
+func (z *zeph) states(ctx context.Context) (pgStates, error) {
+	var list status.PGList
+	err := output(z.command(ctx, "pg", "ls", "-o", "json"), &list)
+	states := make(pgStates)
+	for i := range list.PGs {
+		states[list.PGs[i].State]++
+	}
+	return states, err
+}
+
+// cleanSince counts the delay of the PGs' reports as recovery time, because the reports have no timestamps.
+func (z *zeph) cleanSince(context.Context) (time.Time, error) { return time.Now(), nil }
+
+func (z *zeph) setFlag(ctx context.Context, flag string, on bool) error {
+	return output(z.command(ctx, "flag", flagVerb(on), flag), nil)
+}
+
+func (z *zeph) stopLast(ctx context.Context) error { return z.lab.Kill(ctx, z.last) }
+
+func (z *zeph) startLast(ctx context.Context) error { return z.lab.Start(ctx, z.last) }

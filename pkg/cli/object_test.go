@@ -179,7 +179,7 @@ func TestFolders(t *testing.T) {
 func TestBench(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	for _, what := range []string{"write", "read", "mixed"} {
+	for _, what := range []string{"write", "overwrite", "read", "mixed"} {
 		var r struct {
 			Failed      int
 			Write, Read *struct{}
@@ -188,7 +188,7 @@ func TestBench(t *testing.T) {
 		if err := json.Unmarshal([]byte(out), &r); err != nil {
 			t.Fatal(err)
 		}
-		if r.Failed > 0 || (r.Write == nil) != (what == "read") || (r.Read == nil) != (what == "write") {
+		if r.Failed > 0 || (r.Write == nil) != (what == "read") || (r.Read == nil) != strings.HasSuffix(what, "write") {
 			t.Errorf("bench %s: %s", what, out)
 		}
 	}
@@ -196,4 +196,5 @@ func TestBench(t *testing.T) {
 		t.Errorf("left: %q", left)
 	}
 	s.fails(cmdline.ExitUsage, "size", "bench", "write", "demo", "--size", "much")
+	s.fails(cmdline.ExitUsage, "at most 1M", "bench", "overwrite", "demo", "--size", "2M")
 }

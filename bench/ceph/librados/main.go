@@ -2,10 +2,11 @@
 
 // Librados runs the zeph bench workload against Ceph, using the same load generator and the same JSON fields.
 //
-//	librados CONF POOL write|read|remove BYTES THREADS OBJECTS SECONDS
+//	librados CONF POOL write|overwrite|read|remove BYTES THREADS OBJECTS SECONDS
 //
 // The write mode creates the objects and then overwrites them at random; the read mode creates them and then reads them
-// at random. Both leave the objects in place, and the remove mode deletes them.
+// at random. The overwrite mode creates objects of 1 MiB, and then writes BYTES at random aligned offsets. All three
+// leave the objects in place, and the remove mode deletes them.
 package main
 
 // #cgo LDFLAGS: -lrados
@@ -34,7 +35,7 @@ func main() {
 	var size, threads, objects int
 	var seconds float64
 	if len(os.Args) != 8 {
-		log.Fatal("usage: librados CONF POOL write|read|remove BYTES THREADS OBJECTS SECONDS")
+		log.Fatal("usage: librados CONF POOL write|overwrite|read|remove BYTES THREADS OBJECTS SECONDS")
 	}
 	_, err := fmt.Sscan(strings.Join(os.Args[4:], " "), &size, &threads, &objects, &seconds)
 	must(err)
@@ -43,10 +44,13 @@ func main() {
 	runtime.GOMAXPROCS(threads + 1)
 
 	ctx, operation, pool := context.Background(), os.Args[3], connect(os.Args[1], os.Args[2])
-	data := make([]byte, size)
+	data, side := make([]byte, size), operation
+	if operation == "overwrite" {
+		data, side = make([]byte, 1<<20), "write"
+	}
 	crand.Read(data)
 	write := func(_ context.Context, i int) error {
-		return check("write", C.rados_write_full(pool, name(i), chars(data), C.size_t(size)))
+		return check("write", C.rados_write_full(pool, name(i), chars(data), C.size_t(len(data))))
 	}
 	load := loadgen.Load{Workers: threads}
 	switch operation {
@@ -56,6 +60,12 @@ func main() {
 				n = rand.IntN(objects)
 			}
 			return write(ctx, n)
+		}
+	case "overwrite":
+		must(loadgen.Each(ctx, threads, objects, write))
+		load.Op = func(context.Context, int, int) error {
+			offset := C.uint64_t(rand.IntN(len(data)/size) * size)
+			return check("write", C.rados_write(pool, name(rand.IntN(objects)), chars(data), C.size_t(size), offset))
 		}
 	case "read":
 		must(loadgen.Each(ctx, threads, objects, write))
@@ -74,11 +84,11 @@ func main() {
 		}))
 		return
 	default:
-		log.Fatalf("unknown operation %q: expected write, read or remove", operation)
+		log.Fatalf("unknown operation %q: expected write, overwrite, read or remove", operation)
 	}
 	r := load.Run(ctx, time.Duration(seconds*float64(time.Second)))
 	must(r.Err())
-	must(json.NewEncoder(os.Stdout).Encode(map[string]any{"seconds": r.Elapsed.Seconds(), operation: map[string]any{
+	must(json.NewEncoder(os.Stdout).Encode(map[string]any{"seconds": r.Elapsed.Seconds(), side: map[string]any{
 		"ops": r.Latency.Count(), "ops_per_second": r.Rate(),
 		"p50_us": r.Latency.Percentile(50).Microseconds(), "p99_us": r.Latency.Percentile(99).Microseconds(),
 	}}))

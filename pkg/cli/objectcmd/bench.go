@@ -19,6 +19,7 @@ import (
 func benchCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("bench", "Benchmark a pool",
 		benchVerb(a, "write", "Write objects, then overwrite them", 0),
+		benchVerb(a, "overwrite", "Write objects of 1 MiB, then overwrite parts of them at random", 0),
 		benchVerb(a, "read", "Write objects, then read them in random order", 100),
 		benchVerb(a, "mixed", "Read and write objects at the same time", 70),
 	)
@@ -32,10 +33,11 @@ type benchFlags struct {
 	objects int
 	reads   int // percentage of operations that are reads
 	keep    bool
+	partial bool // each write replaces only a part of an object
 }
 
 func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
-	f := &benchFlags{reads: reads}
+	f := &benchFlags{reads: reads, partial: use == "overwrite"}
 	cmd := objectCommand(a, use+" POOL", short, cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
 		size, err := units.ParseSize(f.size)
 		switch {
@@ -43,6 +45,8 @@ func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
 			return cmdline.Usagef(cmd, "--size: %w", err)
 		case size == 0, f.threads < 1, f.seconds <= 0, f.reads < 0, f.reads > 100, size > 1<<30:
 			return cmdline.Usagef(cmd, "expected --size, --threads and --seconds above 0, --size at most 1G, --reads from 0 to 100")
+		case f.partial && size > overwrittenSize:
+			return cmdline.Usagef(cmd, "--size %s: expected at most 1M, the size of the objects", f.size)
 		}
 		return o.with(cmd, args[0], func(ctx context.Context, p client.Pool) error {
 			b := newBench(p, int(size), f)
@@ -60,6 +64,9 @@ func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
 	cmd.Flags().Float64Var(&f.seconds, "seconds", 10, "duration of the measurement in `SECONDS`")
 	cmd.Flags().IntVar(&f.objects, "objects", 0, "`number` of objects (default as many as fit in 64 MiB, at most 1024, at least one per thread)")
 	cmd.Flags().BoolVar(&f.keep, "keep", false, "do not remove the objects")
+	if f.partial {
+		cmd.Flags().Lookup("size").Usage = "`SIZE` of each write, at most 1M"
+	}
 	if use == "mixed" {
 		cmd.Flags().IntVar(&f.reads, "reads", reads, "`percentage` of operations that are reads")
 	}

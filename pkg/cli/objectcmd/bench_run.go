@@ -15,14 +15,17 @@ import (
 	"zeph/pkg/client"
 )
 
+// overwrittenSize is the size of the objects in zeph bench overwrite.
+const overwrittenSize = 1 << 20
+
 // bench runs one benchmark.
 type bench struct {
 	p     client.Pool
 	f     *benchFlags
-	size  int
+	size  int    // bytes per operation
 	count int    // number of objects
 	name  string // prefix of the objects' names
-	data  []byte
+	data  []byte // the contents of each object
 
 	next          atomic.Int64 // index of the next object to create; once it reaches count, writes overwrite objects
 	reads, writes stats.Histogram
@@ -30,7 +33,11 @@ type bench struct {
 }
 
 func newBench(p client.Pool, size int, f *benchFlags) *bench {
-	b := &bench{p: p, f: f, size: size, count: f.objects, name: fmt.Sprintf("bench-%08x-", rand.Uint32()), data: make([]byte, size)}
+	b := &bench{p: p, f: f, size: size, count: f.objects, name: fmt.Sprintf("bench-%08x-", rand.Uint32())}
+	if f.partial {
+		size = overwrittenSize
+	}
+	b.data = make([]byte, size)
 	if b.count <= 0 {
 		b.count = max(f.threads, min(1024, 64<<20/size))
 	}
@@ -40,10 +47,10 @@ func newBench(p client.Pool, size int, f *benchFlags) *bench {
 	return b
 }
 
-// run runs the benchmark for the configured duration. If the workload includes reads, it creates the objects first.
+// run runs the benchmark for the configured duration. For reads and partial writes, it creates the objects first.
 // Operations still in flight at the deadline are completed and counted.
 func (b *bench) run(ctx context.Context) error {
-	if b.f.reads > 0 {
+	if b.f.reads > 0 || b.f.partial {
 		if err := b.fill(ctx); err != nil {
 			return fmt.Errorf("bench: prepare: %w", err)
 		}
@@ -69,6 +76,9 @@ func (b *bench) op(ctx context.Context, _, _ int) (err error) {
 	if rand.IntN(100) < b.f.reads {
 		h = &b.reads
 		_, err = b.p.GetTo(ctx, b.object(rand.Int64N(int64(b.count))), io.Discard)
+	} else if b.f.partial {
+		offset := rand.IntN(len(b.data)/b.size) * b.size
+		_, err = b.p.WriteAt(ctx, b.object(rand.Int64N(int64(b.count))), uint64(offset), b.data[:b.size])
 	} else {
 		err = b.write(ctx)
 	}

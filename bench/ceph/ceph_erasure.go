@@ -1,0 +1,99 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// createErasurePool creates a pool for each of Ceph's Reed-Solomon plugins, and keeps the one that writes 4 MiB objects
+// faster. Pools are named after their plugin.
+func (c *ceph) createErasurePool(ctx context.Context, seconds float64) error {
+	plugins, rates := []string{"jerasure", "isa"}, make(map[string]float64)
+	for _, plugin := range plugins {
+		for _, args := range [][]string{
+			{"osd", "erasure-code-profile", "set", plugin, "plugin=" + plugin, "crush-failure-domain=osd",
+				fmt.Sprint("k=", dataShards), fmt.Sprint("m=", parityShards)},
+			{"osd", "pool", "create", plugin, strconv.Itoa(poolPGs), strconv.Itoa(poolPGs), "erasure", plugin},
+		} {
+			if err := c.run(ctx, nil, "ceph", args...); err != nil {
+				return err
+			}
+		}
+	}
+	if err := c.waitClean(ctx, len(plugins)*poolPGs); err != nil {
+		return err
+	}
+	for _, c.pool = range plugins {
+		if err := c.run(ctx, nil, "ceph", "osd", "pool", "set", c.pool, "allow_ec_overwrites", "true"); err != nil {
+			return err
+		}
+		got, err := measureLoad(ctx, c, row{"write", 4 << 20, 4}, seconds)
+		if err != nil {
+			return fmt.Errorf("plugin %s: %w", c.pool, err)
+		}
+		rates[c.pool] = got.Ops
+	}
+	faster, slower := plugins[0], plugins[1]
+	if rates[slower] > rates[faster] {
+		faster, slower = slower, faster
+	}
+	c.pool = faster
+	return c.run(ctx, nil, "ceph", "osd", "pool", "rm", slower, slower, "--yes-i-really-really-mean-it")
+}
+
+// cephPGs is the part of ceph pg ls-by-pool output that the benchmark uses.
+type cephPGs struct {
+	PGs []struct {
+		State   string `json:"state"`
+		Changed string `json:"last_change"`
+	} `json:"pg_stats"`
+}
+
+func (c *ceph) pgs(ctx context.Context) (list cephPGs, err error) {
+	err = c.run(ctx, &list, "ceph", "pg", "ls-by-pool", c.pool, "--format", "json")
+	return list, err
+}
+
+func (c *ceph) states(ctx context.Context) (pgStates, error) {
+	select { // the ceph command takes so much CPU time that polling it faster would slow down recovery
+	case <-ctx.Done():
+	case <-time.After(time.Second):
+	}
+	list, err := c.pgs(ctx)
+	states := make(pgStates)
+	for _, pg := range list.PGs {
+		states[pg.State]++
+	}
+	return states, err
+}
+
+// cleanSince uses the PGs' own timestamps, because their states take seconds to reach the manager.
+func (c *ceph) cleanSince(ctx context.Context) (latest time.Time, err error) {
+	list, err := c.pgs(ctx)
+	for _, pg := range list.PGs {
+		changed, err := time.Parse("2006-01-02T15:04:05.999999-0700", pg.Changed)
+		if err != nil {
+			return time.Time{}, err
+		}
+		if changed.After(latest) {
+			latest = changed
+		}
+	}
+	return latest, err
+}
+
+func (c *ceph) setFlag(ctx context.Context, flag string, on bool) error {
+	return c.run(ctx, nil, "ceph", "osd", flagVerb(on), flag)
+}
+
+func (c *ceph) stopLast(ctx context.Context) error {
+	last := c.daemons[len(c.daemons)-1]
+	c.daemons = c.daemons[:len(c.daemons)-1]
+	last.Process.Kill()
+	last.Wait()
+	return c.run(ctx, nil, "ceph", "osd", "down", strconv.Itoa(c.size-1))
+}
+
+func (c *ceph) startLast(context.Context) error { return c.daemon("ceph-osd", strconv.Itoa(c.size-1)) }

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The erasure pool that both systems use with -erasure. Each OSD holds one shard of every PG.
+const (
+	dataShards   = 4
+	parityShards = 2
+	erasureOSDs  = dataShards + parityShards
+)
+
+const erasureRows = "write:4K:16,overwrite:4K:16,read:4K:16,write:4M:4,read:4M:4,degraded:4M:4,rebuild:4M:4"
+
+// A rebuild row writes rebuildBytes for each second of -seconds, in at most maxRebuilt objects. The limit keeps the
+// writes within the PG logs, so that both systems use log-based recovery.
+const (
+	rebuildBytes = 256 << 20
+	maxRebuilt   = 1024
+)
+
+// settleTimeout limits how long a cluster may take to peer or to recover.
+const settleTimeout = 5 * time.Minute
+
+// pgStates counts a cluster's PGs by state, such as active+clean.
+type pgStates map[string]int
+
+// all reports whether every PG has the given word in its state.
+func (s pgStates) all(word string) bool { return s.count(word) == s.count("") && len(s) > 0 }
+
+// count returns the number of PGs that have the given word in their state. Every state has the empty word.
+func (s pgStates) count(word string) (n int) {
+	for state, pgs := range s {
+		if word == "" || slices.Contains(strings.Split(state, "+"), word) {
+			n += pgs
+		}
+	}
+	return n
+}
+
+func isClean(s pgStates) bool { return s.all("clean") }
+
+// isMissingAnOSD reports whether all PGs serve without the last OSD.
+func isMissingAnOSD(s pgStates) bool { return s.all("active") && s.count("undersized") >= poolPGs }
+
+// hasAllOSDs reports whether all PGs serve with all of their OSDs, whether or not those have recovered.
+func hasAllOSDs(s pgStates) bool { return s.all("active") && s.count("undersized") == 0 }
+
+// waitFor waits until the states of the PGs meet a condition.
+func waitFor(ctx context.Context, s system, done func(pgStates) bool) error {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	for {
+		states, err := s.states(ctx)
+		if err == nil && done(states) {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("wait for the PGs, which are %v: %w", states, errors.Join(err, ctx.Err()))
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// flagVerb returns the word with which both systems' commands set or clear a flag.
+func flagVerb(on bool) string {
+	if on {
+		return "set"
+	}
+	return "unset"
+}
+
+// stopOSD stops the last OSD, and waits until all PGs serve without it.
+func stopOSD(ctx context.Context, s system) error {
+	if err := s.stopLast(ctx); err != nil {
+		return err
+	}
+	return waitFor(ctx, s, isMissingAnOSD)
+}
+
+// measureDegraded measures reads while one OSD is down.
+func measureDegraded(ctx context.Context, s system, r row, seconds float64) (reading, error) {
+	if err := stopOSD(ctx, s); err != nil {
+		return reading{}, err
+	}
+	got, err := measureLoad(ctx, s, row{"read", r.size, r.inFlight}, seconds)
+	if err != nil {
+		return reading{}, err
+	}
+	got.Op = r.op
+	if err := s.startLast(ctx); err != nil {
+		return reading{}, err
+	}
+	return got, waitFor(ctx, s, isClean)
+}
+
+// measureRebuild writes objects while one OSD is down, and measures how fast that OSD's shards are rebuilt once it is
+// back. The flag norecover keeps the OSD's startup and peering out of the measurement.
+func measureRebuild(ctx context.Context, s system, r row, seconds float64) (reading, error) {
+	objects := max(r.inFlight, min(maxRebuilt, int(seconds*rebuildBytes)/r.size))
+	for _, step := range []func() error{
+		func() error { return stopOSD(ctx, s) },
+		func() error { return output(s.bench(ctx, row{"read", r.size, r.inFlight}, objects, 0.1), nil) },
+		func() error { return s.setFlag(ctx, "norecover", true) },
+		func() error { return s.startLast(ctx) },
+		func() error { return waitFor(ctx, s, hasAllOSDs) },
+	} {
+		if err := step(); err != nil {
+			return reading{}, err
+		}
+	}
+	osds, err := s.osds()
+	if err != nil {
+		return reading{}, err
+	}
+	w := &watched{}
+	if err := errors.Join(w.sample(osds, 0), s.setFlag(ctx, "norecover", false)); err != nil {
+		return reading{}, err
+	}
+	began := time.Now()
+	if err := waitFor(ctx, s, isClean); err != nil {
+		return reading{}, err
+	}
+	ended, err := s.cleanSince(ctx)
+	if err := errors.Join(err, w.sample(osds, 0), w.notePeak(osds)); err != nil {
+		return reading{}, err
+	}
+	if !ended.After(began) {
+		return reading{}, errors.New("the rebuild was too short to measure: raise -seconds")
+	}
+	return reading{System: s.name(), Op: r.op, Size: r.size, InFlight: r.inFlight,
+		Ops:  float64(objects) / ended.Sub(began).Seconds(),
+		OSDs: float64((w.samples[1].osds - w.samples[0].osds).Microseconds()) / float64(objects),
+		Peak: float64(w.peak) / (1 << 20)}, s.clear(ctx, objects)
+}
