@@ -1,4 +1,4 @@
-// Package learn provides six labs for students. Each has a task, files for the answer, and a checker.
+// Package learn provides seven labs for students. Each has a task, files for the answer, and a checker.
 //
 // An answer consists of claims, such as "no PG stops for more than a second". The checker tests each claim with many
 // random seeds. For a claim that does not hold, it writes a narrative (the "story") of what happened, when, and what to

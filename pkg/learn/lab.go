@@ -31,6 +31,7 @@ var labs = []*Lab{
 	{4, "Where is my object?", "placement: find objects without a table", judgePlacement},
 	{5, "Grow and drain", "rebalancing: new hosts come, an old one leaves", judgeGrowth},
 	{6, "On call", "operations: repair a cluster, and lose nothing", judgeOnCall},
+	{7, "The cheapest pool", "erasure coding: survive failures with the least space", judgePool},
 }
 
 // Labs returns all labs, in order.

@@ -18,8 +18,12 @@ func (r simResult) WriteText(w *bufio.Writer) {
 	if s.About != "" {
 		fmt.Fprintf(w, "scenario    %s: %s\n", s.Name, s.About)
 	}
-	fmt.Fprintf(w, "seed        %d: monitors %d, OSDs %d, PGs %d, size %d, min_size %d; %d s of faults, then %s\n",
-		r.Seed, s.Mons, s.OSDs, s.PGs, s.Size, s.MinSize, s.Seconds, s.End)
+	size := fmt.Sprintf("size %d", s.Size)
+	if s.K > 0 {
+		size = fmt.Sprintf("erasure %d+%d", s.K, s.Size-s.K)
+	}
+	fmt.Fprintf(w, "seed        %d: monitors %d, OSDs %d, PGs %d, %s, min_size %d; %d s of faults, then %s\n",
+		r.Seed, s.Mons, s.OSDs, s.PGs, size, s.MinSize, s.Seconds, s.End)
 	if r.withStory {
 		r.story(w)
 	}

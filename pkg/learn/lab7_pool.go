@@ -1,0 +1,126 @@
+package learn
+
+import (
+	"fmt"
+
+	"zeph/pkg/scenario"
+	"zeph/pkg/sim"
+	"zeph/pkg/units"
+)
+
+const poolFile = "pool.yaml"
+
+// The cheapest pool that survives every failure of lab 7 is 5+2: it needs two parity shards, and one of the eight hosts
+// must stay free as a spare.
+const cheapestK, cheapestSize = 5, 7
+
+// poolFailure is a failure that the pool of lab 7 must survive.
+type poolFailure struct {
+	claim string
+	steps string // a YAML list
+	why   func(*scenario.Scenario) string
+	try   string
+}
+
+var poolFailures = []poolFailure{
+	{
+		claim: "two destroyed disks lose no acknowledged write",
+		steps: "[{at: 2s, do: lose, on: 2 of pg 1.0}]",
+		why: func(s *scenario.Scenario) string {
+			return fmt.Sprintf("Of %s, %d survived, and a read needs %d.", copiesText(s), max(0, s.Size-2), max(1, s.K))
+		},
+		try: "How many shards or replicas does the pool need beyond those that a read needs?",
+	},
+	{
+		claim: "clients are served while one host is down",
+		steps: "[{at: 1s, do: kill, on: 1 of pg 1.0}, {at: 5s, do: check, that: all pgs active}]",
+		why: func(s *scenario.Scenario) string {
+			return fmt.Sprintf("Of %s, %d stayed available, and min_size is %d.", copiesText(s), s.Size-1, s.MinSize)
+		},
+		try: "A PG serves clients only while min_size of its OSDs are up.",
+	},
+	{
+		claim: "the pool heals by itself if a host stays down",
+		steps: "[{at: 1s, do: kill, on: 1 of pg 1.0}, {at: 11s, do: check, that: all pgs clean}]",
+		why: func(s *scenario.Scenario) string {
+			return fmt.Sprintf("The pool has %s, each on its own host, and %d hosts are left.", copiesText(s), s.Hosts-1)
+		},
+		try: "Which host can take over what the dead host held?",
+	},
+	{
+		claim: "a disk that is destroyed while two hosts are down loses no acknowledged write",
+		steps: "[{at: 1s, do: kill, on: 2 of pg 1.0, for: 4500ms}, {at: 5s, do: lose, on: primary of pg 1.0}]",
+		why: func(s *scenario.Scenario) string {
+			return fmt.Sprintf("With min_size %d, a write is acknowledged once it is on %s, and a read needs %d.",
+				s.MinSize, units.CountText(s.MinSize, "disk"), max(1, s.K))
+		},
+		try: "Clients should wait rather than write to so few disks that none of them may fail. What decides that?",
+	},
+}
+
+// judgePool checks lab 7. The student's pool must survive each of poolFailures, and be the cheapest one that does.
+func judgePool(j *judging) error {
+	f, err := j.readScenario(poolFile, "k, size and min_size", func(s *scenario.Scenario) { s.K, s.Size, s.MinSize = 0, 0, 0 })
+	if err != nil {
+		return err
+	}
+	var plans []*scenario.Scenario
+	for _, failure := range poolFailures {
+		given, err := scenario.Parse(poolFile, []byte("steps: "+failure.steps))
+		if err != nil {
+			return err
+		}
+		plan := *f.Scenario
+		plan.Steps, plan.Heal = given.Steps, 15
+		plan.Seconds = int(plan.Steps[len(plan.Steps)-1].At.Seconds()) + 2
+		plans = append(plans, &plan)
+	}
+	reports, err := j.simulate(plans...)
+	if err != nil {
+		return err
+	}
+	for i, failure := range poolFailures {
+		j.add(failure.judge(plans[i], reports[i*len(j.Seeds):][:len(j.Seeds)]))
+	}
+	j.add(judgeCost(f.Scenario))
+	return nil
+}
+
+// judge checks that the pool survived the failure in every run.
+func (f *poolFailure) judge(s *scenario.Scenario, runs []*sim.Report) Claim {
+	c := Claim{File: poolFile, Text: f.claim, Result: Holds, Runs: len(runs)}
+	for _, r := range runs {
+		if r.OK && len(r.Lost) == 0 {
+			continue
+		}
+		if c.Seeds = append(c.Seeds, r.Seed); len(c.Seeds) == 1 {
+			c.Result, c.Why, c.Try = DoesNotHold, f.why(s), f.try
+			c.tell(r, s, retell(r))
+		}
+	}
+	return c
+}
+
+// judgeCost checks that no safe pool takes less space.
+func judgeCost(s *scenario.Scenario) Claim {
+	k := max(1, s.K)
+	c := Claim{File: poolFile, Text: "no safe pool takes less space", Result: Holds,
+		Value: fmt.Sprintf("with %s, 100 TB of data take %d TB of disk", copiesText(s), 100*s.Size/k)}
+	if s.Size*cheapestK <= cheapestSize*k {
+		return c
+	}
+	c.Result, c.Why = DoesNotHold, "A cheaper pool survives all of these failures."
+	c.Try = "The cost is (k+m)/k. What is the smallest m that is safe, and how large can k then be with these hosts?"
+	if s.K == 0 {
+		c.Try = "Each replica costs as much as the data itself. Try an erasure code: set k, and set size to k+m."
+	}
+	return c
+}
+
+// copiesText describes the pool's redundancy, such as "3 replicas" or "4+2 shards".
+func copiesText(s *scenario.Scenario) string {
+	if s.K == 0 {
+		return units.CountText(s.Size, "replica")
+	}
+	return fmt.Sprintf("%d+%d shards", s.K, s.Size-s.K)
+}
