@@ -33,6 +33,7 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	c := v.c
 	v.log.update(c)
 	f := &view.Frame{TimeMS: (c.w.now - c.began).Milliseconds(), Log: v.log.from(from), Messages: v.messages.of(pg)}
+	f.DegradedRead = v.messages.degradedRead(pg)
 	for _, m := range c.monList {
 		f.Mons = append(f.Mons, m.Name)
 	}

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"zeph/pkg/osdmap"
 	"zeph/pkg/view"
 	"zeph/pkg/wire"
@@ -14,11 +16,26 @@ type messageLog map[osdmap.PGID]*messageRing
 
 // messageRing holds the recent messages of one PG.
 type messageRing struct {
-	kept []view.Message // a ring buffer of up to keptMessages entries
-	next int            // number of messages so far
+	kept []keptMessage // a ring buffer of up to keptMessages entries
+	next int           // number of messages so far
+
+	degradedRead *view.DegradedRead // the latest one, which may be older than the kept messages
 }
 
-func (r *messageRing) add(m view.Message) {
+// keptMessage is an entry of a messageRing.
+type keptMessage struct {
+	view.Message
+	step   int    // in a read request: the index of the step that reads data, or -1
+	offset uint64 // where that step starts in the object
+}
+
+// inOrder returns the kept messages, oldest first.
+func (r *messageRing) inOrder() []keptMessage {
+	oldest := r.next % len(r.kept)
+	return slices.Concat(r.kept[oldest:], r.kept[:oldest])
+}
+
+func (r *messageRing) add(m keptMessage) {
 	if len(r.kept) < keptMessages {
 		r.kept = append(r.kept, m)
 	} else {
@@ -40,26 +57,44 @@ func (v *viewer) noteMessage(from, to *Node, m *message, about subject) {
 		v.messages[about.pg] = ring
 	}
 	began := v.c.began
-	one := view.Message{
+	one := keptMessage{Message: view.Message{
 		From: shortName(from.name), To: shortName(to.name), Type: m.typ.String(), Reply: m.kind == replied || m.kind == failed, Object: about.object,
 		SentUS: (m.sent - began).Microseconds(), AtUS: (v.c.w.now - began).Microseconds(),
-	}
+	}}
 	if m.call != nil {
 		one.Request = m.call.id & (1<<53 - 1) // must fit in a JavaScript number
 	}
+	switch body := m.body.(type) {
+	case *wire.Read:
+		one.step = slices.IndexFunc(body.Steps, func(s wire.Step) bool { return s.Op == wire.StepRead })
+		if one.step >= 0 {
+			one.offset = body.Steps[one.step].Offset
+		}
+	case *wire.SubReadReply:
+		one.Shard = int(body.Shard)
+	}
 	ring.add(one)
+	if reply, ok := m.body.(*wire.ReadReply); ok {
+		v.noteRead(ring, about.pg, from, reply.Results)
+	}
+}
+
+// ringOf returns the ring of the named PG, or nil if it has no messages.
+func (g messageLog) ringOf(pg string) *messageRing {
+	id, err := osdmap.ParsePGID(pg)
+	if err != nil {
+		return nil
+	}
+	return g[id]
 }
 
 // of returns a PG's recent messages, oldest first.
 func (g messageLog) of(pg string) []view.Message {
-	id, err := osdmap.ParsePGID(pg)
-	ring := g[id]
-	if err != nil || ring == nil {
-		return nil
-	}
 	var list []view.Message
-	for i := max(0, ring.next-keptMessages); i < ring.next; i++ {
-		list = append(list, ring.kept[i%keptMessages])
+	if ring := g.ringOf(pg); ring != nil {
+		for _, m := range ring.inOrder() {
+			list = append(list, m.Message)
+		}
 	}
 	return list
 }

@@ -24,6 +24,8 @@ func subjectOf(body any) subject {
 		return subject{osdmap.PGID(b.PG), b.Object}
 	case *wire.SubWrite:
 		return subject{osdmap.PGID(b.PG), b.Object}
+	case *wire.SubRead:
+		return subject{osdmap.PGID(b.PG), b.Object.Name}
 	case interface{ Head() *wire.PGHead }:
 		return subject{pg: osdmap.PGID(b.Head().PG)}
 	}

@@ -41,6 +41,15 @@ type Frame struct {
 	Clients []Client `json:"clients,omitempty"` // only in the simulator
 	// Messages holds the selected PG's most recent messages, oldest first. It is set only in the simulator.
 	Messages []Message `json:"messages,omitempty"`
+	// DegradedRead is the selected PG's latest read that had to be decoded. It is set only in the simulator.
+	DegradedRead *DegradedRead `json:"degraded_read,omitempty"`
+}
+
+// DegradedRead is a read in an erasure pool for which the primary had to compute data shards from other shards.
+type DegradedRead struct {
+	Decoded  []int     `json:"decoded"`  // the data shards that the primary computed
+	Sources  []int     `json:"sources"`  // the shards that it used; fewer than k if the others have no bytes there
+	Messages []Message `json:"messages"` // from the client's request to the reply
 }
 
 // Daemon is the state of a process.
@@ -80,4 +89,5 @@ type Message struct {
 	Request uint64 `json:"request,omitempty"` // request number, shared by a request and its reply
 	SentUS  int64  `json:"sent_us"`           // same clock as TimeMS, but in microseconds
 	AtUS    int64  `json:"at_us"`             // when it arrived
+	Shard   int    `json:"shard,omitempty"`   // in the reply to a sub-read: the shard that it carries
 }

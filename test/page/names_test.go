@@ -15,18 +15,24 @@ import (
 // TestNames runs axe-core to find accessibility problems that affect users of a screen reader, a keyboard or large
 // text.
 func TestNames(t *testing.T) {
-	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
-	if err != nil {
-		testenv.Needs(t, fmt.Errorf("run npm ci --prefix test/page: %w", err))
-	}
 	p := newTab(t, 1440, 900)
 	for _, theme := range []string{"dark", "light"} {
 		p.open(record(t, page.About{Name: "lab"}, sick.frame(1000)) + "#theme=" + theme)
-		eval[any](p, string(axe)+"; null")
-		for _, v := range eval[[]string](p, `axe.run().then(r => r.violations.map(v => v.id + ': ' + v.help + ': ' + v.nodes.map(n => n.html.slice(0, 200)).join(' ')))`) {
-			t.Errorf("%s: %s", theme, v)
-		}
+		p.checkAccessibility(theme)
 		p.picture(theme)
+	}
+}
+
+// checkAccessibility runs axe-core on what the tab shows, which error messages call name.
+func (p *tab) checkAccessibility(name string) {
+	p.t.Helper()
+	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
+	if err != nil {
+		testenv.Needs(p.t, fmt.Errorf("run npm ci --prefix test/page: %w", err))
+	}
+	eval[any](p, string(axe)+"; null")
+	for _, v := range eval[[]string](p, `axe.run().then(r => r.violations.map(v => v.id + ': ' + v.help + ': ' + v.nodes.map(n => n.html.slice(0, 200)).join(' ')))`) {
+		p.t.Errorf("%s: %s", name, v)
 	}
 }
 

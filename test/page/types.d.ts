@@ -75,6 +75,12 @@ interface Data {
   avail_bytes: number
 }
 
+interface DegradedRead {
+  decoded: number[]
+  sources: number[]
+  messages: Message[]
+}
+
 interface Explanation {
   object: string
   namespace?: string
@@ -109,6 +115,7 @@ interface Frame {
   balancer?: Balancer
   clients?: Client[]
   messages?: Message[]
+  degraded_read?: DegradedRead
 }
 
 interface Going {
@@ -171,6 +178,7 @@ interface Message {
   request?: number
   sent_us: number
   at_us: number
+  shard?: number
 }
 
 interface Mons {

@@ -1,6 +1,7 @@
 // An OSD's card on the map: its name, state and replicas.
 import { h, lazy } from './dom.js'
 import { cellPath, pitch, upmapPath } from './shapes.js'
+import { isParity, shardName, shardOn } from './shards.js'
 import { kindOf } from './states.js'
 import { count, size } from './words.js'
 
@@ -14,6 +15,12 @@ import { count, size } from './words.js'
  * @property {number} rows
  * @property {(Copy | null)[]} places row by row
  */
+
+/** In a cell with a shard number, the shape shrinks to this scale and the number goes below it. */
+const shrunk = 0.55
+
+/** With more columns than this, cells are too small for shard numbers. */
+const mostNumbered = 16
 
 /**
  * stateOf returns the state of an OSD in a word, and the card's style. In a lab or the simulator, this includes
@@ -48,7 +55,7 @@ export function card(page, osd, grid, small) {
   const chosen = page.chosen !== null && 'osd' in page.chosen && page.chosen.osd === osd.id
   const cursor = page.cursor?.osd === osd.id ? page.cursor.place : -1
   const share = use?.known && osd.status === 'up' ? Math.round(100 * use.used_share) : -1
-  const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') : '').join()
+  const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') + shardOn(copy.pg, osd.id) : '').join()
   const deviation = use?.deviation_share === undefined ? null : Math.round(100 * use.deviation_share)
   const change = page.aim?.preview?.changes?.find(c => c.osd === osd.id)
   const same = [change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
@@ -65,14 +72,25 @@ export function card(page, osd, grid, small) {
     return [
       h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag),
         change ? changeOf(change) : up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),
-      up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}`),
-      cellsOf(page, osd, grid, cursor),
+      up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}${shardsText(grid, osd)}`),
+      cellsOf(page, osd, grid, cursor, !small && grid.columns <= mostNumbered),
       !small && h('span', { class: 'gauges' },
         page.moment.frame.use?.osds.some(u => u.deviation_share !== undefined) && loadBar(deviation),
         page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
           ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0']))),
     ]
   })
+}
+
+/**
+ * shardsText counts an OSD's data and parity shards for screen readers. It is empty if the OSD has no shards.
+ * @param {Grid} grid
+ * @param {TreeNode} osd
+ */
+function shardsText({ places }, osd) {
+  const parity = places.flatMap(copy => copy && shardOn(copy.pg, osd.id) > 0 ? [isParity(copy.pg, shardOn(copy.pg, osd.id))] : [])
+  const n = parity.filter(Boolean).length
+  return parity.length > 0 ? `, ${count(parity.length - n, 'data shard')}, ${count(n, 'parity shard')}` : ''
 }
 
 /**
@@ -115,21 +133,29 @@ const isLit = (page, copy) => pgOf(page) ? pgOf(page) === copy.pg.pg : page.only
  * @param {TreeNode} osd
  * @param {Grid} grid
  * @param {number} cursor
+ * @param {boolean} numbered whether there is room for shard numbers
  */
-function cellsOf(page, osd, { columns, rows, places }, cursor) {
+function cellsOf(page, osd, { columns, rows, places }, cursor, numbered) {
   const dimmed = pgOf(page) !== '' || page.only !== null
   /** @type {Map<string, string>} */
   const paths = new Map()
   const extend = (/** @type {string} */ name, /** @type {string} */ d) => paths.set(name, (paths.get(name) ?? '') + d)
+  /** @type {import('./dom.js').Child[]} */
+  const numbers = []
   places.forEach((copy, i) => {
     const cell = copy?.cell ?? 'none'
     const dim = dimmed && !(copy && isLit(page, copy)) ? ' dim' : ''
     const [column, row] = [i % columns, Math.floor(i / columns)]
-    extend(`cell ${cell}${dim}`, cellPath(cell, column, row))
+    const shard = copy && numbered && cell !== 'missing' ? shardOn(copy.pg, osd.id) : 0
+    if (copy && shard > 0) {
+      extend(`cell shard ${cell}${dim}`, cellPath(cell, (column + 8 * (1 - shrunk) / pitch) / shrunk, row / shrunk))
+      numbers.push(h('text', { key: copy.pg.pg, class: `number${isParity(copy.pg, shard) ? ' parity' : ''}${dim}`, x: column * pitch + 8, y: row * pitch + 15.5 }, shardName(copy.pg, shard)))
+    } else extend(`cell ${cell}${dim}`, cellPath(cell, column, row))
     if (copy && isUpmapped(copy, osd)) extend(`upmap${dim}`, upmapPath(column, row))
   })
   return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true' },
-    ...[...paths].map(([name, d]) => h('path', { key: name, class: name, d })),
+    ...[...paths].map(([name, d]) => h('path', { key: name, class: name, d, transform: name.startsWith('cell shard') && `scale(${shrunk})` })),
+    ...numbers,
     cursor >= 0 && h('rect', { key: 'cursor', class: 'cursor', x: (cursor % columns) * pitch - 1.5, y: Math.floor(cursor / columns) * pitch - 1.5, width: 19, height: 19, rx: 4 }))
 }
 

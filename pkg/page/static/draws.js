@@ -1,5 +1,6 @@
 // The CRUSH draws that chose an object's OSDs: zeph crush why, drawn.
 import { h, lazy } from './dom.js'
+import { isOSD } from './shards.js'
 import { count, list, osdName } from './words.js'
 
 const mostStraws = 5 // per draw, until the user asks for all
@@ -95,7 +96,7 @@ function bucket({ bucket, attempt, winner, straws = [] }, next, all) {
  * @param {Explanation} place
  */
 function result({ raw, up, acting }) {
-  const [chose, ups, serve] = [raw, up, acting].map(set => list(set.osds.map(osdName)) || 'no OSD')
+  const [chose, ups, serve] = [raw, up, acting].map(set => list(set.osds.filter(isOSD).map(osdName)) || 'no OSD')
   return [
     `CRUSH chose ${chose}.`,
     ups !== chose && `After upmaps, and without the OSDs that are down, the up set is ${ups}.`,

@@ -1,4 +1,5 @@
 // The history of moments that the web UI can show, and the log. A frame may be incremental, but a moment is complete.
+import { withoutHoles } from './shards.js'
 import { parsePG } from './splits.js'
 import { kindOf, tally } from './states.js'
 
@@ -109,7 +110,7 @@ export class History {
    * @param {Moment | undefined} before
    */
   #merge(frame, before) {
-    const changed = frame.pgs?.pgs ?? []
+    const changed = (frame.pgs?.pgs ?? []).map(withoutHoles)
     if (before && (!frame.pgs || (frame.partial && changed.length === 0))) return before.pgs
     if (!frame.partial) this.#pgs.clear()
     if (!frame.partial) this.#notePools(changed)

@@ -1,6 +1,7 @@
 // Keyboard handling: the arrow keys move among the PGs of the focused OSD, and otherwise in time.
 import { $ } from './dom.js'
 import { gridOf } from './map.js'
+import { isParity, shardOn } from './shards.js'
 import { kindOf } from './states.js'
 
 /** @typedef {import('./page.js').Page} Page */
@@ -64,7 +65,9 @@ function moveInCard(page, osd, event) {
   const copy = grid.places[next]
   if (!copy) return true
   page.cursor = { osd, place: next }
-  $('said').textContent = `PG ${copy.pg.pg}, ${copy.cell === 'missing' ? 'missing here' : kindOf(copy.pg.state)}`
+  const shard = shardOn(copy.pg, osd)
+  const role = shard > 0 ? `${isParity(copy.pg, shard) ? 'parity' : 'data'} shard ${shard}, ` : ''
+  $('said').textContent = `PG ${copy.pg.pg}, ${role}${copy.cell === 'missing' ? 'missing here' : kindOf(copy.pg.state)}`
   page.changed()
   return true
 }

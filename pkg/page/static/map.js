@@ -5,6 +5,7 @@ import { card, stateOf } from './card.js'
 import { copiesByOSD, worst, worstByOSD, worstFirst } from './copies.js'
 import { $, draw, h, lazy } from './dom.js'
 import { icon, upmapIcon } from './shapes.js'
+import { shardLegend } from './shards.js'
 import { positions, resizes } from './splits.js'
 import { kinds } from './states.js'
 import { count } from './words.js'
@@ -85,7 +86,8 @@ function drawLegend(page) {
     h('button', { class: tally[kind] ? '' : 'none', title: means, 'aria-pressed': String(page.only === kind), onclick: () => page.light(kind) },
       icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)),
   upmapped > 0 && h('span', { class: 'upmapped', title: 'replicas that an upmap has placed instead of CRUSH' },
-    upmapIcon(), h('b', {}, upmapped.toLocaleString('en')), ' upmapped'))
+    upmapIcon(), h('b', {}, upmapped.toLocaleString('en')), ' upmapped'),
+  ...shardLegend(pgs))
   draw($('resizes'), ...resizes(page))
 }
 

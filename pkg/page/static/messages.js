@@ -1,5 +1,7 @@
-// The messages of one write as lines from daemon to daemon, with time from left to right.
+// The messages of one write or degraded read as lines from daemon to daemon, with time from left to right.
 import { $, draw, h } from './dom.js'
+import { decoding } from './shards.js'
+import { kindOf } from './states.js'
 import { count, osdName } from './words.js'
 
 const left = 48
@@ -10,12 +12,14 @@ const row = 32
 export function drawMessages(page) {
   const { chosen, moment } = page
   const pg = chosen && 'pg' in chosen ? moment.pgs.find(p => p.pg === chosen.pg) : undefined
-  const write = pg ? lastWrite(moment.frame.messages ?? []) : null
+  const read = pg && kindOf(pg.state) !== 'clean' && kindOf(pg.state) !== 'inactive' ? moment.frame.degraded_read : undefined
+  const shown = read ? { first: read.messages[0], messages: read.messages, last: read.messages[read.messages.length - 1] } : lastWrite(moment.frame.messages ?? [])
   const box = $('messages')
-  if (!pg || !write) return draw(box)
-  const { first, messages, last } = write
+  if (!pg || !shown) return draw(box)
+  const { first, messages, last } = shown
   const members = [first.from, osdName(pg.primary), ...pg.acting.filter(id => id !== pg.primary).map(osdName)]
-  draw(box, h('h2', {}, `${last ? 'Its last' : 'A pending'} ${first.type}`, first.object && h('small', {}, first.object)), diagram(members, messages, last, Math.max(300, box.clientWidth - 34)))
+  draw(box, h('h2', {}, `${last ? 'Its last' : 'A pending'} ${read ? 'degraded ' : ''}${first.type}`, first.object && h('small', {}, first.object)),
+    read && decoding(pg, read), diagram(members, messages, last, Math.max(300, box.clientWidth - 34)))
 }
 
 /**
@@ -63,13 +67,14 @@ export function diagram(names, messages, last, width) {
       ]
     }),
     ...labels(messages).map(m => m.reply
-      ? h('text', { x: x(m.sent_us) - 5, y: y(m.from) + 14, 'text-anchor': 'end' }, 'on disk')
+      ? h('text', { x: x(m.sent_us) - 5, y: y(m.from) + 14, 'text-anchor': 'end' }, m.type === 'sub-read' ? `shard ${m.shard ?? 'missing'}` : 'on disk')
       : h('text', { x: x(m.at_us) + 7, y: y(m.to) - 6 }, m.type)),
     h('text', { x: width - right + 10, y: y(messages[0].from) + 4, class: 'name' }, time))
 }
 
 /**
- * labels returns the messages that get a label: each call, and the replies of OSDs to each other.
+ * labels returns the messages that get a label: each call, and the replies of OSDs to each other. Of a sub-read, only
+ * the reply gets one, which names the shard.
  * @param {Message[]} messages
  */
-const labels = messages => messages.filter(m => !m.reply || (isOSD(m.from) && isOSD(m.to)))
+const labels = messages => messages.filter(m => m.reply ? isOSD(m.from) && isOSD(m.to) : m.type !== 'sub-read')

@@ -3,6 +3,7 @@ import { accessTo } from './access.js'
 import { $, draw, h } from './dom.js'
 import { crushDraws } from './draws.js'
 import { Query } from './query.js'
+import { isOSD } from './shards.js'
 import { kindOf, kinds } from './states.js'
 import { timeline } from './timeline.js'
 import { browse, currentPool, download, forgetEnded, obstacle, poolsOf, storedCount, transferLines, upload } from './transfers.js'
@@ -230,7 +231,7 @@ function chain(page, { object, hash, pg, pg_num, acting }) {
     link('hash', h('code', { class: 'mono' }, hex(hash))),
     link(`PG, of ${pg_num}`, select({ pg }, pg)),
     link(acting.primary < 0 ? 'OSDs' : `OSDs, primary ${osdName(acting.primary)}`,
-      ...acting.osds.length > 0 ? acting.osds.map(osd => select({ osd }, osdName(osd), osd === acting.primary)) : ['none is up']))
+      ...acting.osds.some(isOSD) ? acting.osds.filter(isOSD).map(osd => select({ osd }, osdName(osd), osd === acting.primary)) : ['none is up']))
 }
 
 /**

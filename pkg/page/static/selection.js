@@ -4,6 +4,7 @@ import { ofBucket } from './buckets.js'
 import { stateOf } from './card.js'
 import { $, draw, h } from './dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
+import { isOSD, shardList } from './shards.js'
 import { kindOf, kinds } from './states.js'
 import { splitting } from './tools.js'
 import { count, duration, list, osdName, sentence, size } from './words.js'
@@ -116,10 +117,10 @@ function ofPG(page, name) {
   if (!pg) return [h('h2', {}, `PG ${name}`), h('p', {}, 'There is no such PG at this moment.')]
   const kind = kindOf(pg.state)
   const follow = pg.acting.filter(id => id !== pg.primary)
-  const away = (home[name] ?? []).filter(id => !pg.acting.includes(id))
+  const away = (home[name] ?? []).filter(id => isOSD(id) && !pg.acting.includes(id))
   const who = [
     pg.primary >= 0 ? `${osdName(pg.primary)} is primary` : 'There is no primary',
-    follow.length > 0 && `${list(follow.map(osdName))} ${follow.length > 1 ? 'are replicas' : 'is a replica'}`,
+    !pg.k && follow.length > 0 && `${list(follow.map(osdName))} ${follow.length > 1 ? 'are replicas' : 'is a replica'}`,
     away.length > 0 && `${list(away.map(osdName))} ${away.length > 1 ? 'are' : 'is'} ${kind === 'misplaced' ? 'yet to be backfilled' : 'missing'}`,
   ].filter(Boolean).join(', ')
   const primaryRuns = frame.daemons?.some(d => d.name === osdName(pg.primary) && d.state !== 'dead')
@@ -134,6 +135,7 @@ function ofPG(page, name) {
       splitting(pgs, pg.pool, 'Split pool'),
     ]),
     h('p', { class: 'mono' }, pg.state),
+    ...pg.k ? shardList(page, pg) : [],
     h('p', {}, `${who}.`),
     pg.upmapped && h('p', {}, `An upmap places it on ${list(pg.upmapped.map(osdName))}, which CRUSH did not choose.`),
     ...reasons(page, pg).map(text => h('p', {}, sentence(text))),

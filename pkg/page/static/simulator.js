@@ -128,7 +128,13 @@ class Simulator {
   /** @param {string} pg */
   watch(pg) {
     this.#watched = pg
-    this.#inTurn(async () => { if (!this.#ended) await this.#look() })
+    this.#inTurn(async () => {
+      if (this.#ended) return
+      const page = this.#page
+      const present = page && !page.past
+      await this.#look()
+      if (present) page.show(page.last) // a paused run would stay on the frame without the PG's messages
+    })
   }
 
   length() {
