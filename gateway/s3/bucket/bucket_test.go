@@ -34,7 +34,7 @@ func TestStore(t *testing.T) {
 		})
 	}
 	t.Run("format", func(t *testing.T) { testFormat(t, cluster.Pool("format")) })
-	t.Run("data pool", func(t *testing.T) { testDataPool(t, cluster) })
+	t.Run("data pool", testDataPool)
 	t.Run("full", func(t *testing.T) { testFull(t, cluster) })
 }
 

@@ -8,11 +8,11 @@ import (
 	"zeph/zephtest"
 )
 
-// testDataPool checks that a bucket keeps the data pool that it was created with, and that it can still be removed
-// after that pool is gone.
-func testDataPool(t *testing.T, cluster *zephtest.Cluster) {
-	ctx := t.Context()
-	pool, data := cluster.Pool("index"), cluster.Pool("data")
+// testDataPool checks that a bucket keeps the erasure-coded data pool that it was created with, and that it can
+// still be removed after that pool is gone.
+func testDataPool(t *testing.T) {
+	ctx, cluster := t.Context(), zephtest.Start(t, 1, 3)
+	pool, data := cluster.Pool("index"), cluster.ErasurePool("data", 2, 1)
 	first, err := Open(ctx, Config{Pool: pool, DataPool: "data", Shards: 2})
 	want(t, "open", err, nil)
 	want(t, "create", first.Create(ctx, Bucket{Name: "b"}), nil)
