@@ -127,7 +127,8 @@ func (c *ceph) start(ctx context.Context, o options) error {
 		return c.createErasurePool(ctx, o.seconds)
 	}
 	pgs := strconv.Itoa(poolPGs)
-	if err := c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3"); err != nil {
+	err = c.run(ctx, nil, "ceph", "osd", "pool", "create", c.pool, pgs, pgs, "replicated", "--size", "3")
+	if err != nil {
 		return err
 	}
 	return c.waitClean(ctx, poolPGs)

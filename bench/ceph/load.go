@@ -19,6 +19,6 @@ func (c *ceph) buildLoad(ctx context.Context) error {
 }
 
 func (c *ceph) load(ctx context.Context, r row, objects int, seconds float64) *exec.Cmd {
-	return command(ctx, filepath.Join(c.folder, "load"), c.conf(), c.pool, r.op, strconv.Itoa(r.size), strconv.Itoa(r.inFlight),
-		strconv.Itoa(objects), fmt.Sprint(seconds))
+	return command(ctx, filepath.Join(c.folder, "load"), c.conf(), c.pool, r.op, strconv.Itoa(r.size),
+		strconv.Itoa(r.inFlight), strconv.Itoa(objects), fmt.Sprint(seconds))
 }

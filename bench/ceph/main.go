@@ -41,7 +41,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		}
 		return r.show(stdout, o.format)
 	}
-	r := &report{header: header{Command: commandLine(args), Machine: figures.Machine(), Seconds: o.seconds, Erasure: o.erasure}}
+	r := &report{header: header{Command: commandLine(args), Machine: figures.Machine(), Seconds: o.seconds}}
+	r.Erasure = o.erasure
 	save := func(any) error { return nil }
 	if o.format == "json" {
 		save = json.NewEncoder(stdout).Encode

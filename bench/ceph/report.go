@@ -183,7 +183,7 @@ func (r *report) ratios() figures.Table {
 			if !ok {
 				continue
 			}
-			line := []string{w.String(), system, figures.Number(c.ops), number(c.p99), figures.Number(c.osds), number(c.client)}
+			line := []string{w.String(), system, number(c.ops), number(c.p99), number(c.osds), number(c.client)}
 			if base == cephName {
 				target := "-"
 				if want, ok := targets[w]; ok {

@@ -60,7 +60,8 @@ var poolFailures = []poolFailure{
 
 // judgePool checks lab 7. The student's pool must survive each of poolFailures, and be the cheapest one that does.
 func judgePool(j *judging) error {
-	f, err := j.readScenario(poolFile, "k, size and min_size", func(s *scenario.Scenario) { s.K, s.Size, s.MinSize = 0, 0, 0 })
+	mine := func(s *scenario.Scenario) { s.K, s.Size, s.MinSize = 0, 0, 0 }
+	f, err := j.readScenario(poolFile, "k, size and min_size", mine)
 	if err != nil {
 		return err
 	}
