@@ -56,15 +56,24 @@ func (m *mutant) scriptFile() string {
 	return filepath.Join(root, m.pkg, "testdata", name+".txt")
 }
 
-// hazards returns the ids of the hazards in docs/internals/hazards.md.
-func hazards() []string {
-	var all []string
-	for n := 1; n <= 63; n++ {
-		if n != 55 { // unassigned
-			all = append(all, fmt.Sprintf("H%d", n))
-		}
+// hazards returns the ids of the hazards that have a row in the page or a mutant.
+func hazards(page string, all []mutant) []string {
+	var ids []string
+	for _, row := range regexp.MustCompile(`(?m)^\| (H\d+) \|`).FindAllStringSubmatch(page, -1) {
+		ids = append(ids, row[1])
 	}
-	return append(all, "H91", "H92", "H93", "H94", "H95", "H96")
+	for _, m := range all {
+		ids = append(ids, m.hazards...)
+	}
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return !strings.HasPrefix(id, "H") })
+}
+
+// testedInGo lists the test files of the hazards that no script can reproduce, because they lie outside the cores.
+var testedInGo = map[string]string{
+	"H81":  "pkg/store/storetest/keep.go",
+	"H105": "pkg/store/storetest/clone.go",
+	"H106": "pkg/client/verify_test.go",
 }
 
 // TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a test script
@@ -76,7 +85,7 @@ func TestHazards(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := string(b)
-	for _, h := range hazards() {
+	for _, h := range hazards(text, all) {
 		scripts, names := scriptsOf(t, h, all), mutantsOf(h, all)
 		if len(scripts) == 0 {
 			t.Errorf("%s has no script", h)
@@ -104,6 +113,9 @@ func TestHazards(t *testing.T) {
 // its mutants.
 func scriptsOf(t *testing.T, hazard string, all []mutant) []string {
 	t.Helper()
+	if file, ok := testedInGo[hazard]; ok {
+		return []string{file}
+	}
 	var number int
 	fmt.Sscanf(hazard, "H%d", &number)
 	files, err := filepath.Glob(fmt.Sprintf("%s/pkg/*/testdata/h%02d_*.txt", root, number))
