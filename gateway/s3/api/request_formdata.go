@@ -30,7 +30,7 @@ const (
 //
 // S3 ignores everything that follows the file. readForm does so only for fields that mean nothing to S3, such as a
 // submit button, because some clients send the file first.
-func readForm(body io.Reader, boundary string, used *atomic.Int64) (fields map[string]string, file *formFile, err error) {
+func readForm(body io.Reader, boundary string, used *atomic.Int64) (_ map[string]string, _ *formFile, err error) {
 	f := &form{fields: inputSet{}, budget: maxFields, used: used}
 	parts := multipart.NewReader(body, boundary)
 	for err == nil {
@@ -65,9 +65,9 @@ var errFieldsTooLarge = invalid("MaxPostPreDataLengthExceededError", "The form's
 // form is an upload form that is being read.
 type form struct {
 	fields inputSet
-	file   *formFile // nil until the file has been reached
-	budget int       // bytes left for further fields
-	used   *atomic.Int64
+	file   *formFile     // nil until the file has been reached
+	budget int           // bytes left for further fields
+	used   *atomic.Int64 // disk space of all forms
 }
 
 // add reads one part of the form. The file may be an ordinary field without a file name, which is how some scripts send
