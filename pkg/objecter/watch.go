@@ -150,6 +150,8 @@ func (o *Objecter) watchMessage(op *op, target wire.Target, timeout wire.Millis)
 		body.Target, body.Timeout, body.Cookie = target, timeout, op.watch.cookie
 		return wire.TypeWatch, &body
 	case notify:
+		// Leave a wider margin, because the OSD notices a timeout only at its next tick, and its reply has the results.
+		timeout -= min(timeout/4, millis(margin))
 		return wire.TypeNotify, &wire.Notify{Target: target, Timeout: timeout, Floor: o.notifies[0]}
 	}
 	return wire.TypeWatchers, &wire.Watchers{Target: target, Timeout: timeout}
