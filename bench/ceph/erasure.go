@@ -22,7 +22,7 @@ const erasureRows = "write:4K:16,overwrite:4K:16,read:4K:16,write:4M:4,read:4M:4
 // writes within the PG logs, so that both systems use log-based recovery.
 const (
 	rebuildBytes = 256 << 20
-	maxRebuilt   = 1024
+	maxRebuilt   = 8192
 )
 
 // settleTimeout limits how long a cluster may take to peer or to recover.

@@ -48,6 +48,7 @@ type reading struct {
 	OSDs     float64 `json:"osds_cpu_us"`     // CPU time of all OSDs per operation
 	Client   float64 `json:"client_cpu_us"`   // CPU time of the client per operation
 	Peak     float64 `json:"largest_osd_mib"` // highest peak RSS of any OSD since it started
+	Limit    float64 `json:"limit,omitempty"` // operations per second that the machine allowed in the same turn
 }
 
 func (r reading) row() row { return row{r.Op, r.Size, r.InFlight} }
@@ -108,6 +109,14 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 	for turn := range o.turns {
 		for _, row := range o.rows {
 			fmt.Fprintf(progress, "turn %d of %d: %v:", turn+1, o.turns, row)
+			var limit float64
+			if o.limits {
+				if limit, err = measureLimit(ctx, row, time.Duration(o.seconds*float64(time.Second)/2)); err != nil {
+					fmt.Fprintln(progress)
+					return fmt.Errorf("physical limit: %w; -limits=false skips it", err)
+				}
+				fmt.Fprintf(progress, " limit %s", figures.PerSecond(limit))
+			}
 			for i := range systems {
 				s := systems[(i+turn)%len(systems)]
 				got, err := measureOne(ctx, s, row, o.seconds)
@@ -115,7 +124,7 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 					fmt.Fprintln(progress)
 					return fmt.Errorf("%s: %v: %w", s.name(), row, err)
 				}
-				got.Turn = turn + 1
+				got.Turn, got.Limit = turn+1, limit
 				fmt.Fprintf(progress, " %s %s", s.name(), figures.PerSecond(got.Ops))
 				r.readings = append(r.readings, got)
 				if err := save(got); err != nil {

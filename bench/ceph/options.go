@@ -20,6 +20,7 @@ import (
 type options struct {
 	ceph    bool
 	erasure bool
+	limits  bool // also measure what the machine allows for each row
 	builds  []build
 	rows    []row
 	turns   int
@@ -32,6 +33,7 @@ type options struct {
 type build struct {
 	name   string
 	folder string // contains zeph, zeph-mon and zeph-osd
+	strict bool   // require authentication, which encrypts all sessions
 }
 
 // row is one workload, which becomes one row of the results table.
@@ -61,6 +63,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return err
 	})
 	fs.BoolVar(&o.erasure, "erasure", false, "measure a 4+2 erasure pool on six OSDs instead of three replicas on three")
+	fs.BoolVar(&o.limits, "limits", true, "measure raw synced writes and loopback copies, too (not with -erasure)")
+	encrypted := fs.Bool("encrypted", false, "measure the last build with encrypted sessions, too")
 	rows := fs.String("rows", "", "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT (default: all that have a target)")
 	fs.IntVar(&o.turns, "turns", 5, "number of turns, of which medians are shown")
 	fs.Float64Var(&o.seconds, "seconds", 5, "duration of each measurement in `seconds`")
@@ -74,8 +78,12 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		if err != nil {
 			return options{}, err
 		}
-		o.builds = []build{{"zeph", filepath.Dir(self)}}
+		o.builds = []build{{name: "zeph", folder: filepath.Dir(self)}}
 	}
+	if *encrypted {
+		o.builds = append(o.builds, build{"encrypted", o.builds[len(o.builds)-1].folder, true})
+	}
+	o.limits = o.limits && !o.erasure
 	if *rows == "" && o.erasure {
 		*rows = erasureRows
 	}
@@ -98,10 +106,7 @@ func (o *options) validate(rest []string) error {
 		names = append(names, b.name)
 	}
 	for _, r := range o.rows {
-		switch {
-		case !o.erasure && (r.op == "degraded" || r.op == "rebuild"):
-			return fmt.Errorf("row %q needs -erasure", r)
-		case r.op == "overwrite" && r.size > overwritten:
+		if r.op == "overwrite" && r.size > overwritten {
 			return fmt.Errorf("row %q: expected a size of at most 1M", r)
 		}
 	}
@@ -134,7 +139,7 @@ func parseBuild(s string) (build, error) {
 		return build{}, errors.New("expected NAME=DIR, such as old=/tmp/old/bin")
 	}
 	folder, err := filepath.Abs(folder)
-	return build{name, folder}, err
+	return build{name: name, folder: folder}, err
 }
 
 // parseRow parses a row such as write:4K:16.

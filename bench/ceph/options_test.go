@@ -26,7 +26,7 @@ func TestOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o.ceph || o.turns != 3 || len(o.builds) != 2 || o.builds[1] != (build{"new", "/b"}) || o.rows[0] != (row{"read", 1 << 20, 2}) {
+	if o.ceph || o.turns != 3 || len(o.builds) != 2 || o.builds[1] != (build{name: "new", folder: "/b"}) || o.rows[0] != (row{"read", 1 << 20, 2}) {
 		t.Errorf("%+v", o)
 	}
 }
@@ -53,7 +53,6 @@ func TestBadOptions(t *testing.T) {
 		"-rows read:0:1":            "a size of at most 64M",
 		"-rows read:65M:1":          "a size of at most 64M",
 		"-rows read:4K:0":           "1 to 1024 in flight",
-		"-rows rebuild:4M:4":        "needs -erasure",
 		"-rows overwrite:2M:1":      "at most 1M",
 		"-turns 0":                  "-turns 0: expected 1 to 1000",
 		"-seconds NaN":              "-seconds NaN: expected 0.1 to 3600",

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -118,7 +119,7 @@ func (r *report) of(w row, system string) []reading {
 }
 
 func (r *report) medians() figures.Table {
-	t := figures.Table{Title: "Medians", Words: 2, Head: []string{"", "", "ops/s", "p50 ms", "p99 ms", "OSDs' CPU µs/op", "client's CPU µs/op", "turns"}}
+	t := figures.Table{Title: "Medians", Words: 2, Head: []string{"", "", "ops/s", "p50 ms", "p99 ms", "OSDs' CPU µs/op", "client's CPU µs/op", "% of limit", "turns"}}
 	for _, w := range r.rows() {
 		for _, system := range r.systems() {
 			all := r.of(w, system)
@@ -132,6 +133,7 @@ func (r *report) medians() figures.Table {
 				func(got reading) float64 { return got.P99 },
 				func(got reading) float64 { return got.OSDs },
 				func(got reading) float64 { return got.Client },
+				func(got reading) float64 { return 100 * got.Ops / cmp.Or(got.Limit, math.Inf(1)) },
 			} {
 				var values []float64
 				for _, got := range all {

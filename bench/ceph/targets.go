@@ -9,10 +9,10 @@ const (
 
 // rateTargets holds the target operations per second, as multiples of Ceph's.
 var rateTargets = map[row]float64{
-	{"write", 4 << 10, 1}: 3, {"write", 4 << 10, 16}: 5, {"write", 4 << 10, 64}: 4,
-	{"read", 4 << 10, 1}: 1.3, {"read", 4 << 10, 16}: 1.5, {"read", 4 << 10, 64}: 1.5,
-	{"write", 64 << 10, 16}: 3, {"read", 64 << 10, 16}: 1.3,
-	{"write", 4 << 20, 4}: 3, {"read", 4 << 20, 4}: 1.2,
+	{"write", 4 << 10, 1}: 4, {"write", 4 << 10, 16}: 5, {"write", 4 << 10, 64}: 5,
+	{"read", 4 << 10, 1}: 1.5, {"read", 4 << 10, 16}: 2, {"read", 4 << 10, 64}: 2,
+	{"write", 64 << 10, 16}: 2.5, {"read", 64 << 10, 16}: 1.5,
+	{"write", 4 << 20, 4}: 3, {"read", 4 << 20, 4}: 1.3,
 }
 
 // erasureTargets is like rateTargets, for -erasure.

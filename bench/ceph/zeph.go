@@ -29,8 +29,9 @@ func startZeph(ctx context.Context, b build, o options) (*zeph, error) {
 			return nil, fmt.Errorf("%w: run make build, or name another directory with -zeph", err)
 		}
 	}
-	l, err := lab.NewScratch(ctx, "bench-beside", lab.Options{OSDs: o.osds(), Hosts: o.osds(), Racks: 1,
-		NoPool: o.erasure, Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}})
+	opts := lab.Options{OSDs: o.osds(), Hosts: o.osds(), Racks: 1, NoPool: o.erasure, Auth: b.strict,
+		Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}}
+	l, err := lab.NewScratch(ctx, "bench-beside", opts)
 	if err != nil {
 		return nil, err
 	}
