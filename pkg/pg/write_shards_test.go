@@ -35,7 +35,8 @@ func TestGatheringIsLinear(t *testing.T) {
 	w.do("write c1 a a*8K")
 	allocations := func(ranges int) float64 {
 		return testing.AllocsPerRun(1, func() {
-			if got := fmt.Sprint(w.do("writeat c1 a" + strings.Repeat(" 5K x", ranges))); !strings.Contains(got, ": done") {
+			got := fmt.Sprint(w.do("writeat c1 a" + strings.Repeat(" 5K x", ranges)))
+			if !strings.Contains(got, ": done") {
 				t.Fatal(got)
 			}
 		})

@@ -43,7 +43,7 @@ func (ws *writer) throttle(k store.Key, shards []erasure.Write,
 	if !grows(steps) {
 		return growth, enoughSpace, nil
 	}
-	// Truncating or zeroing part of a stripe writes parity, which needs space in the stores but adds nothing to the pool.
+	// Truncating or zeroing part of a stripe writes parity, which needs store space but adds nothing to the pool.
 	addsData := grows(changes)
 	if addsData && ws.pool.Flags&osdmap.PoolFullQuota != 0 {
 		return 0, noSpace, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name)

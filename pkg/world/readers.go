@@ -231,6 +231,15 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	if !m.take(int(n)) {
 		return dst, store.Info{}, store.ErrBusy
 	}
+	got, info, err := m.readPooled(dst, k, off, n)
+	if err != nil { // reuse the reservation, because a caller that reads around corrupt blocks may fail many times
+		m.left, m.returned = m.left+int(n), m.returned-int(n)
+	}
+	return got, info, err
+}
+
+// readPooled is like Read, after the memory has been reserved. It puts a client's first data into a pooled buffer.
+func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	if n < store.BlockSize || m.budget != &m.r.budgets[0] || m.buffer != nil {
 		return m.Reader.Read(dst, k, off, n)
 	}

@@ -111,3 +111,27 @@ func TestReadsWaitForMemory(t *testing.T) {
 		}
 	})
 }
+
+// corruptReader is a store in which every object has 1 MiB of corrupt data.
+type corruptReader struct{ store.Reader }
+
+func (corruptReader) Stat(store.Key) (store.Info, error) { return store.Info{Size: 1 << 20}, nil }
+
+func (corruptReader) Read(dst []byte, _ store.Key, _, _ uint64) ([]byte, store.Info, error) {
+	return dst, store.Info{}, &store.CorruptError{Part: store.PartData}
+}
+
+// TestFailedReadsShareOneReservation reads as an OSD does from a shard with many corrupt blocks. Charging each attempt
+// would use up the budget, and stall all other large reads.
+func TestFailedReadsShareOneReservation(t *testing.T) {
+	r := &readers{budgets: [2]readBudget{{limit: 4 << 20}}}
+	m := &meteredReader{Reader: corruptReader{}, r: r, readMemory: readMemory{budget: &r.budgets[0]}}
+	for range 10 {
+		if _, _, err := m.Read(nil, store.Key{}, 0, 1<<20); err == nil {
+			t.Fatal("the read succeeded")
+		}
+	}
+	if r.used() != 1<<20 || m.returned != 0 {
+		t.Errorf("%d bytes are reserved, and %d count as returned", r.used(), m.returned)
+	}
+}
