@@ -279,6 +279,9 @@ func (c *chaos) scrub() {
 	if p == nil || p.pg == nil || p.pg.State() != "active+clean" {
 		return
 	}
+	if c.w.isErasure() && (c.lostTail || c.size == c.w.k+1) {
+		return // a write may be on only k sound shards, so it could not survive corruption
+	}
 	at := c.w.view(c.w.newest().Epoch()).Mapping.Acting
 	o, name := c.w.osds[at[c.rand.IntN(len(at))]], c.objects[c.rand.IntN(len(c.objects))]
 	if !o.store.Damage(c.w.key(name), 0, 1) {
