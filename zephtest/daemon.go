@@ -124,9 +124,10 @@ func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.
 	d := &daemon{name: "mon." + m.Name, discard: func() {}}
 	d.make = func() (*world.World, core.Core, func() error, error) {
 		coreKeys, worldKeys := c.keys.monAuth()
+		reports := m.Control + ".reports"
 		w, err := world.New(world.Config{
 			Entity: m.Dest().Entity, Auth: worldKeys, FSID: c.file.FSID, Transport: c.network.of(d.name), Poison: !c.opts.fast,
-			Listen:   map[string]string{"control": m.Control, "bulk": m.Bulk, "hints": m.Hints},
+			Listen:   map[string]string{"control": m.Control, "bulk": m.Bulk, "hints": m.Hints, "reports": reports},
 			Monitors: c.file.Dests(), Logger: c.log.With("mon", m.Name),
 			Log: func(env world.LogEnv) (world.LogMember, error) {
 				return consensus.Open(consensus.Config{
@@ -137,6 +138,7 @@ func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.
 			LogDests: func(s core.State) []core.Dest { return s.(*mon.State).Dests() },
 		})
 		cfg := mon.Config{Name: m.Name, FSID: c.file.FSID, Seed: world.NewSeed(), Mons: mons, Auth: coreKeys, Settings: c.opts.demands(), Software: "zephtest"}
+		cfg.Reports = reports
 		return w, mon.New(cfg), closeNothing, err
 	}
 	return d

@@ -34,14 +34,15 @@ internal/cephreply   core  status,wire                                       -
 pkg/view             core  placement,status,units                            -
 internal/erasure     core  store,wire                                        reedsolomon
 pkg/pg               core  core,placement,status,units,internal/headroom,internal/erasure  -
+internal/top         core  wire,store,caps,placement,status                  xxhash
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance,internal/headroom    -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -
-pkg/mon              core  mapsync,mon/query,internal/compat,internal/cephreply  cbor
+pkg/mon              core  mapsync,mon/query,internal/compat,internal/cephreply,internal/top  cbor
 pkg/objecter         core  core,mapsync,placement,units                      -
-pkg/osd              core  core,mapsync,pg,units,internal/compat             -
+pkg/osd              core  core,mapsync,pg,units,internal/compat,internal/top             -
 internal/browse      core  -                                                 -
 pkg/history          core  -                                                 porcupine
 pkg/scenario         core  status,units,internal/yamlfile                    yaml

@@ -17,6 +17,8 @@ type Sealer struct {
 	key    [32]byte
 	part   part
 	rekeys uint64 // number of times the key has been replaced
+
+	reportKey [32]byte // see Reports; never replaced
 }
 
 // rekeyEvery is the number of frames after which both ends replace the key, so that no key encrypts more than about
@@ -28,7 +30,7 @@ const rekeyEvery = 1 << 16
 var ErrSeal = errors.New("the frame was modified in transit or belongs elsewhere")
 
 func newSealer(key [32]byte) *Sealer {
-	return &Sealer{key: key, part: part{aead: newAEAD(key)}}
+	return &Sealer{key: key, part: part{aead: newAEAD(key)}, reportKey: reportKey(key)}
 }
 
 func newAEAD(key [32]byte) cipher.AEAD {

@@ -12,7 +12,7 @@ import (
 // are used. A new top-level command must be added here.
 var commandGroups = []struct{ title, commands string }{
 	{"Objects", "put get ls rm cp cat stat du append truncate cas xattr omap watch notify watchers gc bench trace rados"},
-	{"Cluster", "status health df osd host pool pg mon config flag log serve map versions features heartbeat tap ceph"},
+	{"Cluster", "status health df top osd host pool pg mon config flag log serve map versions features heartbeat tap ceph"},
 	{"Placement", "crush whatif place balancer"},
 	{"Experiments", "lab s3 sim chaos learn"},
 	{"Access", "auth login logout whoami audit"},

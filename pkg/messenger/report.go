@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"zeph/pkg/wire"
@@ -11,14 +12,14 @@ import (
 
 // reporter sends reports, which are best-effort one-way messages, to one peer. Each report identifies its sender by
 // carrying the id of the sender's control session with that peer. Without such a session, reports are dropped.
+// The reporter connects only when it has a new report, so it is silent while its owner is idle.
 type reporter struct {
 	m           *Messenger
 	to          Peer
-	control     *Link
+	control     atomic.Pointer[Link] // replaced if the caller closes the link and opens another
 	ctx         context.Context
 	cancel      context.CancelFunc
 	queueFilled chan struct{}
-	counter     uint64
 
 	mu      sync.Mutex
 	conn    Conn
@@ -48,7 +49,8 @@ func (m *Messenger) Report(to Peer, msg *Message) error {
 	return nil
 }
 
-// reporter returns the reporter for a peer, creating it if necessary. It returns nil if the messenger is closed.
+// reporter returns the reporter for a peer, creating it if necessary. It stops any reporter for an earlier endpoint of
+// the same peer. It returns nil if the messenger is closed.
 func (m *Messenger) reporter(to Peer) *reporter {
 	control := m.Link(to, wire.Control)
 	key := linkKey{entity: to.Entity, gid: to.GID, endpoint: to.Addrs[Reports]}
@@ -59,11 +61,18 @@ func (m *Messenger) reporter(to Peer) *reporter {
 	}
 	r, ok := m.reporters[key]
 	if !ok {
-		r = &reporter{m: m, to: to, control: control, queueFilled: make(chan struct{}, 1)}
+		for k, old := range m.reporters {
+			if k.entity == key.entity && k.gid == key.gid {
+				old.stop()
+				delete(m.reporters, k)
+			}
+		}
+		r = &reporter{m: m, to: to, queueFilled: make(chan struct{}, 1)}
 		r.ctx, r.cancel = context.WithCancel(m.ctx)
 		m.reporters[key] = r
 		m.spawn(r.run)
 	}
+	r.control.Store(control)
 	return r
 }
 
@@ -105,7 +114,7 @@ func freeAll(ws []outgoing) {
 
 func (r *reporter) run() {
 	pause := redial{limits: r.m.limits}
-	for {
+	for r.awaitReport() {
 		began := time.Now()
 		err := r.serve()
 		if time.Since(began) > r.m.limits.RedialMax {
@@ -113,13 +122,23 @@ func (r *reporter) run() {
 		}
 		r.m.logger.Debug("report connection closed", "peer", r.to, "err", err)
 		if !pause.wait(r.ctx.Done(), nil) {
-			r.mu.Lock()
-			r.ended = true
-			r.mu.Unlock()
-			q, _ := r.takeQueue()
-			freeAll(q)
-			return
+			break
 		}
+	}
+	r.mu.Lock()
+	r.ended = true
+	r.mu.Unlock()
+	q, _ := r.takeQueue()
+	freeAll(q)
+}
+
+// awaitReport waits until a new report is queued. It returns false if the reporter is stopped first.
+func (r *reporter) awaitReport() bool {
+	select {
+	case <-r.queueFilled:
+		return true
+	case <-r.ctx.Done():
+		return false
 	}
 }
 
@@ -143,6 +162,7 @@ func (r *reporter) serve() error {
 	defer r.m.watchdog.remove(r)
 	ended := make(chan error, 1)
 	r.m.spawn(func() { ended <- r.listen(conn) })
+	r.wake() // awaitReport has consumed the signal for the queued reports
 	for {
 		select {
 		case <-r.queueFilled:
@@ -197,14 +217,19 @@ func (r *reporter) write(c Conn) error {
 		r.countDropped(len(q))
 		return err
 	}
-	s := r.control.Session()
+	s := r.control.Load().Session()
 	if !s.isOpen() {
 		r.countDropped(len(q))
 		return nil
 	}
 	var frames []byte
 	for _, w := range q {
-		frames = r.frame(frames, &w, s)
+		var fits bool
+		if frames, fits = s.appendReport(frames, &w); fits {
+			r.m.logOutsideSession(logSent, r.to, Reports, &w.header, w.body)
+		} else {
+			r.countDropped(1)
+		}
 	}
 	if err := r.writeAll(c, frames); err != nil {
 		r.countDropped(len(q)) // count all as dropped, although some may have been delivered
@@ -217,17 +242,6 @@ func (r *reporter) countDropped(n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.dropped += uint64(n)
-}
-
-func (r *reporter) frame(b []byte, w *outgoing, s *Session) []byte {
-	h := &w.header
-	r.counter++
-	h.Request, h.Flags = 0, 0
-	s.sender.fillHeader(h, r.counter, time.Now(), len(w.body), len(w.bulk))
-	h.Mode = wire.None
-	r.m.logOutsideSession(logSent, r.to, Reports, h, w.body)
-	b = appendFrameHeader(b, 0, w.size())
-	return append(append(h.Append(b), w.body...), w.bulk...)
 }
 
 func (r *reporter) writeAll(c Conn, b []byte) error {
@@ -270,13 +284,11 @@ func (r *reporter) progress() (in, out progress) {
 type puller struct {
 	m  *Messenger
 	in frameReader
-	// highest message counter received so far, keyed by the session id that the reports carry
-	seen map[wire.SessionID]uint64
 }
 
 // servePusher receives the reports that arrive on one connection.
 func (m *Messenger) servePusher(st *stranger) {
-	p := &puller{m: m, in: frameReader{conn: st.conn}, seen: make(map[wire.SessionID]uint64)}
+	p := &puller{m: m, in: frameReader{conn: st.conn}}
 	m.watchdog.add(p)
 	defer m.watchdog.remove(p)
 	for {
@@ -295,29 +307,27 @@ func (m *Messenger) servePusher(st *stranger) {
 	}
 }
 
-// deliver passes a report to the handler, or drops it and returns false. A report is dropped if its sender has no open
-// control session. It is also dropped if that session is authenticated, because a report is identified only by the
-// session id, which an eavesdropper could copy to forge one.
+// deliver passes a report to the handler, or drops it and returns false. A report is dropped unless an open control
+// session accepts it.
 func (p *puller) deliver(b []byte) bool {
 	h, err := wire.ParseHeader(b, len(b))
 	s := p.m.inbound.reporting(h.Session)
-	if err != nil || s == nil || s.who != nil || !s.isSender(&h) || h.Mode != wire.None || h.Request != 0 || h.Flags != 0 || h.Counter <= p.seen[h.Session] || !allowedOutsideSession(h.Type) {
+	ok := err == nil && s != nil && allowedOutsideSession(h.Type)
+	if ok {
+		b, ok = s.acceptReport(&h, b)
+	}
+	if !ok {
 		p.m.stats.droppedReports.Add(1)
 		return false
 	}
-	if len(p.seen) > wire.MaxSubscriptions {
-		clear(p.seen)
+	handler := p.m.cfg.OnReport
+	if handler == nil {
+		handler = p.m.cfg.Handler
 	}
-	p.seen[h.Session] = h.Counter
-	if p.m.cfg.Handler != nil {
-		p.m.cfg.Handler(p.m.messageOutsideSession(&h, b, s, Reports))
+	if handler != nil {
+		handler(p.m.messageOutsideSession(&h, b, s, Reports))
 	}
 	return true
-}
-
-// isSender reports whether the header names the session's peer as its sender.
-func (s *Session) isSender(h *wire.Header) bool {
-	return h.Entity == s.peer.Entity && h.GID == s.peer.GID && h.Kind == s.peer.Entity.Kind()
 }
 
 func (p *puller) end(error) { p.in.conn.Close() }

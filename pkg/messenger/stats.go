@@ -20,7 +20,7 @@ type Stats struct {
 	HintsPublished uint64 `json:"hints_published"`
 	HintsDropped   uint64 `json:"hints_dropped"`   // hints dropped because a subscriber was slow
 	ReportsDropped uint64 `json:"reports_dropped"` // not sent: there was no session, or the queue was full
-	ReportsUnheard uint64 `json:"reports_unheard"` // received from a sender without a session, and dropped
+	ReportsUnheard uint64 `json:"reports_unheard"` // received and dropped: no session, invalid or replayed
 }
 
 // ClassStats holds the statistics of one class.

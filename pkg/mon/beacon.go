@@ -22,6 +22,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	id := l.c.st.identify(a.entity, a.who)
 	l.soft.Beacon(l.c.st.m, history{l.c.st}, l.c.now.Mono, b, id.isProven())
 	l.soft.OSD(b.OSD).Lacks = a.lacks
+	l.live.board.Beacon(l.c.now.Mono, b.OSD, b.GID, b.Reporting)
 	l.audit.noteBeacon(l.c.st, l.c.now, b)
 	l.c.reply(a, l.beaconReply(b), nil)
 }
@@ -30,6 +31,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 // settings and the monitor list if the OSD's copies are out of date.
 func (l *leader) beaconReply(b *wire.Beacon) *wire.BeaconReply {
 	r := &wire.BeaconReply{Epoch: l.c.st.Epoch(), Oldest: l.soft.OldestNeeded(l.c.st.m), Term: l.term, Config: l.c.st.configVersion, Monmap: l.c.monmap(b.Mons), Auth: l.c.st.authNews(b.Auth)}
+	r.ReportTo = l.c.reportTo()
 	if b.Config != r.Config {
 		r.Settings, r.All = l.c.st.settingsOf("osd", b.OSD.String()), l.c.st.allSettings()
 	}

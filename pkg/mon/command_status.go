@@ -10,6 +10,7 @@ var statusCommands = map[string]command{
 	"df":               {query: answerWith(query.DF)},
 	"heartbeat matrix": {query: answerWith(query.Heartbeats)},
 	"pool io":          {query: func(v *view, _ args) (any, error) { return v.PoolsIO(), nil }},
+	"top":              {args: "name limit", query: topQuery},
 	"osd ls":           {query: answerWith(query.OSDList)},
 	"osd tree":         {query: answerWith(query.OSDTree)},
 	"osd df":           {query: answerWith(query.OSDDF)},

@@ -28,6 +28,10 @@ type Config struct {
 	// Joins is true if the monitor has a new data directory and must join an existing cluster, replacing any monitor
 	// with the same name.
 	Joins bool
+
+	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
+	// fails while this monitor leads.
+	Reports string
 }
 
 // Validate checks the configuration and returns all errors found.

@@ -43,6 +43,8 @@ type leader struct {
 	balancer       balancer
 	autoscaler     autoscaler
 
+	live liveStats
+
 	joins      joins // boots being batched
 	membership membership
 	audit      audit
@@ -57,6 +59,7 @@ type leader struct {
 
 func newLeader(c *Core, term uint64) *leader {
 	l := &leader{c: c, term: term, soft: soft.New(term, c.now.Mono), audit: newAudit(c.now.Mono)}
+	l.live.addr = c.cfg.Reports
 	l.poolKeyMons = make(map[string]bool)
 	l.membership = membership{c: c, lead: l, changes: make(map[wire.Asker][]asker)}
 	return l

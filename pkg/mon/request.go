@@ -76,6 +76,8 @@ func (c *Core) received(ev core.Received) {
 			return
 		}
 		c.lead.follow(a, body)
+	case *wire.Top:
+		c.topReport(a, body)
 	case *wire.Forward:
 		c.forwarded(a, body)
 	case *wire.Command:

@@ -21,6 +21,7 @@ type view struct {
 	poolKeyMons map[string]bool // see leader.poolKeyMons
 	served      *compat.Clients // clients of older releases that this monitor has served
 	balancer    *balancer
+	live        *liveStats
 }
 
 // view returns the leader's current view of the cluster. Plans, health checks and queries all read it.
@@ -66,7 +67,7 @@ func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)
 	}
 	check := func() status.Health { return checker.Health(v, st.mutes(), mayName) }
-	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons, &l.c.served, &l.balancer}
+	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons, &l.c.served, &l.balancer, &l.live}
 }
 
 // softSettings extracts the settings that a soft.View needs.

@@ -79,6 +79,14 @@ func (w *world) osdCommand(verb string, plain []string, opts options) error {
 		o := w.osd(plain[0])
 		o.alive = false
 		w.sendOSD(o, verb, opts, wire.TypeGoodbye, &wire.Goodbye{OSD: o.id, GID: o.gid()})
+	case "hammer":
+		o := w.osd(plain[0])
+		age, _ := time.ParseDuration(opts["age"])
+		load := wire.Load{Reads: 100}
+		w.sendOSD(o, "", opts, wire.TypeTop, &wire.Top{
+			Clock: uint64((w.mons[w.leader].core.now.Mono - age).Milliseconds()), Interval: 1000, Total: load,
+			Objects: []wire.TopObject{{PG: wire.PG{Pool: 1}, Name: plain[1], Client: "client.app", Load: load}},
+		})
 	case "upthru":
 		o := w.osd(plain[0])
 		w.sendOSD(o, verb, opts, wire.TypeUpThru, &wire.UpThru{OSD: o.id, GID: wire.GID(opts.number("gid", uint64(o.gid()))), Want: osdmap.Epoch(opts.number("want", 0))})

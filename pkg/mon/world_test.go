@@ -294,7 +294,7 @@ func (w *world) start(names []string, opts options) {
 	}
 	cfg.Mons = cluster
 	for _, name := range names {
-		cfg.Name = name
+		cfg.Name, cfg.Reports = name, "inproc://"+name+".reports"
 		n := &node{name: name, core: New(cfg), state: Machine().New()}
 		w.mons[name] = n
 		w.order = append(w.order, name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -175,6 +176,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 		return err
 	}
 	defer w.Close()
+	cfg.Reports = announcedReports(w.Addrs(), m.Control)
 	if err := s.Hold("lock", "log.db"); err != nil {
 		return err
 	}
@@ -196,7 +198,7 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 	}
 	endpoints := endpointsOf(m)
 	for _, name := range listenerNames {
-		if endpoints[name] == "" {
+		if at, listed := endpoints[name]; listed && at == "" {
 			return nil, fmt.Errorf("cluster file %s: mon.%s: the %s address is missing", s.Cluster, s.name, name)
 		}
 	}
@@ -204,10 +206,15 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 	if err != nil {
 		return nil, err
 	}
+	listen := s.Endpoints(listenerNames, func(name string) string { return endpoints[name] })
+	if listen["reports"] == "" {
+		listen["reports"] = s.defaultReports(listen["control"], m.Control, s.Logger(stderr).With("mon", s.name))
+	}
+	maps.DeleteFunc(listen, func(_, at string) bool { return at == "" })
 	store := file.id.store.String()
 	return world.New(world.Config{
 		Entity: entity, Auth: keys, FSID: cluster.FSID, Copy: s.Copy(), Transport: transport,
-		Listen:   s.Endpoints(listenerNames, func(name string) string { return endpoints[name] }),
+		Listen:   listen,
 		Monitors: cluster.Dests(),
 		Log: func(ways world.LogEnv) (world.LogMember, error) {
 			deliver := func(ev core.Event) {

@@ -13,8 +13,9 @@ import (
 	"zeph/pkg/world"
 )
 
-// listenerNames are the names of a monitor's listeners.
-var listenerNames = []string{"control", "bulk", "hints"}
+// listenerNames are the names of a monitor's listeners. The cluster file has the addresses of all but reports, which
+// OSDs learn from the leader.
+var listenerNames = []string{"control", "bulk", "hints", "reports"}
 
 // settings holds a monitor's startup configuration.
 type settings struct {

@@ -88,6 +88,7 @@ func (b *beacons) send() {
 		Commit: uint32(min(b.commits.typical()/time.Microsecond, math.MaxUint32)), Auth: b.gate.keys.version, Software: b.cfg.Software,
 		OldClients: b.gate.old.Report(b.now.Mono), Rejected: b.space.Rejected(b.now.Mono),
 	}
+	msg.Reporting = b.ops.top.state()
 	if msg.SlowOps > 0 {
 		msg.Slowest = b.ops.slowest(maxSlowest)
 	}

@@ -27,6 +27,7 @@ type Core struct {
 	reservations *reservations
 	gate         *gate
 	waiting      *waiting
+	top          *topReports
 	ops          *ops
 	life         *lifecycle
 	settings     *clusterSettings
@@ -57,7 +58,8 @@ func New(cfg Config) *Core {
 	c.reservations = &reservations{env: c.env, onGrant: c.granted}
 	c.gate = &gate{env: c.env, keys: newKeys(cfg.HasKey)}
 	c.waiting = &waiting{env: c.env}
-	c.ops = &ops{env: c.env, pgs: c.pgs, running: map[core.Request]op{}}
+	c.top = &topReports{env: c.env, mons: c.mons}
+	c.ops = &ops{env: c.env, top: c.top, pgs: c.pgs, running: map[core.Request]op{}}
 	c.life = newLifecycle(c.env, c.mons, c.fetch, c.beats)
 	c.fetch.onAnswer, c.beats.onAnswer = c.life.joinIfCurrent, c.life.boot
 	c.settings = &clusterSettings{env: c.env}

@@ -136,6 +136,7 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 // beaconAnswered passes the contents of a beacon reply to the OSD components that use them.
 func (c *Core) beaconAnswered(r *wire.BeaconReply) {
 	c.mons.update(&r.Monmap)
+	c.top.learn(r.ReportTo)
 	c.gate.learnKeys(&r.Auth)
 	c.fetch.noteLeader(r.Epoch)
 	c.beats.setGraces(r.Grace)

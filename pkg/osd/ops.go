@@ -26,6 +26,7 @@ type op struct {
 type ops struct {
 	*env
 	pgs *pgSet
+	top *topReports
 
 	running map[core.Request]op
 	clients uint64 // number of entries in running that are client operations
@@ -87,7 +88,11 @@ func (o *ops) end(r core.Request) op {
 }
 
 // replied removes a successfully completed request and adds its bytes to the statistics.
-func (o *ops) replied(answer core.Reply) { o.served.answered(o.end(answer.To), answer) }
+func (o *ops) replied(answer core.Reply) {
+	op, before := o.end(answer.To), o.served.read
+	o.served.answered(op, answer)
+	o.top.record(&op, o.served.read-before)
+}
 
 // endAll aborts all requests in progress. Clients resend them, and the next primary determines whether each write was
 // executed.

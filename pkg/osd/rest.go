@@ -68,5 +68,6 @@ func (c *Core) workDue() time.Duration {
 	if len(c.waiting.list) > 0 || c.fetch.needsTicks() {
 		return 0
 	}
-	return min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.leases.due(), c.commits.proofDue(), c.beacons.due())
+	return min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.leases.due(), c.commits.proofDue(), c.beacons.due(),
+		c.top.due())
 }

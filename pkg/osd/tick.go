@@ -47,6 +47,7 @@ func (c *Core) tick() {
 	c.beats.tick()
 	if c.phase == up {
 		c.leases.shareSpace()
+		c.top.send()
 		c.beacons.send()
 	}
 	c.commits.proveDisk()

@@ -25,6 +25,7 @@ const (
 	idlePause  = 10 * time.Second       // loop interval while no browser is connected
 	idleTime   = 2 * time.Minute        // disconnect from the cluster after this long without a request
 	lostTime   = 10 * time.Second       // after this long without a reply, reread the cluster file
+	maxHotPGs  = 256                    // maximum number of PGs that are shaded as hot
 	firstLines = 200                    // number of past cluster log lines to fetch at startup
 )
 
@@ -56,6 +57,7 @@ type collector struct {
 	home map[string][]osdmap.OSDID
 
 	balancer *status.Balancer // nil unless the cluster is a lab
+	top      *status.Top      // nil if the leader collects no live statistics
 }
 
 func newCollector(cfg Config, f *feed) *collector {
@@ -203,6 +205,9 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
+		if c.top != nil { // frames are public, so they get only the PGs, and no object or client names
+			f.Hot = view.HotPGs(c.top, len(a.PGs.PGs))
+		}
 	}
 	f.Verdict = view.JudgeFrame(&f)
 	if a.Err != nil && f.Verdict.Detail == "" { // for a lab, Detail already names the stopped monitors
@@ -240,6 +245,11 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 		func() error { return query(ctx, cluster, "osd df", nil, &a.Use) },
 		func() error { return query(ctx, cluster, "pg ls", nil, &a.PGs) },
 		func() error { return query(ctx, cluster, "log", lines, &log) },
+		func() error {
+			c.top = nil // stays nil on older monitors, which do not support this command
+			_ = query(ctx, cluster, "top", client.Args{"limit": strconv.Itoa(maxHotPGs)}, &c.top)
+			return nil
+		},
 	}
 	if complete {
 		questions = append(questions,

@@ -10,6 +10,7 @@
 //	mon ls, dump   MonList       safe-to-destroy SafeToDestroy log                 LogLines
 //	heartbeat matrix Heartbeats  features      Features      crush dump          as Ceph prints it
 //	balancer status Balancer     osd upmap       Upmapped      pool io             PoolsIO
+//	top            Top
 //
 // JSON field names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds; timestamps count from
 // 1970), _per_second. Fractions and weights are decimals. Lists are never null and have a stable order. A number that

@@ -19,6 +19,9 @@ type Frame struct {
 	PGs    *status.PGList  `json:"pgs,omitempty"`
 	Use    *status.OSDDF   `json:"use,omitempty"`
 
+	// Hot lists the PGs with an unusually high load, hottest first. It is set only for running clusters.
+	Hot []HotPG `json:"hot,omitempty"`
+
 	// Partial is set if the PGs field holds only the PGs that changed since the previous frame.
 	Partial bool `json:"partial,omitempty"`
 	// Home maps each PG to the OSDs that it would have if all OSDs that are marked in were also up. Nil means unchanged

@@ -142,6 +142,8 @@ type Beacon struct {
 	OldClients []OldClient `cbor:"23,keyasint,omitempty"`
 
 	Rejected []RejectedWrite `cbor:"24,keyasint,omitempty"` // writes that it has rejected for lack of space in the last 10 minutes
+
+	Reporting Reporting `cbor:"32,keyasint,omitzero"` // zero: the OSD pushes no reports
 }
 
 // RejectedWrite is the last write that a primary rejected because it did not fit into an OSD's store.
@@ -288,6 +290,8 @@ type BeaconReply struct {
 	All AllSettings `cbor:"8,keyasint,omitzero"`
 	// authentication policy and revocations; zero if the cluster has no auth database
 	Auth AuthNews `cbor:"9,keyasint,omitzero"`
+	// Where to push reports; zero if the leader accepts none.
+	ReportTo ReportTo `cbor:"12,keyasint,omitzero"`
 }
 
 // AllSettings holds a cluster's settings for all daemons.

@@ -40,6 +40,7 @@ const (
 	TypeTicket   Type = 37 // a client or OSD asks a monitor for a ticket, with which it authenticates to OSDs
 	TypeList     Type = 40 // lists objects of a PG
 	TypeLogLines Type = 41 // published: new lines of the cluster log
+	TypeTop      Type = 42 // pushed as a report: an OSD's client operations in the last second
 )
 
 // The message types of watch and notify.
@@ -112,6 +113,7 @@ var types = []row{
 	TypeTicket:   {"ticket", Classes(0).With(Control), body[TicketAsk], body[TicketReply]},
 	TypeList:     {"list", Classes(0).With(Data), body[List], body[ListReply]},
 	TypeLogLines: {"log lines", 0, body[LogLines], nil},
+	TypeTop:      {"top", 0, body[Top], nil},
 
 	TypeWatch:    {"watch", Classes(0).With(Data), body[Watch], body[WatchReply]},
 	TypeNotify:   {"notify", Classes(0).With(Data), body[Notify], body[NotifyReply]},

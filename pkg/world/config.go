@@ -29,8 +29,9 @@ type Config struct {
 	Copy      osdmap.UUID // distinguishes a copy of a cluster from the original: see messenger.Config
 	Transport messenger.Transport
 
-	// Listen holds the endpoints to listen on, by name. A monitor's endpoints are named control, bulk and hints. An OSD
-	// has one endpoint per class and network, such as public.control and cluster.control. A client has none.
+	// Listen holds the endpoints to listen on, by name. A monitor's endpoints are named control, bulk, hints and
+	// reports. An OSD has one endpoint per class and network, such as public.control and cluster.control. A client has
+	// none.
 	Listen map[string]string
 
 	// PublicHost and ClusterHost replace the host in announced endpoints that listen on all

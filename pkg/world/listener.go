@@ -52,8 +52,11 @@ func openListeners(t messenger.Transport, listen map[string]string) (*sharedList
 }
 
 func patternOf(name string) messenger.Pattern {
-	if name == messenger.Hints {
+	switch name {
+	case messenger.Hints:
 		return messenger.Pub
+	case messenger.Reports:
+		return messenger.Pull
 	}
 	return messenger.Router
 }

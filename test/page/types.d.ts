@@ -105,6 +105,7 @@ interface Frame {
   tree?: OSDTree
   pgs?: PGList
   use?: OSDDF
+  hot?: HotPG[]
   partial?: boolean
   home?: Record<string, number[]>
   log?: LogLine[]
@@ -137,6 +138,12 @@ interface Health {
   checks: Check[]
   waiting: number[]
   mutes: Mute[]
+}
+
+interface HotPG {
+  pg: string
+  ops_per_second: number
+  heat: number
 }
 
 interface IO {

@@ -35,8 +35,7 @@ func (a *App) PrintFromCluster(cmd *cobra.Command, fetch func(context.Context, C
 // PrintWatched prints the result of fetch. With --watch it repeats until interrupted, even if the cluster is
 // unresponsive for a while.
 func (a *App) PrintWatched(cmd *cobra.Command, fetch func(context.Context) (render.Result, error)) error {
-	every, _ := cmd.Flags().GetDuration("watch")
-	if every == 0 && !cmd.Flags().Changed("watch") {
+	if !cmd.Flags().Changed("watch") {
 		ctx, cancel := a.WithTimeout(cmd.Context())
 		defer cancel()
 		r, err := fetch(ctx)
@@ -45,8 +44,9 @@ func (a *App) PrintWatched(cmd *cobra.Command, fetch func(context.Context) (rend
 		}
 		return a.Print(r)
 	}
-	if every < 100*time.Millisecond {
-		return cmdline.Usagef(cmd, "--watch %v: expected at least 100ms", every)
+	every, err := watchInterval(cmd)
+	if err != nil {
+		return err
 	}
 	for {
 		if err := a.printOnce(cmd.Context(), fetch); err != nil {
@@ -58,6 +58,18 @@ func (a *App) PrintWatched(cmd *cobra.Command, fetch func(context.Context) (rend
 		case <-time.After(every):
 		}
 	}
+}
+
+// watchInterval returns the value of --watch, or one second if the flag is not given.
+func watchInterval(cmd *cobra.Command) (time.Duration, error) {
+	if !cmd.Flags().Changed("watch") {
+		return time.Second, nil
+	}
+	every, _ := cmd.Flags().GetDuration("watch")
+	if every < 100*time.Millisecond {
+		return 0, cmdline.Usagef(cmd, "--watch %v: expected at least 100ms", every)
+	}
+	return every, nil
 }
 
 // printOnce prints one iteration of --watch. On a terminal it replaces the previous output. Otherwise results are

@@ -1,5 +1,6 @@
 // An OSD's card on the map: its name, state and replicas.
 import { h, lazy } from './dom.js'
+import { heatOf, heatPath } from './heat.js'
 import { cellPath, pitch, upmapPath } from './shapes.js'
 import { isParity, shardName, shardOn } from './shards.js'
 import { kindOf } from './states.js'
@@ -55,7 +56,8 @@ export function card(page, osd, grid, small) {
   const chosen = page.chosen !== null && 'osd' in page.chosen && page.chosen.osd === osd.id
   const cursor = page.cursor?.osd === osd.id ? page.cursor.place : -1
   const share = use?.known && osd.status === 'up' ? Math.round(100 * use.used_share) : -1
-  const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') + shardOn(copy.pg, osd.id) : '').join()
+  const heat = heatOf(page).pgs
+  const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') + `${shardOn(copy.pg, osd.id)}~${heat.get(copy.pg.pg)}` : '').join()
   const deviation = use?.deviation_share === undefined ? null : Math.round(100 * use.deviation_share)
   const change = page.aim?.preview?.changes?.find(c => c.osd === osd.id)
   const same = [change?.gains, change?.loses, tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
@@ -138,7 +140,7 @@ const isLit = (page, copy) => pgOf(page) ? pgOf(page) === copy.pg.pg : page.only
 function cellsOf(page, osd, { columns, rows, places }, cursor, numbered) {
   const dimmed = pgOf(page) !== '' || page.only !== null
   /** @type {Map<string, string>} */
-  const paths = new Map()
+  const paths = new Map([1, 2, 3].map(heat => [`heat heat${heat}`, ''])) // first, so that they are behind the cells
   const extend = (/** @type {string} */ name, /** @type {string} */ d) => paths.set(name, (paths.get(name) ?? '') + d)
   /** @type {import('./dom.js').Child[]} */
   const numbers = []
@@ -146,6 +148,8 @@ function cellsOf(page, osd, { columns, rows, places }, cursor, numbered) {
     const cell = copy?.cell ?? 'none'
     const dim = dimmed && !(copy && isLit(page, copy)) ? ' dim' : ''
     const [column, row] = [i % columns, Math.floor(i / columns)]
+    const heat = copy && heatOf(page).pgs.get(copy.pg.pg)
+    if (heat && !dim) extend(`heat heat${heat}`, heatPath(column, row))
     const shard = copy && numbered && cell !== 'missing' ? shardOn(copy.pg, osd.id) : 0
     if (copy && shard > 0) {
       extend(`cell shard ${cell}${dim}`, cellPath(cell, (column + 8 * (1 - shrunk) / pitch) / shrunk, row / shrunk))
@@ -154,7 +158,7 @@ function cellsOf(page, osd, { columns, rows, places }, cursor, numbered) {
     if (copy && isUpmapped(copy, osd)) extend(`upmap${dim}`, upmapPath(column, row))
   })
   return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true' },
-    ...[...paths].map(([name, d]) => h('path', { key: name, class: name, d, transform: name.startsWith('cell shard') && `scale(${shrunk})` })),
+    ...[...paths].map(([name, d]) => d !== '' && h('path', { key: name, class: name, d, transform: name.startsWith('cell shard') && `scale(${shrunk})` })),
     ...numbers,
     cursor >= 0 && h('rect', { key: 'cursor', class: 'cursor', x: (cursor % columns) * pitch - 1.5, y: Math.floor(cursor / columns) * pitch - 1.5, width: 19, height: 19, rx: 4 }))
 }

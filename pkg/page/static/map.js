@@ -4,6 +4,7 @@
 import { card, stateOf } from './card.js'
 import { copiesByOSD, worst, worstByOSD, worstFirst } from './copies.js'
 import { $, draw, h, lazy } from './dom.js'
+import { heatLegend, heatOf } from './heat.js'
 import { icon, upmapIcon } from './shapes.js'
 import { shardLegend } from './shards.js'
 import { positions, resizes } from './splits.js'
@@ -87,7 +88,7 @@ function drawLegend(page) {
       icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)),
   upmapped > 0 && h('span', { class: 'upmapped', title: 'replicas that an upmap has placed instead of CRUSH' },
     upmapIcon(), h('b', {}, upmapped.toLocaleString('en')), ' upmapped'),
-  ...shardLegend(pgs))
+  heatLegend(page), ...shardLegend(pgs))
   draw($('resizes'), ...resizes(page))
 }
 
@@ -166,9 +167,10 @@ function cell(page, name, osds, cells) {
   const look = states.find(s => s.look === 'down' || s.look === 'dead')?.look ?? ''
   const kind = look ? 'missing' : worst(osds.map(osd => cells.get(osd.id) ?? 'none'))
   const chosen = page.chosen !== null && 'osd' in page.chosen && osds.some(osd => page.chosen && 'osd' in page.chosen && osd.id === page.chosen.osd)
-  const label = `${name} ${states.find(s => s.tag)?.tag ?? kinds.find(k => k.kind === kind)?.name ?? ''}`.trim()
+  const hot = osds.some(osd => heatOf(page).osds.has(osd.id)) ? ' hot' : ''
+  const label = `${name}${hot} ${states.find(s => s.tag)?.tag ?? kinds.find(k => k.kind === kind)?.name ?? ''}`.trim()
   return lazy('button', {
-    key: name, same: `${label} ${kind} ${chosen}`, class: `unit ${look}`, title: label, 'aria-label': label, 'aria-pressed': String(chosen), 'data-osd': osds[0].id,
+    key: name, same: `${label} ${kind} ${chosen}`, class: `unit ${look}${hot}`, title: label, 'aria-label': label, 'aria-pressed': String(chosen), 'data-osd': osds[0].id,
     onclick: () => page.choose({ osd: osds[0].id }),
   }, () => [icon(kind)])
 }

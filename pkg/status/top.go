@@ -1,0 +1,54 @@
+package status
+
+// Top is the reply to "top": the client I/O of about the last second. Each list has the busiest entry first.
+type Top struct {
+	Total   TopLoad     `json:"total"`
+	Pools   []TopPool   `json:"pools"`
+	PGs     []TopPG     `json:"pgs"`
+	Clients []TopClient `json:"clients"`
+	Objects []TopObject `json:"objects"`
+	// Hidden is the number of entries that are left out of Clients and Objects because of the caller's caps.
+	Hidden int `json:"hidden"`
+	// Missing explains which OSDs are not included, and why. It is empty if every OSD that is up is included.
+	Missing []string `json:"missing"`
+}
+
+// TopLoad is a rate of completed client operations. Listings count as reads.
+type TopLoad struct {
+	Ops        uint64 `json:"ops_per_second"`
+	ReadOps    uint64 `json:"read_ops_per_second"`
+	WriteOps   uint64 `json:"write_ops_per_second"`
+	ReadBytes  uint64 `json:"read_bytes_per_second"`
+	WriteBytes uint64 `json:"write_bytes_per_second"`
+	LatencyUS  uint64 `json:"latency_us"` // mean time that an operation spent in its PG, including replication
+}
+
+// TopPool is the load on a pool.
+type TopPool struct {
+	Pool string `json:"pool"`
+	TopLoad
+}
+
+// TopPG is the load on a PG.
+type TopPG struct {
+	PG   string `json:"pg"`
+	Pool string `json:"pool"`
+	TopLoad
+}
+
+// TopClient is the load that all clients with the same name put on a pool. Its rates are lower bounds.
+type TopClient struct {
+	Client string `json:"client"`
+	Pool   string `json:"pool"`
+	TopLoad
+}
+
+// TopObject is the load on an object, including its chunks. Its rates are lower bounds.
+type TopObject struct {
+	Pool      string `json:"pool"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	PG        string `json:"pg"`
+	Client    string `json:"client"` // the client that sent most of the operations, if any did; otherwise one of them
+	TopLoad
+}

@@ -1,0 +1,67 @@
+package wire
+
+import "zeph/pkg/osdmap"
+
+// Top summarizes the client operations that an OSD completed in about one second. Each list is sorted with the busiest
+// entry first, and is truncated so that the message fits into one report.
+type Top struct {
+	// End of the interval by the leader's clock, extrapolated from ReportTo.Clock; in milliseconds.
+	Clock    uint64      `cbor:"1,keyasint"`
+	Interval Millis      `cbor:"2,keyasint"` // length of the interval, in milliseconds; never 0
+	Total    Load        `cbor:"3,keyasint"`
+	Pools    []TopPool   `cbor:"4,keyasint,omitempty"` // at most 128
+	PGs      []TopPG     `cbor:"5,keyasint,omitempty"` // at most 256
+	Clients  []TopClient `cbor:"6,keyasint,omitempty"` // at most 64; the counts are lower bounds
+	Objects  []TopObject `cbor:"7,keyasint,omitempty"` // at most 20; the counts are lower bounds
+}
+
+// Load counts completed client operations.
+type Load struct {
+	Reads      uint64 `cbor:"1,keyasint,omitzero"` // includes listings
+	Writes     uint64 `cbor:"2,keyasint,omitzero"`
+	ReadBytes  uint64 `cbor:"3,keyasint,omitzero"`
+	WriteBytes uint64 `cbor:"4,keyasint,omitzero"`
+	Latency    uint64 `cbor:"5,keyasint,omitzero"` // sum over all operations, in microseconds
+}
+
+// TopPool is the load on a pool.
+type TopPool struct {
+	Pool osdmap.PoolID `cbor:"1,keyasint"`
+	Load Load          `cbor:"2,keyasint"`
+}
+
+// TopPG is the load on a PG.
+type TopPG struct {
+	PG   PG   `cbor:"1,keyasint"`
+	Load Load `cbor:"2,keyasint"`
+}
+
+// TopClient is the load that all clients with the same name put on a pool.
+type TopClient struct {
+	Client string        `cbor:"1,keyasint"`
+	Pool   osdmap.PoolID `cbor:"2,keyasint"`
+	Load   Load          `cbor:"3,keyasint"`
+}
+
+// TopObject is the load on an object. Operations on the chunks of a large object count toward that object.
+type TopObject struct {
+	PG        PG     `cbor:"1,keyasint"`
+	Namespace string `cbor:"2,keyasint,omitempty"`
+	Name      string `cbor:"3,keyasint"`
+	Client    string `cbor:"4,keyasint"` // the client that sent most of the operations, if any did; else one of them
+	Load      Load   `cbor:"5,keyasint"`
+	Chunk     bool   `cbor:"6,keyasint,omitzero"` // PG holds one of the object's chunks, and maybe not the object
+}
+
+// ReportTo tells an OSD where to push its reports.
+type ReportTo struct {
+	Mon   string `cbor:"1,keyasint"` // the leader, such as mon.a
+	Addr  string `cbor:"2,keyasint"` // the leader's reports endpoint
+	Clock uint64 `cbor:"3,keyasint"` // the leader's monotonic clock, in milliseconds
+}
+
+// Reporting is what an OSD says about its reports, so that the leader can tell an idle OSD from lost reports.
+type Reporting struct {
+	Enabled bool `cbor:"1,keyasint,omitzero"` // the OSD has learned where to push reports
+	Active  bool `cbor:"2,keyasint,omitzero"` // it pushed a report for the latest interval
+}

@@ -1,0 +1,35 @@
+package zephtest_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"zeph/pkg/status"
+	"zeph/zephtest"
+)
+
+// In a cluster that requires authentication, a hammered object shows up in "top", also after the leader has changed.
+func TestTopFollowsTheLeader(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 3, 3, zephtest.Auth())
+	pool := c.Pool("hot")
+	hammer := func(name string) {
+		for seen := false; !seen; {
+			if _, err := pool.WriteAt(t.Context(), name, 0, []byte("x")); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(20 * time.Millisecond) // only limits the load
+			var top status.Top
+			c.Command(&top, "top", nil)
+			seen = slices.ContainsFunc(top.Objects, func(o status.TopObject) bool {
+				return o.Name == name && o.Client == "client.admin" && o.WriteBytes > 0
+			})
+		}
+	}
+	hammer("before")
+	var s status.Status
+	c.Command(&s, "status", nil)
+	c.Stop("mon." + s.Mons.Leader)
+	hammer("after")
+}
