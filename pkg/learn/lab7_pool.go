@@ -43,6 +43,9 @@ var poolFailures = []poolFailure{
 		claim: "the pool heals by itself if a host stays down",
 		steps: "[{at: 1s, do: kill, on: 1 of pg 1.0}, {at: 11s, do: check, that: all pgs clean}]",
 		why: func(s *scenario.Scenario) string {
+			if s.Size == 1 {
+				return "The only replica was on the dead host, so there is nothing to rebuild it from."
+			}
 			return fmt.Sprintf("The pool has %s, each on its own host, and %d hosts are left.", copiesText(s), s.Hosts-1)
 		},
 		try: "Which host can take over what the dead host held?",

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"zeph/pkg/cli/render"
 	"zeph/pkg/learn"
@@ -63,11 +64,11 @@ func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claim
 
 func (g gradeResult) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "Lab %d: %s\n", g.Lab.Number, g.Lab.Title)
-	file, count, told := "", 0, uint64(0)
+	file, count, told := "", 0, []learn.Moment(nil)
 	for i := range g.Claims {
 		c := &g.Claims[i]
 		if c.File != file || i == 0 {
-			file, told = c.File, 0
+			file, told = c.File, nil
 			fmt.Fprintf(w, "\n%s\n", file)
 		}
 		if c.Result == learn.Holds {
@@ -84,13 +85,13 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 			fmt.Fprintf(w, "      It fails in %d of %d runs, for example with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
 		}
 		// Skip the account of a simulation run if it has already been printed for an earlier expectation.
-		if len(c.Seeds) == 0 || c.Seeds[0] != told {
+		if !slices.Equal(c.Story, told) {
 			for _, m := range c.Story {
 				fmt.Fprintf(w, "      %6.2f s  %s\n", m.At().Seconds(), m.Text)
 			}
 		}
-		if len(c.Seeds) > 0 {
-			told = c.Seeds[0]
+		if len(c.Story) > 0 {
+			told = c.Story
 		}
 		for _, text := range []string{c.Why, c.Try} {
 			if text != "" {
