@@ -159,18 +159,21 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 }
 
 // least returns the minimum number of bytes that had to be copied: the writes that OSDs missed, plus the objects that a
-// fault corrupted. It uses the current map to find each object's PG.
+// fault corrupted. It uses the current map to find each object's PG. In an erasure pool, an OSD needs only a kth of
+// each object.
 func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, ops []record.Op, marks []record.Mark) uint64 {
 	n := uint64(0)
 	groups := map[string]string{}
+	dataShards := map[string]uint64{} // by PG; 0 in a replicated pool
 	for i := range ops {
 		object := ops[i].Object
 		if pool, ok := omap.PoolNamed(poolOf(object)); ok && groups[object] == "" {
 			groups[object] = placement.Object{Name: object}.PG(&pool).String()
+			dataShards[groups[object]] = uint64(pool.K)
 		}
 	}
 	for _, a := range m.absences {
-		n += a.missedBytes(groups, ops)
+		n += a.missedBytes(groups, ops) / max(1, dataShards[a.pg])
 	}
 	for _, mark := range marks {
 		if mark.What == "do" && mark.Fault.Verb == "rot" && mark.Fault.Text != "" {
