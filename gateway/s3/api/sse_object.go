@@ -115,7 +115,7 @@ func unavailable(err error) bool {
 // keyError converts an error from the kms or from prepareEncryption to an S3 error.
 func (b *s3Backend) keyError(err error, of subject) error {
 	switch {
-	case unavailable(err):
+	case errors.Is(err, errNoMasterKey):
 		return notImplemented("Server-side encryption is not available: %v. Nothing was changed.", err)
 	case errors.Is(err, errKeyLost):
 		return b.kms.unreadable(of, err)
