@@ -94,7 +94,10 @@ func (c cachedReader) Stat(k store.Key) (info store.Info, err error) {
 
 // Attrs returns the attributes of an object.
 func (c cachedReader) Attrs(k store.Key) (attrs []store.Attr, info store.Info, err error) {
-	err = c.look(k, func(_ *reader, o *object) error { attrs, info = o.record.attrs, o.record.info; return nil })
+	err = c.look(k, func(_ *reader, o *object) error {
+		attrs, info = o.record.copyAttrs(), o.record.info
+		return nil
+	})
 	return attrs, info, err
 }
 

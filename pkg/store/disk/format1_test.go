@@ -111,7 +111,7 @@ func writeFormat1(t *testing.T, dir string, objects map[uint32]oldObject) {
 			p.state.Stats.Bytes += r.info.Size
 			p.state.Stats.OmapRows += r.info.OmapRows
 		}
-		pg := p.encode()
+		pg := p.encode(nil)
 		at := len(pg) - len(p.state.Info) - 1 - 8 // format 1 has no sum of the objects' hashes
 		put(bucketPGs, spanKey(store.SpanOf(pgOne, 1)), append(pg[:at:at], pg[at+8:]...))
 		return nil

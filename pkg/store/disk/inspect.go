@@ -202,7 +202,7 @@ func (r *reader) describe(o *object) (ObjectRecord, error) {
 		d.Damage = o.why().Error()
 		return d, nil
 	}
-	for _, a := range o.record.attrs {
+	for _, a := range o.record.copyAttrs() {
 		d.Attrs = append(d.Attrs, AttrValue(a))
 	}
 	for block, end := uint64(0), blocksOf(info.Size); block < end && !d.Old; {

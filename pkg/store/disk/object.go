@@ -186,8 +186,10 @@ func (b *batch) flushObject(o *object) {
 		b.delete(bucketObjects, o.row)
 		o.seal = 0
 	} else {
-		for _, n := range slices.Sorted(maps.Keys(o.groups)) {
-			b.flushGroup(o, n)
+		if len(o.groups) > 0 { // sorting allocates even if there is nothing to sort
+			for _, n := range slices.Sorted(maps.Keys(o.groups)) {
+				b.flushGroup(o, n)
+			}
 		}
 		o.record.blocks.dirty = false
 		b.scratch = o.record.encode(b.scratch[:0], o.seed)

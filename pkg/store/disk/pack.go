@@ -74,7 +74,7 @@ func (s *Store) pack(ctx context.Context, progress func(step string, done, all u
 // commit moves a batch of objects, starting at a key. It returns the key to continue from, or nil when it is done.
 func (p *packer) commit(from []byte) (next []byte, err error) {
 	b := p.s.committer.newBatch()
-	defer func() { p.s.views.release(b.view) }() // use a closure, because a checkpoint may replace b.view before this runs
+	defer b.recycle()
 	c := b.view.cursor(bucketObjects)
 	k, _ := c.seek(from)
 	for limit := p.moved + packBlocks; k != nil && p.moved < limit && len(b.objects) < packObjects; k, _ = c.next() {
@@ -95,7 +95,7 @@ func (p *packer) commit(from []byte) (next []byte, err error) {
 // moveKept relocates the blocks of a kept write that lie past the new end of the file, in a batch of its own.
 func (p *packer) moveKept(w *keptWrite) error {
 	b := p.s.committer.newBatch()
-	defer func() { p.s.views.release(b.view) }()
+	defer b.recycle()
 	for _, n := range w.numbers() {
 		if err := p.moveGroup(b, w.Key, n, w.groups[n]); errors.Is(err, errNoRoom) {
 			break

@@ -77,9 +77,9 @@ func (q *queue) noteRejected(outcome error) {
 	}
 }
 
-// takeBatch takes the next batch from the queue. It waits until the first transaction's data is staged, and ends the
-// batch at the first later transaction that is not staged yet. last reports whether the store is closing.
-func (q *queue) takeBatch() (batch []pending, last bool) {
+// takeBatch moves the next batch from the queue to buffer. It waits until the first transaction's data is staged, and
+// ends the batch at the first later transaction that is not staged yet. last reports whether the store is closing.
+func (q *queue) takeBatch(buffer []pending) (batch []pending, last bool) {
 	q.mu.Lock()
 	if len(q.waiting) > 0 {
 		first := q.waiting[0].staged
@@ -93,7 +93,7 @@ func (q *queue) takeBatch() (batch []pending, last bool) {
 		bytes += q.waiting[n].bytes
 		n++
 	}
-	batch = append(batch, q.waiting[:n]...)
+	batch = append(buffer, q.waiting[:n]...)
 	rest := copy(q.waiting, q.waiting[n:])
 	clear(q.waiting[rest:])
 	q.waiting = q.waiting[:rest]

@@ -135,7 +135,9 @@ func (f *stateFile) advance(batch uint64) error {
 	if f.file == nil {
 		return nil
 	}
-	_, err := f.file.WriteAt(f.encode(batch), durableAt)
+	var payload [8]byte
+	binary.LittleEndian.PutUint64(payload[:], batch)
+	_, err := f.file.WriteAt(sealed(bucketSelf, f.id, payload[:]), durableAt)
 	return err
 }
 

@@ -47,6 +47,23 @@ const (
 type skipList struct {
 	head   node
 	chains [hashChains]atomic.Pointer[node]
+
+	nodes     slab[node]
+	links     slab[atomic.Pointer[node]]
+	revisions slab[revision]
+}
+
+// slab allocates values in bulk. That wastes no memory in a table, whose contents all become garbage together.
+type slab[T any] []T
+
+// take returns n zero values.
+func (s *slab[T]) take(n int) []T {
+	if len(*s) < n {
+		*s = make([]T, max(n, 128))
+	}
+	taken := (*s)[:n:n]
+	*s = (*s)[n:]
+	return taken
 }
 
 // node is a key with all its values.
@@ -58,7 +75,7 @@ type node struct {
 	chain  *node                  // next node in the same hash chain
 	next   []atomic.Pointer[node] // next node on each level
 
-	// These fields save two allocations for each new row.
+	// These fields keep the most used link and the usual value next to the node in memory.
 	low   [1]atomic.Pointer[node] // backs next if the node has one level
 	first revision
 }
@@ -112,16 +129,19 @@ func (t *table) set(r row) {
 	t.size += r.bytes()
 	n, hash := t.find(r.bucket, r.key)
 	if n != nil {
-		n.newest.Store(&revision{r.value, t.generation, n.newest.Load()})
+		newest := &t.revisions.take(1)[0]
+		*newest = revision{r.value, t.generation, n.newest.Load()}
+		n.newest.Store(newest)
 		return
 	}
 	chain := &t.chains[hash%hashChains]
-	n = &node{bucket: r.bucket, hash: uint32(hash), key: r.key, chain: chain.Load()}
+	n = &t.nodes.take(1)[0]
+	n.bucket, n.hash, n.key, n.chain = r.bucket, uint32(hash), r.key, chain.Load()
 	n.first = revision{value: r.value, generation: t.generation}
 	n.newest.Store(&n.first)
 	n.next = n.low[:]
 	if levels := min(skipLevels, 1+bits.LeadingZeros64(hash)/2); levels > 1 {
-		n.next = make([]atomic.Pointer[node], levels)
+		n.next = t.links.take(levels)
 	}
 	path := t.before(r)
 	for level := range n.next { // link the lowest level first, so that a reader can always descend from the node

@@ -27,8 +27,13 @@ func newTombstones() tombstones {
 	return tombstones{btree.NewBTreeGOptions(isBefore, btree.Options{Degree: 8, NoLocks: true})}
 }
 
-// copy returns an independent copy. It is cheap, because the tree is copied on write.
-func (ts tombstones) copy() tombstones { return tombstones{ts.byEnd.Copy()} }
+// copy returns a read-only snapshot. It is cheap, because the tree is copied on write.
+func (ts tombstones) copy() tombstones {
+	if ts.isEmpty() {
+		return tombstones{}
+	}
+	return tombstones{ts.byEnd.Copy()}
+}
 
 func (ts tombstones) isEmpty() bool { return ts.byEnd == nil || ts.byEnd.Len() == 0 }
 

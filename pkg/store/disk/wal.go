@@ -81,12 +81,12 @@ func (w *wal) saveState(closed bool) error {
 // synced only for the first batch of a segment. A full copy-on-write file system may reject the update, which is
 // harmless, because the previously recorded batch number is still a valid lower bound.
 func (w *wal) noteDurable() (err error) {
-	if inUse := w.journal.InUse(); inUse[len(inUse)-1].First == w.journal.Last() {
+	if w.journal.StartedSegment() {
 		err = w.saveState(false)
 	} else {
 		err = w.state.advance(w.journal.Last())
 	}
-	if isRejected(err) {
+	if err != nil && isRejected(err) {
 		return nil
 	}
 	return err

@@ -62,6 +62,9 @@ type made struct {
 // Last returns the number of the newest batch.
 func (j *Journal) Last() uint64 { return j.last }
 
+// StartedSegment reports whether the batch that Append has just written is the first in its segment.
+func (j *Journal) StartedSegment() bool { return j.active().first == j.last }
+
 // active returns the segment that is being written, or nil.
 func (j *Journal) active() *segment {
 	if len(j.used) == 0 {
