@@ -84,6 +84,17 @@ func testLogEnds(f *fixture) {
 	if got := f.log(pgOne, 0); !sameLog(got, []store.LogEntry{entry(1, 1)}) {
 		f.Fatalf("log after a new start: %v", got)
 	}
+	f.do(func(t *store.Txn) { t.TrimLog(pgOne, version(9, 9)) })
+	if got := f.log(pgOne, 0); len(got) > 0 {
+		f.Fatalf("log after trimming a range again: %v", got)
+	}
+	for round := range 2 {
+		f.do(func(t *store.Txn) { t.SetRows(pgOne, store.Row{Key: "b"}) })
+		f.do(func(t *store.Txn) { t.DeleteRows(pgOne, "a", "c") })
+		if rows, _, err := f.Store.Rows(pgOne, "a", "c", 0); err != nil || len(rows) > 0 {
+			f.Fatalf("rows after deletion %d: %v, error %v", round, rows, err)
+		}
+	}
 	f.fsck()
 }
 
