@@ -187,8 +187,17 @@ func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
 	cut := c.log.entries[:n]
 	c.keepTrimmedResults(t, cut)
 	c.log.tail = cut[n-1].Version
-	c.log.entries = slices.Clone(c.log.entries[n:])
+	c.log.entries = trimFront(c.log.entries, n)
 	c.info.LogTail = c.log.tail
 	t.TrimLog(c.cfg.PG, store.Version(to))
 	return true
+}
+
+// trimFront returns s without its first n elements. It copies the rest only if that frees most of the memory, because a
+// busy PG trims a few elements at a time, and append releases them when it next grows the slice.
+func trimFront[T any](s []T, n int) []T {
+	if n > len(s)/2 {
+		return slices.Clone(s[n:])
+	}
+	return s[n:]
 }

@@ -92,7 +92,7 @@ func (c *localCopy) dropResults(t *store.Txn, n int) {
 		}
 	}
 	last := c.results.trimmed[n-1].Version
-	c.results.trimmed = slices.Clone(c.results.trimmed[n:])
+	c.results.trimmed = trimFront(c.results.trimmed, n)
 	c.info.DupTail = last
 	t.DeleteRows(c.cfg.PG, resultPrefix, store.AfterRow(resultPrefix+versionKey(last)))
 }
