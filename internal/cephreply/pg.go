@@ -42,7 +42,7 @@ func hasAnyState(p *status.PG, words []string) bool {
 type statSum struct {
 	Bytes     uint64 `json:"num_bytes"`
 	Objects   uint64 `json:"num_objects"`
-	Clones    uint64 `json:"num_object_clones"` // always 0: there are no snapshots
+	Clones    uint64 `json:"num_object_clones"`
 	Copies    uint64 `json:"num_object_copies"`
 	Degraded  uint64 `json:"num_objects_degraded"`
 	Misplaced uint64 `json:"num_objects_misplaced"`
@@ -126,6 +126,7 @@ func (t *pgTable) full(p status.PG) fullPG {
 
 func (t *pgTable) add(s *statSum, p *status.PG) {
 	s.Bytes, s.Objects, s.Copies = s.Bytes+p.Bytes, s.Objects+p.Objects, s.Copies+p.Objects*uint64(t.sizes[p.Pool])
+	s.Clones += p.Clones
 	s.Degraded, s.Misplaced, s.Unfound, s.Errors = s.Degraded+p.Degraded, s.Misplaced+p.Misplaced, s.Unfound+p.Unfound, s.Errors+p.Damaged
 }
 

@@ -40,6 +40,15 @@ func pgQuery(q *request) Reply {
 // head is the snapshot id of an object's current version.
 const head = -2
 
+// snapOf returns what identifies an object's clone in Ceph's replies, or otherwise if the object is not a clone. Ceph
+// uses a snapshot id, but only the version that the clone preserves is known here.
+func snapOf(clone string, otherwise any) any {
+	if clone == "" {
+		return otherwise
+	}
+	return clone
+}
+
 func pgUnfound(q *request) Reply {
 	reported, u := q.pgs().pg(q), askPrimary[status.Unfound](q, "pg unfound list")
 	n := uint64(len(u.Objects))
@@ -58,7 +67,7 @@ func pgUnfound(q *request) Reply {
 		"num_unfound": n, "more": u.More, "available_might_have_unfound": true,
 		"might_have_unfound": append(withStatus(u.Asked, "already probed"), withStatus(u.ToAsk, "osd is down")...),
 		"objects": each(u.Objects, func(o status.UnfoundOne) object {
-			return object{"oid": object{"oid": o.Name, "namespace": o.Namespace, "key": "", "snapid": head}, "need": o.Need, "have": o.Prior}
+			return object{"oid": object{"oid": o.Name, "namespace": o.Namespace, "key": "", "snapid": snapOf(o.Clone, head)}, "need": o.Need, "have": o.Prior}
 		}),
 	}}
 }
@@ -81,7 +90,7 @@ func inconsistentObjects(q *request) Reply {
 		})
 		slices.Sort(all)
 		return object{
-			"object": object{"name": o.Name, "nspace": o.Namespace, "locator": "", "snap": "head"},
+			"object": object{"name": o.Name, "nspace": o.Namespace, "locator": "", "snap": snapOf(o.Clone, "head")},
 			"errors": []string{}, "union_shard_errors": slices.Compact(all), "shards": shards,
 		}
 	})}}

@@ -181,7 +181,7 @@ func radosDF(q *request) Reply {
 		s := pgs.sum(p.Name).Sum
 		pool := object{
 			"name": p.Name, "id": p.ID, "size_bytes": p.UsedBytes, "size_kb": (p.UsedBytes + 1023) >> 10, "num_objects": p.Objects,
-			"num_object_clones": 0, "num_object_copies": s.Copies, "num_objects_unfound": s.Unfound, "num_objects_degraded": s.Degraded,
+			"num_object_clones": p.Clones, "num_object_copies": s.Copies, "num_objects_unfound": s.Unfound, "num_objects_degraded": s.Degraded,
 			"compress_bytes_used": 0, "compress_under_bytes": 0,
 		}
 		io := []any{unmeasured, unmeasured, unmeasured, unmeasured}
@@ -191,7 +191,7 @@ func radosDF(q *request) Reply {
 			pool["read_ops"], pool["read_bytes"] = n.ReadOps, n.ReadBytes
 			pool["write_ops"], pool["write_bytes"] = n.WriteOps, n.WriteBytes
 		}
-		counts := []any{p.Name, size(p.UsedBytes), p.Objects, 0, s.Copies, unmeasured, s.Unfound, s.Degraded}
+		counts := []any{p.Name, size(p.UsedBytes), p.Objects, p.Clones, s.Copies, unmeasured, s.Unfound, s.Degraded}
 		rows = append(rows, slices.Concat(counts, io, []any{size(0), size(0)}))
 		return pool
 	})

@@ -99,8 +99,8 @@ func TestRados(t *testing.T) {
 		{"rados df", "other"},
 		{"rados df -f json", `"pools":[`},
 		{"bench 1 write -p demo -t 2 -b 4096", "equivalent command: zeph bench write demo --seconds 1 --threads 2 --size 4096\n"},
-		{"rados -p demo mksnap s", "there are no snapshots"},
-		{"rados -p demo -s snap ls", "there are no snapshots"},
+		{"rados -p demo -s snap ls", "no such snapshot"},
+		{"rados -p demo -s snap rm x", "does not read from a snapshot"},
 	} {
 		if _, said := runWith(t, c, cl, splitWords(step.command)); !strings.Contains(said, step.want) || strings.Contains(said, "unknown") || step.want == "" && said != "" {
 			t.Errorf("zeph %s: %q, want %q", step.command, said, step.want)

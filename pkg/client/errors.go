@@ -13,7 +13,7 @@ import (
 //
 // Errors also match their equivalents in the standard library:
 //
-//	fs.ErrNotExist            ErrNotFound and ErrNoPool
+//	fs.ErrNotExist            ErrNotFound, ErrNoPool and ErrNoSnap
 //	fs.ErrExist               ErrExists
 //	fs.ErrPermission          the client has no valid key, or its caps do not allow the operation
 //	context.DeadlineExceeded  every error that wraps ErrTimeout
@@ -23,8 +23,9 @@ var (
 	ErrTimeout  = objecter.ErrTimeout
 	ErrNotFound = error(wire.NotFound)
 	ErrExists   = error(wire.Exists)
-	ErrMismatch = error(wire.Mismatch) // a condition on the object's version or an attribute was not met
-	ErrNoPool   = error(wire.NoPool)   // the pool was removed, or never existed
+	ErrMismatch = error(wire.Mismatch)   // a condition on the object's version or an attribute was not met
+	ErrNoPool   = error(wire.NoPool)     // the pool was removed, or never existed
+	ErrNoSnap   = error(wire.NoSnapshot) // the snapshot was removed, or never existed
 	ErrFull     = error(wire.Full)
 	ErrDenied   = error(wire.Denied) // a command was invalid, or was rejected as unsafe
 	ErrDamaged  = error(wire.Damaged)

@@ -80,7 +80,7 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter
 		}
 		for more := true; more; {
 			d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
-				return objecter.ListPool{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name},
+				return objecter.ListPool{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name}, Snap: p.snap,
 					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Omap: what.Omap, Timeout: timeout}
 			})
 			if err != nil {

@@ -36,7 +36,8 @@ type Pool struct {
 	name string
 	ns   string
 
-	verifies bool // reads may return unverified data; see verify.go
+	verifies bool         // reads may return unverified data; see verify.go
+	snap     osdmap.Epoch // id of the snapshot that reads use; 0 for the current objects
 }
 
 // Pool looks up a pool by name. If the pool is later removed, operations fail with ErrNoPool; they never switch to a
@@ -78,7 +79,7 @@ func (p Pool) Namespace(name string) (Pool, error) {
 }
 
 func (p Pool) object(name string) objecter.Object {
-	return objecter.Object{Pool: objecter.Pool{ID: p.id, Name: p.name}, Namespace: p.ns, Name: name}
+	return objecter.Object{Pool: objecter.Pool{ID: p.id, Name: p.name}, Namespace: p.ns, Name: name, Snap: p.snap}
 }
 
 // checkName returns an error if name is not a valid object name. The length limit leaves room for the longer names of

@@ -27,7 +27,8 @@ type PutOptions struct {
 
 	omap *omapPage // if not nil, replaces the omap
 
-	plainSize int // data up to this size stays unstriped, even if it is larger than a chunk; set by Copy
+	dropped   []string // attributes to remove; set by Rollback
+	plainSize int      // data up to this size stays unstriped, even if it is larger than a chunk; set by Copy
 }
 
 // Info describes an object.
@@ -130,6 +131,9 @@ func (o *PutOptions) check() error {
 // attrs returns the steps that set the caller's attributes and omap.
 func (o *PutOptions) attrs() steps {
 	var list []steps
+	if len(o.dropped) > 0 {
+		list = append(list, dropXattrs(o.dropped))
+	}
 	for _, name := range sortedKeys(o.Xattrs) {
 		list = append(list, setXattr(name, o.Xattrs[name]))
 	}

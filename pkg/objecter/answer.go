@@ -35,6 +35,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	}
 	op := c.op
 	o.noteVersion(op, ev.Body)
+	o.noteSnap(ev.Body)
 	if op.ended {
 		return // the operation has already completed, and noteVersion has recorded the reply's PG version
 	}
@@ -59,6 +60,19 @@ func (o *Objecter) noteVersion(op *op, body any) {
 	}
 	if v.Compare(o.newestVersions[op.pg]) > 0 {
 		o.newestVersions[op.pg] = v
+	}
+}
+
+// noteSnap makes later operations wait for the map of the newest snapshot that an OSD has reported. They then carry
+// that epoch, so no snapshot contains a write without the writes that this client had seen before it (protocol 25.7).
+func (o *Objecter) noteSnap(body any) {
+	switch body := body.(type) {
+	case *wire.WriteReply:
+		o.madeEpoch = max(o.madeEpoch, body.Snap)
+	case *wire.ReadReply:
+		o.madeEpoch = max(o.madeEpoch, body.Snap)
+	case *wire.ListReply:
+		o.madeEpoch = max(o.madeEpoch, body.Snap)
 	}
 }
 

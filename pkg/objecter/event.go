@@ -29,6 +29,8 @@ type Object struct {
 	Namespace string
 	Name      string
 	Key       string // locator key; if set, it is hashed instead of the name
+
+	Snap osdmap.Epoch // id of the snapshot to read from; 0 for the current object. A write to a snapshot fails.
 }
 
 // Write modifies one object atomically: either all of its steps succeed or none does.
@@ -76,7 +78,8 @@ type ListPool struct {
 	Max       uint32      // maximum number of objects in the page; 0: as many as fit
 	Timeout   time.Duration
 
-	Omap bool // also return the size of each object's omap
+	Omap bool         // also return the size of each object's omap
+	Snap osdmap.Epoch // id of the snapshot to list; 0 for the current objects
 }
 
 // MonCommand sends a command to the monitors.

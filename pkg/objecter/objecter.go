@@ -78,9 +78,10 @@ type Objecter struct {
 	paths    paths
 	notifies []uint64 // request ids of the pending notifies, ascending
 
-	// madeEpoch is the newest osdmap epoch produced by one of this client's commands. Later operations use that map or
-	// a newer one, because in an older map a pool name may still refer to a different pool. (Ceph instead delays the
-	// command's completion until the map arrives; see Objecter::handle_pool_op_reply.)
+	// madeEpoch is the newest osdmap epoch of this client's commands and of the snapshots that OSDs have reported.
+	// Later operations use that map or a newer one, because in an older map a pool name may still refer to a different
+	// pool, and a write could enter the snapshot. (Ceph instead delays a command's completion until the map arrives; see
+	// Objecter::handle_pool_op_reply.)
 	madeEpoch osdmap.Epoch
 
 	// newestVersions holds the newest version seen in a reply from each PG. It determines a write's floor, which is the

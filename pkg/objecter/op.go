@@ -30,8 +30,9 @@ type op struct {
 	bulk  []byte
 	reply int // maximum bytes of data in the reply
 
-	verifies   bool // see wire.Read
-	byPosition bool // for ListPool: route the request to the PG that contains the cursor
+	snap       osdmap.Epoch // see Object.Snap
+	verifies   bool         // see wire.Read
+	byPosition bool         // for ListPool: route the request to the PG that contains the cursor
 
 	watch       *WatchState   // set for a Watch
 	repliedSend time.Duration // when the attempt that ended most recently was sent
@@ -130,9 +131,10 @@ func newOp(ev core.Event) (*op, time.Duration) {
 		return op, timeout
 	case Write:
 		return &op{token: ev.Token, kind: write, what: "write", pool: ev.Object.Pool, obj: ev.Object.placed(),
-			steps: ev.Steps, bulk: ev.Bulk}, ev.Timeout
+			snap: ev.Object.Snap, steps: ev.Steps, bulk: ev.Bulk}, ev.Timeout
 	case Read:
 		return &op{token: ev.Token, kind: read, what: "read", pool: ev.Object.Pool, obj: ev.Object.placed(),
+			snap:  ev.Object.Snap,
 			steps: ev.Steps, bulk: ev.Bulk, verifies: ev.Verifies, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
 	case List:
 		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: 256 << 10,
@@ -140,6 +142,7 @@ func newOp(ev core.Event) (*op, time.Duration) {
 	case ListPool:
 		op, _ := newOp(List{Token: ev.Token, Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max})
 		op.pool, op.byPosition, op.body.(*wire.List).Omap = ev.Pool, true, ev.Omap
+		op.snap = ev.Snap
 		return op, ev.Timeout
 	case Watch, Notify, ListWatchers:
 		return newWatchOp(ev)
@@ -167,6 +170,9 @@ func (o Object) placed() placement.Object {
 func (op *op) check() error {
 	switch op.kind {
 	case write:
+		if op.snap != 0 {
+			return wire.Denied.Errorf("a snapshot is read-only")
+		}
 		if err := wire.CheckSteps(op.steps, wire.InWrite, len(op.bulk)); err != nil {
 			return err
 		}

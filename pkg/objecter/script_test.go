@@ -34,7 +34,7 @@ import (
 //	watch TOKEN POOL/OBJECT [reply TEXT]       continue the script's one watch, after acknowledging the last notify
 //	notify TOKEN POOL/OBJECT · ok N [WAITS…]   send a notify · let it succeed, or time out
 //	ok N V notify ID floor ID                  reply to a watch with a notify
-//	ok N V [epoch E]                           let call N succeed, at version V
+//	ok N V [epoch E] [snap S]                  let call N succeed, at version V; S is the newest snapshot
 //	ok N TEXT… [makes E]                       let a command succeed, and make epoch E with its result
 //	refused N CODE V                           let a step of call N fail
 //	fails N CODE [epoch E]                     reply to call N with an error
@@ -235,7 +235,11 @@ func (p *play) answer(w []string) {
 	case "ok":
 		switch c.Type {
 		case wire.TypeWrite:
-			ev.Body = &wire.WriteReply{Version: version(p.t, w[2])}
+			reply := &wire.WriteReply{Version: version(p.t, w[2])}
+			if i := slices.Index(w, "snap"); i > 0 {
+				reply.Snap = osdmap.Epoch(number(p.t, w[i+1]))
+			}
+			ev.Body = reply
 		case wire.TypeRead:
 			ev.Body = &wire.ReadReply{Version: version(p.t, w[2]), Results: make([]wire.Result, len(c.Body.(*wire.Read).Steps))}
 		case wire.TypeWatch:

@@ -159,10 +159,10 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	case write:
 		return wire.Data, wire.TypeWrite, &wire.Write{Target: target, Timeout: millis(left), Steps: op.steps, Floor: op.floor, Resend: resend}
 	case read:
-		return wire.Data, wire.TypeRead, &wire.Read{Target: target, Timeout: millis(left), Steps: op.steps, Verifies: op.verifies}
+		return wire.Data, wire.TypeRead, &wire.Read{Target: target, Timeout: millis(left), Steps: op.steps, Verifies: op.verifies, Snap: op.snap}
 	case list:
 		body := *op.body.(*wire.List)
-		body.PG, body.Timeout = target.PG, millis(left)
+		body.PG, body.Timeout, body.Snap = target.PG, millis(left), op.snap
 		return wire.Data, wire.TypeList, &body
 	case watch, notify, listWatchers:
 		typ, body := o.watchMessage(op, target, millis(left))

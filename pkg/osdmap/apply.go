@@ -23,7 +23,7 @@ func (m *Map) Apply(c *Change) (*Map, error) {
 	// Apply the parts of the Change in the same order as Ceph does, except that the CRUSH map comes first, because new
 	// pools need it.
 	for _, step := range []func(*Map, *Change) error{
-		(*Map).applyCluster, (*Map).applyPools, (*Map).applyOSDs, (*Map).applyTables,
+		(*Map).applyCluster, (*Map).applyPools, (*Map).applyOSDs, (*Map).applyTables, (*Map).applySnaps,
 	} {
 		if err := step(&next, c); err != nil {
 			return nil, fmt.Errorf("osdmap: apply change to epoch %d: %w", next.epoch, err)

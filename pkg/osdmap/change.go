@@ -32,6 +32,9 @@ type Change struct {
 	Ratios     *Ratios // nil if unchanged
 
 	Require Features // client features to add to Map.Requires
+
+	NewSnaps     []Snap // at most one per pool, with the new epoch as its id; they need FeatureSnapshots
+	RemovedSnaps []Snap
 }
 
 // OSDChange describes what happens to one OSD in one epoch. A single Change cannot mark an OSD both down and up,

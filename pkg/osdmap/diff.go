@@ -42,6 +42,7 @@ func Diff(before, after *Map) *Change {
 			c.OSDs[id] = d
 		}
 	}
+	diffSnaps(c, before, after)
 	diffTable(c.Upmap, before.upmap, after.upmap, slices.Equal, nil)
 	diffTable(c.UpmapItems, before.upmapItems, after.upmapItems, slices.Equal, nil)
 	diffTable(c.PGTemp, before.pgTemp, after.pgTemp, slices.Equal, nil)

@@ -48,8 +48,8 @@
 // changeWire. Each value has exactly one valid encoding, and DecodeMap and DecodeChange reject any other. Both
 // functions are safe to call on arbitrary input, and return a valid value, ErrMalformed or ErrVersion.
 //
-// Unlike in Ceph, an encoded Change never contains a whole map. There are no snapshots, cache tiers, blocklists,
-// stretch mode or per-OSD flags.
+// Unlike in Ceph, an encoded Change never contains a whole map. There are no self-managed snapshots, cache tiers,
+// blocklists, stretch mode or per-OSD flags.
 //
 // # Files
 //

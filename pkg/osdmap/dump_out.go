@@ -31,7 +31,7 @@ func (m *Map) Dump() []byte {
 		Profiles: dumpCodes{},
 	}
 	for _, p := range m.pools {
-		d.Pools = append(d.Pools, p.dump())
+		d.Pools = append(d.Pools, p.dump(m.Snaps(p.ID)))
 		if p.K != 0 {
 			d.Profiles[p.Profile] = map[string]string{"k": fmt.Sprint(p.K), "m": fmt.Sprint(p.Size - p.K)}
 		}

@@ -50,7 +50,7 @@ type dumpPoolUnused struct {
 	SnapMode         string       `json:"snap_mode"`
 	SnapSeq          int          `json:"snap_seq"`
 	SnapEpoch        int          `json:"snap_epoch"`
-	Snaps            [0]struct{}  `json:"pool_snaps"`
+	Snaps            []dumpSnap   `json:"pool_snaps"`
 	RemovedSnaps     string       `json:"removed_snaps"`
 	Tiers            [0]struct{}  `json:"tiers"`
 	TierOf           int          `json:"tier_of"`
@@ -92,7 +92,13 @@ type dumpHitSet struct {
 	Type string `json:"type"`
 }
 
-func (p *Pool) dump() dumpPool {
+type dumpSnap struct {
+	ID    Epoch  `json:"snapid"`
+	Stamp string `json:"stamp"`
+	Name  string `json:"name"`
+}
+
+func (p *Pool) dump(snaps []Snap) dumpPool {
 	d := dumpPool{
 		ID: p.ID, Name: p.Name, Created: noTime, Flags: p.Flags, FlagNames: p.Flags.String(), Type: p.Type, Size: p.Size, MinSize: p.MinSize,
 		Rule: p.Rule, ObjectHash: p.ObjectHash, Autoscale: "off",
@@ -101,11 +107,15 @@ func (p *Pool) dump() dumpPool {
 		Options: map[string]json.Number{}, Applications: map[string]struct{}{},
 		dumpPoolUnused: dumpPoolUnused{
 			PeeringMandatory: crush.None, LastMerge: dumpMerge{PG: "0.0", SourceVersion: "0'0", TargetVersion: "0'0"},
-			ForceResend: "0", ForceResend13: "0", ForceResend11: "0", SnapMode: "selfmanaged", RemovedSnaps: "[]",
+			ForceResend: "0", ForceResend13: "0", ForceResend11: "0", SnapMode: "selfmanaged", Snaps: []dumpSnap{}, RemovedSnaps: "[]",
 			TierOf: -1, ReadTier: -1, WriteTier: -1, CacheMode: "none", HitSet: dumpHitSet{"none"}, HitSetGMT: true,
 		},
 	}
 	d.Profile, d.StripeWidth = p.Profile, int(p.K)*StripeUnit
+	for _, s := range snaps {
+		d.Snaps = append(d.Snaps, dumpSnap{s.ID, s.Created.Timestamp(), s.Name})
+		d.SnapMode, d.SnapSeq, d.SnapEpoch = "pool", int(s.ID), int(s.ID)
+	}
 	if p.ReadLeaseMS != 0 {
 		d.Options["read_lease_interval"] = Ratio(p.ReadLeaseMS * 1000).number() // in seconds
 	}

@@ -30,6 +30,8 @@ type changeWire struct {
 
 	Require      Features       `cbor:"16,keyasint,omitzero"`
 	UpmapPrimary pgTable[OSDID] `cbor:"17,keyasint,omitempty"` // sorted by PG
+	NewSnaps     []Snap         `cbor:"18,keyasint,omitempty"` // sorted by pool
+	RemovedSnaps []Snap         `cbor:"19,keyasint,omitempty"` // sorted by pool and id
 }
 
 // Encode returns the encoding of the Change. It does not check whether a map would accept the Change.
@@ -42,6 +44,8 @@ func (c *Change) Encode() ([]byte, error) {
 		Upmap:        tableOf(c.Upmap), UpmapItems: tableOf(c.UpmapItems), PGTemp: tableOf(c.PGTemp), PrimaryTemp: tableOf(c.PrimaryTemp),
 		SetFlags: c.SetFlags, ClearFlags: c.ClearFlags, Ratios: c.Ratios, Require: c.Require,
 		UpmapPrimary: tableOf(c.UpmapPrimary),
+		NewSnaps:     slices.SortedStableFunc(slices.Values(c.NewSnaps), compareSnaps),
+		RemovedSnaps: slices.SortedStableFunc(slices.Values(c.RemovedSnaps), compareSnaps),
 	}
 	w.Pools = convertPools(w.Pools, Pool.packed)
 	var err error
@@ -63,7 +67,7 @@ func DecodeChange(b []byte) (*Change, error) {
 		Pools: convertPools(w.Pools, Pool.unpacked), RemovedPools: w.RemovedPools, OSDs: w.OSDs,
 		Upmap: w.Upmap.byPG(), UpmapItems: w.UpmapItems.byPG(), PGTemp: w.PGTemp.byPG(), PrimaryTemp: w.PrimaryTemp.byPG(),
 		SetFlags: w.SetFlags, ClearFlags: w.ClearFlags, Ratios: w.Ratios, Require: w.Require,
-		UpmapPrimary: w.UpmapPrimary.byPG(),
+		UpmapPrimary: w.UpmapPrimary.byPG(), NewSnaps: w.NewSnaps, RemovedSnaps: w.RemovedSnaps,
 	}
 	var err error
 	if c.Crush, err = decodeCrush(w.Crush); err == nil {

@@ -30,6 +30,7 @@ type mapWire struct {
 
 	Requires     Features       `cbor:"17,keyasint,omitzero"`
 	UpmapPrimary pgTable[OSDID] `cbor:"18,keyasint,omitempty"` // sorted by PG
+	Snaps        []Snap         `cbor:"19,keyasint,omitempty"` // sorted by pool and id
 }
 
 // osdWire is the CBOR form of an OSD.
@@ -57,7 +58,7 @@ func (m *Map) Encode() ([]byte, error) {
 		Epoch: m.epoch, FSID: m.fsid, Created: m.created, Modified: m.modified, Flags: m.flags, Ratios: m.ratios,
 		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: convertPools(m.pools, Pool.packed), Requires: m.requires,
 		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
-		UpmapPrimary: m.upmapPrimary,
+		UpmapPrimary: m.upmapPrimary, Snaps: m.snaps,
 	}
 	lists := make(map[string]uint32) // for each distinct list of address names, its index in w.AddrNames
 	for id, o := range m.OSDs() {
@@ -115,6 +116,7 @@ func (w *mapWire) unpack() (*Map, error) {
 		upmap: w.Upmap, upmapItems: w.UpmapItems, pgTemp: w.PGTemp, primaryTemp: w.PrimaryTemp,
 		upmapPrimary: w.UpmapPrimary,
 	}
+	m.setSnaps(w.Snaps)
 	for i := range w.OSDs {
 		in := &w.OSDs[i]
 		if in.ID < OSDID(len(m.osds)) || in.ID >= MaxOSDs {

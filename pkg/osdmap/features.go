@@ -20,6 +20,7 @@ type Features uint64
 const (
 	FeatureSplit          Features = 1 << 1 // a pool's pg_num can increase
 	FeatureUpmapPrimaries Features = 1 << 2 // the map can name the primaries of PGs (pg_upmap_primaries)
+	FeatureSnapshots      Features = 1 << 3 // pools can have snapshots
 )
 
 // Daemon features use bits 32 to 63.
@@ -37,6 +38,7 @@ var featureNames = []struct {
 }{
 	{FeatureSplit, "pg_split"},
 	{FeatureUpmapPrimaries, "pg_upmap_primaries"},
+	{FeatureSnapshots, "snapshots"},
 	{FeatureBalancer, "balancer"},
 	{FeatureOSDFlags, "osd_flags"},
 	{FeatureErasure, "erasure"},
@@ -99,6 +101,7 @@ func (m *Map) Requires() Features { return m.requires }
 func (m *Map) WithoutFeatures() *Map {
 	plain := *m
 	plain.requires, plain.upmapPrimary = 0, nil
+	plain.setSnaps(nil)
 	plain.pools = slices.Clone(m.pools)
 	for i := range plain.pools {
 		plain.pools[i].PGNumTarget, plain.pools[i].PGPNumTarget = 0, 0

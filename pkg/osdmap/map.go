@@ -34,6 +34,9 @@ type Map struct {
 	primaryTemp pgTable[OSDID]
 
 	upmapPrimary pgTable[OSDID] // empty unless the map requires FeatureUpmapPrimaries
+
+	snaps      []Snap // sorted by pool and id
+	newestSnap Epoch  // highest id in snaps
 }
 
 // UpmapItem replaces one OSD in the mapping that CRUSH chose for a PG.

@@ -30,6 +30,9 @@ func (m *Map) Validate() error {
 	v.osds()
 	v.pools()
 	v.tables()
+	if err := m.checkSnaps(); err != nil {
+		v.fail("%w", err)
+	}
 	return errors.Join(v.errs...)
 }
 

@@ -48,7 +48,9 @@ func (w *world) key(object string) store.Key {
 	pg := New(Config{PG: thePG})
 	pg.pool, _ = w.newest().Pool(1)
 	pg.own.info.PGNum = 1
+	object, clone, _ := strings.Cut(object, "@")
 	k, _ := pg.own.keyFor(&wire.Target{PG: wire.PG(thePG), Object: object})
+	fmt.Sscanf(clone, "%d'%d", &k.Clone.Epoch, &k.Clone.Seq)
 	return k
 }
 
@@ -57,7 +59,7 @@ func (w *world) clientCommand(name string, args []string) bool {
 	plain, opts := args[1:], map[string]string{}
 	for i, a := range plain {
 		key, value, ok := strings.Cut(a, "=")
-		if ok && slices.Contains([]string{"to", "epoch", "id", "floor", "timeout"}, key) || a == "resend" || a == "trace" {
+		if ok && slices.Contains([]string{"to", "epoch", "id", "floor", "timeout", "snap"}, key) || a == "resend" || a == "trace" {
 			if opts[key] = value; true {
 				plain[i] = ""
 			}
@@ -67,6 +69,14 @@ func (w *world) clientCommand(name string, args []string) bool {
 	op := &clientOp{c: c, what: strings.Join(append([]string{name}, plain...), " ")}
 	if !op.fill(name, plain) {
 		return false
+	}
+	if snap, _ := strconv.Atoi(opts["snap"]); op.read != nil {
+		op.read.Snap = osdmap.Epoch(snap)
+	} else if op.list != nil {
+		op.list.Snap = osdmap.Epoch(snap)
+	}
+	if opts["snap"] != "" {
+		op.what += " in snapshot " + opts["snap"]
 	}
 	c.ids++
 	op.id = c.ids
@@ -153,6 +163,9 @@ func (op *clientOp) fill(name string, args []string) bool {
 	case "xattr":
 		op.bulk = nil
 		reads(wire.Step{Op: wire.StepGetXattr, Name: "v"})
+	case "get":
+		op.bulk = nil
+		reads(wire.Step{Op: wire.StepGetOmap, Name: text})
 	case "omapget":
 		op.bulk = nil
 		reads(wire.Step{Op: wire.StepListOmap})

@@ -257,6 +257,11 @@ func (w *world) mapCommand(line string) {
 			} else {
 				c.ClearFlags |= flag
 			}
+		case "snap":
+			c.Require, c.NewSnaps = osdmap.FeatureSnapshots, []osdmap.Snap{{Pool: 1, ID: c.Epoch(), Name: fmt.Sprint("s", c.Epoch())}}
+		case "rmsnap":
+			s, _ := m.SnapNamed(1, f[1])
+			c.RemovedSnaps = append(c.RemovedSnaps, s)
 		case "nothing":
 		default:
 			w.t.Fatalf("map %q", part)
@@ -317,6 +322,9 @@ func (w *world) ask(name string) {
 	o.queue = append(o.queue, core.Received{Class: wire.Control, Type: wire.TypeCommand, Request: core.Request(w.net.reqs), Body: &wire.Command{Name: name}})
 }
 
+// nameAndClone returns an object's name. For a clone, it adds the version that the clone preserves, as in a@4'1.
+func nameAndClone(k store.Key) string { return strings.TrimSuffix(k.Name+"@"+cloneText(k), "@") }
+
 func btoi(b bool) int {
 	if b {
 		return 1
@@ -358,7 +366,7 @@ func (w *world) show(o *testOSD, what string) {
 			if err != nil {
 				data = []byte("damaged")
 			}
-			w.printf("%s %v %q", it.Key.Name, it.Info.Version, data)
+			w.printf("%s %v %q", nameAndClone(it.Key), it.Info.Version, data)
 		}
 		return
 	}
@@ -381,7 +389,7 @@ func (w *world) show(o *testOSD, what string) {
 			if e.Delete {
 				del = " deleted"
 			}
-			w.printf("%v %s after %v%s", e.Version, e.Object.Name, e.Prior, del)
+			w.printf("%v %s after %v%s", e.Version, nameAndClone(keyIn(1, e.Object)), e.Prior, del)
 		}
 	case "info":
 		w.printf("last_update %s, tail %s, les %d, history.les %d, last_epoch_clean %d", q.Info.LastUpdate, q.Info.LogTail, q.Info.LES, q.Info.HistoryLES, q.Info.LEC)
@@ -390,7 +398,7 @@ func (w *world) show(o *testOSD, what string) {
 		}
 	case "missing":
 		for _, k := range o.pg.own.missing.keys {
-			w.printf("%s needs %v", k.Name, o.pg.own.missing.need[k].Need)
+			w.printf("%s needs %v", nameAndClone(k), o.pg.own.missing.need[k].Need)
 		}
 	case "scrub":
 		w.printf("scrubbed %d, deep %d, inconsistent %d", q.Info.ScrubMS, q.Info.DeepMS, q.Info.Inconsistent)

@@ -75,6 +75,7 @@ func originalKey(k store.Key, pool *osdmap.Pool) store.Key {
 	search = func(from, flips, left int) (store.Key, bool) {
 		if left == 0 {
 			c := store.Key{Pool: k.Pool, Namespace: string(text[:len(k.Namespace)]), Name: string(text[len(k.Namespace):])}
+			c.Clone = k.Clone
 			c.Hash = placement.Object{Name: c.Name, Namespace: c.Namespace}.Hash(pool)
 			return c, flips+bits.OnesCount32(c.Hash^k.Hash) <= mostFlips
 		}

@@ -26,7 +26,7 @@
 //	PG ─┬─ primary ─┬─ peering    chooses the authoritative log and the acting set
 //	    │           ├─ lease      the right to serve reads
 //	    │           ├─ history    records when the PG became active and clean
-//	    │           ├─ queue      client operations, with its writer and lister
+//	    │           ├─ queue      client operations, with its writer, lister and trimmer
 //	    │           ├─ watchers   watches and notifies, in memory only
 //	    │           ├─ recovery   missing objects, with its backfill, pace and reservations
 //	    │           ├─ scrubber   compares the replicas, with its reservations
@@ -100,6 +100,7 @@
 //	write*.go           writes on the primary, until all replicas have them; space accounting
 //	subwrite.go         writes on the other replicas
 //	read.go, list.go    reads and listings
+//	snap*.go            snapshots: cloning before a write, reads at a snapshot, trimming
 //	steps.go            the steps of a write; the steps of a read are in readsteps.go
 //	watch*.go           watches and notifies
 //	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects; full stores

@@ -51,7 +51,7 @@ func (li *lister) serveLists() {
 		return
 	}
 	for _, l := range li.lists {
-		if l.reading {
+		if l.reading || li.queue.writer.isWritingBefore(l.list.Snap) {
 			continue
 		}
 		l.reading = true
@@ -70,6 +70,11 @@ func (li *lister) endListing(l *listing, res any) {
 	if err, failed := res.(error); failed {
 		li.dropListing(l)
 		li.fail(l.request, wire.Internal.Errorf("pg %v: list: %v", li.cfg.PG, err))
+		return
+	}
+	if err := li.checkSnap(l.list.Snap); err != nil { // checked last, because trimming may have overtaken the read
+		li.dropListing(l)
+		li.fail(l.request, err)
 		return
 	}
 	page := res.(*listed)
@@ -112,6 +117,7 @@ func (li *lister) answerLists() {
 	for _, l := range slices.Clone(li.lists) {
 		if l.page != nil && !li.queue.writer.hasUnackedWrites(l.shownUpto) {
 			li.dropListing(l)
+			li.stampSnap(l.page)
 			li.emit(core.Reply{To: l.request, Epoch: li.Epoch(), Body: l.page})
 		}
 	}
@@ -155,6 +161,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 	}
 	reply := &wire.ListReply{}
 	page := &listed{reply: reply}
+	filter := snapFilter{snap: l.Snap}
 	for {
 		items, more, err := r.List(from, to, store.MaxPage)
 		if err != nil {
@@ -166,11 +173,13 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			if it.Damaged {
 				page.damaged = append(page.damaged, it.Key)
 			}
+			if from = it.Key.Next(); !filter.selects(&it) {
+				continue
+			}
 			if len(reply.Objects) == limit {
-				reply.More, reply.Next = true, cursorAt(it.Key)
+				reply.More, reply.Next = true, cursorAt(it.Key.Head())
 				return page
 			}
-			from = it.Key.Next()
 			k := it.Key
 			if it.Damaged && isMisnamed(k, pool) {
 				if pool.Size > 1 {
@@ -186,7 +195,7 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 				}
 				reply.Objects = append(reply.Objects, wire.Listed{
 					Namespace: k.Namespace, Name: k.Name, Size: it.Info.Size, OmapBytes: omap,
-					Version: wire.PGVersion(it.Info.Version), Modified: it.Info.Modified, Corrupt: it.Damaged && l.Corrupt,
+					Version: shownVersion(&it), Modified: it.Info.Modified, Corrupt: it.Damaged && l.Corrupt,
 				})
 			}
 		}

@@ -101,19 +101,19 @@ func missingRow(m wire.PGMissing) store.Row {
 func (h *host) keyOf(o wire.PGObject) store.Key { return keyIn(h.cfg.PG.Pool, o) }
 
 func keyIn(pool osdmap.PoolID, o wire.PGObject) store.Key {
-	return store.Key{Pool: pool, Hash: o.Hash, Namespace: o.Namespace, Name: o.Name}
+	return store.Key{Pool: pool, Hash: o.Hash, Namespace: o.Namespace, Name: o.Name, Clone: store.Version(o.Clone)}
 }
 
 func objectOf(k store.Key) wire.PGObject {
-	return wire.PGObject{Hash: k.Hash, Namespace: k.Namespace, Name: k.Name}
+	return wire.PGObject{Hash: k.Hash, Namespace: k.Namespace, Name: k.Name, Clone: wire.PGVersion(k.Clone)}
 }
 
 func keyAt(pool osdmap.PoolID, c wire.Cursor) store.Key {
-	return store.Key{Pool: pool, Hash: c.Hash, Namespace: c.Namespace, Name: c.Name}
+	return store.Key{Pool: pool, Hash: c.Hash, Namespace: c.Namespace, Name: c.Name, Clone: store.Version(c.Clone)}
 }
 
 func cursorAt(k store.Key) wire.Cursor {
-	return wire.Cursor{Hash: k.Hash, Namespace: k.Namespace, Name: k.Name}
+	return wire.Cursor{Hash: k.Hash, Namespace: k.Namespace, Name: k.Name, Clone: wire.PGVersion(k.Clone)}
 }
 
 // isBeyondCursor reports whether a replica's backfill has yet to reach an object. If so, the replica may have log

@@ -71,6 +71,7 @@ type healing interface {
 	locker
 	demand(store.Key)                   // prioritizes the recovery of an object that a client is waiting for
 	repairOwn(store.Key) bool           // starts repairing a locally corrupt object; reports whether it could
+	discardLost(store.Key)              // deletes an unfound object
 	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
 	isRepairingAny() bool               // at least one object is under repair
 	isUnfound(store.Key) bool           // no reachable replica has the object

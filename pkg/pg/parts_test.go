@@ -18,7 +18,7 @@ var parts = [][]string{
 	{"lease", "leaseRound"},
 	{"leaseBounds", "bound"},
 	{"history"},
-	{"queue", "object", "operation", "writer", "write", "lister", "listing", "encoding"},
+	{"queue", "object", "operation", "writer", "write", "lister", "listing", "trimmer", "encoding"},
 	{"recovery", "transfer", "backfill", "batch"},
 	{"pace"},
 	{"watchers", "watched", "watch", "notify"},
@@ -34,7 +34,7 @@ var parts = [][]string{
 }
 
 // innerParts lists the fields that are themselves parts. The primary passes events to them.
-var innerParts = []string{"queue.writer", "recovery.backfill"}
+var innerParts = []string{"queue.writer", "queue.trimmer", "recovery.backfill"}
 
 // TestPartsKeepTheirState checks that no code outside a part reads or changes its fields, and that no part holds a
 // reference to the PG or a role.

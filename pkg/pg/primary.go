@@ -120,6 +120,7 @@ func (p *primary) tick() {
 	p.recovery.tick()
 	p.readStats()
 	p.queue.runAll()
+	p.queue.trimmer.tick()
 	p.scrub.tick()
 	p.watchers.tick()
 }
@@ -135,6 +136,9 @@ func (p *primary) due() time.Duration {
 // isIdle reports whether the primary has nothing to do but renew its lease: no operation is waiting, no message needs
 // resending, nothing is missing, all members have the latest history, and no older lease is still valid.
 func (p *primary) isIdle() bool {
+	if !p.queue.trimmer.isIdle() {
+		return false
+	}
 	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() || !p.gather.isIdle() {
 		return false
 	}

@@ -23,8 +23,9 @@ type queue struct {
 	observer writeObserver
 	gather   shardReads
 
-	writer writer
-	lister lister
+	writer  writer
+	lister  lister
+	trimmer trimmer
 
 	ops        []*operation              // all unanswered operations, in arrival order
 	byAsker    map[wire.Asker]*operation // the writes in ops, by client and request id
@@ -40,6 +41,7 @@ func (qu *queue) init(g *group, peering progress, lease readLease, recovery heal
 		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery, gather: gather,
 		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, pg: pg},
 		lister:  lister{host: g.host, own: g.own, group: g, queue: qu},
+		trimmer: trimmer{host: g.host, own: g.own, group: g, queue: qu},
 		byAsker: map[wire.Asker]*operation{}, objects: map[store.Key]*object{},
 	}
 }
@@ -54,6 +56,7 @@ type object struct {
 	known   bool         // proj holds the object's current projected state
 	loading bool         // the object's state is being read from the store into proj
 	proj    projected    // projected state once all in-flight writes are applied
+	clone   *cloneState  // set only while loadClone retries the queue
 }
 
 // operation is a client read or write.
@@ -76,6 +79,8 @@ type operation struct {
 	then     func(any, *wire.Error) // receives the result of an internal read, which has no requests
 	sections []*io.SectionReader    // the rest of the reply's bulk data; see core.Reply
 	encoding *encoding              // nil unless this is a write to an erasure-coded pool
+
+	clonedRows uint64 // omap entries that the clone must have if the last slice made progress; see preserve
 }
 
 // handleWrite adds a client write to its object's queue.
@@ -186,6 +191,9 @@ func (qu *queue) start(o *object, op *operation) bool {
 	case qu.recovery.isRepairing(o.key), qu.recovery.isUnfound(o.key):
 		return false
 	}
+	if op.read != nil && op.read.Snap != 0 {
+		return qu.startSnapRead(o, op)
+	}
 	if op.read != nil {
 		return qu.startRead(o, op)
 	}
@@ -258,6 +266,7 @@ func (qu *queue) load(o *object) {
 // endOp completes an operation by replying to all of its requests.
 func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 	op.done = true
+	qu.stampSnap(body)
 	if qu.byAsker[op.asker] == op {
 		delete(qu.byAsker, op.asker)
 	}
@@ -291,7 +300,7 @@ func (qu *queue) runAll() {
 
 // runKey starts the operations on one object that are ready.
 func (qu *queue) runKey(k store.Key) {
-	if o := qu.objects[k]; o != nil {
+	if o := qu.objects[k.Head()]; o != nil {
 		qu.run(o)
 	}
 }
@@ -316,6 +325,7 @@ func (qu *queue) afterEvent() {
 		qu.runAll()
 	}
 	qu.wasServing, qu.hadLease = served, leased
+	qu.trimmer.afterEvent()
 }
 
 // isWritingTo reports whether a write to the range is in flight, meaning that not all members have stored it.

@@ -30,6 +30,7 @@ import (
 //	map split            splits the PG; the script follows the half that keeps its id
 //	map quota            marks the pool as having reached its quota
 //	map remove           removes the pool
+//	map snap             creates a snapshot, whose id is the new epoch; "map rmsnap s5" removes the one with id 5
 //	map nothing          makes an epoch without changes; "map flag norecover" and "map unflag norecover" change flags
 //	auto upthru off      the monitor does not record up_thru by itself; also "auto temp off", and "on" for both
 //	maps hold 0          osd.0 gets no maps until "maps go 0"
@@ -86,9 +87,11 @@ import (
 //	truncate c1 OBJ SIZE; zero c1 OBJ OFFSET LENGTH; readat c1 OBJ OFFSET LENGTH
 //	bigkeys c1 OBJ N     sets N omap entries of 64 KiB each
 //	read c1 OBJ [to=0] [epoch=E]
+//	                     with snap=ID, a read or a listing uses that snapshot
 //	watch c1 OBJ [seen=E'S] [ack=GID.ID] [reply=TEXT]  starts a watch, or with seen renews it; gids count from 100
 //	unwatch c1 OBJ; notify c1 OBJ TEXT; watchers c1 OBJ
 //	stat c1 OBJ; list c1; xattr c1 OBJ; omap c1 OBJ KEY VALUE; omapget c1 OBJ
+//	get c1 OBJ KEY       reads an omap key
 //
 // Time, and checks:
 //

@@ -191,6 +191,7 @@ func (s *scrubber) keepDeepFindings() {
 // one converts the inconsistency to a status.InconsistentOne, the form in which it is reported to operators.
 func (inc *Inconsistency) one() status.InconsistentOne {
 	one := status.InconsistentOne{Namespace: inc.key.Namespace, Name: inc.key.Name, Version: inc.Version, Copies: []status.CopyState{}, Fixable: inc.Why == ""}
+	one.Clone = cloneText(inc.key)
 	for _, id := range inc.Right {
 		one.Copies = append(one.Copies, status.CopyState{OSD: id, Errors: []string{}})
 	}

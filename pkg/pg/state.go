@@ -36,12 +36,14 @@ const (
 	sDeep
 	sRepair
 	sInconsistent
+	sSnapTrim
 )
 
 var stateNames = [...]string{
 	"active", "peered", "peering", "activating", "down", "incomplete", "replica", "stray", "removing", "unknown",
 	"clean", "wait", "laggy", "recovering", "recovery_wait", "recovery_toofull", "undersized", "degraded", "remapped",
 	"backfilling", "backfill_wait", "backfill_toofull", "recovery_unfound", "scrubbing", "deep", "repair", "inconsistent",
+	"snaptrim",
 }
 
 // String joins the states' names as Ceph does: active+clean.
@@ -91,7 +93,7 @@ func (p *primary) states() states {
 	if p.own.info.Inconsistent > 0 || p.group.mayHaveLostObjects() && scrub == 0 {
 		s |= sInconsistent
 	}
-	return s | scrub
+	return s | scrub | p.queue.trimmer.states()
 }
 
 // activeStates returns the states that only an active or peered PG can have.

@@ -20,6 +20,7 @@ func (pg *PG) Stat() wire.PGStat {
 		ReadOps: pg.counts.readOps, ReadBytes: pg.counts.readBytes, WriteOps: pg.counts.writeOps, WriteBytes: pg.counts.writeBytes,
 		Recovered: pg.counts.recovered, Scrubbed: pg.own.info.Scrubbed, DeepScrub: pg.own.info.DeepScrubbed,
 	}
+	s.Clones, s.CloneBytes = pg.own.stats.Clones, pg.own.stats.CloneBytes
 	if pg.pri == nil {
 		return s
 	}

@@ -43,7 +43,7 @@ func (h *host) noteOmapChanges(t *store.Txn) {
 	u := h.trackedOmaps()
 	for i := range t.Ops {
 		switch op := &t.Ops[i]; op.Kind {
-		case store.OpSetOmap, store.OpDeleteOmap:
+		case store.OpSetOmap, store.OpDeleteOmap, store.OpClone, store.OpCloneOmap:
 			u.changed[op.Key] = h.txns
 		case store.OpRemove:
 			if !u.scanned || u.sizes[op.Key] > 0 || u.changed[op.Key] > 0 {

@@ -94,20 +94,21 @@ type unstoredWrites struct {
 // applyIfPriorMatches applies a write if this replica has the object at the write's prior version (7.8). It checks the
 // version by reading the store, because bit rot and lost writes cannot be detected from in-memory state.
 func (sw *subWriter) applyIfPriorMatches(r *core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
-	k, _ := sw.own.keyFor(&w.Target)
+	k := sw.own.keyOfWrite(w)
 	last, unstored := sw.unstored[k]
+	unstored = unstored && !copiesHead(w) // a clone also depends on its head, so the store has to be read
 	switch {
 	case w.EntryOnly:
 		sw.applySubWrite(r, reply, w, logOnly)
 	case deletes(w.Steps) || len(w.Steps) == 0 || unstored && last.version == w.Prior:
 		sw.applySubWrite(r, reply, w, fullWrite)
-	case sw.own.missing.has(k):
+	case sw.own.missing.has(k), sw.own.missing.has(k.Head()):
 		sw.applySubWrite(r, reply, w, logAndMissing)
 	default:
 		sw.checkingPrior = true
 		sw.traced[r.Request].waited(sw.now)
 		sw.measure(sw.traced[r.Request])
-		sw.readPrior(k, w.Prior, func(how extent, newer wire.PGVersion) {
+		sw.readPriors(k, w, func(how extent, newer wire.PGVersion) {
 			sw.checkingPrior = false
 			sw.hasRead(sw.traced[r.Request])
 			if newer.IsZero() || !w.MayRefuse {
@@ -174,7 +175,7 @@ func (s storedVersion) is(v wire.PGVersion) bool { return s.err == nil && s.PGVe
 
 // applySubWrite applies a write and acknowledges it once it is durable.
 func (sw *subWriter) applySubWrite(r *core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
-	k, _ := sw.own.keyFor(&w.Target)
+	k := sw.own.keyOfWrite(w)
 	sw.scrub.noteWrite(k)
 	if how == fullWrite {
 		if sw.unstored == nil {
@@ -208,7 +209,7 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
 	// Tell the primary whether this replica is missing the object. This is unnecessary for a write without steps (see
 	// revertLost), because the primary already knows that all other replicas are missing that object.
-	if k, _ := sw.own.keyFor(&w.Target); len(w.Steps) > 0 {
+	if k := sw.own.keyOfWrite(w); len(w.Steps) > 0 {
 		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0
 	}

@@ -60,7 +60,7 @@ func (rec *recovery) listUnfound(to core.Request) {
 	u := status.Unfound{PG: rec.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(rec.iv.Acting)), ToAsk: notNil(rec.mayHaveUnfound())}
 	for _, k := range sortedKeys(rec.unfound) {
 		m := rec.own.missing.need[k]
-		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: rec.unfound[k].need.String()}
+		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Clone: cloneText(k), Need: rec.unfound[k].need.String()}
 		if !m.Have.IsZero() && m.Have != m.Need && !rec.isErasure() {
 			one.Prior = m.Have.String()
 		}
@@ -95,7 +95,8 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 	rec.read(func(r store.Reader) any {
 		var older []store.Key
 		for _, k := range keys {
-			if info, err := r.Stat(k); err == nil && info.Version != (store.Version{}) {
+			// An older version of a clone may be incomplete, so a clone can only be deleted.
+			if info, err := r.Stat(k); err == nil && info.Version != (store.Version{}) && !k.IsClone() {
 				older = append(older, k)
 			}
 		}
@@ -110,8 +111,7 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.Key, do func(store.Key)) {
 	names := []string{}
 	for _, k := range keys {
-		t := wire.Target{Namespace: k.Namespace, Object: k.Name}
-		if same, _ := rec.own.keyFor(&t); !rec.isUnfound(k) || same != k {
+		if !rec.isUnfound(k) || rec.own.keyOfWrite(rec.lostWrite(k)) != k {
 			// Skip an object that is no longer unfound. Also skip one that is placed by a locator key, because the log
 			// does not record that key, so no write can address the object.
 			continue
@@ -168,6 +168,12 @@ func (rec *recovery) deleteLost(k store.Key) {
 	rec.writes.orderWithoutClient(k, sub)
 }
 
+// discardLost deletes an unfound object without an operator's command.
+func (rec *recovery) discardLost(k store.Key) {
+	rec.deleteLost(k)
+	delete(rec.unfound, k)
+}
+
 // revertLost abandons the newest version of an unfound object. It issues a write without steps, which assigns a new
 // version number to the older copy of the object that this OSD still has. The other replicas are then missing the new
 // version, so recovery pushes it to them.
@@ -184,9 +190,7 @@ func (rec *recovery) revertLost(k store.Key) {
 
 // lostWrite builds a write with no steps for a missing object.
 func (rec *recovery) lostWrite(k store.Key) *wire.SubWrite {
-	return &wire.SubWrite{
-		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: rec.unfound[k].need,
-	}
+	return subWriteTo(k, rec.unfound[k].need)
 }
 
 // failCommands fails the commands that are waiting for the store.

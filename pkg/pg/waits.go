@@ -105,6 +105,11 @@ func (qu *queue) operationWaitsFor(o *operation) Waits {
 	case obj != nil && obj.readers > 0 && o.write != nil:
 		return Waits{Text: "for its own disk to read the object"}
 	}
+	if obj != nil {
+		if w, waits := qu.cloneWaitsFor(obj, o); waits {
+			return w
+		}
+	}
 	return qu.writer.startWaitsFor(k)
 }
 

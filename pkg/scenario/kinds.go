@@ -80,6 +80,7 @@ var Kinds = []Kind{
 	{Name: "rotate", Label: "crash-successors", Where: onlySim, Doc: "a primary is partitioned; its successors activate and crash, leaving a new OSD as primary"},
 	{Name: "scrub", Where: everywhere, Doc: "operators scrub and repair placement groups"},
 	{Name: "shrink", Label: "mtu-mismatch", Where: notInContainers, Doc: "the links of an OSD or monitor drop large packets but pass small ones"},
+	{Name: "snap", Where: onlySim, OnlyOnRequest: true, Doc: "snapshots of the first pool are created, read, listed and removed; never picked by a seed"},
 	{Name: "stop", Where: everywhere, Doc: "an OSD shuts down gracefully (SIGTERM) and restarts"},
 	{Name: "straggle", Label: "delay-primary", Where: onlySim, Doc: "a primary's messages to its peers are delayed while it is marked down"},
 	{Name: "swizzle", Label: "rolling-partition", Where: onlySim, Doc: "several OSDs are partitioned one by one and reconnected in a different order"},

@@ -96,6 +96,9 @@ func notOlder(has, wanted store.Version) bool    { return has.Compare(wanted) >=
 // each of them may have been overwritten by an unacknowledged write that was later rolled back.
 func (c *Cluster) judgeDamagedCopies() {
 	for _, r := range c.damaged {
+		if r.key.IsClone() {
+			continue
+		}
 		v, exists := c.mustSurvive(r.key.Name)
 		if exists && !c.existsElsewhere(slices.Index(c.osds, r.n), r.key, v, notOlder) {
 			c.exceedBudget(fmt.Sprintf("only %s has %s at %v, but that replica is corrupt", r.n.name, r.key.Name, v))
@@ -115,7 +118,8 @@ func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool
 	for other, o := range c.osds {
 		for _, pg := range c.allPGs() {
 			for _, m := range missingObjects(o, pg) {
-				key := store.Key{Pool: pg.Pool, Hash: m.Object.Hash, Namespace: m.Object.Namespace, Name: m.Object.Name}
+				key := store.Key{Pool: pg.Pool, Hash: m.Object.Hash, Namespace: m.Object.Namespace, Name: m.Object.Name,
+					Clone: store.Version(m.Object.Clone)}
 				if other == id || m.Delete || without(key.Name) || c.removedSince(key.Name, m.Need) {
 					continue
 				}

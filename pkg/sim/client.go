@@ -33,6 +33,7 @@ type client struct {
 	process         int                 // incarnation number, incremented by each crash
 	tenant          *tenant             // nil if the client's caps allow everything
 	onStart         func()              // starts the client's other work in each incarnation; may be nil
+	seenEpoch       osdmap.Epoch        // newest epoch of a version that this incarnation has seen, in runs with snapshots
 }
 
 // request is an in-flight operation or command.
@@ -40,6 +41,7 @@ type request struct {
 	op   history.Operation
 	done func(objecter.Done)
 	lane bool
+	cut  osdmap.Epoch // see cutBefore
 }
 
 // addClient adds a client that runs a real objecter. If hints is set, the client subscribes to notifications of new
@@ -122,7 +124,7 @@ func (cl *client) scheduleNext() {
 func (cl *client) crash() {
 	cl.n.Crash(false)
 	cl.process++
-	cl.epoch, cl.idleLanes = 0, 0
+	cl.epoch, cl.seenEpoch, cl.idleLanes = 0, 0, 0
 	for token := uint64(1); token <= cl.next; token++ {
 		if r := cl.open[token]; r != nil && r.done == nil {
 			r.op.Outcome = history.Unknown
@@ -218,7 +220,7 @@ func (cl *client) begin(kind history.Kind, object string, lane bool, timeout tim
 		op.Value = cl.newValue()
 	}
 	cl.next++
-	cl.open[cl.next] = &request{op: op, lane: lane}
+	cl.open[cl.next] = &request{op: op, lane: lane, cut: cl.cutBefore()}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, kind.String()).str("object", object).str("value", op.Value).end(nil)
 	cl.n.Put(cl.eventFor(&op, core.Token{N: cl.next}, timeout))
 }
@@ -296,6 +298,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	}
 	cl.c.judgeSinglePrimary(op.Object)
 	cl.c.noteSeen(&op, &d)
+	cl.judgeCut(r, &op, &d)
 	if op.Outcome == history.Done && op.Kind != history.Remove {
 		cl.lastSeen[op.Object] = op.Value
 	}

@@ -53,7 +53,8 @@ type Cluster struct {
 	clients        []*client
 	operator       *client
 	writes         writeLog
-	lister         *lister // client that lists the pools; nil until some pool's pg_num is raised
+	lister         *lister    // client that lists the pools; nil until some pool's pg_num is raised
+	snaps          *snapshots // nil unless the run has the fault "snap"
 	tenants        []*tenant
 	capsDelay      time.Duration // how long OSDs may keep honoring old caps after a change
 	rand           *core.Rand
@@ -202,7 +203,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 		c.pools = append(c.pools, createdPool{Pool: p})
 	}
 	c.fsid = drawUUID(c.rand)
-	c.useOmap = cfg.hasFault("omap") || c.hasErasurePool()
+	c.useOmap = cfg.hasFault("omap") || cfg.hasFault("snap") && cfg.Seed%2 == 0 || c.hasErasurePool()
 	c.coded = coded{make(map[string][]byte), make(map[string]ackedWrite), make(map[checkedShard]bool)}
 	c.log = c.w.NewLog(mon.Machine(), cfg.Log)
 	for i := range cfg.Mons {

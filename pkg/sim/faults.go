@@ -93,6 +93,7 @@ var strikeFuncs = map[string]func(*striker){
 	"rotate":   (*striker).crashSuccessors,
 	"scrub":    (*striker).scrub,
 	"shrink":   (*striker).mtuMismatch,
+	"snap":     (*striker).snap,
 	"stop":     (*striker).stop,
 	"straggle": (*striker).delayPrimary,
 	"swizzle":  (*striker).rollingPartition,

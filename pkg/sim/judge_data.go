@@ -165,6 +165,9 @@ func (c *Cluster) forgetRepaired() {
 
 // isDamaged reports whether the object still exists and is corrupt, or may become so when a write is undone.
 func (d damagedObject) isDamaged() bool {
+	if d.hasCorruptClone() {
+		return true
+	}
 	v, err := d.n.Store().Verify(d.key)
 	versions := len(d.n.Store().Versions(d.key))
 	if errors.Is(err, store.ErrNotFound) {

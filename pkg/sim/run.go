@@ -27,6 +27,8 @@ type Options struct {
 	// Erasure makes the first pool an erasure pool, with one of these codes chosen by the seed. It cannot be combined
 	// with Scenario.
 	Erasure []scenario.Code
+	// Snapshots adds the fault "snap" to the other faults.
+	Snapshots bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
 	Luck    uint64
@@ -50,16 +52,24 @@ type Options struct {
 
 // settings resolves the options into the run's settings.
 func (o *Options) settings() settings {
+	draw := drawSettings
 	if o.Scenario != nil {
-		return scenarioSettings(*o)
+		draw = scenarioSettings
 	}
-	return drawSettings(*o)
+	s := draw(*o)
+	if o.Snapshots {
+		s.drawSnapshots(o.Seed)
+	}
+	return s
 }
 
 // Validate reports every problem with the options.
 func (o *Options) Validate() error {
 	if o.Scenario != nil && len(o.Erasure) > 0 {
 		return errors.New("erasure codes cannot be combined with a scenario; set cluster.k in the scenario instead")
+	}
+	if o.Snapshots && len(o.Erasure) > 0 {
+		return errors.New("erasure pools have no snapshots")
 	}
 	for _, code := range o.Erasure { // check them all, because other seeds choose other codes
 		if o.OSDs != 0 && o.OSDs < code.K+code.M {
@@ -156,6 +166,7 @@ func (r *Running) begin() *striker {
 		cl.start()
 	}
 	c.startTenants()
+	c.startSnapshots()
 	st := c.startStrikes()
 	c.strikeRun = st.strikeRun
 	c.startStory()
@@ -218,12 +229,14 @@ func (c *Cluster) endAndJudge(st *striker) {
 	// Read back the last writes before anything overwrites them.
 	c.readBack("reader", 20*time.Second)
 	c.repairAll()
+	c.settleSnapshots()
 	if !c.runUntil(10*time.Second, c.allClean) {
 		return
 	}
 	c.compareCopies()
 	c.judgeTenants()
 	c.judgeAnswerTimes()
+	c.endSnapshots()
 	c.readBack("reader2", 20*time.Second)
 	if c.runUntil(10*time.Second, c.allClean) {
 		c.compareCopies()

@@ -116,7 +116,7 @@ func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2
 // seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer
 // kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
-	return slices.Contains([]string{"balance", "resize", "torn"}, k.Name)
+	return slices.Contains([]string{"balance", "resize", "snap", "torn"}, k.Name)
 })
 
 // drawFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are

@@ -53,6 +53,8 @@ type PG struct {
 	ReadBytes  uint64 `json:"read_bytes,omitempty"`
 	WriteOps   uint64 `json:"write_ops,omitempty"`
 	WriteBytes uint64 `json:"write_bytes,omitempty"`
+
+	Clones uint64 `json:"clones,omitempty"` // how many of Objects only snapshots keep
 }
 
 // PGMap shows the PG and OSDs that an object maps to.
@@ -109,6 +111,8 @@ type UnfoundOne struct {
 	Name      string `json:"name"`
 	Need      string `json:"need"`           // the version that is missing
 	Prior     string `json:"have,omitempty"` // the version that a revert would restore
+
+	Clone string `json:"clone,omitempty"` // for a snapshot's clone, the version of the object that it preserves
 }
 
 // Inconsistent lists objects whose replicas differ.
@@ -125,6 +129,8 @@ type InconsistentOne struct {
 	Version   string      `json:"version"` // the authoritative version
 	Copies    []CopyState `json:"copies"`
 	Fixable   bool        `json:"repairable"` // at least one replica is intact
+
+	Clone string `json:"clone,omitempty"` // for a snapshot's clone, the version of the object that it preserves
 }
 
 // CopyState is the result of a scrub for one replica.

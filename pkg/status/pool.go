@@ -33,6 +33,11 @@ type PoolUse struct {
 
 	OmapBytes uint64 `json:"omap_bytes,omitempty"` // the part of StoredBytes that is omap keys and values
 	K         uint32 `json:"k,omitempty"`          // number of data shards; 0 in a replicated pool
+
+	Snapshots int    `json:"snapshots,omitempty"` // number of snapshots
+	Clones    uint64 `json:"clones,omitempty"`    // the part of Objects that only snapshots keep
+	// SnapBytes is the part of StoredBytes that is the data of clones. It includes blocks that they share with objects.
+	SnapBytes uint64 `json:"snapshot_bytes,omitempty"`
 }
 
 // PoolsIO is the client I/O of each pool.

@@ -107,16 +107,18 @@ type List struct {
 	From      Cursor `cbor:"4,keyasint,omitzero"`  // where to start
 	Max       uint32 `cbor:"5,keyasint,omitzero"`  // 0: as many as fit
 	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
-	Timeout Millis `cbor:"6,keyasint,omitzero"`
-	Corrupt bool   `cbor:"7,keyasint,omitzero"` // the client understands the Corrupt field of listed objects
-	Omap    bool   `cbor:"8,keyasint,omitzero"` // report the size of each omap
+	Timeout Millis       `cbor:"6,keyasint,omitzero"`
+	Corrupt bool         `cbor:"7,keyasint,omitzero"` // the client understands the Corrupt field of listed objects
+	Omap    bool         `cbor:"8,keyasint,omitzero"` // report the size of each omap
+	Snap    osdmap.Epoch `cbor:"9,keyasint,omitzero"` // id of the snapshot to list; 0: the current objects
 }
 
 // Cursor is a position in the order of a PG's objects.
 type Cursor struct {
-	Hash      uint32 `cbor:"1,keyasint,omitzero"`
-	Namespace string `cbor:"2,keyasint,omitempty"`
-	Name      string `cbor:"3,keyasint,omitempty"` // empty: before all objects with this hash
+	Hash      uint32    `cbor:"1,keyasint,omitzero"`
+	Namespace string    `cbor:"2,keyasint,omitempty"`
+	Name      string    `cbor:"3,keyasint,omitempty"` // empty: before all objects with this hash
+	Clone     PGVersion `cbor:"4,keyasint,omitzero"`  // position among the clones of the object; zero: the object itself
 }
 
 // ListReply is the reply to a List. On a PG's last page, More is false and Next is the start of the next PG in hash
@@ -125,6 +127,8 @@ type ListReply struct {
 	Objects []Listed `cbor:"1,keyasint,omitempty"`
 	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue; if More is false, the start of the next PG
 	More    bool     `cbor:"3,keyasint,omitzero"` // more objects of this PG follow
+	// Id of the cluster's newest snapshot; 0: none. The client's later writes must carry at least this epoch.
+	Snap osdmap.Epoch `cbor:"4,keyasint,omitzero"`
 }
 
 // Listed is an object in a listing.

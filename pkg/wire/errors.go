@@ -54,6 +54,7 @@ const (
 	Excluded     Code = 34 // the sender is a monitor that was dropped during disaster recovery
 	NoAccess     Code = 35 // the sender's key or caps do not permit the request
 	LogInAgain   Code = 36 // the sender's ticket has expired or its caps have changed: get a new ticket and retry
+	NoSnapshot   Code = 37 // the snapshot was removed, or never existed
 )
 
 // Outcome indicates whether a failed request may have taken effect, and thus whether a client can retry it.
@@ -118,6 +119,7 @@ var codes = []struct {
 	Excluded:       {"excluded", Definite},
 	NoAccess:       {"no access", Definite},
 	LogInAgain:     {"log in again", Retry},
+	NoSnapshot:     {"no such snapshot", Definite},
 }
 
 // Known reports whether this package defines the code.
@@ -134,7 +136,7 @@ func (c Code) Error() string {
 // Is lets errors.Is match a code against the equivalent io/fs error, such as fs.ErrNotExist.
 func (c Code) Is(target error) bool {
 	switch c {
-	case NotFound, NoPool:
+	case NotFound, NoPool, NoSnapshot:
 		return target == fs.ErrNotExist
 	case Exists:
 		return target == fs.ErrExist

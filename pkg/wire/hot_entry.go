@@ -87,6 +87,7 @@ func (m *mapAppender) object(k byte, o *PGObject) {
 	one.uint(1, uint64(o.Hash))
 	one.unlessEmpty(2, o.Namespace)
 	one.text(3, o.Name)
+	one.versionUnlessZero(4, o.Clone)
 	m.b = one.b
 }
 
@@ -99,6 +100,8 @@ func (s *scanner) object() (o PGObject) {
 			o.Namespace = s.string()
 		case 3:
 			o.Name = s.string()
+		case 4:
+			o.Clone = s.version()
 		default:
 			s.decline()
 		}

@@ -12,7 +12,8 @@ type Read struct {
 	Timeout Millis `cbor:"5,keyasint,omitzero"`  // client's remaining timeout, in milliseconds; 0: the daemon's default
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // reads and conditions
 	// The client can verify the whole object against its zeph.xxh64 attribute, and accepts an unverified reply.
-	Verifies bool `cbor:"7,keyasint,omitzero"`
+	Verifies bool         `cbor:"7,keyasint,omitzero"`
+	Snap     osdmap.Epoch `cbor:"8,keyasint,omitzero"` // id of the snapshot to read from; 0: the current object
 }
 
 // ReadReply is the reply to a Read. Its bulk data holds the results of the steps, in order.
@@ -24,6 +25,8 @@ type ReadReply struct {
 	Times    *Times           `cbor:"5,keyasint,omitempty"` // latency breakdown, if the request was traced
 	// The OSD has not verified the last step's data. If the checksum differs, read again without the verifies flag.
 	Unverified bool `cbor:"6,keyasint,omitzero"`
+	// Id of the cluster's newest snapshot; 0: none. The client's later writes must carry at least this epoch.
+	Snap osdmap.Epoch `cbor:"7,keyasint,omitzero"`
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -33,6 +36,7 @@ func (r *Read) AppendCBOR(b []byte) []byte {
 	m.unlessZero(5, uint64(r.Timeout))
 	m.steps(6, r.Steps)
 	m.ifTrue(7, r.Verifies)
+	m.unlessZero(8, uint64(r.Snap))
 	return m.b
 }
 
@@ -52,6 +56,8 @@ func (r *Read) scan(b []byte) bool {
 			r.Steps = s.steps(r.Steps)
 		case 7:
 			r.Verifies = s.bool()
+		case 8:
+			r.Snap = scanUint[osdmap.Epoch](&s)
 		default:
 			s.decline()
 		}
@@ -68,6 +74,7 @@ func (r *ReadReply) AppendCBOR(b []byte) []byte {
 	m.results(4, r.Results)
 	m.times(5, r.Times)
 	m.ifTrue(6, r.Unverified)
+	m.unlessZero(7, uint64(r.Snap))
 	return m.b
 }
 
@@ -91,6 +98,8 @@ func (r *ReadReply) scan(b []byte) bool {
 			r.Times = s.times()
 		case 6:
 			r.Unverified = s.bool()
+		case 7:
+			r.Snap = scanUint[osdmap.Epoch](&s)
 		default:
 			s.decline()
 		}

@@ -30,6 +30,9 @@ type SubWrite struct {
 	MayRefuse bool      `cbor:"18,keyasint,omitzero"` // the primary understands AckRefused
 	// In an erasure-coded pool, the writes up to this version can no longer be undone.
 	Settled PGVersion `cbor:"19,keyasint,omitzero"`
+	// If set, the write changes the clone that preserves this version of the object.
+	Clone PGVersion `cbor:"20,keyasint,omitzero"`
+	Hash  uint32    `cbor:"21,keyasint,omitzero"` // with Clone: the object's hash, which replaces the locator key
 }
 
 // SubWriteReply acknowledges a SubWrite, or reports that earlier writes are missing.
@@ -94,6 +97,8 @@ func (w *SubWrite) AppendCBOR(b []byte) []byte {
 	m.versionUnlessZero(17, w.Complete)
 	m.ifTrue(18, w.MayRefuse)
 	m.versionUnlessZero(19, w.Settled)
+	m.versionUnlessZero(20, w.Clone)
+	m.unlessZero(21, uint64(w.Hash))
 	return m.b
 }
 
@@ -143,6 +148,10 @@ func (w *SubWrite) scanField(s *scanner, key uint64) {
 		w.MayRefuse = s.bool()
 	case 19:
 		w.Settled = s.version()
+	case 20:
+		w.Clone = s.version()
+	case 21:
+		w.Hash = scanUint[uint32](s)
 	default:
 		s.decline()
 	}

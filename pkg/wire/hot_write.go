@@ -31,6 +31,8 @@ type WriteReply struct {
 	// The object's new modification time, in milliseconds since 1970. It may be absent from the reply to a resend, and
 	// releases 0.1 and 0.2 never send it.
 	Modified osdmap.UnixMilli `cbor:"4,keyasint,omitzero"`
+	// Id of the cluster's newest snapshot; 0: none. The client's later writes must carry at least this epoch.
+	Snap osdmap.Epoch `cbor:"5,keyasint,omitzero"`
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -76,6 +78,7 @@ func (w *WriteReply) AppendCBOR(b []byte) []byte {
 	m.results(2, w.Results)
 	m.times(3, w.Times)
 	m.intUnlessZero(4, int64(w.Modified))
+	m.unlessZero(5, uint64(w.Snap))
 	return m.b
 }
 
@@ -95,6 +98,8 @@ func (w *WriteReply) scan(b []byte) bool {
 			w.Times = s.times()
 		case 4:
 			w.Modified = osdmap.UnixMilli(s.int())
+		case 5:
+			w.Snap = scanUint[osdmap.Epoch](&s)
 		default:
 			s.decline()
 		}

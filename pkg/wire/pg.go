@@ -96,9 +96,10 @@ type PGBound struct {
 
 // PGObject identifies an object of a PG.
 type PGObject struct {
-	Hash      uint32 `cbor:"1,keyasint"`
-	Namespace string `cbor:"2,keyasint,omitempty"`
-	Name      string `cbor:"3,keyasint"`
+	Hash      uint32    `cbor:"1,keyasint"`
+	Namespace string    `cbor:"2,keyasint,omitempty"`
+	Name      string    `cbor:"3,keyasint"`
+	Clone     PGVersion `cbor:"4,keyasint,omitzero"` // the version that a clone preserves; zero: the object itself
 }
 
 // PGEntry is one entry of a PG's log.

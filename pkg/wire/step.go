@@ -48,6 +48,9 @@ const (
 	StepHadData         StepOp = 28 // fails unless the zero-padded data had these bytes at the offset before the request
 
 	StepXor StepOp = 29 // XORs bytes into a parity shard at the offset; only a primary may send it, in a sub-write
+
+	StepClone     StepOp = 30 // replaces a clone with its object, up to the first omap slice; only in a sub-write
+	StepCloneOmap StepOp = 31 // copies the next omap slice from an object to its clone; only in a sub-write
 )
 
 // Uses is a set of flags that specifies which requests may contain a step and which fields the step uses.
@@ -101,6 +104,9 @@ var stepOps = []struct {
 	StepHadData:         {"had data", InWrite | UsesOffset | UsesLength | SendsBulk},
 
 	StepXor: {"xor", UsesOffset | UsesLength | SendsBulk},
+
+	StepClone:     {"clone", 0},
+	StepCloneOmap: {"clone omap", 0},
 }
 
 // Known reports whether this package defines the operation.

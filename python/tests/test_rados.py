@@ -161,8 +161,8 @@ class Rados(unittest.TestCase):
     def test_mistakes(self) -> None:
         with self.assertRaisesRegex(TypeError, "must be bytes, not str"):
             self.ioctx.write_full("a", "text")  # type: ignore[arg-type]
-        with self.assertRaisesRegex(rados.OSError, "no snapshots"):
-            self.ioctx.create_snap("monday")
+        with self.assertRaisesRegex(rados.OSError, "no self-managed snapshots"):
+            self.ioctx.create_self_managed_snap()
         with self.assertRaises(rados.ObjectNotFound):
             self.ioctx.get_xattr("nothing", "lang")
         self.ioctx.write_full("a", b"")

@@ -31,6 +31,7 @@ from zeph._wire import Body, Op, Type, Version
 MARGIN = 0.25
 LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
 MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
+NEWEST_SNAP = {Type.WRITE: 5, Type.READ: 7, Type.LIST: 4}   # key of the reply's field that names the newest snapshot
 TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR, Op.REMOVE_OMAP_RANGE, Op.HAD_OMAP, Op.HAD_DATA}
 
 
@@ -132,6 +133,10 @@ class Connection:
         """Returns the id of a pool."""
         return self._places.pool_named(name, _deadline(self.mon_timeout)).id
 
+    def pool_name(self, pool: int) -> str:
+        """Returns the current name of a pool."""
+        return self._places.current_name(pool, _deadline(self.mon_timeout))
+
     def command(self, name: str, /, **args: str) -> CommandAnswer:
         """Sends a command to the monitors, such as "osd out" with id="3"."""
         return self.command_to(None, name, args, self.mon_timeout)
@@ -144,10 +149,13 @@ class Connection:
         """Makes later requests use the newest osdmap."""
         self._places.forget_all()
 
-    def read(self, pool: int, namespace: str, name: str, steps: Sequence[Step], *, expect: int = 0) -> Reply:
-        """Executes reads and conditions on an object. expect bounds the bytes read; 0 derives it from the steps."""
+    def read(self, pool: int, namespace: str, name: str, steps: Sequence[Step], *, expect: int = 0, snap: int = 0) -> Reply:
+        """Executes reads and conditions on an object. expect bounds the bytes read; 0 derives it from the steps.
+
+        snap is the id of the snapshot to read from, or 0.
+        """
         length = expect or sum(s.length for s in steps if s.op == Op.READ)
-        body, bulk = self._on_object(Type.READ, pool, namespace, name, steps, length)
+        body, bulk = self._on_object(Type.READ, pool, namespace, name, steps, length, snap)
         parts, at = [], 0
         for result in body.get(4) or []:
             n = result.get(2) or 0
@@ -160,11 +168,15 @@ class Connection:
         body, _ = self._on_object(Type.WRITE, pool, namespace, name, steps, 0)
         return Reply(_version(body.get(1)), 0, None, [])
 
-    def _on_object(self, type: Type, pool: int, namespace: str, name: str, steps: Sequence[Step], expect: int) -> tuple[Body, Any]:
+    def _on_object(self, type: Type, pool: int, namespace: str, name: str, steps: Sequence[Step], expect: int,
+                   snap: int = 0) -> tuple[Body, Any]:
         """Sends steps to the primary of an object's PG. Returns the reply's body and bulk."""
         body: Body = {4: name, 6: [s.body() for s in steps]}
         if namespace:
             body[2] = namespace
+        if snap:
+            body[8] = snap
+            self._places.require(snap)
         answer, _ = self._ask_osd(type, pool, object_hash(namespace, name), body, steps, expect)
         return answer.body, answer.bulk
 
@@ -210,6 +222,8 @@ class Connection:
                 answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, hash, place, request))
                 if answer:
                     self._places.note(answer.header.epoch)
+                    if type in NEWEST_SNAP:     # keeps snapshots consistent (protocol 25.7)
+                        self._places.require(answer.body.get(NEWEST_SNAP[type]) or 0)
                     if has_steps:
                         self._see(place.pg, _version(answer.body.get(1)))
                     _check_results(answer.body.get(2 if request.changes else 4) if steps else None, steps)
@@ -247,7 +261,7 @@ class Connection:
         with self._lock:
             self._newest[pg] = max(version, self._newest.get(pg, version))
 
-    def list(self, pool: int, namespace: str, after: Optional[Position] = None, limit: int = 0) -> Page:
+    def list(self, pool: int, namespace: str, after: Optional[Position] = None, limit: int = 0, snap: int = 0) -> Page:
         """Returns a page of a namespace's objects. after is the previous page's next, or comes from position_after.
 
         limit is the maximum number of objects; 0 means as many as fit in a message. A page may be empty even though
@@ -255,6 +269,9 @@ class Connection:
         """
         hash, name = after or Position()
         body: Body = {2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
+        if snap:
+            body[9] = snap
+            self._places.require(snap)
         if hash or name:
             body[4] = {1: hash, 2: namespace, 3: name}
         reply, place = self._ask_osd(Type.LIST, pool, hash, body)

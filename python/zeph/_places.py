@@ -61,6 +61,7 @@ class Places:
         self._flags: list[str] = []         # cluster flags, such as pausewr
         self._flags_at = -1                 # the newest epoch seen before the monitors sent the flags
         self._epoch = 0                     # the newest epoch reported by an OSD
+        self._least = 0                     # places from older epochs are stale; see require
         self._heard = 0.0                   # when it was seen
 
     def pool_named(self, name: str, deadline: float) -> Pool:
@@ -96,7 +97,7 @@ class Places:
             pg = stable_mod(hash, pg_num)
             with self._lock:
                 place = self._places.get((pool_id, pg))
-            if place is None or place.pg_num != pg_num:
+            if place is None or place.pg_num != pg_num or place.epoch < self._least:
                 place = self._find(pool_id, hash, request.deadline)
             if place:
                 with self._lock:
@@ -153,6 +154,16 @@ class Places:
             return pool_id not in self._learn_pools(time.monotonic() + SILENCE)
         except errors.Error:
             return False
+
+    def require(self, epoch: int) -> None:
+        """Makes later requests carry at least this epoch, so that OSDs execute them with its osdmap or a newer one."""
+        with self._lock:
+            self._least = max(epoch, self._least)
+
+    def current_name(self, pool_id: int, deadline: float) -> str:
+        """Asks the monitors for the name of a pool, which may have been renamed."""
+        self._learn_pools(deadline)
+        return self.pool(pool_id, deadline).name
 
     def note(self, epoch: int) -> None:
         """Records the epoch in an OSD's reply. If it is new, the cluster flags may have changed."""

@@ -9,7 +9,7 @@ from datetime import datetime
 from zeph import _steps as steps
 from zeph._connection import Connection, Reply, Step
 from zeph._wire import Op, Version, loads
-from zeph.errors import Failed, NoPool, NotFound
+from zeph.errors import Denied, Failed, NoPool, NotFound
 
 PIECE = 4 << 20                  # bytes in each chunk ("piece") of a large object
 PIECES = ".zeph.pieces"          # namespace for chunks; a non-default namespace is appended after a slash
@@ -102,20 +102,23 @@ def parse_pairs(encoded: bytes) -> tuple[dict[str, bytes], bool]:
 class Records:
     """The objects that OSDs store, in one namespace of a pool."""
 
-    def __init__(self, connection: Connection, pool: int, namespace: str, timeout: float) -> None:
+    def __init__(self, connection: Connection, pool: int, namespace: str, timeout: float, snap: int = 0) -> None:
         self.connection, self.pool, self.namespace, self.timeout = connection, pool, namespace, timeout
+        self.snap = snap    # id of the snapshot that reads use; 0 for the current objects
 
     def pieces(self) -> Records:
         """Returns the namespace of the chunks."""
         namespace = f"{PIECES}/{self.namespace}" if self.namespace else PIECES
-        return Records(self.connection, self.pool, namespace, self.timeout)
+        return Records(self.connection, self.pool, namespace, self.timeout, self.snap)
 
     def read(self, name: str, *todo: Step) -> Reply:
         """Sends steps that read an object."""
-        return self.connection.read(self.pool, self.namespace, name, todo)
+        return self.connection.read(self.pool, self.namespace, name, todo, snap=self.snap)
 
     def write(self, name: str, *todo: Step) -> Version:
         """Sends steps that change an object. Returns its new version."""
+        if self.snap:
+            raise Denied("a snapshot is read-only")
         return self.connection.write(self.pool, self.namespace, name, todo).version
 
     def look(self, name: str, *more: Step) -> tuple[Record, list[bytes]]:

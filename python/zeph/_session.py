@@ -27,7 +27,7 @@ from zeph._wire import HEADER, LONGEST_FRAME, Body, Bytes, Class, Flag, Header, 
 WINDOW = 64 << 20       # bytes that the daemon may have in flight; more than the longest frame
 ALLOWANCE = 128 + 4096  # bytes that a reply may have in addition to the expected bulk
 SOFTWARE = "zeph-python"
-FEATURES = 1 << 1 | 1 << 2      # pg_split and pg_upmap_primaries: see osdmap.Features
+FEATURES = 1 << 1 | 1 << 2 | 1 << 3     # pg_split, pg_upmap_primaries and snapshots: see osdmap.Features
 SEALED = 1              # feature bit in a welcome: all later messages are sealed
 
 

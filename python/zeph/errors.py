@@ -66,6 +66,10 @@ class NoPool(NotFound):
     """The pool was removed, or never existed."""
 
 
+class NoSnapshot(Failed):
+    """The snapshot was removed, or never existed."""
+
+
 class Exists(Failed, _FileError, FileExistsError):
     """The object or pool exists."""
 
@@ -118,6 +122,7 @@ class Closed(Failed):
 _CLASSES: dict[int, type[Error]] = {
     **dict.fromkeys((1, 2, 3, 4, 5, 6, 8, 9, 11, 13, 18, 33, 34), Failed),
     7: TooLarge, 19: NotFound, 20: Exists, 21: Mismatch, 25: NoPool, 26: Full, 29: Denied, 32: Damaged, 35: NoAccess,
+    37: NoSnapshot,
     **dict.fromkeys((14, 15, 22, 27, 28, 30, 36), TryAgain),
 }
 

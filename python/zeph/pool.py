@@ -8,16 +8,17 @@ from datetime import datetime
 from functools import partial
 from typing import Any, BinaryIO, Generator, Iterator, Literal, Mapping, Sequence, cast, overload
 
-from zeph import _copy, _get, _list, _put, _watch
+from zeph import _copy, _get, _list, _put, _snap, _watch
 from zeph._connection import Connection, Step
 from zeph._put import Conditions, Data, Stored
 from zeph._reader import ObjectReader, open_stream
 from zeph._record import PIECES, Record, Records, parse_pairs
+from zeph._snap import Snap
 from zeph._watch import Watcher, WatchEvent
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
 from zeph._writer import ObjectWriter, TextWriter, Upload
-from zeph.errors import BadName, Error, NoPool, NotFound
+from zeph.errors import BadName, Error, NoPool, NoSnapshot, NotFound
 
 _MAX_NAME = 1024 - 42       # bytes; the names of chunks are 42 bytes longer
 _MAX_NAMESPACE = 255 - len(PIECES)
@@ -43,10 +44,10 @@ class Pool:
     An error's class says what happened; see zeph.errors. Each call is limited by the connection's timeout.
     """
 
-    def __init__(self, connection: Connection, pool_id: int, name: str, namespace: str, timeout: float) -> None:
+    def __init__(self, connection: Connection, pool_id: int, name: str, namespace: str, timeout: float, snap: int = 0) -> None:
         self.id, self.name, self.namespace = pool_id, name, namespace
         self._connection, self._timeout = connection, timeout
-        self._records = Records(connection, pool_id, namespace, timeout)
+        self._records = Records(connection, pool_id, namespace, timeout, snap)
 
     def __repr__(self) -> str:
         return f"<zeph.Pool {self.name}{self.namespace and '/' + self.namespace}>"
@@ -66,7 +67,7 @@ class Pool:
         """Returns a namespace of the pool; the default one is "". Each namespace has its own set of object names."""
         if len(_encoded(namespace)) > _MAX_NAMESPACE or namespace.startswith(".zeph"):
             raise BadName(f"namespace '{namespace}': it is too long, or starts with .zeph")
-        return Pool(self._connection, self.id, self.name, namespace, self._timeout)
+        return Pool(self._connection, self.id, self.name, namespace, self._timeout, self._records.snap)
 
     # Whole objects, of any size.
 
@@ -358,6 +359,45 @@ class Pool:
 
     def _target(self, name: str) -> _watch.Target:
         return self.id, self.namespace, name
+
+    # Snapshots of the whole pool, with all of its namespaces.
+
+    def create_snap(self, name: str, *, yes: bool = False) -> Snap:
+        """Creates a snapshot without copying data. Raises Exists if the name is taken, and Denied for an erasure pool.
+
+        The snapshot contains every write that returned before the call, and none that starts after it. If a PG stays
+        inactive, the call raises Unknown: the snapshot exists, but may include later writes to that PG.
+
+        yes: confirms the cluster's first snapshot, although it excludes recently seen clients of releases 0.1 and 0.2
+        """
+        return _snap.create(self._records, name, yes)
+
+    def snaps(self) -> Sequence[Snap]:
+        """Returns the pool's snapshots, oldest first."""
+        return _snap.snaps(self._records)
+
+    def remove_snap(self, name: str) -> None:
+        """Removes a snapshot. The OSDs free its space in the background."""
+        _snap.command(self._records, "snap rm", snap=name)
+
+    def at(self, snap: str) -> Pool:
+        """Returns the pool as it was in a snapshot, read-only. Its calls raise NoSnapshot once that is removed."""
+        for one in self.snaps():
+            if one.name == snap:
+                return self._at(one.id)
+        raise NoSnapshot(f"pool '{self.name}' has no snapshot '{snap}' (to list them: zeph snap ls)")
+
+    def _at(self, snap: int) -> Pool:
+        return Pool(self._connection, self.id, self.name, self.namespace, self._timeout, snap)
+
+    def rollback(self, name: str, snap: str) -> Info | None:
+        """Restores an object's data, attributes and omap from a snapshot, as atomically as copy does.
+
+        If the snapshot does not contain the object, it removes the object and returns None.
+        """
+        with self._doing("roll back", name):
+            done = _snap.rollback(self._records, self.at(snap)._records, name)
+        return _stored(name, done) if done else None
 
     @contextmanager
     def _doing(self, verb: str, name: str, suffix: str = "") -> Iterator[None]:

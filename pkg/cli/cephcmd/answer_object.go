@@ -31,22 +31,29 @@ type objectRead struct {
 	name  string
 	given arguments
 	out   *bufio.Writer
+
+	format string // see translation.format; most commands ignore it
 }
 
 // reading returns a cephAnswer that reads an object and prints plain text regardless of --format, as rados does.
 func reading(read func(context.Context, *objectRead) error) *cephAnswer {
-	return &cephAnswer{run: func(ctx context.Context, a *app.App, given arguments, _ *translation) error {
+	return &cephAnswer{run: func(ctx context.Context, a *app.App, given arguments, t *translation) error {
 		c, err := a.Open(ctx, a)
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		r := &objectRead{a: a, name: given["OBJECT"][0], given: given, out: bufio.NewWriter(a.Stdout)}
+		r := &objectRead{a: a, name: given["OBJECT"][0], given: given, out: bufio.NewWriter(a.Stdout), format: t.format}
 		if r.pool, err = c.Pool(ctx, given["POOL"][0]); err != nil {
 			return err
 		}
 		if r.pool, err = r.pool.Namespace(client.UnquoteName(strings.Join(given["NAMESPACE"], ""))); err != nil {
 			return err
+		}
+		if snap := given["SNAP"]; snap != nil {
+			if r.pool, err = r.pool.Snap(ctx, snap[0]); err != nil {
+				return err
+			}
 		}
 		return errors.Join(read(ctx, r), r.out.Flush())
 	}}

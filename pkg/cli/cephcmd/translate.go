@@ -33,7 +33,7 @@ var cephRefused = map[string]string{
 	"MONITOR":     "the monitors' addresses come from the cluster file: --cluster FILE",
 	"SOCKET":      "daemons have no admin sockets; to see an OSD's activity: zeph osd stats OSD",
 	"IN":          "this command reads no file",
-	"SNAP":        "there are no snapshots",
+	"SNAP":        "this command does not read from a snapshot",
 	"ALL":         "a command works on one namespace: --namespace NAME",
 	"STRIPER":     "large objects are striped automatically: zeph put",
 	"NAMESPACE":   "this command has no namespace",

@@ -74,7 +74,7 @@ func (tr *translator) foreignCommand(program, short string, table []cephCommand,
 }
 
 // shortForm abbreviates a zeph template for the help text by dropping the obvious parts.
-var shortForm = strings.NewReplacer(" --namespace NAMESPACE", "", " --to-namespace TARGET_NS", "", " --show-shadow SHADOW", "", "=4M", "", "=-", "")
+var shortForm = strings.NewReplacer(" --snap SNAP", "", " --namespace NAMESPACE", "", " --to-namespace TARGET_NS", "", " --show-shadow SHADOW", "", "=4M", "", "=-", "")
 
 // cephHelp lists the commands in a table that have a different name in Zeph.
 func cephHelp(table []cephCommand) string {

@@ -24,12 +24,21 @@ func showDF(w *bufio.Writer, d *status.DF) {
 		return
 	}
 	w.WriteString("\n")
-	t := render.Columns("ID", "POOL<", "PGS", "OBJECTS+CHUNKS", "STORED", "USED", "%USED", "MAX AVAIL", "QUOTA")
+	t := render.Columns("ID", "POOL<", "PGS", "OBJECTS+CHUNKS", "STORED", "IN SNAPSHOTS", "USED", "%USED", "MAX AVAIL", "QUOTA")
 	for _, p := range d.Pools {
-		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), fmt.Sprint(p.PGs), render.Count(p.Objects), render.Size(p.StoredBytes),
+		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), fmt.Sprint(p.PGs), render.Count(p.Objects), render.Size(p.StoredBytes), snapText(&p),
 			render.Size(p.UsedBytes), p.Used.Percent(), render.Size(p.MaxAvail), quotaText(p.QuotaBytes, p.QuotaCount))
 	}
+	t.Drop("IN SNAPSHOTS", "-")
 	t.Write(w)
+}
+
+// snapText returns how much of a pool's data only its snapshots keep, or "-" if it has no snapshots.
+func snapText(p *status.PoolUse) string {
+	if p.Snapshots == 0 && p.Clones == 0 {
+		return "-"
+	}
+	return render.Size(p.SnapBytes)
 }
 
 func quotaText(bytes, objects uint64) string {

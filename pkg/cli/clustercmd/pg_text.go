@@ -117,7 +117,7 @@ func showUnfound(w *bufio.Writer, u *status.Unfound) {
 	}
 	t := render.Columns("OBJECT<", "NEEDED<", "HAVE<")
 	for _, o := range u.Objects {
-		t.Row(render.Object(o.Namespace, o.Name), render.Plain(o.Need), render.Plain(o.Prior))
+		t.Row(objectOrClone(o.Namespace, o.Name, o.Clone), render.Plain(o.Need), render.Plain(o.Prior))
 	}
 	t.Write(w)
 	if u.More {
@@ -144,7 +144,7 @@ func showInconsistent(w *bufio.Writer, inc *status.Inconsistent) {
 			if c.To > 0 {
 				bytes = fmt.Sprintf("%d to %d", c.From, c.To)
 			}
-			t.Row(render.Object(o.Namespace, o.Name), render.Plain(o.Version), c.OSD.String(), wrong, bytes)
+			t.Row(objectOrClone(o.Namespace, o.Name, o.Clone), render.Plain(o.Version), c.OSD.String(), wrong, bytes)
 		}
 	}
 	t.Write(w)
@@ -156,4 +156,12 @@ func showInconsistent(w *bufio.Writer, inc *status.Inconsistent) {
 	}
 	fmt.Fprintf(w, "%d of %s can be repaired from a valid copy: zeph pg repair %s\n",
 		fixable, render.Plural(len(inc.Objects), "object"), render.Plain(inc.PG))
+}
+
+// objectOrClone returns an object's name. For a clone, it adds the version that the clone preserves.
+func objectOrClone(namespace, name, clone string) string {
+	if clone == "" {
+		return render.Object(namespace, name)
+	}
+	return render.Object(namespace, name) + " (clone of " + render.Plain(clone) + ")"
 }

@@ -26,6 +26,7 @@ func cpCommand(a *app.App) *cobra.Command {
 	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object, a prefix or a whole pool",
 		cmdline.ExactArgs("POOL/NAME", "POOL/NAME"), func(cmd *cobra.Command, o *objects, args []string) error {
 			dest := *o
+			dest.snap = ""
 			if cmd.Flags().Changed(flagToNamespace) {
 				dest.namespace = toNamespace
 			}
@@ -42,8 +43,8 @@ attributes that the source does not have. The data passes through this command.
 
 With -r, copy all objects whose names start with NAME, replacing that prefix with the destination's.
 A whole pool is copied with all of its namespaces unless a flag selects one. Each object is copied
-from a single version, but the copy as a whole is not a snapshot. After a failure or Ctrl-C,
-finished copies are kept and unfinished ones are removed.`
+from a single version, but only --snap makes the copy as a whole consistent. After a failure or
+Ctrl-C, finished copies are kept and unfinished ones are removed.`
 	cmd.Example = "  zeph cp demo/cat.jpg backup               to backup/cat.jpg\n" +
 		"  zeph cp -r demo backup                    the whole pool\n" +
 		"  zeph cp -r demo/photos/ backup/2024/      photos/cat.jpg becomes 2024/cat.jpg"

@@ -88,7 +88,7 @@ once, whatever happens to other objects or to the cluster.`
 
 // listPools prints the names of the pools. Its long and JSON forms are the same as the output of zeph pool ls.
 func listPools(a *app.App, cmd *cobra.Command, long bool) error {
-	for _, flag := range []string{"limit", "after", "namespace"} {
+	for _, flag := range []string{"limit", "after", "namespace", flagSnap} {
 		if cmd.Flags().Changed(flag) {
 			return cmdline.Usagef(cmd, "--%s needs a POOL", flag)
 		}

@@ -55,12 +55,18 @@ func (t target) namedAfter(source string) target {
 type objects struct {
 	a         *app.App
 	namespace string
+	snap      string // name of the snapshot to read from, or ""
 }
 
 // objectCommand returns a command that works on objects.
 func objectCommand(a *app.App, use, short string, args cobra.PositionalArgs, run func(*cobra.Command, *objects, []string) error) *cobra.Command {
 	o := &objects{a: a}
-	cmd := cmdline.Verb(use, short, args, func(cmd *cobra.Command, args []string) error { return run(cmd, o, args) })
+	cmd := cmdline.Verb(use, short, args, func(cmd *cobra.Command, args []string) error {
+		if err := o.readSnapFlag(cmd); err != nil {
+			return err
+		}
+		return run(cmd, o, args)
+	})
 	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "use the namespace `NAME` instead of the pool's default namespace")
 	cmd.ValidArgsFunction = a.CompletePools
 	if strings.Contains(use, "FILE") {
@@ -82,6 +88,9 @@ func (o *objects) with(cmd *cobra.Command, pool string, work func(context.Contex
 
 func (o *objects) pool(ctx context.Context, c *client.Client, name string) (client.Pool, error) {
 	p, err := c.Pool(ctx, name)
+	if err == nil && o.snap != "" {
+		p, err = p.Snap(ctx, o.snap)
+	}
 	if err != nil {
 		return p, withLibraryAdvice(err)
 	}
@@ -113,6 +122,7 @@ func withLibraryAdvice(err error) error {
 	}{
 		{client.ErrUnknown, "check whether the operation took effect, and repeat it if it did not"},
 		{client.ErrNoPool, "list the pools: zeph pool ls; create one: zeph pool create NAME"},
+		{client.ErrNoSnap, "list the snapshots: zeph snap ls"},
 		{client.ErrStriped, "objects larger than 4 MiB can only be replaced as a whole: zeph put"},
 		{client.ErrSwept, "zeph gc removed it as an interrupted put: put it again"},
 		{client.ErrChanged, "read it into a file, so that the read can start again: zeph get POOL/NAME FILE"},

@@ -52,7 +52,7 @@ func oneObjectCommand(a *app.App, use, short string, args cobra.PositionalArgs, 
 
 func xattrCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("xattr", "Show and change an object's extended attributes",
-		oneObjectCommand(a, "ls POOL/NAME", "List an object's attributes", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
+		withSnap(oneObjectCommand(a, "ls POOL/NAME", "List an object's attributes", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
 			attrs, err := p.Xattrs(ctx, name)
 			if err != nil {
 				return err
@@ -62,15 +62,15 @@ func xattrCommand(a *app.App) *cobra.Command {
 				all = append(all, pair{k, string(attrs[k])})
 			}
 			return a.Print(all)
-		}),
-		oneObjectCommand(a, "get POOL/NAME ATTR", "Write an attribute's value to stdout", cmdline.ExactArgs("POOL/NAME", "ATTR"),
+		})),
+		withSnap(oneObjectCommand(a, "get POOL/NAME ATTR", "Write an attribute's value to stdout", cmdline.ExactArgs("POOL/NAME", "ATTR"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := p.GetXattr(ctx, name, client.UnquoteName(args[0]))
 				if err != nil {
 					return err
 				}
 				return raw(a, v)
-			}),
+			})),
 		oneObjectCommand(a, "set POOL/NAME ATTR VALUE|-", "Set an attribute; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "ATTR", "VALUE"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := value(a, args[1])
@@ -97,7 +97,7 @@ func raw(a *app.App, v []byte) error {
 
 func omapCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("omap", "Show and change an object's omap, a sorted key-value map",
-		oneObjectCommand(a, "ls POOL/NAME", "List the keys and values in an object's omap", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
+		withSnap(oneObjectCommand(a, "ls POOL/NAME", "List the keys and values in an object's omap", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
 			all := pairs{}
 			for row, err := range p.Omap(ctx, name, "") {
 				if err != nil {
@@ -106,15 +106,15 @@ func omapCommand(a *app.App) *cobra.Command {
 				all = append(all, pair{row.Key, string(row.Value)})
 			}
 			return a.Print(all)
-		}),
-		oneObjectCommand(a, "get POOL/NAME KEY", "Write the value of an omap key to stdout", cmdline.ExactArgs("POOL/NAME", "KEY"),
+		})),
+		withSnap(oneObjectCommand(a, "get POOL/NAME KEY", "Write the value of an omap key to stdout", cmdline.ExactArgs("POOL/NAME", "KEY"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := p.GetOmap(ctx, name, client.UnquoteName(args[0]))
 				if err != nil {
 					return err
 				}
 				return raw(a, v)
-			}),
+			})),
 		oneObjectCommand(a, "set POOL/NAME KEY VALUE|-", "Set an omap key; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "KEY", "VALUE"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := value(a, args[1])

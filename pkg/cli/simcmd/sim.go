@@ -24,6 +24,7 @@ type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int
 	faults, erasure          []string
+	snapshots                bool
 	end                      string
 	plan                     simPlan
 }
@@ -57,6 +58,7 @@ func (f *simFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none")
 	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently) or few (too few OSDs are left for a while)")
 	cmd.Flags().StringSliceVar(&f.erasure, "erasure", nil, "use an erasure pool with one of these `CODES`, such as 2+1,2+2,4+2")
+	cmd.Flags().BoolVar(&f.snapshots, "snapshots", false, "add snapshots to the other faults, and PG splits for some seeds")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -80,6 +82,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 		}
 	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
+	o.Snapshots = f.snapshots
 	if f.scenario != "" {
 		var err error
 		if o.Scenario, err = readScenario(a, f.scenario); err != nil {
@@ -128,6 +131,9 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.faults != nil {
 		fmt.Fprintf(b, " --faults %s", strings.Join(f.faults, ","))
+	}
+	if f.snapshots {
+		b.WriteString(" --snapshots")
 	}
 	if f.erasure != nil {
 		fmt.Fprintf(b, " --erasure %s", strings.Join(f.erasure, ","))

@@ -33,6 +33,7 @@ func checkPoolFull(v *soft.View) *status.Check {
 		c.Summary = fmt.Sprintf("%d pools have reached their quotas", d.all)
 	}
 	c.Next = []string{"zeph df", "delete objects; deletes still work", "or raise the quota, for example by doubling it: " + raiseQuota(&first, stored)}
+	c.Next = append(c.Next, snapAdvice(v, func(p *osdmap.Pool) bool { return p.ID == first.ID })...)
 	return c
 }
 

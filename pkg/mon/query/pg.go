@@ -71,7 +71,7 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
 	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
 	s.ReadOps, s.ReadBytes, s.WriteOps, s.WriteBytes = p.ReadOps, p.ReadBytes, p.WriteOps, p.WriteBytes
-	s.InDoubt = p.InDoubt
+	s.InDoubt, s.Clones = p.InDoubt, p.Clones
 	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
 	return s
 }

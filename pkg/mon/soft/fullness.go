@@ -78,6 +78,8 @@ type Use struct {
 
 	OmapBytes uint64 // total size of omap keys and values; not included in Bytes
 	OmapKnown bool   // the omaps of all PGs have been counted
+
+	Clones, CloneBytes uint64 // the parts of Objects and Bytes that only snapshots keep
 }
 
 // Stored returns the size of the pool's data and omaps.
@@ -94,6 +96,8 @@ func (v *View) PoolUse(pool *osdmap.Pool) Use {
 		}
 		u.Objects += p.Objects
 		u.Bytes += p.Bytes
+		u.Clones += p.Clones
+		u.CloneBytes += p.CloneBytes
 		u.OmapBytes += p.OmapBytes
 		u.OmapKnown = u.OmapKnown && p.Omap == wire.OmapCounted
 		u.Degraded += p.Degraded

@@ -53,7 +53,7 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 func (p *PG) keepCounts(old *wire.PGStat, size int) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
-		p.Objects, p.Bytes = old.Objects, old.Bytes
+		p.Objects, p.Bytes, p.Clones, p.CloneBytes = old.Objects, old.Bytes, old.Clones, old.CloneBytes
 	}
 	if p.Omap == wire.OmapCounting && old.Omap == wire.OmapCounted {
 		p.Omap, p.OmapBytes = old.Omap, old.OmapBytes

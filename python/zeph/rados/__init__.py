@@ -27,7 +27,8 @@ from zeph.rados._flags import (LIBRADOS_CMPXATTR_OP_EQ, LIBRADOS_CMPXATTR_OP_GT,
 from zeph.rados._ioctx import LIBRADOS_ALL_NSPACES, LIBRADOS_SNAP_HEAD, Ioctx
 from zeph.rados._object import Object, ObjectIterator, XattrIterator
 from zeph.rados._operations import LIBRADOS_CREATE_EXCLUSIVE, OmapIterator, OpCtx, ReadOp, ReadOpCtx, WriteOp, WriteOpCtx
-from zeph.rados._unsupported import MONITOR_LEVELS, MonitorLog, Snap, SnapIterator, set_object_locator, set_object_namespace
+from zeph.rados._snaps import Snap, SnapIterator
+from zeph.rados._unsupported import MONITOR_LEVELS, MonitorLog, set_object_locator, set_object_namespace
 from zeph.rados._watch import Watch
 
 LIBRADOS_CREATE_IDEMPOTENT = 0

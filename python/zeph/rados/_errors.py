@@ -122,6 +122,7 @@ class TimedOut(OSError):
 # Maps Zeph's error classes to an exception and errno. The first matching class applies.
 _TRANSLATED: list[tuple[type[errors.Error], type[Error], int]] = [
     (errors.NotFound, ObjectNotFound, _errno.ENOENT),
+    (errors.NoSnapshot, ObjectNotFound, _errno.ENOENT),
     (errors.Exists, ObjectExists, _errno.EEXIST),
     (errors.Mismatch, OSError, _errno.ERANGE),
     (errors.Full, NoSpace, _errno.ENOSPC),

@@ -24,15 +24,15 @@ from zeph.rados._object import ObjectIterator, XattrIterator
 from zeph.rados._objects import execute
 from zeph.rados._operations import KeyType, OmapIterator, ReadOp, WriteOp, number_of
 from zeph.rados._reads import Scan, compare_extent, size_and_time
-from zeph.rados._unsupported import SnapIterator
+from zeph.rados._snaps import Snap, SnapIterator, describe
 from zeph.rados._watch import Watch, notify_in_background
 
 LIBRADOS_ALL_NSPACES = "\001"
 LIBRADOS_SNAP_HEAD = 2 ** 64 - 2
 
 _MISSING = {
-    **dict.fromkeys(("create_snap", "remove_snap", "lookup_snap", "snap_rollback", "create_self_managed_snap", "remove_self_managed_snap",
-                     "set_self_managed_snap_write", "rollback_self_managed_snap"), "snapshots"),
+    **dict.fromkeys(("create_self_managed_snap", "remove_self_managed_snap", "set_self_managed_snap_write",
+                     "rollback_self_managed_snap"), "self-managed snapshots"),
     **dict.fromkeys(("execute", "aio_execute"), "object classes"),
     **dict.fromkeys(("application_metadata_get", "application_metadata_set", "application_metadata_remove", "application_metadata_list"),
                     "metadata for applications"),
@@ -136,17 +136,42 @@ class Ioctx:
         if loc_key:
             raise unsupported("set_locator_key: Zeph has no locator keys")
 
-    def list_snaps(self) -> SnapIterator:
-        """Returns the pool's snapshots, of which there are none."""
-        return SnapIterator(self)
-
-    def set_read(self, snap_id: int) -> None:
-        """Accepts only LIBRADOS_SNAP_HEAD, which selects the current data."""
-        if snap_id != LIBRADOS_SNAP_HEAD:
-            raise unsupported("set_read: Zeph has no snapshots")
-
     def unset_osdmap_full_try(self) -> None:
         """Does nothing, because set_osdmap_full_try is unsupported."""
+
+    # Pool snapshots
+
+    def create_snap(self, snap_name: str) -> None:
+        """Creates a snapshot of the pool."""
+        check_text(snap_name=snap_name)
+        with translated():
+            self._open().create_snap(snap_name)
+
+    def remove_snap(self, snap_name: str) -> None:
+        """Removes a snapshot."""
+        check_text(snap_name=snap_name)
+        with translated():
+            self._open().remove_snap(snap_name)
+
+    def list_snaps(self) -> SnapIterator:
+        """Returns the pool's snapshots."""
+        return SnapIterator(self)
+
+    def lookup_snap(self, snap_name: str) -> Snap:
+        """Returns the snapshot with a name."""
+        check_text(snap_name=snap_name)
+        return Snap(self, snap_name, describe(self, snap_name).id)
+
+    def set_read(self, snap_id: int) -> None:
+        """Selects the snapshot to read from, or LIBRADOS_SNAP_HEAD for the current data. Writes to a snapshot fail."""
+        self._pool = self._open()._at(0 if snap_id == LIBRADOS_SNAP_HEAD else describe(self, operator.index(snap_id)).id)
+
+    def snap_rollback(self, oid: str, snap_name: str) -> None:
+        """Restores an object from a snapshot, or removes it if the snapshot does not contain it."""
+        check_text(snap_name=snap_name)
+        pool = self._in_turn(oid)
+        with translated():
+            pool.rollback(oid, snap_name)
 
     # Bytes
 

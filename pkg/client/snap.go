@@ -1,0 +1,188 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// Snap describes a snapshot of a pool.
+type Snap struct {
+	ID      osdmap.Epoch // the epoch that created the snapshot
+	Name    string
+	Created time.Time
+}
+
+func snapOf(s *status.Snap) Snap { return Snap{s.ID, s.Name, time.UnixMilli(int64(s.Created))} }
+
+// SnapOptions configures CreateSnap.
+type SnapOptions struct {
+	// Yes confirms the cluster's first snapshot although it permanently excludes recently seen clients of releases 0.1
+	// and 0.2. Without it, CreateSnap returns ErrDenied in that case.
+	Yes bool
+}
+
+// snapCommand sends the monitors a command about the pool, under its current name, and decodes the reply.
+func (p Pool) snapCommand(ctx context.Context, command string, args Args, reply any) error {
+	m, err := p.c.Map(ctx, MapOptions{Fresh: true})
+	if err != nil {
+		return named(command, err)
+	}
+	pool, ok := m.Pool(p.id)
+	if !ok {
+		return named(command, wire.NoPool.Errorf("'%s'", p.name))
+	}
+	args["name"] = pool.Name
+	answer, err := p.c.MonCommand(ctx, command, args)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(answer.JSON, reply)
+}
+
+// CreateSnap creates a snapshot of the whole pool, with all of its namespaces, and waits for it as AwaitSnap does. It
+// copies no data. It returns ErrExists if the name is taken, and ErrDenied for an erasure-coded pool.
+//
+// The snapshot is a consistent cut. It contains every write that returned before the call, and none that starts after
+// it. If it contains a write, it also contains everything that the same Client had written or read before.
+func (p Pool) CreateSnap(ctx context.Context, name string, opt SnapOptions) (Snap, error) {
+	var s status.Snap
+	if err := p.snapCommand(ctx, "snap create", Args{"snap": name, "yes": strconv.FormatBool(opt.Yes)}, &s); err != nil {
+		return Snap{}, err
+	}
+	return snapOf(&s), p.AwaitSnap(ctx, name)
+}
+
+// snapPoll is the time between two queries for the PGs that a snapshot is waiting for.
+const snapPoll = 50 * time.Millisecond
+
+// AwaitSnap waits until every PG of the pool has taken a snapshot, so that it contains no later write. If a PG stays
+// inactive for Config.Timeout, AwaitSnap returns ErrTimeout. The snapshot exists nonetheless, and AwaitSnap can be
+// called again.
+func (p Pool) AwaitSnap(ctx context.Context, name string) error {
+	for began := time.Now(); ; {
+		var pending status.SnapPending
+		if err := p.snapCommand(ctx, "snap pending", Args{"snap": name}, &pending); err != nil {
+			return fmt.Errorf("wait for snapshot %s: %w", name, err)
+		}
+		if len(pending.PGs) == 0 {
+			return nil
+		}
+		const shown = 5
+		late := fmt.Errorf("%w: snapshot %s exists, but may include later writes until all PGs are active: %d are not, such as %s",
+			ErrTimeout, name, len(pending.PGs), strings.Join(pending.PGs[:min(len(pending.PGs), shown)], ", "))
+		if time.Since(began) >= p.c.cfg.Timeout {
+			return withDeadline(late)
+		}
+		select {
+		case <-time.After(snapPoll):
+		case <-ctx.Done():
+			return &canceledError{ctx.Err(), late}
+		}
+	}
+}
+
+// RemoveSnap removes a snapshot, or returns ErrNoSnap. The OSDs free its space in the background.
+func (p Pool) RemoveSnap(ctx context.Context, name string) error {
+	return p.snapCommand(ctx, "snap rm", Args{"snap": name}, new(status.Snap))
+}
+
+// Snaps returns the pool's snapshots, oldest first.
+func (p Pool) Snaps(ctx context.Context) ([]Snap, error) {
+	var list status.Snaps
+	if err := p.snapCommand(ctx, "snap ls", Args{}, &list); err != nil {
+		return nil, err
+	}
+	snaps := make([]Snap, len(list.Snaps))
+	for i := range snaps {
+		snaps[i] = snapOf(&list.Snaps[i])
+	}
+	return snaps, nil
+}
+
+// Snap returns a read-only handle to the pool as it was in a snapshot, or ErrNoSnap. Writes through the handle fail
+// with ErrDenied. Once the snapshot is removed, reads fail with ErrNoSnap, even if a new snapshot has the same name.
+func (p Pool) Snap(ctx context.Context, name string) (Pool, error) {
+	snaps, err := p.Snaps(ctx)
+	if err != nil {
+		return Pool{}, err
+	}
+	at := slices.IndexFunc(snaps, func(s Snap) bool { return s.Name == name })
+	if at < 0 {
+		return Pool{}, wire.NoSnapshot.Errorf("'%s' of pool '%s'", name, p.name)
+	}
+	return p.At(ctx, snaps[at])
+}
+
+// At is like Snap, for a snapshot that Snaps or CreateSnap has returned.
+func (p Pool) At(ctx context.Context, s Snap) (Pool, error) {
+	m, err := p.c.Map(ctx, MapOptions{AtLeast: s.ID})
+	if err != nil {
+		return Pool{}, fmt.Errorf("look up snapshot '%s': %w", s.Name, err)
+	}
+	if !m.HasSnap(p.id, s.ID) {
+		return Pool{}, wire.NoSnapshot.Errorf("'%s' of pool '%s'", s.Name, p.name)
+	}
+	p.snap = s.ID
+	return p, nil
+}
+
+// Rollback restores an object's data, attributes and omap from a snapshot, which is a handle that Snap or At returned.
+// If the snapshot does not contain the object, Rollback removes it and returns a zero Info. It returns ErrNotFound if
+// the object exists in neither. The object is replaced as atomically as by Copy, and gets a new version.
+func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptions) (Info, error) {
+	if snap.snap == 0 || snap.id != p.id || p.snap != 0 {
+		return Info{}, p.wrap("roll back", name, wire.Denied.Errorf("expected a pool and one of its snapshots"))
+	}
+	snap.ns = p.ns
+	was, _, err := snap.readHead(ctx, name)
+	var now *head
+	if err == nil {
+		now, _, err = p.readHead(ctx, name)
+	}
+	if err == nil {
+		err = opt.checkConditions(now)
+	}
+	switch {
+	case err != nil:
+		return Info{}, p.wrap("roll back", name, err)
+	case !was.exists():
+		return Info{}, p.Remove(ctx, name)
+	case was.version == now.version && len(opt.Xattrs) == 0:
+		return now.info(name), nil
+	}
+	kept := was.attrMap()
+	for _, a := range now.attrs {
+		if _, ok := kept[a.Name]; !ok {
+			opt.dropped = append(opt.dropped, a.Name)
+		}
+	}
+	// A request has room for only a few steps besides those of the copy.
+	const maxDropped = 5
+	later := opt.dropped[min(len(opt.dropped), maxDropped):]
+	opt.dropped = opt.dropped[:len(opt.dropped)-len(later)]
+	info, err := snap.Copy(ctx, name, p, name, opt)
+	for names := range slices.Chunk(later, maxSets/2) {
+		if err == nil {
+			info.Version, err = p.Apply(ctx, name, new(Write).Exists().add(dropXattrs(names)))
+		}
+	}
+	return info, err
+}
+
+// dropXattrs returns steps that remove attributes. Each is set first, so that the steps also succeed if it is absent.
+func dropXattrs(names []string) steps {
+	var list []steps
+	for _, name := range names {
+		list = append(list, setXattr(name, nil), withName(wire.StepRemoveXattr, name, nil))
+	}
+	return all(list...)
+}

@@ -1,0 +1,112 @@
+package client_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"zeph/pkg/client"
+	"zeph/zephtest"
+)
+
+func expect(t *testing.T, err, want error) {
+	t.Helper()
+	if !errors.Is(err, want) {
+		t.Fatalf("got %v, want %v", err, want)
+	}
+}
+
+func takeSnap(t *testing.T, p client.Pool, name string) client.Pool {
+	t.Helper()
+	_, err := p.CreateSnap(t.Context(), name, client.SnapOptions{})
+	expect(t, err, nil)
+	snap, err := p.Snap(t.Context(), name)
+	expect(t, err, nil)
+	return snap
+}
+
+// TestSnapshotOfStripedObject takes snapshots while another client keeps replacing a striped object. Each must contain
+// one complete version, although that client has removed its chunks since.
+func TestSnapshotOfStripedObject(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 1, 3)
+	testPool(c, "demo")
+	pools := connectPrograms(t, c, 2, smallPiece)
+	put := func(ctx context.Context, i int) error {
+		_, err := pools[0].Put(ctx, "large", bytes.NewReader(bytes.Repeat([]byte{byte(i)}, 3*smallPiece)), client.PutOptions{})
+		return err
+	}
+	expect(t, put(t.Context(), 0), nil)
+	ctx, stop := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() {
+		for i := 1; ctx.Err() == nil; i++ {
+			if err := put(t.Context(), i); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	snaps := []client.Pool{takeSnap(t, pools[1], "a"), takeSnap(t, pools[1], "b")}
+	stop()
+	writer.Wait()
+	expect(t, pools[0].Remove(t.Context(), "large"), nil)
+	for _, snap := range snaps {
+		data, _, err := snap.Get(t.Context(), "large")
+		if err != nil || len(data) != 3*smallPiece || bytes.Count(data, data[:1]) != len(data) {
+			t.Fatalf("the snapshot has %d bytes: %v", len(data), err)
+		}
+		_, err = pools[1].Rollback(t.Context(), "large", snap, client.PutOptions{})
+		expect(t, err, nil)
+		if now, _, err := pools[0].Get(t.Context(), "large"); err != nil || !bytes.Equal(now, data) {
+			t.Errorf("the rollback restored other data: %v", err)
+		}
+	}
+	noLeftovers(t, pools[0])
+}
+
+func TestRollback(t *testing.T) {
+	t.Parallel()
+	p, ctx := testPool(zephtest.Start(t, 1, 3), "demo"), t.Context()
+	old := make([]byte, 200_000) // so that reading it takes a second request, which checks the version
+	_, err := p.Apply(ctx, "a", new(client.Write).Append(old).SetXattr("kept", []byte("1")).SetOmap("old", nil))
+	expect(t, err, nil)
+	snap := takeSnap(t, p, "monday")
+	_, err = p.CreateSnap(ctx, "monday", client.SnapOptions{})
+	expect(t, err, client.ErrExists)
+	_, err = snap.Put(ctx, "a", strings.NewReader("x"), client.PutOptions{})
+	expect(t, err, client.ErrDenied)
+
+	change := new(client.Write).Append([]byte("er")).RemoveXattr("kept").SetOmap("new", nil)
+	for i := range 20 { // more than one request removes
+		change.SetXattr(fmt.Sprint("added", i), nil)
+	}
+	_, err = p.Apply(ctx, "a", change)
+	expect(t, err, nil)
+	_, err = p.Append(ctx, "later", []byte("x"))
+	expect(t, err, nil)
+	for _, name := range []string{"a", "later"} {
+		_, err = p.Rollback(ctx, name, snap, client.PutOptions{})
+		expect(t, err, nil)
+	}
+	s, err := p.State(ctx, "a", client.OmapRange{})
+	expect(t, err, nil)
+	if got := fmt.Sprint(s.Size, slices.Collect(maps.Keys(s.Xattrs)), s.Omap); got != "200000 [kept] [{[{old []}] false}]" {
+		t.Errorf("after the rollback: %s", got)
+	}
+	_, err = p.Rollback(ctx, "later", snap, client.PutOptions{})
+	expect(t, err, client.ErrNotFound)
+
+	expect(t, p.RemoveSnap(ctx, "monday"), nil)
+	_, err = snap.Stat(ctx, "a")
+	expect(t, err, client.ErrNoSnap)
+	expect(t, p.RemoveSnap(ctx, "monday"), client.ErrNoSnap)
+}

@@ -1,0 +1,21 @@
+package health
+
+import (
+	"fmt"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
+)
+
+// snapAdvice tells how to free the space that snapshots hold, for each of the selected pools that has any.
+func snapAdvice(v *soft.View, selects func(*osdmap.Pool) bool) (next []string) {
+	const most = 3
+	for p := range v.Map.Pools() {
+		if snaps := v.Map.Snaps(p.ID); len(snaps) > 0 && selects(&p) && len(next) < most {
+			next = append(next, fmt.Sprintf("deleting objects that are in a snapshot frees no space; snapshots keep %s in pool %s, "+
+				"and this removes the oldest: zeph snap rm %[2]s %s", units.SizeText(v.PoolUse(&p).CloneBytes), p.Name, snaps[0].Name))
+		}
+	}
+	return next
+}

@@ -1,0 +1,193 @@
+package pg
+
+import (
+	"errors"
+	"slices"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// snapAnswer is the result of a read at a snapshot.
+type snapAnswer struct {
+	*readAnswer
+	head  wire.PGVersion // the head's stored version; zero if there is no head
+	found store.Item     // what was read, or failed to be read; zero if the snapshot does not contain the object
+}
+
+// mayMissClone reports whether the local store may be missing the clone of an object that serves a snapshot, in which
+// case its absence proves nothing (25.5).
+func (qu *queue) mayMissClone(head store.Key, snap osdmap.Epoch) bool {
+	_, missing := qu.own.missing.cloneServing(head, snap)
+	return missing || qu.recovery.isRepairingAny() || qu.group.mayHaveLostObjects()
+}
+
+// startSnapRead is like startRead, for a read at a snapshot. The head's lock covers all of its clones.
+func (qu *queue) startSnapRead(o *object, op *operation) bool {
+	k, rd, bulk := o.key, op.read, op.bulk
+	if err := qu.checkSnap(rd.Snap); err != nil {
+		qu.endOp(op, nil, nil, err)
+		return true
+	}
+	if clone, missing := qu.own.missing.cloneServing(k, rd.Snap); missing {
+		if qu.recovery.isDamagedEverywhere(clone) {
+			qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", clone))
+			return true
+		}
+		if qu.recovery.isUnfound(clone) { // the client retries; waiting here would block the object's writes
+			qu.endOp(op, nil, nil, wire.Busy.Errorf("object %v: no reachable OSD has this clone", clone))
+			return true
+		}
+		qu.recovery.demand(clone)
+	}
+	if o.writers > 0 || !qu.lease.isHeld() || qu.mayMissClone(k, rd.Snap) {
+		return false
+	}
+	o.queue = o.queue[1:]
+	o.readers++
+	op.started = true
+	qu.readWith(core.Read{Client: true, Do: func(r store.Reader) any { return readAtSnap(r, k, rd, bulk) }}, func(res any) {
+		o.readers--
+		if !qu.endSnapRead(op, res.(*snapAnswer)) {
+			op.started = false
+			o.queue = append([]*operation{op}, o.queue...)
+		}
+		qu.run(o)
+	})
+	return true
+}
+
+// endSnapRead replies to a read at a snapshot. It returns false if the read has to be repeated.
+func (qu *queue) endSnapRead(op *operation, a *snapAnswer) bool {
+	// Trimming and recovery do not wait for readers, so they may have changed the clones during the read.
+	if qu.checkSnap(op.read.Snap) != nil || qu.mayMissClone(op.key, op.read.Snap) {
+		return false
+	}
+	k := a.found.Key
+	if a.err == nil && k.IsClone() {
+		a.err = qu.group.checkAgainstLog(k, a.reply.Version)
+		a.reply.Version = wire.PGVersion(k.Clone)
+	}
+	if a.err == nil {
+		k, a.err = op.key, qu.group.checkAgainstLog(op.key, a.head)
+	}
+	switch {
+	case a.err == nil:
+		qu.counts.readOps++
+		qu.counts.readBytes += uint64(len(a.bulk)) + a.located
+		a.reply.Times, op.sections = op.traced.result(qu.now), a.sections
+		qu.endOp(op, &a.reply, a.bulk, nil)
+	case qu.handleReadError(k, a.err):
+		return false
+	default:
+		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: %v", k, a.err))
+	}
+	return true
+}
+
+// readAtSnap executes a read against the head or the clone that serves its snapshot. It does I/O, so it runs outside
+// the state machine.
+func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *snapAnswer {
+	info, err := r.Stat(head)
+	a := &snapAnswer{head: wire.PGVersion(info.Version), found: store.Item{Key: head, Info: info}}
+	if errors.Is(err, store.ErrNotFound) || err == nil && !serves(head, info.Version, rd.Snap) {
+		a.found, err = findClone(r, head, rd.Snap)
+	}
+	if err != nil {
+		a.readAnswer = &readAnswer{err: err}
+		return a
+	}
+	k := a.found.Key
+	if k == (store.Key{}) { // evaluate the steps against a key that no object has
+		k = head
+		k.Clone = store.LastVersion
+	}
+	a.readAnswer = readSteps(r, k, stepsOn(&a.found, rd.Steps), bulk, rd.Verifies)
+	if a.err == nil && a.reply.Version != wire.PGVersion(a.found.Info.Version) {
+		a.err = &store.CorruptError{Part: store.PartObject, Key: k, Why: "its record changed during the read"}
+	}
+	return a
+}
+
+// stepsOn adapts a read's conditions to the item that serves it. Clients know a clone by the version that it preserves,
+// but the store has the clone's own version, so the two are swapped.
+func stepsOn(it *store.Item, steps []wire.Step) []wire.Step {
+	shown, own := shownVersion(it), wire.PGVersion(it.Info.Version)
+	steps = slices.Clone(steps)
+	for i := range steps {
+		switch s := &steps[i]; {
+		case s.Op != wire.StepIsVersion:
+		case s.Version == shown:
+			s.Version = own
+		case s.Version == own:
+			s.Version = shown
+		}
+	}
+	return steps
+}
+
+// findClone returns the clone that serves a snapshot, or a zero Item if there is none. If a corrupt record with the
+// object's hash may be that clone, it returns the record and an error.
+func findClone(r store.Reader, head store.Key, snap osdmap.Epoch) (store.Item, error) {
+	const page = 16 // most objects have few clones, and the listing runs on into other objects
+	var suspect store.Item
+	from, to := store.Key{Pool: head.Pool, Hash: head.Hash}, store.Key{Pool: head.Pool + 1}
+	for more := true; more; {
+		var items []store.Item
+		var err error
+		if items, more, err = r.List(from, to, page); err != nil {
+			return store.Item{Key: head}, err
+		}
+		for _, it := range items {
+			from = it.Key.Next()
+			switch {
+			case it.Key.Hash != head.Hash:
+				more = false
+			case !it.Key.IsClone() || !itemServes(&it, snap):
+			case it.Damaged:
+				suspect = it
+			case it.Key.Head() == head:
+				return it, nil
+			}
+		}
+	}
+	if suspect.Damaged {
+		return suspect, &store.CorruptError{Part: store.PartObject, Key: suspect.Key, Why: "its record is corrupt"}
+	}
+	return store.Item{}, nil
+}
+
+// snapFilter selects the items that a listing shows: the heads, or what serves a snapshot.
+type snapFilter struct {
+	snap osdmap.Epoch // 0 for a listing of the current objects
+	last store.Key    // head of the last item that was selected
+}
+
+// selects reports whether the listing shows an item. Items must be passed in key order. An object is selected at most
+// once, although an unchanged head and its clone can both serve a snapshot.
+func (f *snapFilter) selects(it *store.Item) bool {
+	if f.snap == 0 {
+		return !it.Key.IsClone()
+	}
+	if it.Key.Head() == f.last || !itemServes(it, f.snap) {
+		return false
+	}
+	f.last = it.Key.Head()
+	return true
+}
+
+// shownVersion returns the version that clients see for an item. For a clone, that is the version that it preserves.
+func shownVersion(it *store.Item) wire.PGVersion {
+	if it.Key.IsClone() {
+		return wire.PGVersion(it.Key.Clone)
+	}
+	return wire.PGVersion(it.Info.Version)
+}
+
+// isWritingBefore reports whether a write that a snapshot contains is still in flight. A listing locks no objects, so
+// it has to wait for such writes, or the snapshot would seem to change (25.5).
+func (ws *writer) isWritingBefore(snap osdmap.Epoch) bool {
+	return ws.hasUnackedWrites(wire.PGVersion{Epoch: snap})
+}

@@ -1,0 +1,170 @@
+package pg
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// trimmer removes the clones that serve no snapshot (25.6). It keeps no persistent state: it makes a pass over the PG's
+// keys in each interval, after a snapshot was removed, and after a recovery, which can bring clones back.
+type trimmer struct {
+	*host
+	own   *localCopy
+	group *group
+	queue *queue
+
+	epoch    osdmap.Epoch  // the map that known was taken from
+	known    []osdmap.Snap // the pool's snapshots in that map
+	wanted   bool          // another pass is needed
+	passing  bool          // a pass is in progress
+	found    bool          // this pass has found garbage
+	left     keyRange      // the keys that this pass has yet to list
+	more     bool          // left is not empty
+	listing  bool          // a page is being read
+	garbage  []store.Item  // clones from the last page that have yet to be removed
+	cloned   []store.Key   // clones that were written since the last page was requested, so its versions may be stale
+	nextTurn time.Duration // earliest time of the next removal
+}
+
+// Each OSD removes about this many clones per second in a pool, over all the PGs that it leads.
+const (
+	busyTrimRate = 100  // while the OSD serves clients
+	idleTrimRate = 2000 // otherwise
+)
+
+const (
+	trimBurst       = 100 * time.Millisecond // unused turns expire after this long, which is the longest tick
+	maxTrimInFlight = 64                     // no removal starts while the PG has this many writes in flight
+)
+
+// afterEvent decides whether the last event calls for another pass.
+func (tr *trimmer) afterEvent() {
+	if tr.m.Requires()&osdmap.FeatureSnapshots == 0 {
+		return
+	}
+	if tr.epoch != tr.Epoch() {
+		snaps := tr.snaps()
+		removed := slices.ContainsFunc(tr.known, func(s osdmap.Snap) bool { return !tr.m.HasSnap(s.Pool, s.ID) })
+		tr.wanted = tr.wanted || removed || tr.epoch == 0
+		if len(snaps) > 0 && snaps[len(snaps)-1].ID == tr.Epoch() {
+			tr.emit(Changed{PG: tr.cfg.PG}) // the snapshot's creator is waiting for this PG's report (25.8)
+		}
+		tr.epoch, tr.known = tr.Epoch(), snaps
+	}
+	if !tr.isStoreComplete() {
+		tr.wanted, tr.passing, tr.garbage = true, tr.listing, nil
+	}
+}
+
+// isStoreComplete reports whether the local store is known to list every clone at its right version.
+func (tr *trimmer) isStoreComplete() bool {
+	return tr.own.missing.len() == 0 && !tr.queue.recovery.isRepairingAny() && !tr.group.mayHaveLostObjects()
+}
+
+// isIdle reports whether the trimmer needs no ticks.
+func (tr *trimmer) isIdle() bool { return !tr.wanted && !tr.passing }
+
+// states returns the PG states that describe what the trimmer is doing.
+func (tr *trimmer) states() states {
+	if tr.passing && tr.found {
+		return sSnapTrim
+	}
+	return 0
+}
+
+// noteCloned records a write to a clone, which makes the clone serve the newest snapshot.
+func (tr *trimmer) noteCloned(k store.Key) {
+	if (tr.listing || len(tr.garbage) > 0) && !slices.Contains(tr.cloned, k) {
+		tr.cloned = append(tr.cloned, k)
+	}
+}
+
+// tick advances the pass. It does not wait for the PG to be clean, because a cluster may be too full to get there.
+func (tr *trimmer) tick() {
+	if tr.isIdle() || tr.listing || !tr.queue.peering.serving() || !tr.isStoreComplete() {
+		return
+	}
+	if !tr.passing {
+		tr.wanted, tr.passing, tr.found, tr.left, tr.more = false, true, false, keyRange{first: true, end: true}, true
+	}
+	tr.nextTurn = max(tr.nextTurn, tr.now.Mono-trimBurst)
+	for len(tr.garbage) > 0 && tr.nextTurn <= tr.now.Mono && tr.remove(&tr.garbage[0]) {
+		tr.garbage = tr.garbage[1:]
+		tr.nextTurn += tr.pause()
+	}
+	switch {
+	case len(tr.garbage) > 0:
+	case tr.more:
+		tr.listPage()
+	default:
+		tr.passing = false
+	}
+}
+
+// pause returns the time between two removals. It assumes that the pool's primaries are spread evenly over the OSDs.
+func (tr *trimmer) pause() time.Duration {
+	rate := time.Duration(idleTrimRate)
+	if tr.settings.Busy {
+		rate = busyTrimRate
+	}
+	pgsPerOSD := max(1, int64(tr.pool.PGNum)/int64(max(1, tr.m.MaxOSD())))
+	return time.Second * time.Duration(pgsPerOSD) / rate
+}
+
+// listPage reads the next page of keys, and keeps the clones that are garbage.
+func (tr *trimmer) listPage() {
+	tr.listing, tr.cloned = true, nil
+	id := tr.cfg.PG
+	from, to := tr.left.bounds(tr.own.span())
+	tr.afterDurable(func() {
+		tr.read(func(r store.Reader) any {
+			if st, err := r.PG(id); err == nil && st.Stats.Clones == 0 {
+				return page{}
+			}
+			items, more, err := r.List(from, to, 0)
+			return page{items, more, err}
+		}, func(res any) {
+			tr.listing = false
+			got := res.(page)
+			if got.err != nil {
+				return // the next tick tries again
+			}
+			if tr.more = got.more; got.more {
+				tr.left = keyRange{from: got.items[len(got.items)-1].Key, end: true}
+			}
+			tr.garbage = slices.DeleteFunc(got.items, func(it store.Item) bool { return !tr.isGarbage(&it) })
+			tr.found = tr.found || len(tr.garbage) > 0
+		})
+	})
+}
+
+// isGarbage reports whether an item is a clone that serves no snapshot. A later snapshot cannot change that, because
+// its id is above the clone's version.
+func (tr *trimmer) isGarbage(it *store.Item) bool {
+	return it.Key.IsClone() && !slices.ContainsFunc(tr.snaps(), func(s osdmap.Snap) bool { return itemServes(it, s.ID) })
+}
+
+// remove orders the removal of a clone, or skips the clone if the listing is out of date. It returns false if it has to
+// wait.
+func (tr *trimmer) remove(it *store.Item) bool {
+	qu, k, v := tr.queue, it.Key, wire.PGVersion(it.Info.Version)
+	if slices.Contains(tr.cloned, k) {
+		return true
+	}
+	if o := qu.objects[k.Head()]; o != nil && o.loading || qu.writer.isHeldBack(k) || tr.group.isLackedByMember(k) ||
+		qu.writer.count() >= maxTrimInFlight {
+		return false
+	}
+	// The entry must name the right prior version, in case it is undone (5.6).
+	if (it.Damaged || tr.group.checkAgainstLog(k, v) != nil) && qu.recovery.repairOwn(k) {
+		return true // the repair is followed by another pass
+	}
+	sub := subWriteTo(k, v)
+	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
+	qu.writer.orderWithoutClient(k, sub)
+	return true
+}

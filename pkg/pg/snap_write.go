@@ -1,0 +1,138 @@
+package pg
+
+import (
+	"errors"
+
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// cloneState is what the store holds of the clone that preserves an object's current version. An interrupted write may
+// have left that clone behind, complete or not.
+type cloneState struct {
+	key      store.Key
+	version  wire.PGVersion // zero if the clone does not exist
+	rows     uint64         // omap entries that the clone has
+	headRows uint64         // omap entries that it needs
+	err      error
+}
+
+// cloneFor returns the key of the clone that must preserve an object before its next write, and false if no snapshot
+// contains the object's current version.
+func (ws *writer) cloneFor(o *object) (store.Key, bool) {
+	snaps := ws.snaps()
+	if len(snaps) == 0 || !o.proj.exists || o.proj.corrupt || o.proj.version.Epoch >= snaps[len(snaps)-1].ID {
+		return store.Key{}, false
+	}
+	k := o.key
+	k.Clone = store.Version(o.proj.version)
+	return k, true
+}
+
+// preserve reports whether a write may replace an object's current version, and clones that version first if a snapshot
+// contains it (25.3). The caller must order the write in the same step, before another snapshot can arrive.
+//
+// An omap is cloned one slice per log entry, so that a large one does not stall the store. The write waits at the head
+// of the object's queue meanwhile, and preserve is called again after each slice.
+func (ws *writer) preserve(o *object, op *operation) bool {
+	k, needed := ws.cloneFor(o)
+	if !needed {
+		return true
+	}
+	if o.writers > 0 || o.loading || !ws.mayWriteClone(k) {
+		return false
+	}
+	c, snaps := o.clone, ws.snaps()
+	if o.clone = nil; c == nil || c.key != k {
+		ws.queue.loadClone(o, k)
+		return false
+	}
+	switch {
+	case c.version.IsZero():
+		ws.orderClone(o, c, wire.StepClone)
+		return c.headRows == 0
+	// Stop if the last slice copied nothing, which means that the head's omap is corrupt.
+	case c.rows < c.headRows && c.rows >= op.clonedRows:
+		op.clonedRows = c.rows + 1
+		ws.orderClone(o, c, wire.StepCloneOmap)
+		return false
+	case c.version.Epoch < snaps[len(snaps)-1].ID: // nothing is left to copy, but a newer version extends the clone
+		ws.orderClone(o, c, wire.StepCloneOmap)
+	}
+	return true
+}
+
+// mayWriteClone reports whether the clone of an object's current version may be written now. If not, it starts
+// whatever has to happen first (7.6).
+func (ws *writer) mayWriteClone(k store.Key) bool {
+	switch {
+	case ws.isHeldBack(k), ws.recovery.isRepairing(k):
+	case ws.recovery.isUnfound(k): // the head has the same content, so the clone can be made again
+		ws.recovery.discardLost(k)
+	case ws.own.missing.has(k), ws.group.isLackedByMember(k):
+		ws.recovery.demand(k)
+	default:
+		return true
+	}
+	return false
+}
+
+// loadClone reads the state of a clone and retries the object's queue. The state is valid for that one attempt only, so
+// recovery and trimming never have to invalidate it.
+func (qu *queue) loadClone(o *object, k store.Key) {
+	o.loading = true
+	qu.read(func(r store.Reader) any {
+		head, headErr := r.Stat(k.Head())
+		clone, err := r.Stat(k)
+		if errors.Is(err, store.ErrNotFound) {
+			err = nil
+		}
+		if headErr != nil {
+			return nil
+		}
+		return &cloneState{k, wire.PGVersion(clone.Version), clone.OmapRows, head.OmapRows, err}
+	}, func(res any) {
+		o.loading = false
+		c, ok := res.(*cloneState)
+		if ok && c.err == nil {
+			c.err = qu.group.checkAgainstLog(k, c.version)
+		}
+		switch {
+		case !ok:
+			o.known = false // reloading the head finds out what is wrong with it
+		case c.err == nil:
+			o.clone = c
+		case !qu.handleReadError(k, c.err): // the clone cannot be repaired, so replace it
+			c.version, o.clone = wire.PGVersion{}, c
+		}
+		qu.run(o)
+		o.clone = nil
+	})
+}
+
+// orderClone orders a log entry that creates or continues a clone. It holds the head's lock, like a write.
+func (ws *writer) orderClone(o *object, c *cloneState, op wire.StepOp) {
+	sub := subWriteTo(c.key, c.version)
+	sub.Steps = []wire.Step{{Op: op}, {Op: wire.StepSetModified, Offset: uint64(o.proj.modified)}}
+	o.writers++
+	ws.queue.trimmer.noteCloned(c.key)
+	ws.orderWrite(&write{sub: sub, key: c.key, obj: o})
+}
+
+// cloneWaitsFor returns what a snapshot's clone makes an operation at the head of its queue wait for, if anything.
+func (qu *queue) cloneWaitsFor(o *object, op *operation) (Waits, bool) {
+	if op.read != nil && op.read.Snap != 0 && qu.mayMissClone(o.key, op.read.Snap) {
+		return Waits{Text: "for the recovery of the object's snapshots"}, true
+	}
+	k, needed := qu.writer.cloneFor(o)
+	if op.write == nil || !needed {
+		return Waits{}, false
+	}
+	if w, waits := qu.recovery.waitsFor(k); waits {
+		return w, true
+	}
+	if o.writers > 0 {
+		return Waits{Text: "for the object to be cloned for a snapshot"}, true
+	}
+	return qu.writer.startWaitsFor(k), qu.group.isLackedByMember(k) || qu.writer.isHeldBack(k)
+}

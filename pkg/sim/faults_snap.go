@@ -1,0 +1,207 @@
+package sim
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/history"
+	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// snapshots is a client that creates, reads, lists and removes snapshots, with what its checkers have observed. It
+// exists only in runs with the fault "snap".
+type snapshots struct {
+	*client
+	rand    *core.Rand
+	created int // number of snapshots requested so far
+
+	sealed   osdmap.Epoch // newest snapshot of the first pool whose creation has returned
+	writes   []snapWrite  // all acknowledged writes, in order of their replies
+	readings []snapReading
+}
+
+const (
+	maxSimSnaps = 4
+	// paddingRows is the number of entries that pad an omap, so that it is cloned in two slices.
+	paddingRows = store.MaxPage + 1
+)
+
+// drawSnapshots adds snapshots to the faults that a seed has picked. A third of the seeds split PGs too.
+func (s *settings) drawSnapshots(seed uint64) {
+	r := core.RandFor(seed, "draw/snapshots")
+	add := func(kind string, every time.Duration) {
+		if !s.hasFault(kind) {
+			s.Faults = append(slices.Clip(s.Faults), scenario.Fault{Kind: kind, Every: every})
+		}
+	}
+	add("snap", pick(r, 300*time.Millisecond, time.Second, 2*time.Second))
+	if r.IntN(3) == 0 {
+		add("resize", 4*time.Second)
+	}
+}
+
+// startSnapshots adds the client that works with snapshots, if the run has that fault.
+func (c *Cluster) startSnapshots() {
+	if c.cfg.hasFault("snap") {
+		c.snaps = &snapshots{client: c.addClient("snaps", false), rand: core.RandFor(c.cfg.Seed, "snaps")}
+		c.snaps.n.Start()
+		c.snaps.browse()
+	}
+}
+
+// snap creates or removes a snapshot of the first pool.
+func (st *striker) snap() {
+	s, pool := st.c.snaps, &st.c.pools[0]
+	if s == nil || pool.K > 0 {
+		return
+	}
+	if st.c.useOmap && st.chance(5) {
+		s.padOmap(fmt.Sprint("reg.", st.rand.IntN(st.c.cfg.Workload.Objects)))
+	}
+	if all := s.existing(); st.rand.IntN(maxSimSnaps+1) < len(all) {
+		s.command(nil, "snap rm", "name", pool.Name, "snap", pick(st.rand, all...).Name)
+		return
+	}
+	s.created++
+	name := fmt.Sprint("s", s.created)
+	s.command(func(d objecter.Done) {
+		if d.Err == nil {
+			s.awaitSealed(name)
+		}
+	}, "snap create", "name", pool.Name, "snap", name)
+}
+
+// existing returns the first pool's snapshots in the newest map.
+func (s *snapshots) existing() []osdmap.Snap { return s.c.state().Map().Snaps(s.c.pools[0].id) }
+
+// awaitSealed polls the monitors until no PG can add a write to a snapshot, as the client library does.
+func (s *snapshots) awaitSealed(name string) {
+	s.command(func(d objecter.Done) {
+		var p status.SnapPending
+		switch {
+		case s.stopped || errors.Is(d.Err, wire.NoSnapshot) || errors.Is(d.Err, wire.NoPool):
+		case d.Err == nil && json.Unmarshal(d.Bulk, &p) == nil && len(p.PGs) == 0:
+			s.sealed = max(s.sealed, p.ID)
+		default:
+			s.c.w.After(100*time.Millisecond, func() { s.awaitSealed(name) })
+		}
+	}, "snap pending", "name", s.c.pools[0].Name, "snap", name)
+}
+
+// padOmap adds entries to an object's omap. They sort before the value, so an incomplete clone does not have the value.
+func (s *snapshots) padOmap(object string) {
+	steps := []wire.Step{{Op: wire.StepExists}}
+	for i := range paddingRows {
+		steps = append(steps, wire.Step{Op: wire.StepSetOmap, Name: fmt.Sprintf("p%04d", i)})
+	}
+	at := objecter.Object{Pool: objecter.Pool{Name: s.c.poolOf(object).Name}, Name: object}
+	s.submit(func(t core.Token) core.Event { return objecter.Write{Token: t, Object: at, Steps: steps} }, func(objecter.Done) {})
+}
+
+// browse keeps reading random objects from random snapshots, and sometimes lists one.
+func (s *snapshots) browse() {
+	s.c.w.After(drawDuration(s.rand, 0, 100*time.Millisecond), func() {
+		if s.stopped {
+			return
+		}
+		s.browse()
+		const maxOpen = 8
+		if all := s.existing(); len(all) > 0 && len(s.open) < maxOpen {
+			if snap := pick(s.rand, all...); s.rand.IntN(10) == 0 {
+				s.list(snap, wire.Cursor{}, nil)
+			} else {
+				s.read(snap, pick(s.rand, s.c.names...), nil)
+			}
+		}
+	})
+}
+
+// withMap calls do once the client's map has the snapshot.
+func (s *snapshots) withMap(snap osdmap.Snap, do func()) {
+	s.submit(func(t core.Token) core.Event { return objecter.GetMap{Token: t, AtLeast: snap.ID} }, func(objecter.Done) { do() })
+}
+
+// read reads an object from a snapshot and records the result. If failed is not nil, it receives any other outcome.
+func (s *snapshots) read(snap osdmap.Snap, object string, failed func(error)) {
+	if s.c.poolOf(object).id != snap.Pool {
+		return
+	}
+	op := &history.Operation{Client: s.n.name, Object: object, Kind: history.Read}
+	s.withMap(snap, func() {
+		s.submit(func(t core.Token) core.Event {
+			read := s.eventFor(op, t, 0).(objecter.Read)
+			read.Object.Pool, read.Object.Snap = objecter.Pool{ID: snap.Pool}, snap.ID
+			return read
+		}, func(d objecter.Done) {
+			reply, ok := d.Body.(*wire.ReadReply)
+			switch {
+			case d.Err == nil:
+				s.record(snapReading{snap: snap, object: object, version: reply.Version, value: s.parseValue(op, d), hasValue: true})
+			case ok && reply.Version.IsZero():
+				s.record(snapReading{snap: snap, object: object})
+			case ok:
+				s.changed(snap, object, fmt.Sprintf("version %v is incomplete: %v", reply.Version, d.Err))
+			case failed != nil:
+				failed(d.Err)
+			}
+		})
+	})
+}
+
+// list lists a snapshot in small pages, and records the result for every object. found holds the earlier pages.
+func (s *snapshots) list(snap osdmap.Snap, from wire.Cursor, found []wire.Listed) {
+	s.withMap(snap, func() {
+		s.submit(func(t core.Token) core.Event {
+			size := uint32(1 + s.rand.IntN(8))
+			return objecter.ListPool{Token: t, Pool: objecter.Pool{ID: snap.Pool}, Snap: snap.ID, From: from, Max: size}
+		}, func(d objecter.Done) {
+			page, ok := d.Body.(*wire.ListReply)
+			switch {
+			case !ok || d.Err != nil || slices.ContainsFunc(page.Objects, func(o wire.Listed) bool { return o.Corrupt }):
+			case page.More:
+				s.list(snap, page.Next, append(found, page.Objects...))
+			default:
+				s.recordListing(snap, append(found, page.Objects...))
+			}
+		})
+	})
+}
+
+func (s *snapshots) isIdle() bool { return len(s.open) == 0 }
+
+// settleSnapshots stops the snapshots' client and lets trimming finish, so that replicas can be compared.
+func (c *Cluster) settleSnapshots() {
+	if s := c.snaps; s != nil {
+		s.stopped = true
+		c.runUntil(30*time.Second, s.isIdle)
+		s.awaitTrim()
+	}
+}
+
+// endSnapshots reads every snapshot once more, removes them all, and checks that their clones disappear.
+func (c *Cluster) endSnapshots() {
+	s := c.snaps
+	if s == nil {
+		return
+	}
+	for _, snap := range s.existing() {
+		for _, object := range c.names {
+			s.read(snap, object, func(err error) { s.changed(snap, object, "it cannot be read: "+err.Error()) })
+		}
+	}
+	c.runUntil(30*time.Second, s.isIdle)
+	s.judgeReadings()
+	for end := c.w.now + time.Minute; len(s.existing()) > 0 && c.w.now < end; {
+		c.runCommand("snap rm", "name", c.pools[0].Name, "snap", s.existing()[0].Name)
+	}
+	s.awaitTrim()
+}

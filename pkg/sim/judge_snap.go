@@ -1,0 +1,170 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/history"
+	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// snapWrite is an acknowledged write.
+type snapWrite struct {
+	history.Operation
+	pool    osdmap.PoolID
+	version wire.PGVersion
+}
+
+// snapReading is what a read or a listing showed of an object in a snapshot.
+type snapReading struct {
+	snap     osdmap.Snap
+	object   string
+	version  wire.PGVersion // zero if the snapshot does not contain the object
+	value    string
+	hasValue bool // false for a listing
+}
+
+func (s *snapshots) changed(snap osdmap.Snap, object, text string) {
+	if !s.c.isBeyondBudget() {
+		text = fmt.Sprintf("%s in snapshot %d: %s", object, snap.ID, text)
+		s.c.violation("a snapshot has changed (I14)", text, s.c.objectSubject(object))
+	}
+}
+
+// record checks that a reading agrees with the earlier ones, and keeps it if it adds something.
+func (s *snapshots) record(r snapReading) {
+	at := slices.IndexFunc(s.readings, func(o snapReading) bool { return o.snap == r.snap && o.object == r.object })
+	if at < 0 {
+		s.readings = append(s.readings, r)
+		return
+	}
+	switch first := &s.readings[at]; {
+	case first.version != r.version || first.hasValue && r.hasValue && first.value != r.value:
+		s.changed(r.snap, r.object, fmt.Sprintf("%v %q, after %v %q", r.version, r.value, first.version, first.value))
+	case r.hasValue:
+		*first = r
+	}
+}
+
+// recordListing records a complete listing of a snapshot as one reading per object.
+func (s *snapshots) recordListing(snap osdmap.Snap, found []wire.Listed) {
+	for _, object := range s.c.names {
+		r := snapReading{snap: snap, object: object}
+		for _, o := range found {
+			if o.Name != object {
+				continue
+			}
+			if !r.version.IsZero() {
+				s.changed(snap, object, "it is listed twice")
+			}
+			r.version = o.Version
+		}
+		if s.c.poolOf(object).id == snap.Pool {
+			s.record(r)
+		}
+	}
+}
+
+// judgeReadings checks that each snapshot showed the last write before its epoch (I14).
+func (s *snapshots) judgeReadings() {
+	for _, r := range s.readings {
+		var last snapWrite
+		for _, w := range s.writes {
+			if w.Object == r.object && w.pool == r.snap.Pool && w.version.Epoch < r.snap.ID && w.version.Compare(last.version) > 0 {
+				last = w
+			}
+		}
+		// A write with an unknown outcome may have followed the last acknowledged one.
+		mayBeRemoved := func(op history.Operation) bool {
+			return op.Object == r.object && op.Kind == history.Remove && op.Outcome == history.Unknown
+		}
+		var ok bool
+		switch {
+		case r.version.IsZero():
+			ok = last.version.IsZero() || last.Kind == history.Remove || slices.ContainsFunc(s.c.history, mayBeRemoved)
+		case r.version == last.version:
+			ok = last.Kind == history.Append || last.Kind != history.Remove && (!r.hasValue || r.value == last.Value)
+		default:
+			ok = r.version.Compare(last.version) > 0 && r.version.Epoch < r.snap.ID
+		}
+		if !ok {
+			s.changed(r.snap, r.object, fmt.Sprintf("%v %q, but the last write was %v %v %q", r.version, r.value,
+				last.Kind, last.version, last.Value))
+		}
+	}
+}
+
+// cutBefore returns the newest epoch whose snapshots must not contain an operation that a client starts now: those that
+// are sealed, and those that do not contain a version that the client has seen.
+func (cl *client) cutBefore() osdmap.Epoch {
+	if cl.c.snaps == nil {
+		return 0
+	}
+	return max(cl.c.snaps.sealed, cl.seenEpoch)
+}
+
+// judgeCut records a completed operation, and checks that no snapshot contains it against the order of events (I14).
+func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) {
+	s := cl.c.snaps
+	if s == nil || op.Outcome != history.Done {
+		return
+	}
+	if read, ok := d.Body.(*wire.ReadReply); ok {
+		cl.seenEpoch = max(cl.seenEpoch, read.Version.Epoch)
+		return
+	}
+	v := d.Body.(*wire.WriteReply).Version
+	cl.seenEpoch = max(cl.seenEpoch, v.Epoch)
+	s.writes = append(s.writes, snapWrite{*op, d.PG.Pool, v})
+	for _, snap := range cl.c.state().Map().Snaps(d.PG.Pool) {
+		if v.Epoch < snap.ID && snap.ID <= r.cut {
+			text := fmt.Sprintf("snapshot %d contains the %s of %s as %v, which %s started after epoch %d",
+				snap.ID, op.Kind, op.Object, v, cl.n.name, r.cut)
+			cl.c.violation("a snapshot is not a consistent cut (I14)", text, cl.c.objectSubject(op.Object))
+		}
+	}
+}
+
+// awaitTrim waits until no acting OSD holds a clone that serves no snapshot, and reports a violation otherwise (I14).
+func (s *snapshots) awaitTrim() {
+	if !s.c.runUntil(30*time.Second, func() bool { return s.garbage() == "" }) && !s.c.isBeyondBudget() {
+		s.c.violation("a clone is left (I14)", s.garbage())
+	}
+}
+
+// garbage describes a clone on an acting OSD that serves no snapshot, or returns "" if there is none.
+func (s *snapshots) garbage() string {
+	m := s.c.state().Map()
+	for _, id := range s.c.allPGs() {
+		pool, _ := m.Pool(id.Pool)
+		from, to := store.SpanOf(id, pool.PGNum).Bounds()
+		for _, member := range s.c.mapping(id).Acting {
+			if member == osdmap.NoOSD {
+				continue
+			}
+			items, _, _ := s.c.osds[member].Store().List(from, to, 0)
+			for _, it := range items {
+				serves := func(snap osdmap.Snap) bool { return it.Key.Clone.Epoch < snap.ID && snap.ID <= it.Info.Version.Epoch }
+				if it.Key.IsClone() && !slices.ContainsFunc(m.Snaps(id.Pool), serves) {
+					return fmt.Sprintf("%v has %v", member, it.Key)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// hasCorruptClone reports whether corruption has spread from an object to one of its clones on the same disk.
+func (d damagedObject) hasCorruptClone() bool {
+	end := d.key.Head()
+	end.Clone = store.LastVersion
+	items, _, _ := d.n.Store().List(d.key.Head().Next(), end, 0)
+	return slices.ContainsFunc(items, func(it store.Item) bool {
+		v, err := d.n.Store().Verify(it.Key)
+		return err != nil || len(v.Damage) > 0
+	})
+}

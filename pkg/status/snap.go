@@ -1,0 +1,24 @@
+package status
+
+import "zeph/pkg/osdmap"
+
+// Snap is a snapshot of a pool.
+type Snap struct {
+	Pool    string           `json:"pool"`
+	ID      osdmap.Epoch     `json:"id"` // the epoch that created the snapshot
+	Name    string           `json:"name"`
+	Created osdmap.UnixMilli `json:"created_ms"`
+}
+
+// Snaps is the reply to "snap ls". The snapshots are ordered by pool, and then oldest first.
+type Snaps struct {
+	Snaps []Snap `json:"snapshots"`
+}
+
+// SnapPending is the reply to "snap pending".
+type SnapPending struct {
+	Snap
+	// PGs lists the PGs that are not known to be active with the snapshot in their map. Once the list has been empty,
+	// the snapshot contains no later write.
+	PGs []string `json:"pgs"`
+}

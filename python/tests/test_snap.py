@@ -1,0 +1,59 @@
+"""Pool snapshots, through zeph and zeph.rados."""
+import unittest
+
+import zeph
+import zeph.rados as rados
+from tests import lab
+
+
+class Snapshots(unittest.TestCase):
+    def setUp(self) -> None:
+        self.cluster = zeph.connect(lab.start().file)
+        self.addCleanup(self.cluster.close)
+        self.pool = self.cluster.create_pool("snaps", pg_num=2)
+        self.addCleanup(self.cluster.command, "pool rm", name="snaps", name2="snaps", yes=True)
+
+    def test_read_and_roll_back(self) -> None:
+        pool, large = self.pool, bytes(range(256)) * (17 << 10)
+        first = pool.put("a", b"old", xattrs={"kept": b"1"})
+        pool.put("large", large)
+        snap = pool.create_snap("monday", yes=True)
+        self.assertEqual([snap], pool.snaps())
+        self.assertRaises(zeph.Exists, pool.create_snap, "monday")
+        pool.put("a", b"new", xattrs={"added": b"2"})
+        pool.remove("large")
+        pool.put("later", b"x")
+
+        monday = pool.at("monday")
+        self.assertEqual((b"old", first.version), (monday.get("a"), monday.stat("a").version))
+        self.assertEqual(["a", "large"], sorted(monday))
+        self.assertEqual(large, monday.in_namespace("").get("large"))
+        self.assertRaisesRegex(zeph.Denied, "read-only", monday.put, "a", b"")
+
+        for name in "a", "large", "later":
+            pool.rollback(name, "monday")
+        self.assertEqual((b"old", {"kept": b"1"}, large), (pool.get("a"), pool.xattrs("a"), pool.get("large")))
+        self.assertNotIn("later", pool)
+
+        pool.remove_snap("monday")
+        self.assertRaises(zeph.NoSnapshot, monday.exists, "a")
+        self.assertRaises(zeph.NoSnapshot, pool.at, "monday")
+
+    def test_rados(self) -> None:
+        with rados.Rados(conffile=lab.start().file) as cluster, cluster.open_ioctx("snaps") as ioctx:
+            ioctx.write_full("a", b"old")
+            self.cluster.command("features enable", name="snapshots", yes=True)
+            ioctx.create_snap("monday")
+            self.assertRaises(rados.ObjectExists, ioctx.create_snap, "monday")
+            ioctx.write_full("a", b"new")
+            snap = ioctx.lookup_snap("monday")
+            self.assertEqual([("monday", snap.get_timestamp())], [(s.name, s.get_timestamp()) for s in ioctx.list_snaps()])
+            ioctx.set_read(snap.snap_id)
+            self.assertEqual(b"old", ioctx.read("a"))
+            self.assertRaises(rados.Error, ioctx.write_full, "a", b"")
+            ioctx.set_read(rados.LIBRADOS_SNAP_HEAD)
+            self.assertEqual(b"new", ioctx.read("a"))
+            ioctx.snap_rollback("a", "monday")
+            self.assertEqual(b"old", ioctx.read("a"))
+            ioctx.remove_snap("monday")
+            self.assertRaises(rados.ObjectNotFound, ioctx.remove_snap, "monday")
