@@ -2,6 +2,8 @@ package top
 
 import (
 	"cmp"
+	"encoding/binary"
+	"math/bits"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -24,7 +26,8 @@ const (
 // counter for each PG that the OSD has served in the interval.
 type Recorder struct {
 	pgs     []wire.TopPG
-	pgIndex map[uint64]int // positions in pgs, by pool id and seed; a struct key would be slower
+	pgIndex map[wire.PG]int // positions in pgs
+	recent  [1024]int32     // caches pgIndex, which is too slow for every operation; entries may be stale
 	clients sketch[clientEntry]
 	objects sketch[objectEntry]
 }
@@ -56,17 +59,8 @@ type objectEntry struct {
 // Record counts a completed operation. on is nil if the operation has no object. Record allocates only when the number
 // of active PGs reaches a new high.
 func (r *Recorder) Record(pg wire.PG, client *wire.Entity, on *wire.Target, load *wire.Load) {
-	key := uint64(pg.Pool)<<32 | uint64(pg.Seed)
-	i, ok := r.pgIndex[key]
-	if !ok {
-		if r.pgIndex == nil {
-			r.pgIndex = make(map[uint64]int)
-		}
-		i = len(r.pgs)
-		r.pgIndex[key], r.pgs = i, append(r.pgs, wire.TopPG{PG: pg})
-	}
-	add(&r.pgs[i].Load, load)
-	switch c, fresh := r.clients.hit(xxhash.Sum64(client[:]) + uint64(pg.Pool)); {
+	add(r.loadOf(pg), load)
+	switch c, fresh := r.clients.hit(hashClient(client, pg.Pool)); {
 	case fresh:
 		*c = clientEntry{*client, pg.Pool, *load}
 	case c != nil && c.pool == pg.Pool && c.client == *client:
@@ -75,6 +69,33 @@ func (r *Recorder) Record(pg wire.PG, client *wire.Entity, on *wire.Target, load
 	if on != nil {
 		r.recordObject(pg, client, on, load)
 	}
+}
+
+// loadOf returns the counters of a PG, adding them if necessary.
+func (r *Recorder) loadOf(pg wire.PG) *wire.Load {
+	recent := &r.recent[(uint(pg.Pool)*331+uint(pg.Seed))%uint(len(r.recent))]
+	if int(*recent) >= len(r.pgs) || r.pgs[*recent].PG != pg {
+		i, ok := r.pgIndex[pg]
+		if !ok {
+			if r.pgIndex == nil {
+				r.pgIndex = make(map[wire.PG]int)
+			}
+			i = len(r.pgs)
+			r.pgIndex[pg], r.pgs = i, append(r.pgs, wire.TopPG{PG: pg})
+		}
+		*recent = int32(i)
+	}
+	return &r.pgs[*recent].Load
+}
+
+// hashClient mixes the words of a client's name, which is much faster than xxhash for a key of this fixed size.
+func hashClient(client *wire.Entity, pool osdmap.PoolID) uint64 {
+	hash := uint64(pool)
+	for i := 0; i < len(client); i += 8 {
+		high, low := bits.Mul64(hash^binary.LittleEndian.Uint64(client[i:]), 0x9e3779b97f4a7c15)
+		hash = high ^ low
+	}
+	return hash
 }
 
 func (r *Recorder) recordObject(pg wire.PG, client *wire.Entity, on *wire.Target, load *wire.Load) {
