@@ -27,7 +27,9 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 }
 
 // cachedRead is the working memory of one read. It is pooled, because it would be most of the garbage of a small read.
+// It also remembers its object, because a client's read asks first for an object's attributes and then for its data.
 type cachedRead struct {
+	source *view // the snapshot from which object was loaded; nil if there is no object
 	reader reader
 	view   view
 	index  index
@@ -36,9 +38,20 @@ type cachedRead struct {
 
 var cachedReads = sync.Pool{New: func() any { return new(cachedRead) }}
 
-func (m *cachedRead) recycle() {
-	*m = cachedRead{object: object{row: m.object.row[:0]}}
-	cachedReads.Put(m)
+// load reads an object from a snapshot, unless the previous read has already done so.
+func (m *cachedRead) load(v *view, blocks *blockFile, k store.Key) error {
+	if m.source == v && m.object.key == k {
+		return nil
+	}
+	m.source, m.object = nil, object{row: m.object.row[:0]}
+	m.index.Reader = v.index.cached
+	m.view = view{v.recent, v.frozen, &m.index, v.tombstones}
+	m.reader = reader{view: &m.view, blocks: blocks, way: fromMemory}
+	err := m.reader.load(&m.object, k)
+	if err == nil {
+		m.source = v
+	}
+	return err
 }
 
 // look runs a read against the last durable state. Every error except "not found" becomes ErrUncached, because apparent
@@ -51,11 +64,8 @@ func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) e
 	}
 	defer c.s.views.release(v)
 	m := cachedReads.Get().(*cachedRead)
-	defer m.recycle()
-	m.index.Reader = v.index.cached
-	m.view = view{v.recent, v.frozen, &m.index, v.tombstones}
-	m.reader = reader{view: &m.view, blocks: c.s.blocks, way: fromMemory}
-	if err = m.reader.load(&m.object, k); err == nil {
+	defer cachedReads.Put(m)
+	if err = m.load(v, c.s.blocks, k); err == nil {
 		err = read(&m.reader, &m.object)
 	}
 	if err != nil && !errors.Is(err, store.ErrNotFound) {

@@ -94,7 +94,7 @@ func (w *keptWrite) decode(value []byte) error {
 		if err != nil {
 			return err
 		}
-		r.copyAttrs()
+		r.attrs = r.copyAttrs()
 		w.setRecord(r)
 	}
 	for len(s.rest) > 0 && !s.failed {
