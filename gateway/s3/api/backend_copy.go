@@ -74,9 +74,12 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 		o.Headers = with(o.Headers, headerRedirect, redirect)
 	}
 	if in.TaggingDirective == types.TaggingDirectiveReplace {
-		if o.Tags, err = parseTags(in.Tagging); err != nil {
-			return none, err
-		}
+		o.Tags, err = parseTags(in.Tagging)
+	} else {
+		err = authorizeTagCopy(ctx, from, to, &src)
+	}
+	if err != nil {
+		return none, err
 	}
 	if o.Extra, err = b.extra(ctx, to.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err

@@ -280,16 +280,17 @@ func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3
 		}
 		return &s3.HeadObjectOutput{DeleteMarker: new(true), LastModified: &s.Modified, VersionId: new(versionOf(&s.Object))}, err
 	}
+	d := shownDetails(ctx, of, &s.Object)
 	out := &s3.HeadObjectOutput{
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
 		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
-		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: classOf(&s.Object),
+		Metadata: s.Meta, TagCount: d.tagCount, StorageClass: classOf(&s.Object),
 		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
 		CacheControl: optional(s.Headers, headerCache), ExpiresString: optional(s.Headers, headerExpires),
 		WebsiteRedirectLocation: optional(s.Headers, headerRedirect),
 	}
-	out.ObjectLockMode, out.ObjectLockRetainUntilDate, out.ObjectLockLegalHoldStatus = shownLocks(s.Extra)
+	out.ObjectLockMode, out.ObjectLockRetainUntilDate, out.ObjectLockLegalHoldStatus = d.mode, d.until, d.hold
 	setChecksums(out, s.sums)
 	s.key.report(ctx)
 	return out, nil
@@ -311,17 +312,18 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 	if err != nil {
 		return nil, err
 	}
+	d := shownDetails(ctx, of, &s.Object)
 	out := &s3.GetObjectOutput{
 		Body:         r,
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
 		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
-		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: classOf(&s.Object),
+		Metadata: s.Meta, TagCount: d.tagCount, StorageClass: classOf(&s.Object),
 		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
 		CacheControl: optional(s.Headers, headerCache), ExpiresString: optional(s.Headers, headerExpires),
 		WebsiteRedirectLocation: optional(s.Headers, headerRedirect),
 	}
-	out.ObjectLockMode, out.ObjectLockRetainUntilDate, out.ObjectLockLegalHoldStatus = shownLocks(s.Extra)
+	out.ObjectLockMode, out.ObjectLockRetainUntilDate, out.ObjectLockLegalHoldStatus = d.mode, d.until, d.hold
 	setChecksums(out, s.sums)
 	s.key.report(ctx)
 	return out, nil

@@ -94,7 +94,7 @@ func (r *request) admitSigned() error {
 }
 
 // admit authorizes a request. It is the only place where that happens, except that DeleteObjects and governance
-// bypasses call authorize for each object.
+// bypasses call authorize for each object, and that an object's tags and locks are authorized once it has been read.
 func (r *request) admit() error {
 	account := r.account()
 	r.admin = account.Role == auth.RoleAdmin

@@ -62,6 +62,7 @@ func TestRequests(t *testing.T) {
 		"object-acls": testObjectACLs, "acl-inputs": testACLInputs, "ownership": testOwnership,
 		"public-block": testPublicBlock, "policy-conditions": testPolicyConditions,
 		"part-attributes": testPartAttributes, "bucket-region": testBucketRegion,
+		"copy-tags": testCopyTags, "detail-headers": testDetailHeaders,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base

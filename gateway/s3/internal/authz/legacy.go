@@ -30,6 +30,9 @@ func ParseLegacyPolicy(doc []byte) (*Policy, error) {
 	return policy, nil
 }
 
+// IsLegacy reports whether there is a policy, and release 0.2 stored it.
+func (p *Policy) IsLegacy() bool { return p != nil && p.legacy }
+
 // IsPlain reports whether the policy consists of unconditional Allow statements without negations or variables. Release
 // 0.2 cannot be trusted with any other policy, because it skips some elements and overlooks some Deny statements.
 func (p *Policy) IsPlain() bool {
@@ -47,7 +50,7 @@ const bypassAction = "s3:BypassGovernanceRetention"
 // ownerAllowed reports whether owning the bucket is enough for an action. In release 0.2, only a policy could allow
 // bypassing a lock, and a bucket with a policy gave its owner only what the policy allowed.
 func (b *Bucket) ownerAllowed(action string) bool {
-	return !b.LegacyACL || action != bypassAction && (b.Policy == nil || !b.Policy.legacy)
+	return !b.LegacyACL || action != bypassAction && !b.Policy.IsLegacy()
 }
 
 // legacyAnonymous lists the actions that a legacy ACL can allow to anonymous callers.
