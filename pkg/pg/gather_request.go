@@ -194,6 +194,9 @@ func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, rep
 		r.state = requestFailed
 		return
 	}
+	if !isValidDamage(reply.Damage, r.columns) {
+		reply = &wire.SubReadReply{} // a malformed reply counts as one without a shard
+	}
 	r.state = requestAnswered
 	job.corrupt = job.corrupt || len(reply.Damage) > 0
 	piece := erasure.Piece{Shard: int(reply.Shard), Data: data}

@@ -29,12 +29,14 @@ func (pg *PG) handleSubRead(r core.Received, s *wire.SubRead) {
 		pg.fail(r.Request, wire.Busy.Errorf("pg %v: the sender is not its primary in epoch %d", pg.cfg.PG, pg.Epoch()))
 		return
 	}
-	pg.rep.reader.handle(r, s, pg.rep.activated)
+	if !pg.rejectMalformed(r) {
+		pg.rep.reader.handle(r, s, pg.rep.activated)
+	}
 }
 
 func (sr *subReader) handle(r core.Received, s *wire.SubRead, activated bool) {
 	sr.unanswered = append(sr.unanswered, r.Request)
-	k, columns := sr.keyOf(s.Object), erasure.Range{From: s.Offset, To: s.Offset + min(s.Length, store.MaxWrite)}
+	k, columns := sr.keyOf(s.Object), erasure.Range{From: s.Offset, To: s.Offset + s.Length}
 	read := func() {
 		sr.readColumns(k, s.Version, columns, r.Class, func(got *columnsRead) {
 			sr.unanswered = slices.DeleteFunc(sr.unanswered, func(id core.Request) bool { return id == r.Request })

@@ -1,0 +1,121 @@
+package pg
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/internal/erasure"
+	"zeph/pkg/core"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// Messages from other OSDs are validated before they are used, because their lengths and shard numbers index slices and
+// size buffers, and because an OSD exits if its store rejects a transaction (4.5).
+
+// rejectMalformed rejects a message that no correct OSD would send, and reports whether it did.
+func (pg *PG) rejectMalformed(r core.Received) bool {
+	err := pg.checkMessage(r)
+	if err == nil {
+		return false
+	}
+	pg.logWarn("pg rejects a malformed message",
+		"from", r.From.Entity.String(), "type", r.Type.String(), "error", err.Error())
+	if r.Request != 0 {
+		pg.fail(r.Request, wire.Malformed.Errorf("pg %v: %v: %v", pg.cfg.PG, r.Type, err))
+	}
+	return true
+}
+
+func (pg *PG) checkMessage(r core.Received) error {
+	switch b := r.Body.(type) {
+	case *wire.SubWrite:
+		return pg.checkSubWrite(b, r.Bulk)
+	case *wire.SubRead:
+		if b.Offset > store.MaxObject || b.Length > store.MaxWrite {
+			return fmt.Errorf("cannot read %d bytes at offset %d of a shard", b.Length, b.Offset)
+		}
+	case *wire.PGPush:
+		return pg.checkPush(b, r.Bulk)
+	case *wire.PGNotify:
+		return pg.checkShardNumber(b.Info.Shard)
+	case *wire.PGLog:
+		return pg.checkShardNumber(b.Info.Shard)
+	case *wire.PGActivated:
+		return pg.checkShardNumber(b.Info.Shard)
+	case *wire.PGActivate:
+		if b.Shard == 0 && pg.isErasure() {
+			return fmt.Errorf("no shard number, but pool %d is erasure-coded", pg.cfg.PG.Pool)
+		}
+		return pg.checkShardNumber(b.Shard)
+	case *wire.PGScrubbed: // a wrong shard number on an object is left for the scrub to report and repair
+		for _, o := range b.Objects {
+			if len(o.Fold) > 0 && (len(o.Fold) != erasure.FoldSize || o.Shard == 0) {
+				return fmt.Errorf("shard %d of %v has a fold of %d bytes", o.Shard, pg.keyOf(o.Object), len(o.Fold))
+			}
+		}
+	}
+	return nil
+}
+
+// checkShardNumber returns an error if the pool has no such shard. It accepts 0, which means none.
+func (h *host) checkShardNumber(shard uint8) error {
+	if shard != 0 && (!h.isErasure() || int(shard) > h.code().Shards()) {
+		return fmt.Errorf("pool %d has no shard %d", h.cfg.PG.Pool, shard)
+	}
+	return nil
+}
+
+// checkSubWrite returns an error unless the steps are changes that a primary can have planned and the store accepts.
+func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
+	if w.EntryOnly { // the steps are not applied
+		return nil
+	}
+	left := uint64(len(bulk))
+	for i, s := range w.Steps {
+		isChange := s.Op.Uses()&wire.InWrite != 0 && !s.Op.Compares() && s.Op != wire.StepAppend
+		if !isChange && (s.Op != wire.StepXor || !h.isErasure()) {
+			return fmt.Errorf("step %d is %v", i, s.Op)
+		}
+		if s.Op.Uses()&wire.SendsBulk == 0 {
+			continue
+		}
+		if s.Length > left {
+			return fmt.Errorf("step %d (%v) needs %d bytes, but the payload has %d left", i, s.Op, s.Length, left)
+		}
+		left -= s.Length
+	}
+	if left > 0 {
+		return fmt.Errorf("the steps leave %d bytes of the payload unused", left)
+	}
+	t := store.Txn{Ops: make([]store.Op, 0, len(w.Steps))}
+	addSteps(&t, store.Key{Pool: h.cfg.PG.Pool, Namespace: w.Target.Namespace, Name: w.Target.Object}, w.Steps, bulk)
+	return t.Check()
+}
+
+// checkPush returns an error unless a part lies within its object or shard, and the store accepts it.
+func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
+	if pg.pri != nil && (p.Absent || p.Damaged) { // the reply to a pull has no part
+		return nil
+	}
+	end := uint64(store.MaxObject)
+	if rep := pg.rep; pg.isErasure() && rep != nil && rep.activated && rep.round == p.Round && len(bulk) > 0 {
+		end = pg.code().Length(int(pg.own.info.Shard), p.Size)
+	}
+	if p.Size > store.MaxObject || p.Offset > end || uint64(len(bulk)) > end-p.Offset {
+		return fmt.Errorf("%d bytes at offset %d do not fit an object of %d bytes", len(bulk), p.Offset, p.Size)
+	}
+	var t store.Txn
+	addPart(&t, pg.keyOf(p.Object), p, bulk, false)
+	return t.Check()
+}
+
+// isValidDamage reports whether the corrupt ranges in a sub-read's reply lie within the requested columns, and number
+// at most one for each block.
+func isValidDamage(damage []wire.PGDamage, columns erasure.Range) bool {
+	const partialBlocks = 2 // at the start and the end of the columns
+	return uint64(len(damage)) <= columns.Len()/store.BlockSize+partialBlocks &&
+		!slices.ContainsFunc(damage, func(d wire.PGDamage) bool {
+			return d.Length > 0 && (d.Offset < columns.From || d.Offset > columns.To || d.Length > columns.To-d.Offset)
+		})
+}
