@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/pkg/buffers"
 	"zeph/pkg/client"
 	"zeph/pkg/core"
-	"zeph/pkg/buffers"
 	"zeph/pkg/daemon"
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
