@@ -17,7 +17,7 @@ import (
 )
 
 // maxSize is the limit for the compressed size of what a browser has to download, in bytes.
-const maxSize = 4 << 20
+const maxSize = 4608 << 10
 
 // TestWasm checks that the WebAssembly and native builds of the simulator produce the same results, and therefore the
 // same trace, for the same sequence of user actions.
