@@ -81,6 +81,7 @@ type operation struct {
 	encoding *encoding              // nil unless this is a write to an erasure-coded pool
 
 	clonedRows uint64 // omap entries that the clone must have if the last slice made progress; see preserve
+	recloned   bool   // the clone was started over because a slice made no progress
 }
 
 // handleWrite adds a client write to its object's queue.

@@ -47,12 +47,15 @@ func (ws *writer) preserve(o *object, op *operation) bool {
 		ws.queue.loadClone(o, k)
 		return false
 	}
+	// If the last slice copied nothing, the head was corrupt. It may have been repaired since, and the other replicas
+	// are ahead, so start over. If that happens again, the head's omap has lost entries, and there is no more to copy.
+	stalled := c.rows < min(c.headRows, op.clonedRows)
 	switch {
-	case c.version.IsZero():
+	case c.version.IsZero(), stalled && !op.recloned:
+		op.clonedRows, op.recloned = 0, op.recloned || !c.version.IsZero()
 		ws.orderClone(o, c, wire.StepClone)
 		return c.headRows == 0
-	// Stop if the last slice copied nothing, which means that the head's omap is corrupt.
-	case c.rows < c.headRows && c.rows >= op.clonedRows:
+	case c.rows < c.headRows && !stalled:
 		op.clonedRows = c.rows + 1
 		ws.orderClone(o, c, wire.StepCloneOmap)
 		return false
