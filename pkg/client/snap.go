@@ -108,8 +108,9 @@ func (p Pool) Snaps(ctx context.Context) ([]Snap, error) {
 	return snaps, nil
 }
 
-// Snap returns a read-only handle to the pool as it was in a snapshot, or ErrNoSnap. Writes through the handle fail
-// with ErrDenied. Once the snapshot is removed, reads fail with ErrNoSnap, even if a new snapshot has the same name.
+// Snap returns a read-only handle to the pool as it was in a snapshot, or ErrNoSnap. Writes, watches and notifies
+// through the handle fail with ErrDenied. Once the snapshot is removed, reads fail with ErrNoSnap, even if a new
+// snapshot has the same name.
 func (p Pool) Snap(ctx context.Context, name string) (Pool, error) {
 	snaps, err := p.Snaps(ctx)
 	if err != nil {

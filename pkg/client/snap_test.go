@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"zeph/pkg/client"
+	"zeph/pkg/status"
 	"zeph/zephtest"
 )
 
@@ -84,6 +85,14 @@ func TestRollback(t *testing.T) {
 	expect(t, err, client.ErrExists)
 	_, err = snap.Put(ctx, "a", strings.NewReader("x"), client.PutOptions{})
 	expect(t, err, client.ErrDenied)
+	_, err = snap.Notify(ctx, "a", nil)
+	expect(t, err, client.ErrDenied)
+	_, err = snap.Watchers(ctx, "a")
+	expect(t, err, client.ErrDenied)
+	for _, err = range snap.Watch(ctx, "a") {
+		break
+	}
+	expect(t, err, client.ErrDenied)
 
 	change := new(client.Write).Append([]byte("er")).RemoveXattr("kept").SetOmap("new", nil)
 	for i := range 20 { // more than one request removes
@@ -109,4 +118,34 @@ func TestRollback(t *testing.T) {
 	_, err = snap.Stat(ctx, "a")
 	expect(t, err, client.ErrNoSnap)
 	expect(t, p.RemoveSnap(ctx, "monday"), client.ErrNoSnap)
+}
+
+// TestSnapshotAtQuota removes a striped object from a pool at its quota, although that adds clones.
+func TestSnapshotAtQuota(t *testing.T) {
+	t.Parallel()
+	c, ctx := zephtest.Start(t, 1, 3), t.Context()
+	testPool(c, "demo")
+	p, data := connectPrograms(t, c, 1, smallPiece)[0], make([]byte, 3*smallPiece)
+	_, err := p.Put(ctx, "large", bytes.NewReader(data), client.PutOptions{})
+	expect(t, err, nil)
+	snap := takeSnap(t, p, "monday")
+	c.Command(nil, "pool quota", client.Args{"name": "demo", "bytes": "1"})
+	c.Wait("quota", func(s *status.Status) bool {
+		return slices.ContainsFunc(s.Health.Checks, func(check status.Check) bool { return check.Code == "POOL_FULL" })
+	})
+	_, err = p.Client().Map(ctx, client.MapOptions{Fresh: true})
+	expect(t, err, nil)
+	expect(t, p.Remove(ctx, "large"), nil)
+	if got, _, err := snap.Get(ctx, "large"); err != nil || !bytes.Equal(got, data) {
+		t.Errorf("the snapshot has %d bytes: %v", len(got), err)
+	}
+
+	cl, err := client.Connect(ctx, client.Config{Cluster: c.File(), Transport: c.Transport(), RefuseQuota: true})
+	expect(t, err, nil)
+	defer cl.Close()
+	p, err = cl.Pool(ctx, "demo")
+	expect(t, err, nil)
+	if _, err = p.Append(ctx, "a", data); !errors.Is(err, client.ErrFull) || !strings.Contains(err.Error(), "zeph snap rm") {
+		t.Errorf("a write beyond the quota: %v", err)
+	}
 }

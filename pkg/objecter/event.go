@@ -30,7 +30,7 @@ type Object struct {
 	Name      string
 	Key       string // locator key; if set, it is hashed instead of the name
 
-	Snap osdmap.Epoch // id of the snapshot to read from; 0 for the current object. A write to a snapshot fails.
+	Snap osdmap.Epoch // id of the snapshot to read from; 0 for the current object. Only Read accepts a snapshot.
 }
 
 // Write modifies one object atomically: either all of its steps succeed or none does.

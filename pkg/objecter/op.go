@@ -168,6 +168,9 @@ func (o Object) placed() placement.Object {
 
 // check returns an error for an operation that any OSD would reject.
 func (op *op) check() error {
+	if op.snap != 0 && op.kind.isAboutWatchers() {
+		return wire.Denied.Errorf("a snapshot never changes and has no watchers; use the pool itself")
+	}
 	switch op.kind {
 	case write:
 		if op.snap != 0 {

@@ -154,11 +154,11 @@ func blockedBy(op *op, m *osdmap.Map, pool *osdmap.Pool) (string, wire.Code) {
 	case !op.grows():
 		return "", 0
 	case m.Has(osdmap.FlagFull):
-		return "the cluster is full", wire.Full
+		return "the cluster is full" + m.SnapSpaceHint(pool.ID), wire.Full
 	case pool.Flags&osdmap.PoolFullQuota != 0:
-		return fmt.Sprintf("pool '%s' has reached its quota", pool.Name), wire.Full
+		return fmt.Sprintf("pool '%s' has reached its quota%s", pool.Name, m.SnapSpaceHint(pool.ID)), wire.Full
 	case pool.Flags&osdmap.PoolFull != 0:
-		return fmt.Sprintf("pool '%s' is full", pool.Name), wire.Full
+		return fmt.Sprintf("pool '%s' is full%s", pool.Name, m.SnapSpaceHint(pool.ID)), wire.Full
 	}
 	return "", 0
 }

@@ -106,7 +106,7 @@ func (s *WatchState) Acknowledge(notify wire.Asker, reply []byte) {
 // newWatchOp returns the operation for a Watch, Notify or ListWatchers event, and its timeout.
 func newWatchOp(ev core.Event) (*op, time.Duration) {
 	on := func(token core.Token, k kind, what string, obj Object) *op {
-		return &op{token: token, kind: k, what: what, pool: obj.Pool, obj: obj.placed()}
+		return &op{token: token, kind: k, what: what, pool: obj.Pool, obj: obj.placed(), snap: obj.Snap}
 	}
 	switch ev := ev.(type) {
 	case Watch:

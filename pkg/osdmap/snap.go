@@ -46,6 +46,14 @@ func (m *Map) HasSnap(pool PoolID, id Epoch) bool {
 // NewestSnap returns the highest id among the snapshots of all pools, or 0 if there are none.
 func (m *Map) NewestSnap() Epoch { return m.newestSnap }
 
+// SnapSpaceHint returns a suffix for errors about a lack of space in a pool, or "" if the pool has no snapshots.
+func (m *Map) SnapSpaceHint(pool PoolID) string {
+	if len(m.Snaps(pool)) == 0 {
+		return ""
+	}
+	return "; the pool's snapshots keep overwritten and removed objects, and only zeph snap rm frees that space"
+}
+
 func (m *Map) setSnaps(snaps []Snap) {
 	m.snaps, m.newestSnap = nil, 0
 	for _, s := range snaps {

@@ -46,7 +46,7 @@ func (ws *writer) throttle(k store.Key, shards []erasure.Write,
 	// Truncating or zeroing part of a stripe writes parity, which needs store space but adds nothing to the pool.
 	addsData := grows(changes)
 	if addsData && ws.pool.Flags&osdmap.PoolFullQuota != 0 {
-		return 0, noSpace, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name)
+		return 0, noSpace, ws.fullError("pool '%s' has reached its quota", ws.pool.Name)
 	}
 	ws.spaceNews = ws.space.news
 	v, full := ws.spaceFor(k, growth)
@@ -54,9 +54,9 @@ func (ws *writer) throttle(k store.Key, shards []erasure.Write,
 	case v == noSpace:
 		return 0, noSpace, ws.rejectFor(full, growth)
 	case addsData && ws.m.Has(osdmap.FlagFull):
-		return 0, noSpace, wire.Full.Errorf("the cluster is full; zeph health names the full OSDs")
+		return 0, noSpace, ws.fullError("the cluster is full; zeph health names the full OSDs")
 	case addsData && ws.pool.Flags&osdmap.PoolFull != 0:
-		return 0, noSpace, wire.Full.Errorf("pool '%s' is full", ws.pool.Name)
+		return 0, noSpace, ws.fullError("pool '%s' is full", ws.pool.Name)
 	}
 	ws.throttled = ws.throttled || v == spaceLater
 	return growth, v, nil
@@ -90,7 +90,12 @@ func (ws *writer) rejectFor(full []osdmap.OSDID, growth uint64) *wire.Error {
 			status.Share(s.Used, s.Size).Percent(), units.SizeText(s.Size),
 			units.SizeText(ws.space.limitsOf(ws.m).LargestWrite(s.Used, s.Size))))
 	}
-	return wire.Full.Errorf("pg %v has no space for %s: %s", ws.cfg.PG, units.SizeText(growth), strings.Join(texts, "; "))
+	return ws.fullError("pg %v has no space for %s: %s", ws.cfg.PG, units.SizeText(growth), strings.Join(texts, "; "))
+}
+
+// fullError returns the error for a write that is rejected for lack of space.
+func (ws *writer) fullError(format string, args ...any) *wire.Error {
+	return wire.Full.Errorf("%s%s", fmt.Sprintf(format, args...), ws.m.SnapSpaceHint(ws.cfg.PG.Pool))
 }
 
 // addUnacked adds n bytes to the unacknowledged growth of the local store and of every member's store.

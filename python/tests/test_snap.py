@@ -1,4 +1,5 @@
 """Pool snapshots, through zeph and zeph.rados."""
+import json
 import unittest
 
 import zeph
@@ -29,6 +30,8 @@ class Snapshots(unittest.TestCase):
         self.assertEqual(["a", "large"], sorted(monday))
         self.assertEqual(large, monday.in_namespace("").get("large"))
         self.assertRaisesRegex(zeph.Denied, "read-only", monday.put, "a", b"")
+        for call in monday.notify, monday.watchers, lambda name: next(monday.watch(name)):
+            self.assertRaisesRegex(zeph.Denied, "no watchers", call, "a")
 
         for name in "a", "large", "later":
             pool.rollback(name, "monday")
@@ -57,3 +60,11 @@ class Snapshots(unittest.TestCase):
             self.assertEqual(b"old", ioctx.read("a"))
             ioctx.remove_snap("monday")
             self.assertRaises(rados.ObjectNotFound, ioctx.remove_snap, "monday")
+
+    def test_mon_command(self) -> None:
+        self.cluster.command("features enable", name="snapshots", yes=True)
+        with rados.Rados(conffile=lab.start().file) as cluster:
+            for verb, names in ("mksnap", ["monday"]), ("rmsnap", []):
+                for _try in 1, 2:       # as in Ceph, repeating the command succeeds
+                    status, _, text = cluster.mon_command(json.dumps({"prefix": "osd pool " + verb, "pool": "snaps", "snap": "monday"}))
+                    self.assertEqual((0, names), (status, [snap.name for snap in self.pool.snaps()]), text)

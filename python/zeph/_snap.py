@@ -4,7 +4,7 @@ from __future__ import annotations
 import time
 from dataclasses import dataclass
 from datetime import datetime, timezone
-from typing import Any
+from typing import Any, Callable
 
 from zeph import _copy, _put
 from zeph import _steps as steps
@@ -35,13 +35,18 @@ def command(records: Records, command: str, **args: str) -> Any:
 def create(records: Records, name: str, yes: bool) -> Snap:
     """Creates a snapshot, and waits until no PG can add a write to it."""
     snap = _snap(command(records, "snap create", snap=name, yes=str(yes)))
-    deadline = time.monotonic() + records.timeout
-    while pending := command(records, "snap pending", snap=name)["pgs"]:
+    await_pgs(lambda: command(records, "snap pending", snap=name), records.timeout)
+    return snap
+
+
+def await_pgs(query: Callable[[], Any], timeout: float) -> None:
+    """Waits until no PG can add a write to a snapshot. query returns the monitors' reply to "snap pending"."""
+    deadline = time.monotonic() + timeout
+    while pending := (reply := query())["pgs"]:
         if time.monotonic() >= deadline:
-            raise Unknown(f"snapshot {name} exists, but may include later writes until all PGs are active: "
+            raise Unknown(f"snapshot {reply['name']} exists, but may include later writes until all PGs are active: "
                           f"{len(pending)} are not, such as {', '.join(pending[:_NAMED])}")
         time.sleep(_POLL)
-    return snap
 
 
 def snaps(records: Records) -> list[Snap]:

@@ -18,7 +18,7 @@ from zeph._watch import Watcher, WatchEvent
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
 from zeph._writer import ObjectWriter, TextWriter, Upload
-from zeph.errors import BadName, Error, NoPool, NoSnapshot, NotFound
+from zeph.errors import BadName, Denied, Error, NoPool, NoSnapshot, NotFound
 
 _MAX_NAME = 1024 - 42       # bytes; the names of chunks are 42 bytes longer
 _MAX_NAMESPACE = 255 - len(PIECES)
@@ -358,6 +358,8 @@ class Pool:
             return _watch.list_watchers(self._connection, self._target(name))
 
     def _target(self, name: str) -> _watch.Target:
+        if self._records.snap:
+            raise Denied("a snapshot never changes and has no watchers; use the pool itself")
         return self.id, self.namespace, name
 
     # Snapshots of the whole pool, with all of its namespaces.

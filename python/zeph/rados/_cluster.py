@@ -224,7 +224,7 @@ class Rados:
         monitor = None if target in (None, "") else "mon." + str(target).removeprefix("mon.")
         try:
             limit = timeout or cluster._connection.mon_timeout
-            return _commands.run(lambda command, given: cluster._command(monitor, command, given, limit), name, args)
+            return _commands.run(lambda command, given: cluster._command(monitor, command, given, limit), name, args, limit)
         except _commands.Invalid as error:
             return -errno.EINVAL, b"", f"{name}: {error}"
         except TypeError as error:

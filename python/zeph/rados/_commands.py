@@ -13,7 +13,7 @@ from typing import Any, Callable
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from zeph import errors
+from zeph import _snap, errors
 from zeph._monitors import CommandAnswer
 from zeph._noise import public_bytes
 
@@ -50,6 +50,8 @@ _CHANGES = {
     "osd pool delete": ("pool rm", "pool:name pool2:name2"),
     "osd pool rm": ("pool rm", "pool:name pool2:name2"),
     "osd pool rename": ("pool rename", "srcpool:name destpool:to"),
+    "osd pool mksnap": ("snap create", "pool:name"),
+    "osd pool rmsnap": ("snap rm", "pool:name"),
     "osd pool set": ("pool set", "pool:name var:key val:value"),
     "osd pool set-quota": ("pool quota", "pool:name max_bytes:bytes max_objects:objects"),
     "osd pool application enable": ("pool set", "pool:name app:application"),
@@ -71,6 +73,7 @@ _CHANGES = {
 # Errors that mean that there is nothing to do, which is a success in Ceph.
 _DONE = {"pool create": errors.Exists, "pool rm": errors.NoPool, "crush rule create-replicated": errors.Exists,
          "crush rule create-erasure": errors.Exists, "osd erasure-code-profile rm": errors.NotFound,
+         "snap create": errors.Exists, "snap rm": errors.NoSnapshot,
          **dict.fromkeys(("crush rm", "crush rule rm", "mon rm", "osd out", "osd in", "osd down", "osd destroy", "osd purge"),
                          errors.NotFound)}
 
@@ -85,8 +88,8 @@ class Invalid(Exception):
     """The command has a format or an argument that Zeph cannot honor."""
 
 
-def run(send: Send, prefix: str, args: Args) -> Result:
-    """Runs a command. Raises Invalid, or one of Zeph's errors."""
+def run(send: Send, prefix: str, args: Args, timeout: float = 30) -> Result:
+    """Runs a command. Raises Invalid, or one of Zeph's errors. timeout limits the wait for a new snapshot, in seconds."""
     form = args.pop("format", None)
     if form not in (None, "plain", "json", "json-pretty"):
         raise Invalid(f"format {form}: expected json, json-pretty or plain")
@@ -95,7 +98,7 @@ def run(send: Send, prefix: str, args: Args) -> Result:
             args["yes"] = True
     prefix = _ALIASES.get(prefix, prefix)
     if prefix in _CHANGES:
-        return _change(send, prefix, args, form)
+        return _change(send, prefix, args, form, timeout)
     if prefix.startswith("auth ") and "entity" in args:
         return _auth(send, prefix, args, form)
     return _query(send, prefix, args, form)
@@ -173,7 +176,7 @@ def _id(element: Any) -> Any:
     return next((element[key] for key in keys if key in element), None) if isinstance(element, dict) else None
 
 
-def _change(send: Send, prefix: str, args: Args, form: str | None) -> Result:
+def _change(send: Send, prefix: str, args: Args, form: str | None, timeout: float) -> Result:
     command, renames = _CHANGES[prefix]
     if command == "pool create":
         if args.get("pool_type", "replicated") == "replicated":
@@ -219,6 +222,8 @@ def _change(send: Send, prefix: str, args: Args, form: str | None) -> Result:
         if isinstance(error, _DONE.get(command, ())) and len(_words(args.get("id", [])) + _words(args.get("ids", []))) < 2:
             return 0, b"", str(error)
         raise
+    if command == "snap create":
+        _snap.await_pgs(lambda: send("snap pending", {"name": renamed["name"], "snap": renamed["snap"]}).json(), timeout)
     if command == "osd new":
         own = answer.json()
         is_text = form == "plain" or not form and prefix == "osd create"
