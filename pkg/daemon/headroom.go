@@ -10,6 +10,8 @@ const heapHeadroom = 16 << 20
 
 // untouched counts as live heap, which makes the collector run less often. It is never written, so it needs no
 // physical memory itself.
+//
+//lint:ignore U1000 It only has to stay reachable.
 var untouched []byte
 
 // AddHeapHeadroom makes the garbage collector run less often in this process, at the cost of 16 MiB of memory. A

@@ -1,5 +1,6 @@
 // Uses the AWS SDK for JavaScript with its default settings, as an application would. The environment names the server.
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { PutObjectCommand, S3 } from "@aws-sdk/client-s3";
