@@ -81,12 +81,13 @@ class TestConnection(ConnectionCase):
 
     def test_a_paused_cluster(self) -> None:
         cluster = lab.start()
-        c = self.connect(cluster, timeout=0.3)
+        c = self.connect(cluster)
         pool = c.pool("demo")
         c.write(pool, "", "paused", [Step(Op.CREATE)])
         cluster.zeph("flag", "set", "pausewr")
         self.addCleanup(cluster.zeph, "flag", "unset", "pausewr")
         c.read(pool, "", "paused", [Step(Op.STAT)])     # its reply has the new epoch
+        c.osd_timeout = 1
         with self.assertRaises(errors.TryAgain) as caught:
             c.write(pool, "", "paused", [Step(Op.REMOVE)])
         self.assertIn("pausewr", str(caught.exception))
