@@ -74,7 +74,13 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	left := uint64(len(bulk))
 	for i, s := range w.Steps {
 		isChange := s.Op.Uses()&wire.InWrite != 0 && !s.Op.Compares() && s.Op != wire.StepAppend
-		if !isChange && (s.Op != wire.StepXor || !h.isErasure()) {
+		switch s.Op {
+		case wire.StepXor:
+			isChange = h.isErasure()
+		case wire.StepClone, wire.StepCloneOmap:
+			isChange = !h.isErasure()
+		}
+		if !isChange {
 			return fmt.Errorf("step %d is %v", i, s.Op)
 		}
 		if s.Op.Uses()&wire.SendsBulk == 0 {
@@ -89,7 +95,7 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 		return fmt.Errorf("the steps leave %d bytes of the payload unused", left)
 	}
 	t := store.Txn{Ops: make([]store.Op, 0, len(w.Steps))}
-	addSteps(&t, store.Key{Pool: h.cfg.PG.Pool, Namespace: w.Target.Namespace, Name: w.Target.Object}, w.Steps, bulk)
+	addSteps(&t, h.keyOf(wire.PGObject{Namespace: w.Namespace, Name: w.Object, Clone: w.Clone}), w.Steps, bulk)
 	return t.Check()
 }
 
