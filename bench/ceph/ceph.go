@@ -27,7 +27,7 @@ type ceph struct {
 	folder  string
 	pool    string
 	size    int         // number of OSDs
-	daemons []*exec.Cmd // those that are running: the monitor, the manager, and then the OSDs
+	daemons []*exec.Cmd // running daemons: the monitor, the manager, and then the OSDs
 }
 
 // cephConf is the ceph.conf template. It overrides Ceph's defaults only as needed to run on one machine without
@@ -119,7 +119,7 @@ func (c *ceph) start(ctx context.Context, o options) error {
 		}
 	}
 	if o.erasure {
-		for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} { // a scrub would change what cleanSince reads
+		for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} { // scrubs would skew cleanSince
 			if err := c.setFlag(ctx, flag, true); err != nil {
 				return err
 			}

@@ -34,7 +34,7 @@ type pgStates map[string]int
 // all reports whether every PG has the given word in its state.
 func (s pgStates) all(word string) bool { return s.count(word) == s.count("") && len(s) > 0 }
 
-// count returns the number of PGs that have the given word in their state. Every state has the empty word.
+// count returns the number of PGs that have the given word in their state. An empty word matches every state.
 func (s pgStates) count(word string) (n int) {
 	for state, pgs := range s {
 		if word == "" || slices.Contains(strings.Split(state, "+"), word) {
@@ -46,10 +46,10 @@ func (s pgStates) count(word string) (n int) {
 
 func isClean(s pgStates) bool { return s.all("clean") }
 
-// isMissingAnOSD reports whether all PGs serve without the last OSD.
+// isMissingAnOSD reports whether all PGs are active and undersized, as they are while the last OSD is down.
 func isMissingAnOSD(s pgStates) bool { return s.all("active") && s.count("undersized") >= poolPGs }
 
-// hasAllOSDs reports whether all PGs serve with all of their OSDs, whether or not those have recovered.
+// hasAllOSDs reports whether all PGs are active with a full acting set, even if they are still recovering.
 func hasAllOSDs(s pgStates) bool { return s.all("active") && s.count("undersized") == 0 }
 
 // waitFor waits until the states of the PGs meet a condition.
@@ -69,7 +69,7 @@ func waitFor(ctx context.Context, s system, done func(pgStates) bool) error {
 	}
 }
 
-// flagVerb returns the word with which both systems' commands set or clear a flag.
+// flagVerb returns the subcommand that sets or clears an OSD flag, which is the same in Ceph and Zeph.
 func flagVerb(on bool) string {
 	if on {
 		return "set"
@@ -77,7 +77,7 @@ func flagVerb(on bool) string {
 	return "unset"
 }
 
-// stopOSD stops the last OSD, and waits until all PGs serve without it.
+// stopOSD stops the last OSD, and waits until all PGs are active without it.
 func stopOSD(ctx context.Context, s system) error {
 	if err := s.stopLast(ctx); err != nil {
 		return err

@@ -15,7 +15,8 @@ import (
 	"zeph/internal/loadgen"
 )
 
-// measureLimit returns the operations per second that the machine allows for a row, without any storage software.
+// measureLimit returns the operations per second that the machine achieves for a row's workload with raw disk or
+// network I/O, without any storage software.
 func measureLimit(ctx context.Context, r row, d time.Duration) (float64, error) {
 	switch r.op {
 	case "write":

@@ -48,7 +48,7 @@ type reading struct {
 	OSDs     float64 `json:"osds_cpu_us"`     // CPU time of all OSDs per operation
 	Client   float64 `json:"client_cpu_us"`   // CPU time of the client per operation
 	Peak     float64 `json:"largest_osd_mib"` // highest peak RSS of any OSD since it started
-	Limit    float64 `json:"limit,omitempty"` // operations per second that the machine allowed in the same turn
+	Limit    float64 `json:"limit,omitempty"` // operations per second of raw I/O in the same turn; see measureLimit
 }
 
 func (r reading) row() row { return row{r.Op, r.Size, r.InFlight} }

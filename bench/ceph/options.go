@@ -20,7 +20,7 @@ import (
 type options struct {
 	ceph    bool
 	erasure bool
-	limits  bool // also measure what the machine allows for each row
+	limits  bool // also measure the machine's raw I/O limit for each row
 	builds  []build
 	rows    []row
 	turns   int

@@ -40,8 +40,8 @@ func pgQuery(q *request) Reply {
 // head is the snapshot id of an object's current version.
 const head = -2
 
-// snapOf returns what identifies an object's clone in Ceph's replies, or otherwise if the object is not a clone. Ceph
-// uses a snapshot id, but only the version that the clone preserves is known here.
+// snapOf returns the value that identifies a clone in Ceph's replies, or the argument otherwise if the object is not a
+// clone. Ceph uses a snapshot id, but only the version that the clone preserves is known here.
 func snapOf(clone string, otherwise any) any {
 	if clone == "" {
 		return otherwise

@@ -15,7 +15,7 @@ const (
 	Interval = time.Second
 	// maxDelay is how long a report may take to arrive before it is rejected as stale.
 	maxDelay = 3 * time.Second
-	// shownFor is how long a report counts after it arrived. An idle OSD sends nothing, so reports must expire.
+	// shownFor is how long a report stays valid after it arrives. An idle OSD sends nothing, so reports must expire.
 	shownFor = 2 * Interval
 	// lostAfter is how long an OSD may claim to be sending reports before their absence counts as a fault.
 	lostAfter = 3 * time.Second
@@ -34,7 +34,7 @@ type source struct {
 	arrived time.Duration
 
 	enabled bool          // the OSD's latest beacon says that it pushes reports
-	ignored int           // consecutive beacons that did not say so, although the leader offered its endpoint
+	ignored int           // consecutive beacons with reporting disabled, although the leader offered its endpoint
 	awaited bool          // beacons have announced reports since the last one arrived
 	since   time.Duration // when awaited was set
 }

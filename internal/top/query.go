@@ -82,8 +82,8 @@ func (t *table[K]) add(key K, load wire.Load) *row[K] {
 	return r
 }
 
-// top returns the busiest rows among those that are visible, and adds the number of other rows to hidden. If visible is
-// nil, all rows are.
+// top returns the busiest visible rows, and adds the number of invisible rows to hidden. A nil visible function makes
+// every row visible.
 func (t *table[K]) top(limit int, visible func(K) bool, hidden *int) []*row[K] {
 	var rows []*row[K]
 	for _, r := range t.rows {
@@ -163,7 +163,7 @@ func (m *merged) maySeeClient(c namedClient) bool {
 	return c.name == m.Caller || m.Caps.AllowsPool(caps.Read, m.names[c.pool])
 }
 
-// pgOf returns the PG of an object itself, even if the entry came from one of its chunks.
+// pgOf returns the PG that an object's name maps to, even if the entry came from one of the object's chunks.
 func (m *merged) pgOf(o *wire.TopObject) osdmap.PGID {
 	if pool, ok := m.Map.Pool(o.PG.Pool); ok && o.Chunk {
 		return placement.Object{Name: o.Name, Namespace: o.Namespace}.PG(&pool)
@@ -171,7 +171,8 @@ func (m *merged) pgOf(o *wire.TopObject) osdmap.PGID {
 	return osdmap.PGID(o.PG)
 }
 
-// rateScale is the number of seconds that a rate refers to. It preserves the fractions of small rates.
+// rateScale is the period, in seconds, over which rates are expressed, so that integers can represent rates below one
+// per second.
 const rateScale = 1000
 
 // rate converts the load of an interval to the load of rateScale seconds.

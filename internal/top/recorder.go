@@ -134,7 +134,7 @@ func (o *objectEntry) is(k *objectKey) bool {
 	return o.pg.Pool == k.pool && string(o.text[:o.split]) == k.namespace && string(o.text[o.split:o.end]) == k.name
 }
 
-// isValid reports whether the names are short enough for an object to have them.
+// isValid reports whether the namespace and the name are within the length limits for objects.
 func (k *objectKey) isValid() bool {
 	return len(k.name) <= store.MaxName && len(k.namespace) <= store.MaxNamespace
 }

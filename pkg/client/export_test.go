@@ -29,7 +29,7 @@ func (p Pool) NoteOfPut(ctx context.Context, name string) error {
 // SetTransport replaces the transport that Open uses, so that examples can connect to an in-process cluster.
 func SetTransport(t messenger.Transport) { newTransport = func() messenger.Transport { return t } }
 
-// IsUnverified reads a plain object as a client that verifies it, and reports whether the OSD left that to the client.
+// IsUnverified reads a plain object with client-side verification, and reports whether the OSD sent it unverified.
 func (p Pool) IsUnverified(ctx context.Context, name string) (bool, error) {
 	_, a, err := p.verifying(true).read(ctx, name, readRange(0, 0))
 	return a.unverified, err

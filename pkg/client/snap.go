@@ -25,8 +25,8 @@ func snapOf(s *status.Snap) Snap { return Snap{s.ID, s.Name, time.UnixMilli(int6
 
 // SnapOptions configures CreateSnap.
 type SnapOptions struct {
-	// Yes confirms the cluster's first snapshot although it permanently excludes recently seen clients of releases 0.1
-	// and 0.2. Without it, CreateSnap returns ErrDenied in that case.
+	// Yes confirms creating the cluster's first snapshot even if clients of release 0.1 or 0.2 were seen recently,
+	// which the snapshot locks out permanently. Without Yes, CreateSnap returns ErrDenied in that case.
 	Yes bool
 }
 
@@ -61,7 +61,7 @@ func (p Pool) CreateSnap(ctx context.Context, name string, opt SnapOptions) (Sna
 	return snapOf(&s), p.AwaitSnap(ctx, name)
 }
 
-// snapPoll is the time between two queries for the PGs that a snapshot is waiting for.
+// snapPoll is the interval at which AwaitSnap polls for PGs that have not yet taken the snapshot.
 const snapPoll = 50 * time.Millisecond
 
 // AwaitSnap waits until every PG of the pool has taken a snapshot, so that it contains no later write. If a PG stays
@@ -166,7 +166,7 @@ func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptio
 			opt.dropped = append(opt.dropped, a.Name)
 		}
 	}
-	// A request has room for only a few steps besides those of the copy.
+	// The copy request has room for only a few extra steps, so any further attributes are removed in later requests.
 	const maxDropped = 5
 	later := opt.dropped[min(len(opt.dropped), maxDropped):]
 	opt.dropped = opt.dropped[:len(opt.dropped)-len(later)]

@@ -95,7 +95,7 @@ func TestRollback(t *testing.T) {
 	expect(t, err, client.ErrDenied)
 
 	change := new(client.Write).Append([]byte("er")).RemoveXattr("kept").SetOmap("new", nil)
-	for i := range 20 { // more than one request removes
+	for i := range 20 { // too many for Rollback to remove in one request
 		change.SetXattr(fmt.Sprint("added", i), nil)
 	}
 	_, err = p.Apply(ctx, "a", change)

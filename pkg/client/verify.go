@@ -23,7 +23,8 @@ func (p Pool) verifying(accept bool) Pool {
 
 // readHeadAndRange reads an object's record together with up to n bytes at an offset.
 func (p Pool) readHeadAndRange(ctx context.Context, name string, off, n uint64) (*head, answer, error) {
-	// The OSD leaves only reads to the end of an object unverified, so at offset 0 the data is complete.
+	// The OSD skips verification only for reads that reach the end of the object, so an unverified read from offset 0
+	// returns the whole object, which can be compared with its checksum.
 	h, a, err := p.verifying(off == 0).readHead(ctx, name, readRange(off, n))
 	if a.unverified && sumOf(a.last()) != h.sum {
 		a.free()

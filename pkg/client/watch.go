@@ -27,7 +27,7 @@ const (
 	Lapsed = objecter.WatchLapsed
 )
 
-// Event is something that a watcher learns.
+// Event is a notify, a change to the watched object, or a change in the state of the watch.
 type Event struct {
 	Kind     EventKind
 	Version  Version    // newest version of the object that the watcher knows; zero if the object does not exist

@@ -29,7 +29,7 @@ type paths struct {
 type path struct {
 	pinging   bool          // a ping is in flight
 	lostSince time.Duration // when the first lost ping was sent; 0 if none was lost
-	// when the first ping was sent that showed no progress, unless the OSD has since replied to an operation; else 0
+	// when the first ping that showed no progress was sent; 0 if none, or if the OSD has since replied to an operation
 	silentSince time.Duration
 	reportedAt  time.Duration // when the monitors were last sent a report; 0 if never
 }

@@ -62,7 +62,7 @@ type op struct {
 
 	why         string
 	whyCode     wire.Code   // error code for the wait reason in why, if there is one
-	noOSD       bool        // the wait reason in why is that no OSD of the PG is up
+	noOSD       bool        // the operation is waiting because no OSD of its PG is up
 	lastError   *wire.Error // the last retryable error
 	lastErrorBy wire.Entity // sender of lastError; the next attempt may go to another daemon
 	loggedOut   bool        // the last reply said that the client's ticket is no longer valid

@@ -2,7 +2,7 @@ package objecter
 
 import "zeph/pkg/core"
 
-// outageGap is how long after an operation failed as unreachable the outage is assumed to continue.
+// outageGap is how long an outage is assumed to continue after failUnreachable last failed an operation.
 const outageGap = slowAfter + 2*checkEvery
 
 // failUnreachable fails the operations whose OSD is unreachable; see Config.Unreachable. While an outage continues,

@@ -53,7 +53,7 @@ func (k WatchEventKind) String() string {
 	return [...]string{"none", "started", "notified", "changed", "lapsed"}[k]
 }
 
-// WatchEvent is something that a watcher learns.
+// WatchEvent is a notify, a change to the watched object, or a change in the state of the watch.
 type WatchEvent struct {
 	Kind    WatchEventKind
 	Version wire.PGVersion // newest known version of the object; zero if it does not exist
@@ -150,7 +150,8 @@ func (o *Objecter) watchMessage(op *op, target wire.Target, timeout wire.Millis)
 		body.Target, body.Timeout, body.Cookie = target, timeout, op.watch.cookie
 		return wire.TypeWatch, &body
 	case notify:
-		// Leave a wider margin, because the OSD notices a timeout only at its next tick, and its reply has the results.
+		// Shorten the OSD's timeout further, so that its reply, which has the watchers' results, arrives before the
+		// client's deadline. The OSD notices a timeout only at its next tick.
 		timeout -= min(timeout/4, millis(margin))
 		return wire.TypeNotify, &wire.Notify{Target: target, Timeout: timeout, Floor: o.notifies[0]}
 	}
@@ -197,7 +198,8 @@ func (s *WatchState) conclude(now core.Time, sent time.Duration, d *Done) ([]Wat
 	} else if reply.Version != s.version {
 		events = append(events, WatchEvent{Kind: WatchChanged, Version: reply.Version})
 	}
-	// The lease counts from the request, because the primary may have replied at any time since (protocol 24.3).
+	// The lease starts when the request was sent, because the primary may have replied at any time since then (protocol
+	// 24.3).
 	s.started, s.until, s.version = true, sent+watchLease, reply.Version
 	s.ack, s.reply = wire.Asker{}, nil
 	if reply.Notify == (wire.Asker{}) {

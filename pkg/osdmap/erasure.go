@@ -12,11 +12,11 @@ const (
 	MinDataShards = 2  // lowest k
 	MaxShards     = 32 // highest k+m
 
-	// StripeUnit is the number of bytes that each shard has of a stripe. It equals the store's block size.
+	// StripeUnit is the size in bytes of each shard's part of a stripe. It equals the store's block size.
 	StripeUnit = 4096
 )
 
-// ReadsNeed returns the number of OSDs that it takes to read an object: k shards, or one replica.
+// ReadsNeed returns the number of OSDs needed to read an object: k in an erasure pool, and 1 in a replicated pool.
 func (p *Pool) ReadsNeed() uint32 { return max(p.K, 1) }
 
 // RawBytes returns the space that n bytes of object data take on all of the pool's OSDs together.

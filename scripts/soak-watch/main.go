@@ -78,7 +78,7 @@ func run(ctx context.Context, kills int) (err error) {
 	return errors.Join(s.measureLatency(ctx), s.measureIdle(ctx), s.killPrimaries(ctx, kills))
 }
 
-// watch starts a watch on each object and passes all events to handle. The result stops the watches.
+// watch starts a watch on each object and passes all events to handle. The returned function stops the watches.
 func (s *soak) watch(ctx context.Context, handle func(*client.Event), names ...string) (stop func() error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var started, ended sync.WaitGroup

@@ -78,7 +78,8 @@ func (f failedRefresh) WriteText(w *bufio.Writer) {
 func frameOf(r render.Result, rows, columns int) string {
 	lines := linesOf(r)
 	for s, ok := r.(Shrinkable); ok && len(lines) >= rows; lines = linesOf(r) {
-		// Omitting an entry may also remove a heading and a blank line, so this never omits too many.
+		// Each Shrink removes up to three lines (an entry, a heading and a blank line), so dividing by 3 avoids
+		// omitting too many entries.
 		for range max(1, (len(lines)-rows)/3) {
 			ok = s.Shrink()
 		}

@@ -33,7 +33,7 @@ func showDF(w *bufio.Writer, d *status.DF) {
 	t.Write(w)
 }
 
-// snapText returns how much of a pool's data only its snapshots keep, or "-" if it has no snapshots.
+// snapText returns how much of a pool's data is retained only by snapshots, or "-" if the pool has no snapshots.
 func snapText(p *status.PoolUse) string {
 	if p.Snapshots == 0 && p.Clones == 0 {
 		return "-"

@@ -132,7 +132,7 @@ func (o *objects) listSnapsOf(ctx context.Context, p client.Pool, t target) erro
 			return err
 		}
 	}
-	if len(list.Snaps) == 0 { // a name that is unknown altogether is probably a typo
+	if len(list.Snaps) == 0 { // a name in neither the pool nor any snapshot is probably a typo
 		if _, err := p.Stat(ctx, t.name); err != nil {
 			return err
 		}
@@ -193,7 +193,7 @@ type rollback struct {
 	Removed  int64  `json:"removed"`  // number of objects that were removed because the snapshot does not contain them
 }
 
-// all rolls back the objects with a prefix whose current version differs from the snapshot's.
+// all rolls back every object under the target's prefix whose current version differs from its version in the snapshot.
 func (r *rollback) all(ctx context.Context, cmd *cobra.Command, t target, yes bool) error {
 	r.allNamespaces = t.name == "" && !cmd.Flags().Changed("namespace")
 	differing := map[[2]string]client.Info{}

@@ -38,7 +38,8 @@ few seconds; events may then be missed until it has started again. With -o json,
 	return cmd
 }
 
-// printEvents watches an object until ctx is done, or until it has printed count notifies and changes if count is set.
+// printEvents prints an object's events until ctx is done. If count is nonzero, it stops after that many Notified or
+// Changed events.
 func printEvents(ctx context.Context, a *app.App, p client.Pool, name string, reply []byte, count uint) error {
 	seen := uint(0)
 	for ev, err := range p.Watch(ctx, name) {

@@ -19,7 +19,7 @@ func isShortOfShards(pool *osdmap.Pool, mapping *placement.Mapping) bool {
 	return pool.K > 0 && len(mapping.ActingMembers()) < int(pool.Size)
 }
 
-// fewestShards finds the PG that can lose the fewest further shards.
+// fewestShards tracks the PG that has the least redundancy left.
 type fewestShards struct {
 	text  string // describes that PG; empty if no PG is short of shards
 	spare int    // its number of shards minus k

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// snapAdvice tells how to free the space that snapshots hold, for each of the selected pools that has any.
+// snapAdvice returns advice on freeing the space held by snapshots, for each selected pool that has snapshots.
 func snapAdvice(v *soft.View, selects func(*osdmap.Pool) bool) (next []string) {
 	const most = 3
 	for p := range v.Map.Pools() {

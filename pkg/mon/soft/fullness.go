@@ -79,7 +79,7 @@ type Use struct {
 	OmapBytes uint64 // total size of omap keys and values; not included in Bytes
 	OmapKnown bool   // the omaps of all PGs have been counted
 
-	Clones, CloneBytes uint64 // the parts of Objects and Bytes that only snapshots keep
+	Clones, CloneBytes uint64 // the portions of Objects and Bytes that are retained only by snapshots
 }
 
 // Stored returns the size of the pool's data and omaps.
