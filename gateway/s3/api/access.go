@@ -155,7 +155,7 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	return account, nil
 }
 
-// caps returns what the caps of an account say about an action.
+// caps reports whether an account's caps permit an action.
 func (a *access) caps(account string, action auth.Action, of subject) (authz.Caps, error) {
 	if !isEntity(account) {
 		return authz.NoCaps, nil

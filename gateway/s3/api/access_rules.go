@@ -62,8 +62,8 @@ func (c *ruleCache) of(e *bucket.Bucket) (*authz.Bucket, error) {
 
 // storedACL is the stored form of a bucket's ACL.
 type storedACL struct {
-	// ACL is all that release 0.2 reads. That release applies a bucket's grants to its objects too, so a current
-	// gateway lists only the owner here.
+	// ACL is the only part that release 0.2 reads. That release applies a bucket's grants to its objects too, so newer
+	// gateways list only the owner here.
 	auth.ACL
 	// Grants is nil if release 0.2 wrote the ACL.
 	Grants []authz.Grant

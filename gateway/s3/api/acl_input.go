@@ -14,7 +14,7 @@ import (
 // maxGrants is the largest number of grants in an ACL, as on AWS.
 const maxGrants = 100
 
-// grantHeaders holds the header that grants each of authz.Permissions.
+// grantHeaders lists the x-amz-grant-* headers, in the same order as authz.Permissions.
 var grantHeaders = []string{
 	"x-amz-grant-read", "x-amz-grant-write", "x-amz-grant-read-acp", "x-amz-grant-write-acp",
 	"x-amz-grant-full-control",
@@ -144,7 +144,7 @@ func (r *request) checkGrants(acl *authz.ACL, block authz.Block) error {
 		switch {
 		case g.Group != "" && !slices.Contains(authz.Groups, g.Group):
 			return invalid("InvalidArgument", "Invalid group uri: %s", g.Group)
-		// An owner may be the root user of another gateway, whom this one does not know.
+		// Owners are not checked, because an owner may be another gateway's root user, which is unknown here.
 		case g.Group == "" && g.Account != acl.Owner && (r.target == nil || g.Account != r.target.Owner):
 			accounts = append(accounts, g.Account)
 		}

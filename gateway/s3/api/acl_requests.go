@@ -142,7 +142,8 @@ func (r *request) aclRules() (*authz.Bucket, error) {
 	return r.backend.rules.of(r.target)
 }
 
-// allowObjectACL raises the pool's format if release 0.2, which ignores object ACLs, would grant more than the ACL.
+// allowObjectACL must be called before an object ACL is stored. It enables bucket.FeatureACLs if release 0.2, which
+// ignores object ACLs, would grant more access than the ACL does.
 func (b *s3Backend) allowObjectACL(rules *authz.Bucket, acl *authz.ACL) error {
 	if acl.Owner == rules.ACL.Owner && !rules.SharesObjects() {
 		return nil

@@ -159,7 +159,8 @@ func (b *s3Backend) recreate(r *request, old, n *bucket.Bucket) error {
 		switch {
 		case err != nil:
 			return err
-		// Release 0.2 rejected this request, so replacing an ACL that it stored would take access away on upgrade.
+		// Keep an ACL that release 0.2 stored. That release rejected this request, so replacing the ACL would make an
+		// upgrade revoke access.
 		case rules.LegacyACL && r.acl != nil:
 			return owned
 		case rules.LegacyACL:

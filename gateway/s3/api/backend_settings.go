@@ -30,7 +30,7 @@ const (
 	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
 
 	settingPublicBlock = "public-access-block" // JSON of authz.Block
-	// The policy's SHA-256 in hex. If it is absent or does not match, release 0.2 stored the policy.
+	// The policy's SHA-256 in hex. If it is absent or does not match, the policy was stored by release 0.2.
 	settingPolicySum = "policy-sha256"
 )
 

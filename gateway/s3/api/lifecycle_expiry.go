@@ -135,7 +135,7 @@ func (l *lifecycle) scope(has func(*rule) bool) (prefix string, ok bool) {
 	return prefix, ok
 }
 
-// removal is a version to remove, or to move out of its storage class.
+// removal is an object version that is due to be deleted or transitioned to another storage class.
 type removal struct {
 	bucket.Object
 	id string             // empty for the current version of an object

@@ -11,7 +11,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// minimumSizeHeader says to which storage classes small objects may transition; see lifecycle.allowsSize.
+// minimumSizeHeader selects the storage classes that small objects may transition to; see lifecycle.allowsSize.
 const minimumSizeHeader = "x-amz-transition-default-minimum-object-size"
 
 // minimumSizes are the valid values of minimumSizeHeader. The first is the default.

@@ -37,7 +37,8 @@ func (p *permitted) setPolicy(name string, doc []byte) error {
 	} else if len(missing) > 0 {
 		return invalid("MalformedPolicy", "%v", authz.ErrPrincipal)
 	}
-	// Release 0.2 evaluates policies with versitygw, so it may keep running only if that gives the same results.
+	// Release 0.2 evaluates policies with versitygw, so lock that release out if it might evaluate this policy
+	// differently.
 	if !policy.IsPlain() || auth.ValidatePolicyDocument(doc, name, p.access) != nil {
 		if err := p.store.Require(p.ctx, bucket.FeatureACLs); err != nil {
 			return apiError(err, subject{bucket: name})

@@ -104,7 +104,8 @@ func (r *request) serve() (*response, error) {
 		return nil, nil
 	}
 	res, err := r.op.serve(r)
-	// A wrong checksum may mean that Content-Length was too small, so what follows is not the start of a request.
+	// A checksum mismatch may mean that Content-Length was too small. Close the connection, so that the rest of the
+	// body is not parsed as the next request.
 	if e, ok := errors.AsType[s3err.S3Error](err); ok && lists("BadDigest XAmzContentSHA256Mismatch", e.BaseError().Code) {
 		r.Response().SetConnectionClose()
 	}

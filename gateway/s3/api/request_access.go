@@ -93,8 +93,9 @@ func (r *request) admitSigned() error {
 	return r.admit()
 }
 
-// admit authorizes a request. It is the only place where that happens, except that DeleteObjects and governance
-// bypasses call authorize for each object, and that an object's tags and locks are authorized once it has been read.
+// admit authorizes a request. All authorization happens here, with two exceptions: DeleteObjects and governance
+// bypasses call authorize for each object, and access to an object's tags and locks is checked after the object has
+// been read.
 func (r *request) admit() error {
 	account := r.account()
 	r.admin = account.Role == auth.RoleAdmin
@@ -179,7 +180,7 @@ func (r *request) copySubject() (subject, error) {
 	return version(name, key, id), err
 }
 
-// stage returns the request's place in an upload.
+// stage reports whether the request starts an upload, continues one, or is not part of one.
 func (r *request) stage() authz.Stage {
 	switch {
 	case r.op.action != auth.PutObjectAction:
@@ -190,7 +191,8 @@ func (r *request) stage() authz.Stage {
 	return authz.Creating
 }
 
-// versioned returns the form of an action that applies to the subject.
+// versioned returns an action's per-version variant, such as s3:GetObjectVersion, if it has one and the subject names a
+// version. Otherwise it returns the action unchanged.
 func versioned(action auth.Action, of subject) auth.Action {
 	if of.version == "" {
 		return action
@@ -213,7 +215,7 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	if err != nil || decision == authz.Allowed || decision == authz.NotAllowed && r.initiated(of, action) {
 		return err
 	}
-	// A caller who may list a key is also told that it does not exist.
+	// If the object is missing and the caller may list its key, report that it is missing instead of denying access.
 	if decision == authz.NotAllowed && of.key != "" && strings.HasPrefix(string(action), "s3:GetObject") {
 		listing := &facts{r: r, of: subject{bucket: of.bucket}, prefix: of.key}
 		if d, err := listing.decide(auth.ListBucketAction, authz.Existing); err == nil && d == authz.Allowed {
@@ -251,7 +253,7 @@ func (r *request) denial(decision authz.Decision, of subject, action auth.Action
 	return s3err.GetAPIError(s3err.ErrAccessDenied)
 }
 
-// caps returns what the caller's caps say about an action.
+// caps reports whether the caller's caps permit an action.
 func (r *request) caps(of subject, action auth.Action) (authz.Caps, error) {
 	if r.admin {
 		return authz.CapsPermit, nil

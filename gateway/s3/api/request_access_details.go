@@ -12,7 +12,7 @@ import (
 )
 
 // An object's tags and locks have permissions of their own. These are checked after the object has been read, and only
-// if it has tags or locks, so that other objects cost no further decision.
+// if it has tags or locks, so that other objects need no extra authorization check.
 
 // details is what GetObject and HeadObject report about an object's tags and locks.
 type details struct {
@@ -44,8 +44,8 @@ func shownDetails(ctx context.Context, of subject, o *bucket.Object) details {
 	return d
 }
 
-// maySee reports whether a response may include the headers that an action protects. A policy that release 0.2 stored
-// does not hide them from a caller with read caps, because it did not in that release.
+// maySee reports whether a response may include the headers that require permission for an action. For compatibility, a
+// policy stored by release 0.2 does not hide these headers from a caller with read caps.
 func (r *request) maySee(of subject, action auth.Action) bool {
 	action = versioned(action, of)
 	decision, err := (&facts{r: r, of: of}).decide(action, authz.Existing)

@@ -40,7 +40,7 @@ const (
 	v4DateFormat = "20060102T150405Z"
 )
 
-// formKey is the key of the *formFile among the request's values.
+// formKey is the context key for a request's *formFile.
 type formKey struct{}
 
 // authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. It also sets the

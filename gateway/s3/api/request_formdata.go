@@ -20,7 +20,7 @@ const (
 
 	maxFields  = 1 << 20   // total bytes in the names and values of a form's fields
 	fileMemory = 256 << 10 // a larger file is buffered on disk
-	// maxFormDisk limits the disk space of all forms together, because a form is buffered before its signature is
+	// maxFormDisk limits the total disk space used by form uploads, because a form is buffered before its signature is
 	// verified. It leaves room for one upload of the maximum size.
 	maxFormDisk = maxUpload + 1<<30
 )
@@ -70,8 +70,8 @@ type form struct {
 	used   *atomic.Int64 // disk space of all forms
 }
 
-// add reads one part of the form. The file may be an ordinary field without a file name, which is how some scripts send
-// it. Python's requests library, on the other hand, can give every field its own name as a file name.
+// add reads one part of the form. A file name alone does not identify the file: some scripts send the file as an
+// ordinary field without one, and Python's requests library can set every field's file name to the field's name.
 func (f *form) add(part *multipart.Part) error {
 	name, filename := strings.ToLower(part.FormName()), part.FileName()
 	switch {

@@ -38,8 +38,8 @@ const queryHeaders = "x-amz-* content-type content-encoding content-disposition 
 	"cache-control content-md5"
 
 // defaults lists header values that every operation accepts even though the corresponding feature is not implemented,
-// because they ask for the gateway's normal behavior. The exception is server-side encryption with AES256, which some
-// clients add to every request, although it affects only those that create an object.
+// because they ask for the gateway's normal behavior. Server-side encryption with AES256 is listed for another reason:
+// some clients add it to every request, although it affects only requests that create an object.
 var defaults = map[string][]string{
 	"x-amz-acl":                    {"private", "bucket-owner-read", "bucket-owner-full-control"},
 	"x-amz-storage-class":          {"STANDARD"},

@@ -114,7 +114,8 @@ func (r *request) input(header string) string {
 	return value
 }
 
-// checkSignatureV2 returns an error unless the signature matches one of the ways in which clients spell the request.
+// checkSignatureV2 returns an error unless the signature matches one of the variants of the string to sign that clients
+// use.
 func (r *request) checkSignatureV2(account auth.Account, accessKey, signature, date string, presigned bool) error {
 	head := strings.Join([]string{r.Method(), r.input("content-md5"), r.input("content-type"), date, r.headersV2()}, "\n")
 	matches := func(query string) bool {
@@ -193,7 +194,7 @@ func (r *request) pathsV2() []string {
 	return []string{path}
 }
 
-// subresourcesV2 returns two spellings of the query in the string to sign: one with all the parameters that select the
+// subresourcesV2 returns two variants of the query for the string to sign: one with all the parameters that select the
 // operation, and one with only v2Subresources.
 func (r *request) subresourcesV2() (all, common string) {
 	params := map[string]string{}
@@ -240,7 +241,7 @@ func (r *request) signer(accessKey, token, date, region string) (auth.Account, [
 	return account, key, err
 }
 
-// logIn records that the request has a valid signature of an account.
+// logIn marks the request as authenticated by the given account.
 func (r *request) logIn(account auth.Account) {
 	utils.ContextKeyAccount.Set(r, account)
 	utils.ContextKeyIsRoot.Set(r, account.Access == r.root.Access)

@@ -176,7 +176,7 @@ func (s *Server) Serve(l net.Listener) error {
 	background.Go(func() { _ = s.backend.access.keys.cipher.load(ctx, false) })
 	defer background.Wait()
 	defer stop()
-	// If Close runs before the HTTP server has registered the listener, only this ends the call below.
+	// If Close runs before the HTTP server has registered the listener, Listener returns only once l is closed.
 	context.AfterFunc(ctx, func() { l.Close() })
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// dryRunFrom is the size from which an upload with a signature in its headers gets a dry run. For a smaller one,
-// receiving the body in vain costs less than checking every request twice.
+// dryRunFrom is the minimum size at which an upload with an Authorization header gets a dry run. For smaller uploads,
+// occasionally receiving a body that is then rejected costs less than checking every request twice.
 const dryRunFrom = 1 << 20
 
-// dryRunKey is the key that marks a request as a dry run among its values.
+// dryRunKey is the context key that marks a request as a dry run.
 type dryRunKey struct{}
 
 // isDryRun reports whether a request is only to be validated and authorized, and has no body.

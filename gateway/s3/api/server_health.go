@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// healthPrefix starts the paths of MinIO's health checks, which many Compose files and load balancers probe.
+// healthPrefix is the path prefix of MinIO's health checks, which many Compose files and load balancers probe.
 const healthPrefix = "/minio/health/"
 
 const (
@@ -36,7 +36,7 @@ type health struct {
 // poolHealth holds the reason why each check fails, or nil if it passes.
 type poolHealth struct{ ready, read, write error }
 
-// state returns the pool's health, and checks it first unless it has just been checked.
+// state returns the pool's health. It runs a new check unless the last result is more recent than healthAge.
 func (h *health) state() poolHealth {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// settingEncryption is the key in a bucket's settings of its encryptionConfig, which is stored as XML.
+// settingEncryption is the bucket setting that holds the bucket's encryptionConfig as XML.
 const settingEncryption = "encryption"
 
 var encryptionSchema = schema{"ServerSideEncryptionConfiguration": {"Rule": {
@@ -61,7 +61,8 @@ func (rule *encryptionRule) check() error {
 	return nil
 }
 
-// apply returns the encryption for a new object in a bucket with this rule, which is nil if the bucket has none.
+// apply returns the encryption for a new object in a bucket with this rule. The receiver is nil if the bucket has no
+// rule.
 func (rule *encryptionRule) apply(s sseRequest) (encryption, error) {
 	rule = cmp.Or(rule, &encryptionRule{})
 	if s.Mode == modeCustomer && rule.Blocked != nil && slices.Contains(rule.Blocked.EncryptionType, modeCustomer) {
@@ -116,7 +117,8 @@ func (r *request) putEncryption() (*response, error) {
 	if err := config.Rule.check(); err != nil {
 		return nil, err
 	}
-	// Accept the rule only if every gateway can honor it, which takes a master key and the raised format.
+	// Accept the rule only if every gateway can honor it, which requires a master key and
+	// bucket.FeatureEncryptedObjects.
 	if _, err := r.backend.prepareEncryption(encryption{Mode: modeS3}, nil); err != nil {
 		return nil, r.backend.keyError(err, r.subject())
 	}

@@ -58,7 +58,7 @@ func ParseMasterKey(text string) (MasterKey, error) {
 
 var kmsKeyName = regexp.MustCompile(`^[\w./-]{1,256}$`)
 
-// CheckKMSKeyName returns an error if a KMS key cannot have this name.
+// CheckKMSKeyName returns an error if name is not a valid KMS key name.
 func CheckKMSKeyName(name string) error {
 	if !kmsKeyName.MatchString(name) || strings.HasPrefix(name, "aws/") || strings.HasPrefix(name, "alias/") {
 		return fmt.Errorf("KMS key %q: a name has 1 to 256 letters, digits or characters from _./-, "+
@@ -177,7 +177,7 @@ func (k *kms) rekey(ctx context.Context) error {
 	return nil
 }
 
-// key returns a managed key. If the key does not exist, it creates it or returns nil, depending on create.
+// key returns a managed key. If the key does not exist, it is created if create is set; otherwise the result is nil.
 func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error) {
 	if key, ok := k.keys.Load(name); ok {
 		return key.([]byte), nil

@@ -13,7 +13,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// extraEncryption is the key in Object.Extra of an encrypted object's envelope, which is stored as JSON.
+// extraEncryption is the Object.Extra key that holds an encrypted object's envelope as JSON.
 const extraEncryption = "encryption"
 
 // envelope holds the encrypted key of an object or an upload.
@@ -24,15 +24,15 @@ type envelope struct {
 	Sealed  []byte `json:"sealed"` // the object's key: nonce, ciphertext and tag
 }
 
-// derive returns a key that is determined by a secret and a purpose.
+// derive deterministically derives a key from a secret and a formatted label that names the key's purpose.
 func derive(secret []byte, format string, args ...any) []byte {
 	mac := hmac.New(sha256.New, secret)
 	fmt.Fprintf(mac, format, args...)
 	return mac.Sum(nil)
 }
 
-// sealingKey derives the key that encrypts the object's key from a managed key or an SSE-C key. The salt keeps the
-// number of objects from exhausting GCM's nonces, and the other inputs make the envelope useless for another object.
+// sealingKey derives, from a managed key or an SSE-C key, the key that encrypts the object's key. The salt prevents GCM
+// nonce exhaustion however many objects there are, and the other inputs bind the envelope to this object.
 func (e *envelope) sealingKey(parent []byte, of subject) []byte {
 	return derive(parent, "object key %x %s %x %x %x", e.Salt, e.Mode, e.Context, of.bucket, of.key)
 }

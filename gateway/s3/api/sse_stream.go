@@ -44,7 +44,7 @@ func (k *objectKey) stream(number int) sio.Config {
 	}
 }
 
-// plaintext is the input of an encrypted stream. It measures what the store cannot, since the store sees only
+// plaintext is the input of an encrypted stream. It computes the plaintext's size and MD5, because the store sees only
 // ciphertext.
 type plaintext struct {
 	r    io.Reader
@@ -54,8 +54,8 @@ type plaintext struct {
 	err  error
 }
 
-// encrypt returns the reader to pass to the store for an object or a part; see stream for number. The plaintext is nil
-// if the object is not encrypted.
+// encrypt returns the reader to pass to the store for a part, or for a single-part object if number is 0. The returned
+// *plaintext is nil if the object is not encrypted.
 func (k *objectKey) encrypt(r io.Reader, number int) (io.Reader, *plaintext, error) {
 	if k == nil {
 		return r, nil, nil

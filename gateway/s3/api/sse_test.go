@@ -61,7 +61,7 @@ var sseModes = []sseMode{
 // secretMarker appears throughout the data of secretText.
 const secretMarker = "top secret"
 
-// secretText returns n bytes in which no two positions look alike.
+// secretText returns n bytes of text with embedded offsets, so that a read from the wrong offset is detected.
 func secretText(n int) string {
 	var b strings.Builder
 	for b.Len() < n {

@@ -14,7 +14,7 @@ import (
 // has the bucket's name. Everything that needs an omap stays in the Store's own pool: the catalogue, the index with its
 // inline data, and the objects that track multipart uploads.
 
-// rowPool is the key prefix of the entries in runsObject that name every data pool that a bucket has ever used. A sweep
+// rowPool is the key prefix of the entries in runsObject that record every data pool ever used by any bucket. A sweep
 // needs them to find the data of a bucket that has since been removed.
 const rowPool = "pool/"
 

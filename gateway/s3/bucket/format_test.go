@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// testFormat enables a feature beside a gateway of release 0.2, and checks that such a gateway is then locked out.
+// testFormat enables a feature in a pool shared with a release 0.2 gateway, and checks that such a gateway is then
+// locked out.
 func testFormat(t *testing.T, pool client.Pool) {
 	ctx := t.Context()
 	s, err := Open(ctx, Config{Pool: pool})

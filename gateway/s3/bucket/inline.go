@@ -17,7 +17,7 @@ import (
 // takes one write and a get one read, and a crash leaves nothing to sweep. See decision 0030.
 const (
 	maxInline = 16 << 10 // maximum size of an inline object, in bytes
-	// shardInline is how many bytes of inline data a shard takes before further objects get data objects again.
+	// shardInline limits the bytes of inline data per shard; beyond it, small objects are stored in data objects.
 	// Recovery copies a shard as a whole and blocks writes to it meanwhile, so shards must stay small.
 	shardInline = 32 << 20
 	// inlineOverhead is charged for each inline object in addition to its size, so that the bodies of tiny objects
@@ -62,8 +62,8 @@ func (v *versions) removeBody(o *Object) {
 }
 
 // entry reads a kindCurrent or kindOlder entry along with its inline data, if any. It returns nil if the entry does not
-// exist. One request is enough if the entry has the ID in version, or if version is empty and the entry is the only or
-// newest inline version.
+// exist. version is a hint: one request is enough if it is the entry's version ID, or if it is empty and the entry is
+// the only or newest inline version.
 func (b *space) entry(ctx context.Context, kind byte, key, sub, version string) (*current, error) {
 	if !validID(version) || version == nullVersion {
 		version = ""
@@ -88,7 +88,8 @@ func (b *space) entry(ctx context.Context, kind byte, key, sub, version string) 
 			c.body = body.Value
 			return c, nil
 		case version == c.Version:
-			// Return the entry anyway, so that the object can still be examined and deleted. Reading it fails.
+			// The inline data is missing or corrupt. Return the entry anyway, so that the object can still be examined
+			// and deleted; reading its data will fail.
 			return c, nil
 		}
 		version = c.Version

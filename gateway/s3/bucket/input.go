@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// readSize limits each read from a request body. The readers below it hash the data and remove chunk headers in place,
-// which is fast only while the data fits in the CPU cache.
+// readSize limits each read from a request body. The underlying readers hash the data and remove chunk headers in
+// place, which is fast only while the data fits in the CPU cache.
 const readSize = 64 << 10
 
 // minRead is the smallest read from a request body. The reader for signed chunks parses a chunk's header again for each

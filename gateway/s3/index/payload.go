@@ -27,8 +27,8 @@ func (b *batch) setPayload(w *client.Write) {
 	}
 }
 
-// GetWith is like Get, but also returns the key's first row of the kind in other whose Sub is at least other.Sub, or a
-// Row with no value if there is none. Both rows are read atomically, in one request.
+// GetWith is like Get, but also returns the key's first row that has the kind other.Kind and a Sub of at least
+// other.Sub, or a Row with no value if there is none. Both rows are read atomically, in one request.
 func (x *Index) GetWith(ctx context.Context, kind byte, key, sub string, other Row) ([]byte, Row, error) {
 	if err := CheckKey(key); err != nil {
 		return nil, Row{}, err

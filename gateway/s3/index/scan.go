@@ -35,7 +35,7 @@ type Scan struct {
 	parts  []*part // one for each shard, followed by another for each shard if head is set
 	shards int
 	head   string // head of the long keys that are being merged in (see long.go); empty if none
-	jumped bool   // from has moved other than by returning a row, so it may be among the keys of another head
+	jumped bool   // from was repositioned without returning a row, so it may now fall under another head
 }
 
 // part is a scan's state for one shard.

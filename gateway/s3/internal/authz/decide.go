@@ -35,7 +35,7 @@ type Request struct {
 	Context Context
 }
 
-// Caps is what the caller's cluster caps say about an action.
+// Caps is the result of checking an action against the caller's cluster caps.
 type Caps int
 
 // The possible verdicts of caps.

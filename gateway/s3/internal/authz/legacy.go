@@ -30,7 +30,7 @@ func ParseLegacyPolicy(doc []byte) (*Policy, error) {
 	return policy, nil
 }
 
-// IsLegacy reports whether there is a policy, and release 0.2 stored it.
+// IsLegacy reports whether the policy was stored by release 0.2. p may be nil.
 func (p *Policy) IsLegacy() bool { return p != nil && p.legacy }
 
 // IsPlain reports whether the policy consists of unconditional Allow statements without negations or variables. Release

@@ -25,7 +25,7 @@ const (
 	arnPrefix = "arn:aws:s3:::"
 )
 
-// parser holds what the elements of one policy have in common.
+// parser holds the state that is shared while parsing the elements of one policy.
 type parser struct {
 	bucket    string
 	variables bool // the policy's version treats ${...} as a variable rather than literal text
