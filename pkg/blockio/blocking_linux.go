@@ -8,10 +8,10 @@ import (
 	"unsafe"
 )
 
-// A goroutine keeps its processor during an ordinary system call, until the runtime's monitor thread notices. That can
-// take milliseconds. If the process has only one processor, nothing else runs meanwhile, so an OSD could not receive
-// the next writes while it syncs. The runtime keeps these two functions available for this purpose; see
-// go.dev/issue/67401.
+// A goroutine keeps its processor (the scheduler's P) during an ordinary system call, until the runtime's monitor
+// thread reclaims it, which can take milliseconds. If the process has only one processor, nothing else runs meanwhile,
+// so an OSD could not receive the next writes while it syncs. The two functions below release the processor immediately
+// and reacquire it afterwards. The runtime keeps them accessible through linkname; see go.dev/issue/67401.
 
 //go:linkname entersyscallblock runtime.entersyscallblock
 func entersyscallblock()

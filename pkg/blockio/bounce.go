@@ -5,13 +5,13 @@ package blockio
 // handles each segment separately, which takes much longer than the copy.
 const (
 	bounceBytes = 2 << 20  // the size of a huge page
-	leastCopied = 32 << 10 // a smaller write has too few segments to gain from a huge page
+	leastCopied = 32 << 10 // smaller writes have too few segments to benefit from a huge page
 )
 
 // bounce is a bounce buffer. Its memory is valid only while the bounce is reachable.
 type bounce struct{ memory []byte }
 
-// bounces holds idle bounce buffers. It has room for those that one store uses concurrently.
+// bounces holds idle bounce buffers. Its capacity covers the number that one store uses concurrently.
 var bounces = make(chan *bounce, 6)
 
 // gainsFromBounce reports whether a write of n bytes should use a bounce buffer even if its memory is aligned.

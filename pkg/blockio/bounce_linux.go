@@ -16,7 +16,7 @@ var hugePagesOnRequest = sync.OnceValue(func() bool {
 	return bytes.Contains(mode, []byte("[madvise]"))
 })
 
-// newBounce maps memory outside the Go heap, because the heap's pages are usually small and in use already.
+// newBounce maps memory outside the Go heap, because the heap is usually already backed by small pages.
 func newBounce() *bounce {
 	const private = syscall.MAP_PRIVATE | syscall.MAP_ANON
 	mapped, err := syscall.Mmap(-1, 0, 2*bounceBytes, syscall.PROT_READ|syscall.PROT_WRITE, private)

@@ -179,8 +179,8 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 	return nil
 }
 
-// SetBusy tells WriteDurable whether other goroutines are likely to have work while it waits for the disk. If so, it
-// makes sure that they can run, even in a process with one processor. That delays its own return slightly.
+// SetBusy tells WriteDurable whether other goroutines are likely to have work while it waits for the disk. If so,
+// WriteDurable lets them run, even in a process with one processor, at the cost of slightly higher latency.
 func (f *File) SetBusy(busy bool) { f.busy.Store(busy) }
 
 // writeInOneCall writes and syncs aligned memory. It reports false if the caller must fall back to separate calls.

@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// heapHeadroom is how many more bytes the heap may grow between two garbage collections than by default.
+// heapHeadroom is the extra heap growth, in bytes, allowed between garbage collections on top of Go's default.
 const heapHeadroom = 16 << 20
 
-// untouched counts as live heap, which makes the collector run less often. It is never written, so it needs no
-// physical memory itself.
+// untouched is a heap ballast: it counts as live heap, which makes the collector run less often. It is never written,
+// so it needs no physical memory itself.
 //
 //lint:ignore U1000 It only has to stay reachable.
 var untouched []byte

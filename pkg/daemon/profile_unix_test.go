@@ -22,7 +22,8 @@ func (l lineChan) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// The recording is far longer than the test, so this also checks that a daemon that stops writes what it has sampled.
+// The profile duration is far longer than the test, so this also checks that a daemon writes a partial profile when it
+// stops.
 func TestSignalRecordsProfiles(t *testing.T) {
 	c, lines := &Common{Data: t.TempDir(), profileTime: time.Hour}, make(lineChan, 16)
 	err := c.Supervise(t.Context(), slog.New(slog.NewTextHandler(lines, nil)), func() error {

@@ -182,7 +182,8 @@ func (cs *calls) takeExpired(now time.Time, arriving bool) (late []call) {
 	return late
 }
 
-// takeAnswered is like take for a call whose reply has arrived. It calls now only if it needs the time.
+// takeAnswered is like take, but for a call whose reply has arrived. It invokes the now function only if it needs the
+// current time.
 func (cs *calls) takeAnswered(id uint64, now func() time.Time) (call, bool) {
 	c, ok := cs.take(id)
 	if ok && !c.startedAt.IsZero() {

@@ -16,8 +16,8 @@ type reportState struct {
 	sealer  *auth.ReportSealer // created for the first sealed report
 }
 
-// appendReport appends the frame of a report to b, and fills in the report's header. It returns false if the report is
-// too large once it has its tags. The session must be open, and dialled by this side.
+// appendReport appends the frame of a report to b, and fills in the report's header. It returns false if the report,
+// including its authentication tags, is too large. The session must be open, and dialled by this side.
 func (s *Session) appendReport(b []byte, w *outgoing) ([]byte, bool) {
 	r, h := &s.reports, &w.header
 	r.mu.Lock()

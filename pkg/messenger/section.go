@@ -13,7 +13,7 @@ type FileSender interface {
 	SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait bool) (int, error)
 }
 
-// errSealedSections rejects Message.Sections on a session that is encrypted or may yet become so.
+// errSealedSections rejects Message.Sections on a session that is encrypted or has not finished its handshake.
 var errSealedSections = errors.New("only an open, unencrypted session can send sections of files")
 
 // Sealed reports whether the session's messages are encrypted. The session must be open.
@@ -26,12 +26,12 @@ func sectionBytes(sections []*io.SectionReader) (n int) {
 	return n
 }
 
-// filePart is a part of a batch whose bytes are in a file. The batch's parts list holds as many zeros in its place.
-// These zeros track how much is left to write, and are written instead if the file cannot be read, because the frame's
-// length has already been sent.
+// filePart is a part of a batch whose bytes are in a file. In the batch's parts list, it is represented by a
+// placeholder of zeros with the same length. The placeholder tracks how much is left to write. If the file cannot be
+// read, the zeros are written instead, because the frame's length has already been sent.
 type filePart struct {
 	part int
-	file io.ReaderAt // nil once it has failed
+	file io.ReaderAt // nil after an error
 	end  int64       // offset in the file just past the part
 }
 
@@ -61,7 +61,7 @@ func (b *batch) writeTo(c Conn, wait bool) (int, error) {
 	left := len(b.parts[f.part])
 	n, err := sendFile(c, b.parts[b.next:f.part], f.file, f.end-int64(left), left, wait)
 	if err != nil {
-		f.file = nil // if it is the connection that has failed, writing the zeros reports that
+		f.file = nil // if the error came from the connection, writing the zeros will report it
 	}
 	return n, nil
 }

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// listenerNames are the names of a monitor's listeners. The cluster file has the addresses of all but reports, which
-// OSDs learn from the leader.
+// listenerNames are the names of a monitor's listeners. Their addresses are in the cluster file, except for the address
+// of "reports", which OSDs learn from the leader.
 var listenerNames = []string{"control", "bulk", "hints", "reports"}
 
 // settings holds a monitor's startup configuration.

@@ -82,7 +82,8 @@ func adoptIncarnation(st *disk.Store, currentMap func() (*osdmap.Map, error), ma
 	return os.RemoveAll(marker)
 }
 
-// checkReplicated returns an error unless every pool acknowledges a write only once it can survive the loss of one OSD.
+// checkReplicated returns an error if any pool may acknowledge a write before the write can survive the loss of one
+// OSD.
 func checkReplicated(currentMap func() (*osdmap.Map, error)) error {
 	m, err := currentMap()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 // serving a small read. A goroutine that has just queued an event and has nothing else to do therefore borrows the
 // idle loop and runs its turns itself. The mailbox ensures that only one goroutine at a time holds the loop.
 
-// maxBorrowedTurns limits the turns of one borrowing, so that the borrower soon returns to its own work. A read from
-// the page cache takes two turns.
+// maxBorrowedTurns limits how many turns a borrower runs, so that it soon returns to its own work. A read from the page
+// cache takes two turns.
 const maxBorrowedTurns = 3
 
 // borrowLoop handles the queued events on the calling goroutine, unless another goroutine holds the loop. Any events

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/messenger/inproc"
 )
 
-// Events that goroutines post with and without borrowing the loop all reach the core, one at a time and in each
-// goroutine's order.
+// Whether or not the posting goroutine borrows the loop, all events reach the core one at a time, and in the order in
+// which each goroutine posted them.
 func TestBorrowersTakeTurns(t *testing.T) {
 	type numbered struct{ from, n int }
 	both(t, func(s *stage) {

@@ -19,7 +19,7 @@ type readers struct {
 	w      *World
 	store  store.Reader
 	cached store.Reader // cache-only reader, for reads that run directly on the loop goroutine
-	onLoop struct {     // the wrappers around cached, which each such read reuses
+	onLoop struct {     // wrappers around cached, reused by every read on the loop
 		cached  cachedReader
 		metered meteredReader
 	}
@@ -238,7 +238,8 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, err
 }
 
-// readPooled is like Read, after the memory has been reserved. It puts a client's first data into a pooled buffer.
+// readPooled is like Read, but assumes that the memory is already reserved. For a client request, the first read of at
+// least one block goes into a pooled buffer.
 func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	if n < store.BlockSize || m.budget != &m.r.budgets[0] || m.buffer != nil {
 		return m.Reader.Read(dst, k, off, n)

@@ -81,7 +81,7 @@ func total(bufs [][]byte) (n int) {
 	return n
 }
 
-// writeMore is like write, but tells the kernel that more data follows at once, so that a header does not become a
+// writeMore is like write, but tells the kernel that more data follows immediately, so that a header is not sent in a
 // packet of its own.
 func (b *batch) writeMore(fd int, bufs [][]byte) (int, error) {
 	b.fill(bufs)

@@ -67,7 +67,7 @@ func (b *batch) link(o *object, block uint64, pieces []piece) error {
 	return nil
 }
 
-// unlink must be called before g, a group of the object, stops listing the current address of a block.
+// unlink must be called before a block's address is replaced or cleared in g, one of the object's block groups.
 func (b *batch) unlink(o *object, g *blockGroup, block uint64) error {
 	sharers, err := b.prepareChange(o, g, block)
 	if err == nil {
@@ -76,8 +76,8 @@ func (b *batch) unlink(o *object, g *blockGroup, block uint64) error {
 	return err
 }
 
-// prepareChange must be called before a block changes in g, a group of the object. It saves the group if the
-// transaction is kept, and returns the groups that may share the block.
+// prepareChange must be called before changing a block in g, one of the object's block groups. It saves the group if
+// the transaction is a kept write, and returns the groups that may share the block.
 func (b *batch) prepareChange(o *object, g *blockGroup, block uint64) ([]member, error) {
 	n := uint32(block / groupBlocks)
 	b.keeper.saveGroup(o, n, g)

@@ -58,7 +58,7 @@ func (e *env) wakeCommitter() {
 // progress records that the current write is making progress, so that Stats does not report it as stalled.
 func (e *env) progress() { e.since.Store(e.sinceStart()) }
 
-// stalled returns how long the current write has made no progress, or 0 if there is none.
+// stalled returns the time since the current write last made progress, or 0 if no write is in progress.
 func (e *env) stalled() time.Duration {
 	if since := e.since.Load(); since > 0 {
 		return time.Duration(e.sinceStart() - since)

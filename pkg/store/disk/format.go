@@ -37,9 +37,9 @@ type superFile struct {
 	format int // 0 if unknown
 }
 
-// raise makes sure that the store has at least the given format. The change is durable when raise returns, and so
-// before any batch that an older release would misread. If the disk has no room even for overwriting the file, it
-// returns store.ErrFull as refused.
+// raise upgrades the store to at least the given format. The change is durable when raise returns, so it precedes any
+// batch that an older release would misread. If the disk is too full even to overwrite the file, the refused result
+// wraps store.ErrFull.
 func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
 	if to <= f.format {
 		return nil, nil
@@ -59,9 +59,9 @@ func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
 	return nil, nil
 }
 
-// overwriteSuper changes the super file in place, which needs no new block. A full store must accept deletions, and the
-// first one that is kept or cloned raises the format. The write is atomic because the text keeps its length and lies
-// within one sector.
+// overwriteSuper changes the super file in place, which needs no new block. This matters because a full store must
+// accept deletions, and a deletion that uses Keep or Clone may have to raise the format. The write is atomic because
+// the text keeps its length and lies within one sector.
 func overwriteSuper(name, text string) error {
 	f, err := os.OpenFile(name, os.O_WRONLY, 0)
 	if err != nil {

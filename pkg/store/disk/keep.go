@@ -17,7 +17,7 @@ type keeper struct {
 	b     *batch
 	index *keptIndex
 	open  *keptWrite      // the kept write of the current transaction, or nil
-	saved map[string]bool // the omap keys whose entries open has saved
+	saved map[string]bool // omap keys already saved in the open kept write
 }
 
 // begin saves the record of an object before the transaction that creates the kept write id.
@@ -50,8 +50,8 @@ func (k *keeper) end() {
 	}
 }
 
-// saves reports whether changes to an object must be saved. They need not be if Undo would remove the object or leave
-// it corrupt.
+// saves reports whether an object's old content must be saved before it changes. That is unnecessary if Undo would
+// remove the object or leave it corrupt.
 func (k *keeper) saves(o *object) bool {
 	return k.open != nil && k.open.record != nil && k.open.Key == o.key
 }
@@ -133,8 +133,8 @@ func (k *keeper) settle(p *pgState, upTo store.Version) error {
 	}
 }
 
-// dropOrphans deletes the rows in a span that the index does not know, because their keys or their PG's key are
-// corrupt. The span must have no other kept writes.
+// dropOrphans deletes a span's kept-write rows that are missing from keptIndex because their own key or their PG's key
+// is corrupt. The span must have no other kept writes.
 func (k *keeper) dropOrphans(span store.Span) error {
 	from, to := keptRange(span)
 	return k.b.deleteRange(bucketRows, from, to)

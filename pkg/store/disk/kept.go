@@ -20,7 +20,7 @@ import (
 //	prefix · object · version · key  → the stored value of a replaced omap entry; empty if the key was new
 var keptPrefix = []byte{0xff, 'k'}
 
-// keptWrite is what a transaction with store.Txn.Keep replaced in its object.
+// keptWrite holds the object state that a transaction with store.Txn.Keep replaced, so that Undo can restore it.
 type keptWrite struct {
 	store.KeptWrite
 	row     []byte // its key in bucketRows

@@ -11,7 +11,7 @@ const minSection = 32 << 10
 
 // Locate implements store.Locator for data that is entirely in the page cache, has no holes and is not fragmented.
 func (c cachedReader) Locate(k store.Key, off, n uint64) (sections []*io.SectionReader) {
-	_ = c.look(k, func(r *reader, o *object) error { // Read reports any error
+	_ = c.look(k, func(r *reader, o *object) error { // on error, the caller falls back to Read
 		size := o.record.info.Size
 		if off <= size && n <= size-off && o.record.chunks == nil && !r.blocks.readOnly && !r.blocks.held.any.Load() {
 			sections = r.sections(o, off, off+n)

@@ -7,17 +7,17 @@ import (
 	"zeph/pkg/store"
 )
 
-// A family is an object, its clones, and the kept writes of all of them. Only members of one family share blocks, and
-// only at the same offset. Whether a block is still in use can therefore be looked up, and the store needs no reference
-// counts.
+// A family is an object, its clones, and all their kept writes. Only members of one family share blocks, and only at
+// the same offset. The store can therefore tell whether a block is still in use by checking the family, and needs no
+// reference counts.
 
 // sharing is what a store keeps in memory about families. Only the committer uses it. The zero value is empty.
 type sharing struct {
 	kept   keptIndex
-	cloned map[osdmap.PoolID]bool // pools that may have clones; the objects of other pools need no search for them
+	cloned map[osdmap.PoolID]bool // pools that may have clones; other pools skip the search for clones
 }
 
-// note records that an object may exist.
+// note records that k's pool may have clones, if k names a clone.
 func (s *sharing) note(k store.Key) {
 	if k.IsClone() {
 		if s.cloned == nil {
@@ -143,8 +143,8 @@ func (f *families) releaseGroup(k store.Key, n uint32, g *blockGroup) error {
 	return nil
 }
 
-// claims tells the blocks that a family shares apart from blocks that unrelated objects claim by mistake. It is used in
-// scans of the whole store, which must visit the members of a family consecutively.
+// claims distinguishes blocks that are legitimately shared within a family from blocks that unrelated objects claim by
+// mistake. It is used in scans of the whole store, which must visit the members of a family consecutively.
 type claims struct {
 	counted *keptIndex // kept writes whose blocks an earlier scan has counted; may be nil
 	head    store.Key

@@ -101,8 +101,8 @@ func TestPowerLossWithSharing(t *testing.T) {
 	cutPower(t, workload{"sharing", sharingTxn, checkSharing}, crashCount(t)/2)
 }
 
-// TestSharingLeaksNothing checks after random transactions that the running store counts the same blocks as used as a
-// scan of its records does. Its range deletes all use tombstones.
+// TestSharingLeaksNothing runs random transactions, and then checks that the running store and a scan of its records
+// agree on which blocks are in use. All range deletes in this test use tombstones.
 func TestSharingLeaksNothing(t *testing.T) {
 	t.Parallel()
 	storetest.RandomSharing(t, func(t *testing.T, o storetest.Options) *storetest.Subject {

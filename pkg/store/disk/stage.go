@@ -18,7 +18,7 @@ type staged struct {
 
 const (
 	mostStagers = 4       // maximum number of goroutines that stage payloads
-	groupedSize = 2 << 20 // bytes after which no more transactions are added to a group
+	groupedSize = 2 << 20 // a group accepts no more transactions once it reaches this size in bytes
 )
 
 // stager writes large payloads in the background. Transactions that arrive during a write form the next group, whose

@@ -81,8 +81,8 @@ func testSuspect(t *testing.T, text string, write func(*Store, store.Key) error)
 	fsckClean(t, s)
 }
 
-// TestKeyOfRecordIsRepaired flips two bits in the key of an object's record, which puts it out of order. To find them,
-// the repair at startup must recognize the records of every version as intact.
+// TestKeyOfRecordIsRepaired flips two bits in the key of an object's record, which puts the key out of order. To find
+// the flipped bits, the repair at startup must recognize intact records of every encoding version.
 func TestKeyOfRecordIsRepaired(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

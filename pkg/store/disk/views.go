@@ -25,7 +25,7 @@ type views struct {
 	omapSizes   map[store.Key]*omapSize // cached OmapBytes results for large omaps
 }
 
-// init shows an index with no changes on top of it.
+// init publishes the first view, which consists of the index alone.
 func (vs *views) init(newest *index) {
 	vs.shown, vs.openIndexes = &view{recent: vs.working.snapshot(), index: newest}, 1
 }
@@ -47,8 +47,8 @@ func (vs *views) freeze() (frozen *table) {
 	return vs.shown.frozen
 }
 
-// setIndex switches readers to a newer snapshot of the index. If that snapshot has all the frozen rows, the caller sets
-// thaw, which drops the frozen table.
+// setIndex switches readers to a newer snapshot of the index. If thaw is true, it also drops the frozen table, so the
+// snapshot must contain all the frozen rows.
 func (vs *views) setIndex(newest *index, thaw bool) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()

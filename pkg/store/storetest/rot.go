@@ -127,7 +127,7 @@ func rotShard(i int) (store.Key, osdmap.PGID, []byte) {
 	return k, osdmap.PGID{Pool: 1, Seed: k.Hash % rotPGs}, pattern(uint64(i), 5000)
 }
 
-// share creates the shards of rotShard.
+// share creates the shards that rotShard describes.
 func (r *rot) share(f *fixture) {
 	for i := range rotShards {
 		k, pg, data := rotShard(i)
