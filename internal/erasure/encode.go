@@ -46,11 +46,11 @@ func (c Code) measure(size uint64, steps []wire.Step, bulk []byte) *encoder {
 type encoder struct {
 	Code
 	size    uint64   // the object's size after the steps so far
-	intact  uint64   // the steps so far have not cut off the stored bytes before this offset
+	intact  uint64   // stored bytes before this offset have survived all truncations so far
 	earlier []change // the steps so far that changed data
 
 	writes []Write  // the result; nil in a dry run
-	stored [][]byte // the remaining bytes that the caller has read
+	stored [][]byte // old bytes that the caller has read and that are not yet consumed
 
 	lengths  []int   // result of a dry run: the payload size for each shard
 	replaced []Range // result of a dry run: the ranges to read
@@ -127,8 +127,8 @@ func (e *encoder) addColumns(shard int, op wire.StepOp, columns Range) []byte {
 	return e.add(shard, wire.Step{Op: op, Offset: columns.From, Length: columns.Len()})
 }
 
-// split divides a changed range in three. The stripes of whole keep none of their old bytes, so their parity follows
-// from the change alone. head and tail each lie within one stripe that does keep some.
+// split divides a changed range into three parts. The stripes in the middle part, whole, keep none of their old bytes,
+// so their parity depends only on the change. head and tail each lie within one stripe that keeps some old bytes.
 func (e *encoder) split(r Range) (head, whole, tail Range) {
 	whole = Range{min(r.To, (r.From+e.stripe()-1)/e.stripe()*e.stripe()), r.To}
 	if r.To < e.size {
@@ -189,7 +189,7 @@ func (e *encoder) zero(ch change) {
 
 func (e *encoder) truncate(size uint64) {
 	if size < e.size {
-		// Remove the cut bytes from the parity of the last stripe, or they would reappear in a degraded read.
+		// Remove the truncated bytes from the last stripe's parity, or they would reappear in a degraded read.
 		cut := change{Range: Range{size, e.size}}
 		head, _, _ := e.split(cut.Range)
 		e.adjustParity(cut, head)

@@ -21,8 +21,8 @@ func Fold(fold []byte, column uint64, data []byte) {
 }
 
 // CheckFolds checks the folds of an object's shards, starting with shard 1, where nil stands for an unavailable shard.
-// If the folds do not form a valid stripe, it returns false and the shard that is wrong. That shard is 0 if it cannot
-// be identified, which takes k+1 other shards that agree.
+// If the folds do not form a valid stripe, it returns false and the number of the wrong shard. Identifying that shard
+// requires k+1 other shards that agree; without them, the number is 0.
 func (c Code) CheckFolds(folds [][]byte) (wrong int, ok bool) {
 	var pieces []Piece
 	for i, fold := range folds {

@@ -42,7 +42,7 @@ func (c Code) Length(shard int, size uint64) uint64 {
 	return size/c.stripe()*block + min(block, rest-min(rest, before))
 }
 
-// Clip returns those of the given columns that exist in a shard of an object with the given size.
+// Clip trims a range of columns to the length of a shard, for an object of the given size.
 func (c Code) Clip(columns Range, shard int, size uint64) Range {
 	return columns.Intersect(Range{0, c.Length(shard, size)})
 }
@@ -89,5 +89,5 @@ func (r Range) blocks() iter.Seq[Range] {
 	}
 }
 
-// within returns the bytes of part, given that data holds the bytes of r.
+// within returns the subslice of data that corresponds to part. data must hold the bytes of r.
 func (r Range) within(data []byte, part Range) []byte { return data[part.From-r.From : part.To-r.From] }

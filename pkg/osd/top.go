@@ -15,7 +15,7 @@ type topReports struct {
 	mons *monitors
 
 	to       wire.ReportTo
-	learned  time.Duration // when to was received
+	learned  time.Duration // when the endpoint was received
 	recorder *top.Recorder // nil while there is no endpoint
 
 	began, next time.Duration // start and planned end of the current interval
@@ -32,7 +32,7 @@ func (t *topReports) learn(to wire.ReportTo) {
 	}
 }
 
-// state returns what beacons say about the reports.
+// state returns the reporting status that the OSD includes in its beacons.
 func (t *topReports) state() wire.Reporting {
 	return wire.Reporting{Enabled: t.recorder != nil, Active: t.active}
 }

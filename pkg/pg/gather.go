@@ -46,7 +46,7 @@ type gathering struct {
 	then      func(*gathered) // nil once the job has finished
 }
 
-// stretch is one range that a job wants.
+// stretch tracks the requests and the received pieces for one of a job's ranges.
 type stretch struct {
 	erasure.Object                 // the pieces received so far
 	wanted         []erasure.Range // the wanted columns of each shard, starting with shard 1
@@ -119,7 +119,7 @@ func (ga *gatherer) afterEvent() {
 	}
 }
 
-// tick retries failed requests, and decodes around slow sources.
+// tick retries failed requests, and falls back to decoding from other shards if a source is slow.
 func (ga *gatherer) tick() {
 	for _, job := range slices.Clone(ga.jobs) {
 		for _, s := range job.stretches {
@@ -225,8 +225,8 @@ func (ga *gatherer) waitsFor(k store.Key) (Waits, bool) {
 	return Waits{"for shards of the object from " + namesOf(ids), ids}, len(ids) > 0
 }
 
-// patience returns how long a job waits for a source before it decodes around it. Long reads get more time, because
-// under load a second attempt would only add to the queues.
+// patience returns how long a job waits for a source before it falls back to decoding from other shards. Large reads
+// get more time, because under load a second attempt would only add to the queues.
 func (job *gathering) patience(columns erasure.Range) time.Duration {
 	if job.class == wire.Bulk {
 		return 2 * time.Second

@@ -27,7 +27,7 @@ type claim struct {
 	granted bool
 }
 
-// claimMemory requests memory. If it is not granted at once, the PG receives an event when it is.
+// claimMemory requests memory. If the claim has to wait, the PG receives an event once it is granted.
 func (h *host) claimMemory(c *claim) {
 	m := h.cfg.Gather
 	if c.pg = h.cfg.PG; len(m.waiting) > 0 || !m.grant(c) {

@@ -13,7 +13,7 @@ import (
 // source is a replica that may have a shard of an object.
 type source struct {
 	peer    *peer // nil for the primary's own replica
-	shard   uint8 // the number that its shard probably has
+	shard   uint8 // the shard number that the replica is expected to have
 	trusted bool  // the replica is a member that is supposed to have the object
 }
 
@@ -53,7 +53,8 @@ func boolOrder(b bool) int {
 	return 0
 }
 
-// requestMore sends the requests that an incomplete stretch needs. It returns false if no reply can complete it.
+// requestMore sends the requests that an incomplete stretch needs. It returns false if no further reply could complete
+// the stretch.
 func (ga *gatherer) requestMore(job *gathering, s *stretch) bool {
 	s.requests = slices.DeleteFunc(s.requests, func(r *shardRequest) bool { // forget the sources that have gone down
 		return r.peer != nil && ga.group.peerOf(r.peer.id) != r.peer

@@ -34,7 +34,7 @@ func (ga *gatherer) readThroughView(k store.Key, read core.Read, then func(any))
 	}
 	through(objectView{}, func(first *objectView) {
 		o := shardedObject{k, wire.PGVersion(first.info.Version), first.info.Size}
-		if len(first.ranges) == 0 || !ga.isNewest(o) { // in the second case, the caller finds the store to be wrong
+		if len(first.ranges) == 0 || !ga.isNewest(o) { // the caller detects a version that contradicts the log
 			then(first.result)
 			return
 		}

@@ -72,7 +72,7 @@ func (li *lister) endListing(l *listing, res any) {
 		li.fail(l.request, wire.Internal.Errorf("pg %v: list: %v", li.cfg.PG, err))
 		return
 	}
-	if err := li.checkSnap(l.list.Snap); err != nil { // checked last, because trimming may have overtaken the read
+	if err := li.checkSnap(l.list.Snap); err != nil { // checked last: trimming may have started during the read
 		li.dropListing(l)
 		li.fail(l.request, err)
 		return

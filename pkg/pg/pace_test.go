@@ -39,7 +39,8 @@ func TestRecoveryRests(t *testing.T) {
 	}
 }
 
-// TestIdleRecovery checks that only idle recovery ignores its budget, and that it widens only for small objects.
+// TestIdleRecovery checks that recovery ignores its budget only while clients are idle, and that it raises its
+// concurrency only for small objects.
 func TestIdleRecovery(t *testing.T) {
 	for busy, atOnce := range map[bool]int{false: 32, true: 4} {
 		p := pace{host: &host{settings: Settings{Busy: busy, IdleDepth: 32}.withDefaults()}}

@@ -132,7 +132,7 @@ type witnessing interface {
 	isActive() bool
 	unheard() []osdmap.OSDID // OSDs that may have shards of the writes in doubt
 	askUnheard()
-	wouldShortenLog() bool // the replies that have arrived since peering call for undoing writes
+	wouldShortenLog() bool // replies received since peering show that writes must be undone
 }
 
 // starter is the interface through which the settler accesses the history.

@@ -118,7 +118,7 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
 		preferred = acting
 	}
-	if len(p.withoutDuplicates(up)) < len(up) { // a member of the up set has yet to get another shard number
+	if len(p.withoutDuplicates(up)) < len(up) { // a member of the up set still has a duplicate shard number
 		preferred = acting
 	}
 	tieBreak := func(id osdmap.OSDID) int {
@@ -138,7 +138,7 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 		first = up[0]
 	}
 	if !slices.Contains(best, first) && p.isErasure() {
-		first = best[0] // another OSD may act with the authoritative replica's shard number
+		first = best[0] // the authoritative replica may have been dropped as a duplicate of another shard
 	}
 	if !slices.Contains(best, first) {
 		best = best[:len(best)-1] // make room for the primary

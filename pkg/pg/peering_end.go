@@ -16,8 +16,8 @@ func isCandidate(info *wire.PGInfo, historyLES osdmap.Epoch) bool {
 	return !info.Incomplete && info.LES >= historyLES
 }
 
-// authoritativeShard is authoritative for an erasure-coded pool. In the returned info, LastUpdate is where the log is
-// to end, and Settled is the newest version that is known to be settled.
+// authoritativeShard is the counterpart of the authoritative method for erasure-coded pools. In the returned info,
+// LastUpdate is where the log must end, and Settled is the newest version that is known to be settled.
 func (p *peering) authoritativeShard() (best candidate, ok bool) {
 	var candidates []candidate
 	var settled wire.PGVersion
@@ -49,7 +49,7 @@ func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire
 		longest = later(longest, c.info.LastUpdate)
 	}
 	end := longest
-	var suspect []wire.PGVersion // where the logs end that a faulty disk may have shortened
+	var suspect []wire.PGVersion // heads of the logs that a faulty disk may have shortened
 	for _, c := range candidates {
 		switch info := c.info; {
 		case info.Adopted:
@@ -109,8 +109,8 @@ func (p *peering) askUnheard() {
 	p.requestInfos()
 }
 
-// wouldShortenLog reports whether peering would now undo entries that it has kept, because more replicas have replied
-// or were marked lost.
+// wouldShortenLog reports whether a new round of peering would undo entries that this round kept, because more replicas
+// have since replied or been marked lost.
 func (p *peering) wouldShortenLog() bool {
 	auth, ok := p.authoritativeShard()
 	return ok && auth.info.LastUpdate.Compare(p.own.log.head()) < 0

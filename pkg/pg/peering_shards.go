@@ -43,8 +43,8 @@ func (p *peering) shardsOf(counts func(osdmap.OSDID) bool) (set shardSet) {
 	return set
 }
 
-// withoutDuplicates returns the OSDs without those whose shard number an earlier one has, because two replicas with the
-// same number count as one shard.
+// withoutDuplicates keeps only the first OSD with each shard number, because two replicas with the same number count as
+// one shard.
 func (p *peering) withoutDuplicates(ids []osdmap.OSDID) []osdmap.OSDID {
 	var seen shardSet
 	return slices.DeleteFunc(slices.Clone(ids), func(id osdmap.OSDID) bool {
@@ -53,8 +53,8 @@ func (p *peering) withoutDuplicates(ids []osdmap.OSDID) []osdmap.OSDID {
 	})
 }
 
-// freeShard returns the lowest number that is not taken. If possible, it avoids the numbers of the up set, and then
-// those of all complete replicas, so that the new shard adds redundancy.
+// freeShard returns the lowest shard number that is not taken. So that the new shard adds redundancy, it prefers a
+// number that neither the up set nor any complete replica uses, and failing that, one that the up set does not use.
 func (p *peering) freeShard(taken shardSet) uint8 {
 	up := taken | p.shardsOf(p.iv.isUp)
 	for _, avoid := range []shardSet{up | p.shardsOf(p.isComplete), up, taken} {

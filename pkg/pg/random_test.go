@@ -155,8 +155,8 @@ func (c *chaos) isolate() {
 	c.do("heal")
 }
 
-// tear lets a few writes reach only some shards, and then stops some OSDs. Once in a run with parity to spare, one of
-// their disks also loses those writes.
+// tear lets a few writes reach only some shards, and then stops some OSDs. At most once per run, and only if the pool
+// has two or more parity shards, one stopped OSD's disk also loses those writes.
 func (c *chaos) tear() {
 	for _, o := range c.w.osds {
 		c.do("disk %d mark", o.id)

@@ -45,8 +45,8 @@ func readMetadata(r store.Reader, k store.Key, need wire.PGVersion, at part) *pa
 // push that consists of one part can be undone (23.19).
 const doubtfulPartBytes = store.MaxWrite - 2*store.MaxPageBytes
 
-// withData completes a part whose metadata is in p and passes its data to then. In a replicated pool, the data is
-// already in bulk.
+// withData fetches the data for the part whose metadata is in p, and calls then with it. In a replicated pool, the data
+// is already in bulk.
 func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then func(data []byte)) {
 	if !rec.isErasure() || p.Absent || p.Damaged {
 		then(bulk)
@@ -95,7 +95,7 @@ func (rec *recovery) isRecovered(m *missing) bool {
 	if slices.ContainsFunc(m.keys, func(k store.Key) bool { return !rec.isUnfound(k) }) {
 		return false
 	}
-	// A corrupt object must not keep all others from regaining their redundancy.
+	// One corrupt object must not prevent the other objects from regaining their redundancy.
 	onlyCorrupt := !slices.ContainsFunc(rec.unfoundKeys(), func(k store.Key) bool { return !rec.unfound[k].damaged })
 	return onlyCorrupt || len(rec.mayHaveUnfound()) == 0
 }
@@ -115,7 +115,7 @@ func (b *batch) pushUnfound(tr *transfer) {
 }
 
 // passUnfound removes the unfound objects of an erasure-coded PG from a batch's listings, and notes them for the
-// target. The primary may have no shard of them, so its listing alone would get the target's shard deleted.
+// target. The primary may have no shard of such an object, so comparing the listings would delete the target's shard.
 func (f *backfill) passUnfound(b *batch) {
 	b.unfound = nil
 	if !f.isErasure() {
@@ -141,7 +141,8 @@ func (f *backfill) passUnfound(b *batch) {
 	})
 }
 
-// noteUnfound records the objects that a backfill batch has passed as missing. It must precede the move of the cursor.
+// noteUnfound adds the unfound objects that a backfill batch skipped to the missing set. It must be called before the
+// cursor advances.
 func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
 	if unfound == nil {
 		return
@@ -156,9 +157,9 @@ func (rr *recoveryReplica) noteUnfound(t *store.Txn, unfound *wire.PGUnfound) {
 	rr.own.changeMissing(t, changed)
 }
 
-// checkShard finds out whether the store already has the shard that a push of several parts is about to repair, and
-// then handles the push again. Such a shard is overwritten rather than removed first, because its intact blocks may be
-// needed to decode the later parts. checkShard returns false if there is nothing to find out.
+// checkShard checks whether the store already has the shard that a multi-part push is about to repair, and then handles
+// the push again. Such a shard is overwritten rather than removed first, because its intact blocks may be needed to
+// decode the later parts. checkShard returns false if no check is needed.
 func (rr *recoveryReplica) checkShard(k store.Key, in *incoming, p *wire.PGPush, bulk []byte) bool {
 	m := rr.own.missing.need[k]
 	if !rr.isErasure() || in.checked || p.Part > 0 || p.Last || p.Batch != 0 || m.Have != m.Need {

@@ -32,8 +32,8 @@ type settler struct {
 	headTime time.Duration  // when head last changed
 }
 
-// settleAfter is how long writes must pause before the last ones are settled by a message and a transaction of their
-// own. It is long enough that a busy pool never pays for that.
+// settleAfter is how long writes must pause before the settler sends a separate message and transaction to settle the
+// last ones. It is long enough that a busy pool never incurs that cost.
 const settleAfter = time.Second
 
 // mustPeerAgain reports whether the entries in doubt have to be undone after all.
@@ -41,7 +41,7 @@ func (s *settler) mustPeerAgain() bool {
 	return s.group.inDoubt && !s.raised && s.peering.isActive() && s.peering.wouldShortenLog()
 }
 
-// proceed resolves the doubt as far as possible. Peering must have finished.
+// proceed advances the settling of the entries in doubt as far as it can. Peering must have finished.
 func (s *settler) proceed() {
 	if head := s.own.log.head(); head != s.head {
 		s.head, s.headTime = head, s.now.Mono
@@ -61,7 +61,8 @@ func (s *settler) proceed() {
 	}
 }
 
-// recoverDoubts gives priority to the objects of unsettled entries, and lists those that are not safe yet.
+// recoverDoubts prioritizes the recovery of objects with unsettled entries, and records in group.doubts the objects
+// that are still on fewer than min_size acting OSDs.
 func (s *settler) recoverDoubts() {
 	s.group.doubts = nil
 	unheard := len(s.peering.unheard()) > 0

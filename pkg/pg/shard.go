@@ -43,7 +43,7 @@ func (c *localCopy) unsettled() []wire.PGEntry { return c.log.entries[c.log.afte
 
 // settle drops the kept writes up to a version. The caller must persist the version, in the info or in a log entry.
 func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
-	// A backfill target may be told before it has received the writes.
+	// A backfill target may learn that writes are settled before it has received them.
 	if v = earlier(v, c.log.head()); !c.isSettled(v) {
 		c.info.Settled = v
 		t.Settle(c.cfg.PG, store.Version(v))
@@ -215,7 +215,7 @@ func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
 	c.afterDurable(func() { c.checkUndone(then) })
 }
 
-// addPart is like the function addPart, and also handles shards.
+// addPart extends the package-level function addPart to handle shards.
 func (c *localCopy) addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
 	if !c.isErasure() {
 		addPart(t, k, p, bulk, over)

@@ -108,7 +108,7 @@ func (s *missing) cloneServing(head store.Key, snap osdmap.Epoch) (store.Key, bo
 	return store.Key{}, false
 }
 
-// cloneText returns the version that a clone preserves, for operators, or "" if k is not a clone.
+// cloneText formats the version that a clone preserves for display. It returns "" if k is not a clone.
 func cloneText(k store.Key) string {
 	if !k.IsClone() {
 		return ""

@@ -159,7 +159,7 @@ func findClone(r store.Reader, head store.Key, snap osdmap.Epoch) (store.Item, e
 	return store.Item{}, nil
 }
 
-// snapFilter selects the items that a listing shows: the heads, or what serves a snapshot.
+// snapFilter selects the items that a listing shows: either the heads, or the heads and clones that serve a snapshot.
 type snapFilter struct {
 	snap osdmap.Epoch // 0 for a listing of the current objects
 	last store.Key    // head of the last item that was selected

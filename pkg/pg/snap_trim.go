@@ -17,13 +17,13 @@ type trimmer struct {
 	group *group
 	queue *queue
 
-	epoch    osdmap.Epoch  // the map that known was taken from
+	epoch    osdmap.Epoch  // epoch of the map that the known field was copied from
 	known    []osdmap.Snap // the pool's snapshots in that map
 	wanted   bool          // another pass is needed
 	passing  bool          // a pass is in progress
 	found    bool          // this pass has found garbage
 	left     keyRange      // the keys that this pass has yet to list
-	more     bool          // left is not empty
+	more     bool          // this pass has more keys to list
 	listing  bool          // a page is being read
 	garbage  []store.Item  // clones from the last page that have yet to be removed
 	cloned   []store.Key   // clones that were written since the last page was requested, so its versions may be stale

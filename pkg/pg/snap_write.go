@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// cloneState is what the store holds of the clone that preserves an object's current version. An interrupted write may
-// have left that clone behind, complete or not.
+// cloneState is the stored state of the clone that preserves an object's current version. An interrupted write may have
+// left that clone behind, complete or not.
 type cloneState struct {
 	key      store.Key
 	version  wire.PGVersion // zero if the clone does not exist
@@ -59,7 +59,7 @@ func (ws *writer) preserve(o *object, op *operation) bool {
 		op.clonedRows = c.rows + 1
 		ws.orderClone(o, c, wire.StepCloneOmap)
 		return false
-	case c.version.Epoch < snaps[len(snaps)-1].ID: // nothing is left to copy, but a newer version extends the clone
+	case c.version.Epoch < snaps[len(snaps)-1].ID: // fully copied, but must be bumped to serve the newest snapshot
 		ws.orderClone(o, c, wire.StepCloneOmap)
 	}
 	return true
@@ -122,7 +122,7 @@ func (ws *writer) orderClone(o *object, c *cloneState, op wire.StepOp) {
 	ws.orderWrite(&write{sub: sub, key: c.key, obj: o})
 }
 
-// cloneWaitsFor returns what a snapshot's clone makes an operation at the head of its queue wait for, if anything.
+// cloneWaitsFor returns what the first operation in an object's queue is waiting for, if a clone is blocking it.
 func (qu *queue) cloneWaitsFor(o *object, op *operation) (Waits, bool) {
 	if op.read != nil && op.read.Snap != 0 && qu.mayMissClone(o.key, op.read.Snap) {
 		return Waits{Text: "for the recovery of the object's snapshots"}, true

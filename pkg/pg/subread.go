@@ -84,8 +84,8 @@ func (h *host) readColumns(k store.Key, v wire.PGVersion, columns erasure.Range,
 	}}, func(res any) { then(res.(*columnsRead)) })
 }
 
-// readShard reads around corrupt blocks, so that they cost only their own stripes. It does I/O, so it runs outside the
-// state machine.
+// readShard reads columns of a shard and skips corrupt blocks, so that each affects only its own stripe. It does I/O,
+// so it runs outside the state machine.
 func readShard(r store.Reader, code erasure.Code, k store.Key, v store.Version,
 	columns erasure.Range) (*columnsRead, error) {
 	info, err := r.Stat(k)

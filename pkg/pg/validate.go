@@ -66,7 +66,7 @@ func (h *host) checkShardNumber(shard uint8) error {
 	return nil
 }
 
-// checkSubWrite returns an error unless the steps are changes that a primary can have planned and the store accepts.
+// checkSubWrite returns an error unless a primary could have planned the steps and the store would accept them.
 func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	if w.EntryOnly { // the steps are not applied
 		return nil

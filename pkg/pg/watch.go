@@ -45,7 +45,7 @@ type watch struct {
 	who      wire.Watcher
 	renewal  *wire.Watch   // the request that awaits a reply; nil if there is none
 	parked                 // valid while renewal is set
-	newestID uint64        // highest request id seen, which exposes a delayed older request
+	newestID uint64        // highest request id seen; used to detect delayed older requests
 	granted  time.Duration // when the last reply was sent
 	unacked  []*notify     // oldest first
 }
@@ -276,7 +276,7 @@ func (ws *watchers) afterEvent() {
 	}
 }
 
-// tick renews and expires watches, times out requests, and drops the objects that have neither.
+// tick renews and expires watches, times out requests, and forgets objects that have no watches or requests left.
 func (ws *watchers) tick() {
 	ws.objects = slices.DeleteFunc(ws.objects, func(o *watched) bool {
 		if len(o.notifies)+len(o.listings) > 0 {

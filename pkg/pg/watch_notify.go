@@ -65,7 +65,8 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 	return nil
 }
 
-// offerTo makes the notify wait for a watch. A watch that has returned after a lapse loses its earlier result.
+// offerTo makes the notify wait for a watch. If the watch lapsed and has registered again, its earlier result is
+// discarded.
 func (n *notify) offerTo(w *watch) {
 	n.results = slices.DeleteFunc(n.results, func(r wire.Watcher) bool { return isSameWatch(&r, &w.who) })
 	n.unacked++

@@ -189,8 +189,8 @@ func omapSizeAfter(sizes map[string]int, t *store.Txn) (size omapSize) {
 	return size
 }
 
-// largest returns the steps and payload that take the most space on any member. That is a parity shard's if the write
-// was encoded.
+// largest returns the steps and payload that take the most space on any member. For an encoded write, these belong to a
+// parity shard.
 func largest(shards []erasure.Write, changes []wire.Step, data []byte) ([]wire.Step, []byte) {
 	if shards == nil {
 		return changes, data

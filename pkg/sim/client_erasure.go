@@ -145,8 +145,8 @@ func (cl *client) parseLog(op *history.Operation, data []byte) string {
 	return values.String()
 }
 
-// readStep returns the step that reads an object's data. In an erasure pool, a third of the workload's reads of
-// registers are for a range, which depends only on when the read started.
+// readStep returns the step that reads an object's data. In an erasure pool, a third of the workload's register reads
+// request only a range, which is derived from the operation's start time.
 func (cl *client) readStep(op *history.Operation) wire.Step {
 	step := wire.Step{Op: wire.StepRead}
 	stripe := uint64(cl.c.poolOf(op.Object).K) * store.BlockSize

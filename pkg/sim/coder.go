@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// The checkers compute shards from the definition of the layout and the code. They share nothing with the OSDs' coder,
-// so that a mistake in it cannot hide itself.
+// The checkers compute shards from the definition of the layout and the code. They share no code with the OSDs'
+// encoder, so a bug in it cannot affect the expected results too.
 
 // shardOf returns shard number n, counted from 1, of an object with k data shards. Like a stored shard, the result is
 // padded with zeros to the object's size.

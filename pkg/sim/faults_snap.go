@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// snapshots is a client that creates, reads, lists and removes snapshots, with what its checkers have observed. It
-// exists only in runs with the fault "snap".
+// snapshots is a client that creates, reads, lists and removes snapshots. It also holds the observations that the
+// snapshot checkers use. It exists only in runs with the fault "snap".
 type snapshots struct {
 	*client
 	rand    *core.Rand

@@ -45,7 +45,7 @@ func (st *striker) partialWrite() {
 	})
 }
 
-// isAhead reports whether the PG's log is longer on each of the first disks than on all of the others.
+// isAhead reports whether every node in first has a newer stored log head for the PG than every node in others.
 func isAhead(id osdmap.PGID, first, others []*Node) bool {
 	ahead := true
 	eachPair(first, others, func(a, b *Node) {
@@ -54,7 +54,8 @@ func isAhead(id osdmap.PGID, first, others []*Node) bool {
 	return ahead
 }
 
-// endInterval crashes members after a partial write, so that the next peering sees both sides or only one of them.
+// endInterval crashes members after a partial write, so that the next peering sees the members that have the write, the
+// members that missed it, or both.
 func (st *striker) endInterval(primary *Node, reached, missed []*Node) {
 	stop := func(all ...*Node) {
 		lo, hi := st.drawDowntime()

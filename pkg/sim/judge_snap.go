@@ -35,7 +35,7 @@ func (s *snapshots) changed(snap osdmap.Snap, object, text string) {
 	}
 }
 
-// record checks that a reading agrees with the earlier ones, and keeps it if it adds something.
+// record checks that a reading agrees with the earlier ones, and keeps it if it has new information.
 func (s *snapshots) record(r snapReading) {
 	at := slices.IndexFunc(s.readings, func(o snapReading) bool { return o.snap == r.snap && o.object == r.object })
 	if at < 0 {
@@ -98,8 +98,8 @@ func (s *snapshots) judgeReadings() {
 	}
 }
 
-// cutBefore returns the newest epoch whose snapshots must not contain an operation that a client starts now: those that
-// are sealed, and those that do not contain a version that the client has seen.
+// cutBefore returns the epoch up to which no snapshot may contain an operation that the client starts now. That covers
+// the sealed snapshots, and the snapshots that predate a version that the client has seen.
 func (cl *client) cutBefore() osdmap.Epoch {
 	if cl.c.snaps == nil {
 		return 0
@@ -107,7 +107,7 @@ func (cl *client) cutBefore() osdmap.Epoch {
 	return max(cl.c.snaps.sealed, cl.seenEpoch)
 }
 
-// judgeCut records a completed operation, and checks that no snapshot contains it against the order of events (I14).
+// judgeCut records a completed operation, and checks that no snapshot that precedes the operation contains it (I14).
 func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) {
 	s := cl.c.snaps
 	if s == nil || op.Outcome != history.Done {

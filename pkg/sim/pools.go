@@ -105,7 +105,7 @@ func (c *Cluster) hasErasurePool() bool {
 	return slices.ContainsFunc(c.pools, func(p createdPool) bool { return p.K > 0 })
 }
 
-// readsNeed returns the number of OSDs that it takes to read an object of a PG.
+// readsNeed returns the number of OSDs needed to read an object in a PG.
 func (c *Cluster) readsNeed(id osdmap.PGID) int {
 	pool, _ := c.state().Map().Pool(id.Pool)
 	return int(pool.ReadsNeed())
