@@ -460,7 +460,7 @@ func waitingPGs(p *status.PGCounts) int {
 	return p.Total - pgsWith(p, "active") + pgsWith(p, "wait", "laggy")
 }
 
-// peeringPGs counts the PGs that do not serve clients only because they are still reacting to a map change.
+// peeringPGs counts the PGs that are briefly unavailable while they react to a map change.
 func peeringPGs(p *status.PGCounts) int { return pgsWith(p, "peering", "activating", "wait") }
 
 func pgsText(n int, p *status.PGCounts) string {

@@ -107,7 +107,8 @@ func (b *s3Backend) prepareEncryption(e encryption, customer []byte) (parent []b
 	return parent, b.store.Require(b.ctx, bucket.FeatureEncryptedObjects)
 }
 
-// unavailable reports whether an error means that the gateway cannot start to encrypt until an operator acts.
+// unavailable reports whether err means that encryption cannot be enabled yet: there is no master key, or an older
+// gateway may still be running.
 func unavailable(err error) bool {
 	return errors.Is(err, errNoMasterKey) || errors.Is(err, bucket.ErrOlderGateway)
 }

@@ -20,7 +20,8 @@ import (
 
 const flagSnap = "snap"
 
-// withSnap adds the flag --snap to a command that objectCommand returned and that reads objects.
+// withSnap adds the --snap flag to a command that reads objects. The command must come from objectCommand, which
+// parses the flag.
 func withSnap(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().String(flagSnap, "", "read from the pool's snapshot `NAME`")
 	return cmd
