@@ -25,9 +25,7 @@ func TestMinio(t *testing.T) {
 	check(t, err)
 	const bucket = "minio-box"
 	check(t, c.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}))
-	if err := c.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}); minio.ToErrorResponse(err).Code != minio.BucketAlreadyOwnedByYou {
-		t.Errorf("a second creation of the bucket: %v", err)
-	}
+	check(t, c.MakeBucket(ctx, bucket, minio.MakeBucketOptions{})) // succeeds in us-east-1, as on AWS
 	t.Run("large", func(t *testing.T) { testLarge(t, c, bucket) })
 	t.Run("conditions", func(t *testing.T) { testConditions(t, c, bucket) })
 	t.Run("listing", func(t *testing.T) { testListing(t, c, bucket) })

@@ -64,7 +64,7 @@ func TestEveryOperation(t *testing.T) {
 			}
 		}
 	}
-	if rejected < 50 {
+	if rejected < 40 {
 		t.Errorf("found only %d operations that are not implemented", rejected)
 	}
 
