@@ -44,7 +44,8 @@ class FakeConnection:
         other.objects, other._lock, other._writes = self.objects, self._lock, self._writes
         return other
 
-    def read(self, pool: int, namespace: str, name: str, todo: Sequence[Step], *, expect: int = 0) -> Reply:
+    def read(self, pool: int, namespace: str, name: str, todo: Sequence[Step], *, expect: int = 0, snap: int = 0) -> Reply:
+        assert not snap, "the fake has no snapshots"
         self.before_read(name, todo)
         with self._lock:
             found = self.objects.get((namespace, name))

@@ -381,6 +381,7 @@ class Pool:
     def remove_snap(self, name: str) -> None:
         """Removes a snapshot. The OSDs free its space in the background."""
         _snap.command(self._records, "snap rm", snap=name)
+        self._connection.forget_map()   # so that OSDs know of the removal before they serve our next read
 
     def at(self, snap: str) -> Pool:
         """Returns the pool as it was in a snapshot, read-only. Its calls raise NoSnapshot once that is removed."""

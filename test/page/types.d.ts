@@ -288,6 +288,7 @@ interface PG {
   read_bytes?: number
   write_ops?: number
   write_bytes?: number
+  clones?: number
 }
 
 interface PGCounts {
