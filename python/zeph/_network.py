@@ -5,6 +5,7 @@ A ZeroMQ socket belongs to one thread, so the Network's own thread holds all soc
 from __future__ import annotations
 
 import collections
+import contextlib
 import os
 import socket
 import threading
@@ -51,7 +52,9 @@ class _Link:
         s.tcp_maxrt = DEAD_AFTER * 1000
         self.monitor = s.get_monitor_socket(GONE)
         s.connect(to.endpoint)
-        s.send(session.hello())
+        # If the daemon has died since it accepted, a blocking send would wait forever. self.monitor reports that.
+        with contextlib.suppress(zmq.Again):
+            s.send(session.hello(), zmq.NOBLOCK)
 
     def receive(self) -> None:
         """Handles the frames that have arrived."""

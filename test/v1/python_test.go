@@ -72,12 +72,26 @@ func TestPythonAPIFindsChanges(t *testing.T) {
 	}
 }
 
+// unittest02 runs unittest with a workaround for a race in the Python package of 0.2. If a daemon accepts a connection
+// and dies before the client has queued its hello, the client blocks in send forever, whichever release the daemon runs.
+const unittest02 = `
+import contextlib, unittest, zmq
+blocking = zmq.Socket.send
+def send(socket, data, flags=0, **options):
+    if flags or socket.type != zmq.DEALER:
+        return blocking(socket, data, flags, **options)
+    with contextlib.suppress(zmq.Again):
+        blocking(socket, data, zmq.NOBLOCK, **options)
+zmq.Socket.send = send
+unittest.main(module=None)
+`
+
 // TestPython02 runs the Python package of 0.2 against the current daemons, using that release's own tests. They cover
 // objects, zeph.rados, a killed OSD, and a cluster that requires authentication.
 func TestPython02(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography")
-	cmd := exec.Command(python, "-B", "-m", "unittest",
+	cmd := exec.Command(python, "-B", "-c", unittest02,
 		"tests.test_pool", "tests.test_rados", "tests.test_examples", "tests.test_keys")
 	cmd.Dir = filepath.Join(v02.source(t), "python")
 	cmd.Env = append(os.Environ(), "ZEPH_TEST_PROGRAMS=", "PATH="+string(current.programs(t))+":"+os.Getenv("PATH"))
