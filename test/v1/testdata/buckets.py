@@ -65,8 +65,10 @@ def show(name: str, reply: dict[str, Any]) -> None:
             value = hashlib.sha256(value.read()).hexdigest()
         if key == "TagSet":  # gateways list tags in random order
             value = sorted(value, key=lambda tag: tag["Key"])
-        if key == "Grants":  # 0.2 did not include a grantee's DisplayName
+        if key == "Grants":  # the ACLs of 0.2 have no display names
             value = [(grant["Grantee"]["ID"], grant["Grantee"]["Type"], grant["Permission"]) for grant in value]
+        if (name, key) == ("acl", "Owner"):
+            value = value["ID"]
         if key not in ("ResponseMetadata", "LastModified"):
             print(name, key, ascii(value))
 
