@@ -36,9 +36,11 @@ func TestBuckets02(t *testing.T) {
 		got := key.use(t, url, append([]string{"dump"}, more...)...)
 		for _, line := range want {
 			if !slices.Contains(got, line) {
-				t.Errorf("%s, this is missing: %s\nfrom:\n%s", when, line, strings.Join(got, "\n"))
-				return
+				t.Errorf("%s, this is missing: %s", when, line)
 			}
+		}
+		if t.Failed() {
+			t.Logf("%s, the dump is:\n%s", when, strings.Join(got, "\n"))
 		}
 	}
 	newURL, stopNew := c.startGateway(newGateway)

@@ -65,10 +65,12 @@ def show(name: str, reply: dict[str, Any]) -> None:
             value = hashlib.sha256(value.read()).hexdigest()
         if key == "TagSet":  # gateways list tags in random order
             value = sorted(value, key=lambda tag: tag["Key"])
-        if key == "Grants":  # the ACLs of 0.2 have no display names
+        if key == "Grants":  # 0.2 sent no display names for grantees and owners
             value = [(grant["Grantee"]["ID"], grant["Grantee"]["Type"], grant["Permission"]) for grant in value]
-        if (name, key) == ("acl", "Owner"):
+        if key == "Owner":
             value = value["ID"]
+        if key == "ObjectLockConfiguration" and value.get("Rule") == {}:  # 0.2 sent an empty rule; AWS sends none
+            del value["Rule"]
         if key not in ("ResponseMetadata", "LastModified"):
             print(name, key, ascii(value))
 
