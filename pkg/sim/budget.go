@@ -34,6 +34,16 @@ func (c *Cluster) loseOSD(from int) {
 	c.w.Note("nemesis", "ends", "no osd can be lost")
 }
 
+// onlyLostOSDIsUp reports whether the osdmap marks every OSD down except the one that was lost permanently.
+func (c *Cluster) onlyLostOSDIsUp() bool {
+	for id := range c.osds {
+		if o, ok := c.state().Map().OSD(osdmap.OSDID(id)); (ok && o.Up) != (id == c.lost) {
+			return false
+		}
+	}
+	return true
+}
+
 // gone removes an OSD permanently while other faults continue (R9). A simulated operator marks the OSD out so that
 // other OSDs take over its PGs. This happens at most once per run.
 func (st *striker) gone() {

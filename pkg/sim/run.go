@@ -206,8 +206,12 @@ func (c *Cluster) endAndJudge(st *striker) {
 	for _, t := range c.tenants {
 		t.stopped = true
 	}
-	if !c.runUntil(time.Duration(c.cfg.Heal)*time.Second, c.allClean) {
-		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %d s: %s", c.cfg.Heal, c.uncleanPGs()))
+	limit := time.Duration(c.cfg.Heal) * time.Second
+	if c.cfg.End == scenario.Lost && c.onlyLostOSDIsUp() {
+		limit += time.Minute // the other OSDs wait that long for its ping replies before they boot
+	}
+	if !c.runUntil(limit, c.allClean) {
+		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %.0f s: %s", limit.Seconds(), c.uncleanPGs()))
 	}
 	c.healing = c.w.now - ended
 	c.awaitTargets()
