@@ -14,7 +14,7 @@ import (
 
 // BenchmarkObjects measures puts and gets. With -server it measures any S3 server:
 //
-//	go test ./clienttest -run - -bench Objects -server http://127.0.0.1:9000
+//	go test ./clienttest -run - -bench=Objects -server http://127.0.0.1:9000
 func BenchmarkObjects(b *testing.B) {
 	s := start(b)
 	c, err := minio.New(s.addr(), &minio.Options{Creds: credentials.NewStaticV4(s.accessKey, s.secretKey, ""), Region: s.region})
