@@ -41,7 +41,7 @@ BUILD_TOOLS = echo "building the binaries"; go build -ldflags='-s -w' -o bin/tes
 
 test: ## run the quick tests; needs only Go
 	@$(BUILD_TOOLS)
-	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./cmd/... ./index ./s3test
+	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./cmd/... ./index ./internal/... ./s3test
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
@@ -68,7 +68,7 @@ RACE      = $(filter-out $(COMPUTE) $(shell go list $(PROCESSES) $(HEAVY)),$(she
 test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(BUILD_TOOLS)
 	@bin/test/testsum -- nice $(GOTEST) $(COMPUTE) -- -race $(GOTEST) $(RACE) -- $(GOTEST) $(PROCESSES) $(HEAVY) \
-		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test -- -C test/page $(GOTEST) . \
+		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./internal/... ./s3test -- -C test/page $(GOTEST) . \
 		-- -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
 		-- -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
 		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
