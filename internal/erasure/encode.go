@@ -137,7 +137,7 @@ func (e *encoder) split(r Range) (head, whole, tail Range) {
 	return Range{r.From, whole.From}, whole, Range{whole.To, r.To}
 }
 
-// columnsFor returns the columns that a change sets directly in a shard: for parity, only those of whole stripes.
+// columnsFor returns the columns that a change sets directly in a shard: for parity, only whole stripes.
 func (e *encoder) columnsFor(shard int, changed, whole Range) Range {
 	if shard > e.K {
 		return e.Columns(1, whole)

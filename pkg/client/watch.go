@@ -31,7 +31,7 @@ const (
 type Event struct {
 	Kind     EventKind
 	Version  Version    // newest version of the object that the watcher knows; zero if the object does not exist
-	Cookie   uint64     // identifies the watch among those of its client
+	Cookie   uint64     // identifies the watch within its client
 	From     string     // for Notified: name of the notifier, such as client.admin
 	NotifyID wire.Asker // for Notified: the notifier's gid and request id
 	Payload  []byte     // for Notified

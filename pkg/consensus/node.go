@@ -198,7 +198,7 @@ func (n *Node) startRaft(ctx context.Context) error {
 	}
 }
 
-// electEarly starts an election at once if there is no leader to wait for: this is the only member, or the first member
+// electEarly starts an election now if there is no leader to wait for: this is the only member, or the first member
 // of a cluster that has never had an election. Raft has no call for that, but a follower rechecks its heartbeat timer
 // whenever the timeout is lowered.
 func (n *Node) electEarly() {

@@ -67,7 +67,7 @@ type objectView struct {
 	result  any
 }
 
-// errChanged ends a second run whose reads differ from those of the first.
+// errChanged ends a second run whose reads differ from the first run's.
 var errChanged = errors.New("the object changed during the read")
 
 // Read implements store.Reader.

@@ -75,7 +75,7 @@ func (s *settler) recoverDoubts() {
 		if lacking > 0 {
 			s.recovery.demand(k)
 		}
-		// Once there is nobody left to ask, an unfound object must not hold up the rest of the PG.
+		// Once no OSD is left to ask, an unfound object must not hold up the rest of the PG.
 		hopeless := s.recovery.isUnfound(k) && !unheard
 		unsafe := !isMarker(&e) && len(s.iv.Acting)-lacking < int(s.iv.MinSize)
 		if unsafe && !hopeless && !slices.Contains(s.group.doubts, k) {

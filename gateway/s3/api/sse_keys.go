@@ -200,7 +200,7 @@ func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error)
 	return key, nil
 }
 
-// keyLabel is the additional authenticated data of a stored key. It differs from that of any secret key, because an
+// keyLabel is the additional authenticated data of a stored key. It never equals a secret key's label, because an
 // access key cannot contain a slash.
 func keyLabel(name string) []byte { return []byte(kmsObject + "/" + name) }
 

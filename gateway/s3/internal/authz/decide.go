@@ -17,7 +17,7 @@ const (
 	BucketOwnerEnforced  = "BucketOwnerEnforced"  // ACLs are disabled, and all objects belong to the bucket's owner
 )
 
-// Block is a bucket's public access block. The field names are those of the S3 API, and are persisted.
+// Block is a bucket's public access block. The field names match the S3 API, and are persisted.
 type Block struct {
 	BlockPublicAcls       bool // reject requests that set a public ACL
 	IgnorePublicAcls      bool // public grants have no effect
