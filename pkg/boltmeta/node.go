@@ -36,13 +36,17 @@ type node struct {
 	count int
 }
 
+// nodeOf reads the header of a node without validating it.
+func nodeOf(body []byte) node {
+	return node{body, binary.NativeEndian.Uint16(body[8:]) == leafType, int(binary.NativeEndian.Uint16(body[10:]))}
+}
+
 // parseNode parses the node at the start of body. It returns how many bytes the node uses.
 func parseNode(body []byte) (n node, used int, err error) {
 	if len(body) < unit {
 		return n, 0, errors.New("the header is incomplete")
 	}
-	kind := binary.NativeEndian.Uint16(body[8:])
-	n = node{body: body, leaf: kind == leafType, count: int(binary.NativeEndian.Uint16(body[10:]))}
+	n, kind := nodeOf(body), binary.NativeEndian.Uint16(body[8:])
 	used = unit * (1 + n.count)
 	if kind != leafType && kind != branchType || used > len(body) {
 		return n, 0, fmt.Errorf("type %#x with %d elements", kind, n.count)

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"sort"
 	"sync"
+	"sync/atomic"
 
 	"go.etcd.io/bbolt"
 )
@@ -33,6 +35,10 @@ type commit struct {
 
 	mu       sync.RWMutex
 	branches map[uint64]node // cache of branch nodes, by page id
+
+	// The fingerprints of recently validated nodes, by page id. Validating a leaf takes several times as long as reading
+	// it, so it is skipped if the leaf has not changed.
+	validated [1024]atomic.Uint64
 }
 
 // root is the top node of a bucket.
@@ -187,9 +193,27 @@ func (r *Reader) read(at position, buffer *[]byte) (node, error) {
 		}
 		body, *buffer = whole, whole
 	}
-	n, err := wholeNode(body, r.size)
+	return r.validate(body, at)
+}
+
+var fingerprintSeed = maphash.MakeSeed()
+
+// validate parses a node and checks it against its position.
+func (c *commit) validate(body []byte, at position) (node, error) {
+	var fingerprint uint64
+	for _, part := range [...][]byte{body, at.bucket, at.first, at.end} {
+		fingerprint = 31*fingerprint + maphash.Bytes(fingerprintSeed, part)
+	}
+	validated := &c.validated[at.id%uint64(len(c.validated))]
+	if validated.Load() == fingerprint {
+		return nodeOf(body), nil
+	}
+	n, err := wholeNode(body, c.size)
 	if err == nil {
 		err = n.fits(at)
+	}
+	if err == nil {
+		validated.Store(fingerprint)
 	}
 	return n, err
 }
