@@ -9,11 +9,18 @@ import (
 // attributes.
 func (p *Pairs) AppendCBOR(b []byte) []byte {
 	m := appendMap(b)
-	if len(p.Pairs) > 0 {
-		m.key(1)
-		m.b = appendHead(m.b, majorArray, uint64(len(p.Pairs)))
+	m.pairs(1, p.Pairs)
+	m.ifTrue(2, p.More)
+	return m.b
+}
+
+// pairs appends a list of pairs, unless it is empty.
+func (m *mapAppender) pairs(k byte, pairs []Pair) {
+	if len(pairs) > 0 {
+		m.key(k)
+		m.b = appendHead(m.b, majorArray, uint64(len(pairs)))
 	}
-	for _, pair := range p.Pairs {
+	for _, pair := range pairs {
 		one := appendMap(m.b)
 		one.text(1, pair.Name)
 		if len(pair.Value) > 0 {
@@ -22,8 +29,6 @@ func (p *Pairs) AppendCBOR(b []byte) []byte {
 		}
 		m.b = one.b
 	}
-	m.ifTrue(2, p.More)
-	return m.b
 }
 
 func (p *Pairs) scan(b []byte) bool {
@@ -32,10 +37,7 @@ func (p *Pairs) scan(b []byte) bool {
 	for f := s.fields(); s.next(&f); {
 		switch f.key {
 		case 1:
-			p.Pairs = make([]Pair, s.array())
-			for i := range p.Pairs {
-				p.Pairs[i] = s.pair()
-			}
+			p.Pairs = s.pairs()
 		case 2:
 			p.More = s.bool()
 		default:
@@ -43,6 +45,14 @@ func (p *Pairs) scan(b []byte) bool {
 		}
 	}
 	return s.done()
+}
+
+func (s *scanner) pairs() []Pair {
+	pairs := make([]Pair, s.array())
+	for i := range pairs {
+		pairs[i] = s.pair()
+	}
+	return pairs
 }
 
 // pair decodes a pair. Its name and value get their own copies, so that keeping one pair does not retain a whole page
