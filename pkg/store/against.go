@@ -143,11 +143,7 @@ func (j *checker) addToObject(op *Op) error {
 	case OpCloneOmap:
 		j.setRows(op.Key, j.rowsOf(op.Key)+min(MaxPage, j.rowsOf(*op.Source)))
 	case OpSetAttr:
-		attrs := SetAttr(slices.Clone(j.attrsOf(op.Key)), op.Name, op.Data)
-		if n := attrBytes(attrs); n > MaxAttrs {
-			return fmt.Errorf("object %v: %w", op.Key, limit("attributes", n, MaxAttrs))
-		}
-		j.setAttrs(op.Key, attrs)
+		return j.setAttr(op)
 	case OpRemoveAttr:
 		j.setAttrs(op.Key, RemoveAttr(slices.Clone(j.attrsOf(op.Key)), op.Name))
 	case OpSetOmap:
@@ -160,6 +156,24 @@ func (j *checker) addToObject(op *Op) error {
 	return nil
 }
 
+func (j *checker) setAttr(op *Op) error {
+	attrs := j.attrsOf(op.Key)
+	n := attrBytes(attrs) + uint64(len(op.Name)+len(op.Data))
+	if at, found := findAttr(attrs, op.Name); found {
+		n -= attrBytes(attrs[at : at+1])
+	}
+	if n > MaxAttrs {
+		return fmt.Errorf("object %v: %w", op.Key, limit("attributes", n, MaxAttrs))
+	}
+	if j.needsAttrs() {
+		j.setAttrs(op.Key, SetAttr(slices.Clone(attrs), op.Name, op.Data))
+	}
+	return nil
+}
+
+// needsAttrs reports whether a later operation depends on an object's attributes.
+func (j *checker) needsAttrs() bool { return j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone) }
+
 func (j *checker) attrsOf(k Key) []Attr {
 	if attrs, ok := j.attrs[k]; ok {
 		return attrs
@@ -168,7 +182,7 @@ func (j *checker) attrsOf(k Key) []Attr {
 }
 
 func (j *checker) setAttrs(k Key, attrs []Attr) {
-	if !j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone) {
+	if !j.needsAttrs() {
 		return
 	}
 	if j.attrs == nil {

@@ -43,7 +43,9 @@ func (m *cachedRead) load(v *view, blocks *blockFile, k store.Key) error {
 	if m.source == v && m.object.key == k {
 		return nil
 	}
-	m.source, m.object = nil, object{row: m.object.row[:0]}
+	key := m.object.row
+	m.object.reset()
+	m.source, m.object.row = nil, key
 	m.index.Reader = v.index.cached
 	m.view = view{v.recent, v.frozen, &m.index, v.tombstones}
 	m.reader = reader{view: &m.view, blocks: blocks, way: fromMemory}

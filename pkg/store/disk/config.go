@@ -55,7 +55,8 @@ type Config struct {
 	closePurge time.Duration
 	// for tests: bytes of rows that a transaction deletes individually before it uses a range tombstone; default 32 KiB
 	eagerBytes int
-	mostPurged int // for tests: maximum bytes of rows purged per batch; default 4 MiB
+	longRun    uint64 // for tests: adjacent new blocks that bypass the journal; default 32
+	mostPurged int    // for tests: maximum bytes of rows purged per batch; default 4 MiB
 	// For tests: how often the store looks for unused space to return to the file system; default 1 s.
 	reviewEvery time.Duration
 	// For tests: size of the index's memory map; default from mapSize.
@@ -117,6 +118,7 @@ func (c Config) withDefaults() Config {
 		c.sliceRows = 4096
 	}
 	c.eagerBytes = cmp.Or(c.eagerBytes, defaultEagerBytes)
+	c.longRun = cmp.Or(c.longRun, defaultLongRun)
 	c.closePurge = cmp.Or(c.closePurge, time.Second)
 	c.reviewEvery = cmp.Or(c.reviewEvery, time.Second)
 	c.mostPurged = cmp.Or(c.mostPurged, batchBytes)

@@ -169,6 +169,7 @@ func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte,
 			return err
 		}
 		to = free.start
+		b.noteNew(to)
 	}
 	sum := blockHash(o.seed, block, content)
 	if damaged {

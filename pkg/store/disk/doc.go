@@ -53,7 +53,7 @@
 //   - queue.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go: how a batch changes objects and PGs
 //   - keep.go, kept.go, clone.go, share.go: kept writes, clones, and the blocks that they share
-//   - blockfile.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
+//   - blockfile.go, newblocks.go, space.go, blockset.go, blocks.go, measure.go: data blocks and their allocation
 //   - release.go, holes.go, rebuild.go: returning unused space to the file system
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index

@@ -76,7 +76,7 @@ func (k *keeper) saveEntry(o *object, key, value []byte) {
 	k.saved[name] = true
 	k.open.entries++
 	to := rowKey(k.open.row, name)
-	k.b.put(row{bucketRows[0], to, sealed(bucketRows, to, value)})
+	k.b.set(bucketRows, to, value)
 }
 
 // saveRange must be called before the omap entries with stored keys in [from, to) are deleted.

@@ -21,7 +21,11 @@ type object struct {
 	longest uint64 // largest size of the object during this batch; no block groups are stored past this offset
 	record  record
 	groups  map[uint32]*blockGroup // groups that were read or changed, except for the first
+	memory  attrMemory             // backs record.attrs
 }
+
+// reset empties an object for reuse.
+func (o *object) reset() { *o = object{memory: attrMemory{names: o.memory.names}} }
 
 // setKey sets the key of an empty object. It reuses the memory of o.row, if there is any.
 func (o *object) setKey(k store.Key) {
@@ -52,7 +56,7 @@ func (o *object) load(v *view, k store.Key) error {
 	o.there, o.seal = true, sealOf(value)
 	version, payload, err := unsealedAs(bucketObjects, o.row, value)
 	if err == nil {
-		o.record, err = decodeRecord(version, payload)
+		err = o.record.decode(version, payload, &o.memory)
 	}
 	o.broken = err != nil
 	o.longest = o.record.info.Size
@@ -193,7 +197,7 @@ func (b *batch) flushObject(o *object) {
 		}
 		o.record.blocks.dirty = false
 		b.scratch = o.record.encode(b.scratch[:0], o.seed)
-		value := sealedAs(o.record.version(), bucketObjects, o.row, b.scratch)
+		value := b.sealedAs(o.record.version(), bucketObjects, o.row, b.scratch)
 		if o.broken { // see markCorrupt
 			breakSeal(value)
 		}
@@ -217,7 +221,7 @@ func (b *batch) flushGroup(o *object, n uint32) {
 		return
 	}
 	b.scratch = g.encode(b.scratch[:0])
-	b.put(row{bucketBlocks[0], key, sealed(bucketBlocks, key, b.scratch)})
+	b.set(bucketBlocks, key, b.scratch)
 }
 
 // setOmap sets entries in an object's omap and returns how many of them are new.
@@ -236,7 +240,7 @@ func (b *batch) setOmap(o *object, rows []store.Row) (added uint64, err error) {
 			grown -= o.entryBytes(1, len(key)+len(before))
 		}
 		b.changeOmap(o, omapChange{bytes: grown})
-		b.put(row{bucketOmap[0], key, sealed(bucketOmap, key, r.Value)})
+		b.set(bucketOmap, key, r.Value)
 	}
 	return added, nil
 }

@@ -22,7 +22,9 @@ const crashesEnv = "ZEPH_TEST_CRASHES"
 // frequent.
 func TestPowerLoss(t *testing.T) {
 	t.Parallel()
-	for _, work := range []workload{soakWorkload("all writes", soakTxn), soakWorkload("short writes", shortTxn)} {
+	placed := soakWorkload("short writes to new blocks", shortTxn)
+	placed.longRun = 2
+	for _, work := range []workload{soakWorkload("all writes", soakTxn), soakWorkload("short writes", shortTxn), placed} {
 		t.Run(work.name, func(t *testing.T) { cutPower(t, work, crashCount(t)/2) })
 	}
 }
@@ -43,12 +45,13 @@ type workload struct {
 	name string
 	txn  func(n uint64) *store.Txn
 	// check verifies that a store holds a prefix of the sequence that includes acked, and returns the prefix's length.
-	check func(t *testing.T, s *Store, acked uint64) uint64
+	check   func(t *testing.T, s *Store, acked uint64) uint64
+	longRun uint64 // see Config
 }
 
 // soakWorkload returns a workload that is checked against a soakModel.
 func soakWorkload(name string, txn func(n uint64) *store.Txn) workload {
-	return workload{name, txn, func(t *testing.T, s *Store, acked uint64) uint64 {
+	return workload{name: name, txn: txn, check: func(t *testing.T, s *Store, acked uint64) uint64 {
 		t.Helper()
 		return (&soakModel{txn: txn, objects: make([]soakObject, soakObjects)}).check(t, s, acked)
 	}}
@@ -138,7 +141,10 @@ func recordRun(t *testing.T, dir string, work workload, n int) recorded {
 		t.Fatal(err)
 	}
 	r.first = r.Len()
-	s := reopen(t, dir, Config{Size: 32 << 20, recorder: r, dirtyLimit: 100 << 10, sliceRows: 50, eagerBytes: 1, mostPurged: 1, closePurge: -1})
+	s := reopen(t, dir, Config{
+		Size: 32 << 20, recorder: r, dirtyLimit: 100 << 10, sliceRows: 50, eagerBytes: 1, mostPurged: 1, closePurge: -1,
+		longRun: work.longRun,
+	})
 	last, err := soakLast(s)
 	if err != nil {
 		t.Fatal(err)

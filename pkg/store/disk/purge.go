@@ -37,6 +37,7 @@ func (b *batch) deleteRange(bucket, from, to []byte) error {
 // deleteCounted is deleteRange for callers that need the number and size of the deleted rows, at the cost of reading them.
 func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, size int, err error) {
 	c := b.view.cursor(bucket).until(to)
+	defer c.free()
 	for k, value := c.seek(from); k != nil; k, value = c.next() {
 		size += len(k) + len(value)
 		if n++; n%1024 == 0 {
@@ -49,8 +50,10 @@ func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, size int, err 
 	return n, size, b.deleteRange(bucket, from, to)
 }
 
-// firstKeys returns the cursor's keys starting at from, until the total size of their rows reaches limit.
+// firstKeys returns the cursor's keys starting at from, until the total size of their rows reaches limit. It frees the
+// cursor.
 func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more bool, err error) {
+	defer c.free()
 	k, value := c.seek(from)
 	for ; k != nil && size < limit; k, value = c.next() {
 		keys = append(keys, bytes.Clone(k))

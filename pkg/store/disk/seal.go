@@ -28,8 +28,12 @@ var errChecksum = errors.New("its hash does not match")
 func sealed(bucket, key, payload []byte) []byte { return sealedAs(rowVersion, bucket, key, payload) }
 
 func sealedAs(version byte, bucket, key, payload []byte) []byte {
-	b := append(make([]byte, 0, len(payload)+sealBytes), version)
-	b = append(b, payload...)
+	return sealInto(make([]byte, 0, len(payload)+sealBytes), version, bucket, key, payload)
+}
+
+// sealInto is like sealedAs, but overwrites the given buffer.
+func sealInto(buffer []byte, version byte, bucket, key, payload []byte) []byte {
+	b := append(append(buffer[:0], version), payload...)
 	return binary.LittleEndian.AppendUint64(b, rowHash(bucket, key, b))
 }
 

@@ -98,7 +98,7 @@ func sameContents(t *testing.T, s *Store, model store.Reader) {
 // TestPowerLossWithSharing is TestPowerLoss for kept writes and clones.
 func TestPowerLossWithSharing(t *testing.T) {
 	t.Parallel()
-	cutPower(t, workload{"sharing", sharingTxn, checkSharing}, crashCount(t)/2)
+	cutPower(t, workload{name: "sharing", txn: sharingTxn, check: checkSharing}, crashCount(t)/2)
 }
 
 // TestSharingLeaksNothing runs random transactions, and then checks that the running store and a scan of its records

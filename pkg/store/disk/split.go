@@ -33,6 +33,7 @@ func (b *batch) splitPG(p *pgState) error {
 		}
 		b.pgs[id] = &pgState{pgRecord: half, dirty: true}
 	}
+	b.lastOwner = nil
 	b.c.pgs.note(second)
 	b.keeper.index.split(whole.PG, second)
 	return b.dropRows(second.PG) // clear any orphaned rows, as when a PG is created

@@ -48,6 +48,7 @@ type stateFile struct {
 	recorder blockio.Recorder
 	file     *blockio.File // nil until the first save
 	saved    bool          // the file holds a valid state
+	scratch  []byte        // reused by advance
 	state                  // the state stored in the file
 }
 
@@ -137,7 +138,8 @@ func (f *stateFile) advance(batch uint64) error {
 	}
 	var payload [8]byte
 	binary.LittleEndian.PutUint64(payload[:], batch)
-	_, err := f.file.WriteAt(sealed(bucketSelf, f.id, payload[:]), durableAt)
+	f.scratch = sealInto(f.scratch, rowVersion, bucketSelf, f.id, payload[:])
+	_, err := f.file.WriteAt(f.scratch, durableAt)
 	return err
 }
 

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"math/bits"
 	"sync/atomic"
+	"unsafe"
 )
 
 // row is a key-value pair that has changed since the last checkpoint and is not in the index yet.
@@ -40,6 +41,7 @@ type table struct {
 const (
 	skipLevels = 10      // each level has a quarter of the nodes of the one below, so this suits a million rows
 	hashChains = 1 << 14 // a full table has a few rows per chain
+	pathSlots  = 256     // remembered insertion points; an OSD has about 100 PGs
 )
 
 // skipList links a table's nodes in key order. It also links them in hash chains, because most accesses are lookups of
@@ -47,6 +49,8 @@ const (
 type skipList struct {
 	head   node
 	chains [hashChains]atomic.Pointer[node]
+
+	paths [pathSlots]path // where recent rows were inserted; see pathTo
 
 	nodes     slab[node]
 	links     slab[atomic.Pointer[node]]
@@ -56,10 +60,17 @@ type skipList struct {
 // slab allocates values in bulk. That wastes no memory in a table, whose contents all become garbage together.
 type slab[T any] []T
 
+// slabBytes is the size of a slab's allocations.
+const slabBytes = 16 << 10
+
 // take returns n zero values.
 func (s *slab[T]) take(n int) []T {
 	if len(*s) < n {
-		*s = make([]T, max(n, 128))
+		bulk := slabBytes / int(unsafe.Sizeof(*new(T)))
+		if n > bulk/16 { // limits the space that is wasted at the end of an allocation
+			return make([]T, n)
+		}
+		*s = make([]T, bulk)
 	}
 	taken := (*s)[:n:n]
 	*s = (*s)[n:]
@@ -112,17 +123,40 @@ func (l *skipList) find(bucket byte, key []byte) (n *node, hash uint64) {
 	return n, hash
 }
 
-// before returns the last node before a row on each level. That is the head if there is no such node.
-func (l *skipList) before(r row) (path [skipLevels]*node) {
+// path holds the last node before a row on each level. That is the head if there is no such node.
+type path [skipLevels]*node
+
+// before searches for the path to a row.
+func (l *skipList) before(r row) (p path) {
 	at, limit := &l.head, (*node)(nil)
 	for level := skipLevels - 1; level >= 0; level-- {
 		next := at.next[level].Load()
-		for next != nil && next != limit && isBefore(row{bucket: next.bucket, key: next.key}, r) {
+		for next != nil && next != limit && next.isBefore(r) {
 			at, next = next, next.next[level].Load()
 		}
-		path[level], limit = at, next
+		p[level], limit = at, next
 	}
-	return path
+	return p
+}
+
+func (n *node) isBefore(r row) bool { return isBefore(row{bucket: n.bucket, key: n.key}, r) }
+
+// pathTo returns a path to a new row that is valid for the given number of levels. A PG appends to its log and to its
+// other rows in key order, so the path of its previous insertion usually saves the search.
+func (l *skipList) pathTo(r row, levels int) *path {
+	p := &l.paths[0]
+	if (r.bucket == bucketLog[0] || r.bucket == bucketRows[0]) && len(r.key) >= pgKeyBytes {
+		p = &l.paths[maphash.Bytes(tableSeed, r.key[:pgKeyBytes])%pathSlots]
+	}
+	valid := p[0] != nil && p[0].isBefore(r)
+	for level := 0; valid && level < levels; level++ {
+		next := p[level].next[level].Load()
+		valid = next == nil || !next.isBefore(r)
+	}
+	if !valid {
+		*p = l.before(r)
+	}
+	return p
 }
 
 func (t *table) set(r row) {
@@ -143,10 +177,11 @@ func (t *table) set(r row) {
 	if levels := min(skipLevels, 1+bits.LeadingZeros64(hash)/2); levels > 1 {
 		n.next = t.links.take(levels)
 	}
-	path := t.before(r)
+	p := t.pathTo(r, len(n.next))
 	for level := range n.next { // link the lowest level first, so that a reader can always descend from the node
-		n.next[level].Store(path[level].next[level].Load())
-		path[level].next[level].Store(n)
+		n.next[level].Store(p[level].next[level].Load())
+		p[level].next[level].Store(n)
+		p[level] = n
 	}
 	chain.Store(n)
 }

@@ -89,7 +89,7 @@ func (v *view) pgCursor() *cursor { return v.cursor(bucketPGs).until(tombstonePr
 func (b *batch) setTombstone(t tombstone) {
 	b.view.tombstones.byEnd.Set(row{t.bucket, t.to, t.from})
 	key := t.key()
-	b.put(row{bucketPGs[0], key, sealed(bucketPGs, key, t.from)})
+	b.set(bucketPGs, key, t.from)
 }
 
 func (b *batch) dropTombstone(t tombstone) {
