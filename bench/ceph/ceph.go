@@ -118,12 +118,12 @@ func (c *ceph) start(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	if o.erasure {
-		for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} { // scrubs would skew cleanSince
-			if err := c.setFlag(ctx, flag, true); err != nil {
-				return err
-			}
+	for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} { // scrubs would skew cleanSince
+		if err := c.setFlag(ctx, flag, true); err != nil {
+			return err
 		}
+	}
+	if o.erasure {
 		return c.createErasurePool(ctx, o.seconds)
 	}
 	pgs := strconv.Itoa(poolPGs)

@@ -57,9 +57,9 @@ func (c *ceph) pgs(ctx context.Context) (list cephPGs, err error) {
 }
 
 func (c *ceph) states(ctx context.Context) (pgStates, error) {
-	select { // the ceph command takes so much CPU time that polling it faster would slow down recovery
-	case <-ctx.Done():
-	case <-time.After(time.Second):
+	// The ceph command takes so much CPU time that polling it faster would slow down recovery.
+	if err := pause(ctx, time.Second); err != nil {
+		return nil, err
 	}
 	list, err := c.pgs(ctx)
 	states := make(pgStates)

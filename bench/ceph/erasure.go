@@ -18,12 +18,16 @@ const (
 
 const erasureRows = "write:4K:16,overwrite:4K:16,read:4K:16,write:4M:4,read:4M:4,degraded:4M:4,rebuild:4M:4"
 
-// A rebuild row writes rebuildBytes for each second of -seconds, in at most maxRebuilt objects. The limit keeps the
-// writes within the PG logs, so that both systems use log-based recovery.
+// For each second of -seconds, a rebuild row writes rebuildBytes in at most rebuildObjects objects. maxRebuilt keeps
+// the writes within the PG logs, so that both systems use log-based recovery.
 const (
-	rebuildBytes = 256 << 20
-	maxRebuilt   = 8192
+	rebuildBytes   = 256 << 20
+	rebuildObjects = 16384
+	maxRebuilt     = 65536
 )
+
+// idleAfter is how long Zeph's OSDs may take to notice that their clients are gone, and to stop throttling recovery.
+const idleAfter = 2 * time.Second
 
 // settleTimeout limits how long a cluster may take to peer or to recover.
 const settleTimeout = 5 * time.Minute
@@ -49,8 +53,11 @@ func isClean(s pgStates) bool { return s.all("clean") }
 // isMissingAnOSD reports whether all PGs are active and undersized, as they are while the last OSD is down.
 func isMissingAnOSD(s pgStates) bool { return s.all("active") && s.count("undersized") >= poolPGs }
 
-// hasAllOSDs reports whether all PGs are active with a full acting set, even if they are still recovering.
-func hasAllOSDs(s pgStates) bool { return s.all("active") && s.count("undersized") == 0 }
+// hasAllOSDs reports whether all PGs are active and can recover to all their OSDs. Ceph may keep an OSD out of the
+// acting set until it has recovered, so a PG that is remapped may also be undersized.
+func hasAllOSDs(s pgStates) bool {
+	return s.all("active") && s.count("undersized") <= s.count("remapped")
+}
 
 // waitFor waits until the states of the PGs meet a condition.
 func waitFor(ctx context.Context, s system, done func(pgStates) bool) error {
@@ -61,12 +68,19 @@ func waitFor(ctx context.Context, s system, done func(pgStates) bool) error {
 		if err == nil && done(states) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for the PGs, which are %v: %w", states, errors.Join(err, ctx.Err()))
-		case <-time.After(100 * time.Millisecond):
+		if ended := pause(ctx, 100*time.Millisecond); ended != nil {
+			return fmt.Errorf("wait for the PGs, which are %v: %w", states, errors.Join(err, ended))
 		}
 	}
+}
+
+// pause waits for a duration, unless ctx is done first.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err()
 }
 
 // flagVerb returns the subcommand that sets or clears an OSD flag, which is the same in Ceph and Zeph.
@@ -104,13 +118,14 @@ func measureDegraded(ctx context.Context, s system, r row, seconds float64) (rea
 // measureRebuild writes objects while one OSD is down, and measures how fast that OSD's shards are rebuilt once it is
 // back. The flag norecover keeps the OSD's startup and peering out of the measurement.
 func measureRebuild(ctx context.Context, s system, r row, seconds float64) (reading, error) {
-	objects := max(r.inFlight, min(maxRebuilt, int(seconds*rebuildBytes)/r.size))
+	objects := max(r.inFlight, min(maxRebuilt, int(seconds*rebuildObjects), int(seconds*rebuildBytes)/r.size))
 	for _, step := range []func() error{
 		func() error { return stopOSD(ctx, s) },
 		func() error { return output(s.bench(ctx, row{"read", r.size, r.inFlight}, objects, 0.1), nil) },
 		func() error { return s.setFlag(ctx, "norecover", true) },
 		func() error { return s.startLast(ctx) },
 		func() error { return waitFor(ctx, s, hasAllOSDs) },
+		func() error { return pause(ctx, idleAfter) },
 	} {
 		if err := step(); err != nil {
 			return reading{}, err
