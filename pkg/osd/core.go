@@ -35,6 +35,7 @@ type Core struct {
 	commands     *commands
 
 	watches pg.WatchLoad  // updated by the PGs
+	txnPool pg.TxnPool    // used by the PGs
 	todo    []todo        // events to deliver to PGs at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 

@@ -156,7 +156,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 
 // idleRecoveryDepth is the number of small objects that a PG recovers at once while clients are idle. At this depth, a
 // disk spends more time writing them than syncing.
-const idleRecoveryDepth = 32
+const idleRecoveryDepth = 128
 
 // core builds the OSD's core.
 func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, w *world.World, st *disk.Store, hasKey bool) (*osd.Core, error) {

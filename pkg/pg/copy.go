@@ -120,17 +120,17 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
 		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified, Settled: sub.Settled,
 	}
-	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+2)} // capacity for the steps, version and log entry
+	t := c.cfg.Txns.get()
+	t.Ops = slices.Grow(t.Ops, len(sub.Steps)+2) // capacity for the steps, version and log entry
 	if c.isErasure() {
-		t.Ops = slices.Grow(t.Ops, cap(t.Ops)+2)
-		c.settle(&t, sub.Settled)
+		c.settle(t, sub.Settled)
 		t.Keep(c.cfg.PG, store.Version(sub.Version))
 	}
 	if how == logAndMissing {
-		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
+		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
 	}
 	if how == fullWrite {
-		addSteps(&t, k, sub.Steps, bulk)
+		addSteps(t, k, sub.Steps, bulk)
 		if !e.Delete && len(sub.Steps) > 0 {
 			t.SetShardVersion(k, store.Version(sub.Version), modifiedBy(sub.Steps, sub.Modified), c.info.Shard)
 		}
@@ -138,19 +138,19 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		// the deletion of a missing object.
 		switch {
 		case len(sub.Steps) == 0:
-			c.applyRevert(&t, sub, k)
+			c.applyRevert(t, sub, k)
 		case e.Delete && c.missing.has(k):
-			c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: nil})
+			c.changeMissing(t, map[store.Key]*wire.PGMissing{k: nil})
 		}
 	}
 	t.AppendLog(c.cfg.PG, logEntry(e))
 	c.log.entries = append(c.log.entries, e)
 	c.info.LastUpdate = e.Version
 	c.addResults([]wire.PGEntry{e})
-	if c.trim(&t, sub.Trim) { // The info is rewritten only after a trim, because load derives last_update from the log.
-		c.putInfo(&t)
+	if c.trim(t, sub.Trim) { // The info is rewritten only after a trim, because load derives last_update from the log.
+		c.putInfo(t)
 	}
-	c.submit(&t, then)
+	c.submit(t, then)
 }
 
 // applyRevert applies a revert, which is a write with no steps (see revertLost). The primary assigns the new version to

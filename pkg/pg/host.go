@@ -52,6 +52,7 @@ type counts struct {
 // submission is a transaction that is not durable yet.
 type submission struct {
 	token       uint64
+	txn         *store.Txn
 	intervalSeq uint64
 	then        func() // called once durable, unless the interval has changed; may be nil
 	always      func() // called once durable, even if the interval has changed; may be nil
@@ -80,6 +81,9 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Watches == nil {
 		cfg.Watches = new(WatchLoad)
 	}
+	if cfg.Txns == nil {
+		cfg.Txns = new(TxnPool)
+	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
 		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},
@@ -103,8 +107,8 @@ func (h *host) newToken() core.Token {
 	return core.Token{PG: h.cfg.PG, N: h.tokens}
 }
 
-// submit submits a transaction to the store. The callback runs once the transaction is durable, unless the interval has
-// changed.
+// submit submits a transaction to the store, after which the caller must not use it. The callback runs once the
+// transaction is durable, unless the interval has changed.
 func (h *host) submit(t *store.Txn, then func()) { h.submitAcrossIntervals(t, then, nil) }
 
 // submitAcrossIntervals is like submit, but takes a second callback, always, which runs once the transaction is durable
@@ -114,7 +118,7 @@ func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 	h.txns++
 	h.noteOmapChanges(t)
 	tok := h.newToken()
-	h.submitted = append(h.submitted, submission{token: tok.N, intervalSeq: h.intervalSeq, then: then, always: always})
+	h.submitted = append(h.submitted, submission{tok.N, t, h.intervalSeq, then, always})
 	h.emitMeasured(tok, core.Submit{Token: tok, Txn: t})
 }
 
@@ -130,6 +134,7 @@ func (h *host) transactionDurable(d core.Durable) {
 	h.took = d.Took
 	s := h.submitted[0]
 	h.submitted = dropFirst(h.submitted, 1)
+	h.cfg.Txns.put(s.txn)
 	if s.always != nil {
 		s.always()
 	}

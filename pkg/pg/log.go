@@ -180,10 +180,10 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 // trim removes the log entries up to the given version. Their request results are kept for duplicate detection, up to
 // the retention limits (9.1, 9.4). It reports whether it removed any entries.
 func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
-	n := c.log.after(to)
-	if n == 0 {
+	if len(c.log.entries) == 0 || to.Compare(c.log.entries[0].Version) < 0 {
 		return false
 	}
+	n := c.log.after(to)
 	cut := c.log.entries[:n]
 	c.keepTrimmedResults(t, cut)
 	c.log.tail = cut[n-1].Version

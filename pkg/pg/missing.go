@@ -54,7 +54,9 @@ func (s *missing) set(k store.Key, m wire.PGMissing) {
 
 func (s *missing) remove(k store.Key) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); found {
-		s.keys = slices.Delete(s.keys, at, at+1)
+		// Close the gap from the front, because objects are recovered in key order.
+		copy(s.keys[1:], s.keys[:at])
+		s.keys = trimFront(s.keys, 1)
 		wasLow := s.need[k].Need == s.low
 		if delete(s.need, k); wasLow {
 			s.findLow()

@@ -12,7 +12,7 @@ type pace struct {
 	ops    uint64        // client operation count at the last refill
 	began  bool          // the budget has been initialized
 	busy   bool          // clients were active at the last refill
-	streak int           // number of consecutive objects smaller than longSize
+	streak int           // number of consecutive objects smaller than longSize, limited by idleBytes
 	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
 }
 
@@ -23,6 +23,9 @@ const (
 
 // idleFactor is how much faster recovery runs while clients are idle.
 const idleFactor = 8
+
+// idleBytes is roughly how much data a PG has in flight while it recovers small objects at full speed.
+const idleBytes = 8 << 20
 
 // isUnlimited reports whether recovery runs at full speed; see Settings.IdleDepth.
 func (p *pace) isUnlimited() bool { return !p.busy && p.settings.IdleDepth > 0 }
@@ -41,6 +44,13 @@ func (p *pace) transfersAtOnce() int {
 		return max(p.settings.RecoveryOps, min(p.streak, p.settings.IdleDepth))
 	}
 	return p.settings.RecoveryOps
+}
+
+// waitsForGroup reports whether recovery should let more transfers finish before it starts new ones. At full speed, it
+// starts them in groups, which share system calls and a search for the next objects.
+func (p *pace) waitsForGroup(active int) bool {
+	atOnce := p.transfersAtOnce()
+	return atOnce > p.settings.RecoveryOps && active > atOnce*3/4
 }
 
 // batchBytes is the size limit of a backfill batch while clients are active.
@@ -65,7 +75,7 @@ func (p *pace) batchLimits() batchLimits {
 // transferred records that recovery has copied an object of n bytes. If a client was waiting for the object, the usual
 // pause after a large transfer is skipped.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
-	if p.streak++; n >= longSize {
+	if p.streak = min(p.streak+1, int(idleBytes/(n+1))); n >= longSize {
 		p.streak = 0
 	}
 	if !forClient {

@@ -106,7 +106,7 @@ func (rec *recovery) proceed() {
 		rec.reservations.release()
 	} else if !rec.m.Has(osdmap.FlagNoRecover) {
 		rec.reservations.request()
-		if rec.reservations.mayStart() {
+		if rec.reservations.mayStart() && !rec.pace.waitsForGroup(len(rec.active)) {
 			rec.recoverOwn()
 			rec.recoverOthers()
 		}

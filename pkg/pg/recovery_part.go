@@ -57,6 +57,9 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = got.next.offset < at.offset+wholeBlocks(at.offset, max)
 		return got
 	}
+	if got.last = info.OmapRows == 0; got.last {
+		return got
+	}
 	rows, more, err := readRows(r, k, at.row)
 	switch {
 	case err == nil:

@@ -116,9 +116,9 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pull(tr)
 		return
 	}
-	var t store.Txn
+	t := rec.cfg.Txns.get()
 	if id != rec.cfg.OSD || rec.isErasure() { // a shard's data may have been decoded from other OSDs
-		if growth := partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
+		if growth := rec.partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
 			rec.endTransfer(tr) // a later transfer will overwrite the parts stored so far
 			rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull
 			return
@@ -129,21 +129,29 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pace.spend(len(bulk))
 		rec.counts.recovered += uint64(len(bulk))
 		tr.bytes += uint64(len(bulk))
-		rec.own.addPart(&t, k, p, bulk, tr.keepOwn)
+		rec.own.addPart(t, k, p, bulk, tr.keepOwn)
 	}
 	if !p.Last {
 		tr.current = part{p.Part + 1, p.Offset + uint64(len(bulk)), p.NextRow}
 		tr.damagedAt, tr.from = nil, osdmap.NoOSD
-		rec.submit(&t, nil)
+		rec.submit(t, func() { rec.recycleReceived(p, bulk) })
 		rec.pull(tr)
 		return
 	}
-	rec.own.deleteMissingRow(&t, k, p.Version)
-	rec.submitAcrossIntervals(&t, func() {
+	rec.own.deleteMissingRow(t, k, p.Version)
+	rec.submitAcrossIntervals(t, func() {
 		rec.endTransfer(tr)
 		rec.pace.transferred(tr.bytes, tr.began, tr.client)
 		rec.clients.runKey(k)
+		rec.recycleReceived(p, bulk)
 	}, func() { rec.own.removeMissing(k, p.Version) })
+}
+
+// recycleReceived releases the data of a stored part if the data arrived in the reply to a pull.
+func (rec *recovery) recycleReceived(p *wire.PGPush, bulk []byte) {
+	if p.Pulled && !rec.isErasure() {
+		rec.recycle(bulk)
+	}
 }
 
 // noteDamagedCopy records that an object under repair is also corrupt on another replica. Unless that replica was

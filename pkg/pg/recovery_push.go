@@ -59,7 +59,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 // sendPush sends a part of an object, or a request to delete it.
 func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
-	push.Urgent, tr.growth = tr.client, partGrowth(tr.key, push, data)
+	push.Urgent, tr.growth = tr.client, rec.partGrowth(tr.key, push, data)
 	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
 	rec.pace.spend(len(data))
 	rec.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)

@@ -61,7 +61,7 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		rr.afterDurable(sendAck)
 		return
 	}
-	if !p.Delete && rr.isTooFullFor(partGrowth(k, p, bulk), p.Urgent) {
+	if !p.Delete && rr.isTooFullFor(rr.partGrowth(k, p, bulk), p.Urgent) {
 		ack.NoRoom = true
 		sendAck()
 		return
@@ -87,23 +87,27 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		return
 	}
 	in.nextPart++
-	var t store.Txn
+	t := rr.cfg.Txns.get()
 	if p.Delete {
 		t.Remove(k)
 	} else {
-		rr.own.addPart(&t, k, p, bulk, in.over)
+		rr.own.addPart(t, k, p, bulk, in.over)
+	}
+	stored := func() {
+		sendAck()
+		rr.recycle(bulk)
 	}
 	if !p.Last {
-		rr.submit(&t, sendAck)
+		rr.submit(t, stored)
 		return
 	}
 	in.done = true
 	if p.Batch != 0 {
-		rr.submit(&t, sendAck)
+		rr.submit(t, stored)
 		return
 	}
-	rr.own.deleteMissingRow(&t, k, p.Version)
-	rr.submitAcrossIntervals(&t, sendAck, func() {
+	rr.own.deleteMissingRow(t, k, p.Version)
+	rr.submitAcrossIntervals(t, stored, func() {
 		rr.own.removeMissing(k, p.Version)
 		if rr.incoming[k] == in { // forget the transfer so that the same version can be pushed again
 			delete(rr.incoming, k)

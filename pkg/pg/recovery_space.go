@@ -11,9 +11,10 @@ import (
 // Recovery and backfill pause while the receiving store is too full, and resume once it has space (7.4, 10.3).
 
 // partGrowth returns an upper bound on the store space, in bytes, needed to write one part of an object.
-func partGrowth(k store.Key, p *wire.PGPush, bulk []byte) uint64 {
-	var t store.Txn
-	addPart(&t, k, p, bulk, false)
+func (h *host) partGrowth(k store.Key, p *wire.PGPush, bulk []byte) uint64 {
+	t := h.cfg.Txns.get()
+	defer h.cfg.Txns.put(t)
+	addPart(t, k, p, bulk, false)
 	return t.Growth()
 }
 

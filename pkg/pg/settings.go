@@ -20,6 +20,7 @@ type Config struct {
 	Rare  core.Rare     // counts rare states in simulations; may be nil
 
 	Watches *WatchLoad // shared by all PGs of the OSD; if nil, the PG creates its own
+	Txns    *TxnPool   // shared by all PGs of the OSD; if nil, the PG creates its own
 
 	Gather *GatherMemory // shared by all PGs of the OSD; if nil, the PG creates its own
 	// Buffer returns n bytes with undefined contents for the shards of a write. The PG releases them with core.Recycle.

@@ -94,8 +94,9 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	if left > 0 {
 		return fmt.Errorf("the steps leave %d bytes of the payload unused", left)
 	}
-	t := store.Txn{Ops: make([]store.Op, 0, len(w.Steps))}
-	addSteps(&t, h.keyOf(wire.PGObject{Namespace: w.Namespace, Name: w.Object, Clone: w.Clone}), w.Steps, bulk)
+	t := h.cfg.Txns.get()
+	defer h.cfg.Txns.put(t)
+	addSteps(t, h.keyOf(wire.PGObject{Namespace: w.Namespace, Name: w.Object, Clone: w.Clone}), w.Steps, bulk)
 	return t.Check()
 }
 
@@ -111,8 +112,9 @@ func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
 	if p.Size > store.MaxObject || p.Offset > end || uint64(len(bulk)) > end-p.Offset {
 		return fmt.Errorf("%d bytes at offset %d do not fit an object of %d bytes", len(bulk), p.Offset, p.Size)
 	}
-	var t store.Txn
-	addPart(&t, pg.keyOf(p.Object), p, bulk, false)
+	t := pg.cfg.Txns.get()
+	defer pg.cfg.Txns.put(t)
+	addPart(t, pg.keyOf(p.Object), p, bulk, false)
 	return t.Check()
 }
 

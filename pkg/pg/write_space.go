@@ -39,7 +39,7 @@ func (ws *writer) throttle(k store.Key, shards []erasure.Write,
 		return 0, spaceLater, nil
 	}
 	steps, bulk := largest(shards, changes, data)
-	growth = growthOf(k, steps, bulk)
+	growth = ws.growthOf(k, steps, bulk)
 	if !grows(steps) {
 		return growth, enoughSpace, nil
 	}
