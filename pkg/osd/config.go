@@ -43,8 +43,8 @@ type Config struct {
 
 	Started []ShownSetting // the process's startup settings, shown to operators
 
-	// GatherBytes limits the shards that the OSD collects at a time to read from erasure-coded pools; default 32 MiB.
-	GatherBytes uint64
+	// ShardBytes limits the shards that the OSD holds for reads and writes in erasure-coded pools; default 64 MiB.
+	ShardBytes uint64
 	// Buffer returns n bytes with undefined contents, which the OSD releases with core.Recycle. It may be nil.
 	Buffer func(n int) []byte
 

@@ -24,7 +24,7 @@ type env struct {
 	super  superblock       // the maps component updates its epochs, and the lifecycle component its gids
 	stats  store.Stats      // latest statistics from the store
 	space  *pg.SpaceTracker // free space in the stores of this OSD and of its peers
-	gather *pg.GatherMemory // memory for collecting shards, shared by all PGs
+	shards *pg.ShardMemory  // shared by all PGs
 
 	out []core.Effect // the effects of the current step
 
@@ -42,7 +42,7 @@ func newEnv(cfg Config) *env {
 		cfg.Atlas = new(placement.Atlas)
 	}
 	return &env{
-		cfg: cfg, set: cfg.Settings.filled(), space: pg.NewSpaceTracker(), gather: pg.NewGatherMemory(cfg.GatherBytes),
+		cfg: cfg, set: cfg.Settings.filled(), space: pg.NewSpaceTracker(), shards: pg.NewShardMemory(cfg.ShardBytes),
 		answers: map[core.Token]func(core.Answered){}, durables: map[core.Token]func(error){},
 		reads: map[core.Token]func(any){}, slices: map[core.Token]func(){},
 	}

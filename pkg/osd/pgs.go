@@ -15,7 +15,7 @@ func (c *Core) addPG(id osdmap.PGID, at osdmap.Epoch) *localPG {
 func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 	return pg.Config{
 		PG: id, OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Seed: c.cfg.Seed, Space: c.space, Rare: c.cfg.Rare,
-		Gather: c.gather, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops,
+		Shards: c.shards, Buffer: c.cfg.Buffer, UncleanStops: c.stats.UncleanStops,
 		Watches: &c.watches, Txns: &c.txnPool, Settings: c.pgSettings(),
 	}
 }

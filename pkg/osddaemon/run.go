@@ -106,6 +106,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		log.Warn("the store's index was corrupt and has been repaired: check the disk", "count", n)
 	}
 	software := daemon.Software("zeph-osd")
+	messageBytes, _ := memoryBudget(daemon.Memory())
 	w, err := world.New(world.Config{
 		Entity: osd.Entity(id), Auth: keys, FSID: cluster.FSID, Copy: s.Copy(), Transport: transport,
 		Listen:     s.Endpoints(listenerNames, s.endpoint),
@@ -116,7 +117,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 				log.Warn("cannot store the monmap: the next start uses the old monitor addresses", "err", err)
 			}
 		},
-		Store: st, Memory: messageMemory(daemon.Memory()), Logger: log, Software: software, Goodbye: 4 * time.Second, WallSkew: s.WallSkew,
+		Store: st, Memory: messageBytes, Logger: log, Software: software, Goodbye: 4 * time.Second, WallSkew: s.WallSkew,
 		Ready: func() {
 			err := s.CheckFolder()
 			if err == nil {
@@ -160,12 +161,13 @@ const idleRecoveryDepth = 128
 
 // core builds the OSD's core.
 func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, w *world.World, st *disk.Store, hasKey bool) (*osd.Core, error) {
+	_, shardBytes := memoryBudget(daemon.Memory())
 	cfg := osd.Config{
 		ID: osdmap.OSDID(s.id), FSID: cluster.FSID, Seed: world.NewSeed(),
 		Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), HasKey: hasKey,
 		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), ZeroWeight: s.hasZeroWeight(), Class: s.class,
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
-		GatherBytes: uint64(messageMemory(daemon.Memory()) / 8), Buffer: buffers.Get,
+		ShardBytes: uint64(shardBytes), Buffer: buffers.Get,
 	}
 	cfg.Settings.PG.IdleDepth = idleRecoveryDepth
 	if err := cfg.Validate(); err != nil {
@@ -174,13 +176,13 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 	return osd.New(cfg), nil
 }
 
-// messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. The
-// budget is only a third of that limit, because Go's garbage collector lets the heap grow to twice the live data. It is
-// capped at 256 MiB, because more buffering does not improve any disk's throughput. If the limit is unknown,
-// messageMemory returns 0, which selects the default.
-func messageMemory(memory int64) int64 {
-	if memory == 0 {
-		return 0
+// memoryBudget returns how many bytes the OSD may hold for messages and for shards, given the process's memory limit,
+// which is 0 if unknown. Together they get only a third of that limit, because Go's garbage collector lets the heap
+// grow to twice the live data. The cap exists because more buffering does not improve any disk's throughput.
+func memoryBudget(limit int64) (messages, shards int64) {
+	budget := int64(160 << 20)
+	if limit > 0 {
+		budget = min(max(limit/3, 20<<20), 320<<20)
 	}
-	return min(max(memory/3, 16<<20), 256<<20)
+	return budget - budget/5, budget / 5
 }

@@ -68,7 +68,7 @@ type NewGID struct {
 //
 // A PG also emits these effects from package core: Send, Call, Reply, Fail, Drop, Submit, Read, SetTimer, Log and Exit.
 // Their tokens and keys identify this PG, and they carry the PG's epoch, which is also the OSD's. It emits Continue to
-// wake the PG that its token names, which may be another one; see GatherMemory.
+// wake the PG that its token names, which may be another one; see ShardMemory.
 
 // WantUpThru asks the monitors to raise this OSD's up_thru to Epoch (4.3). The PG repeats the effect until a map with
 // that up_thru arrives. The OSD combines the requests of all PGs into one, using the highest epoch.

@@ -75,8 +75,8 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
 		cfg.Space = NewSpaceTracker()
 	}
-	if cfg.Gather == nil {
-		cfg.Gather = NewGatherMemory(0)
+	if cfg.Shards == nil {
+		cfg.Shards = NewShardMemory(0)
 	}
 	if cfg.Watches == nil {
 		cfg.Watches = new(WatchLoad)

@@ -161,6 +161,6 @@ func (p *primary) stop(reason *wire.Error) {
 	p.watchers.stop(reason)
 	p.queue.dropClients(reason)
 	p.recovery.failCommands(reason)
-	p.queue.writer.clearAllUnacked()
+	p.queue.writer.stop()
 	p.gather.stop()
 }

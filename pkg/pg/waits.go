@@ -125,6 +125,8 @@ func (ws *writer) startWaitsFor(k store.Key) Waits {
 		return Waits{Text: "for backfill of the object"}
 	case ws.laggingBytes > maxLaggingBytes:
 		return Waits{Text: "for slow backfill targets to catch up"}
+	case ws.needsMemory:
+		return Waits{Text: "for memory to encode it"}
 	case ws.throttled:
 		return Waits{Text: "for space on the disks of its replicas"}
 	}

@@ -25,7 +25,7 @@ type world struct {
 	t      *testing.T
 	set    Settings
 	k      int    // number of data shards; 0 for a replicated pool
-	gather uint64 // see NewGatherMemory
+	gather uint64 // bytes of shards for reads, and again for writes; see NewShardMemory
 	now    time.Duration
 	osds   []*testOSD
 	maps   []*osdmap.Map // by epoch
@@ -255,7 +255,7 @@ func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }
 func (w *world) config(o *testOSD) Config {
 	return Config{
 		PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops,
-		Gather: NewGatherMemory(w.gather), Settings: w.set,
+		Shards: NewShardMemory(2 * w.gather), Settings: w.set,
 	}
 }
 

@@ -17,16 +17,16 @@ import (
 // encoding holds what has been prepared for a write so far. It is valid for one version of the object.
 type encoding struct {
 	base     wire.PGVersion
-	omap     *omapSize       // exact size of the omap after the write; nil until it is measured
-	replaced [][]byte        // see erasure.Code.Replaced; nil until the bytes are read
-	shards   []erasure.Write // nil until the write is encoded
+	omap     *omapSize // exact size of the omap after the write; nil until it is measured
+	replaced [][]byte  // see erasure.Code.Replaced; nil until the bytes are read
 }
 
 // omapSize is the number of entries in an omap, and the total length of their keys and values.
 type omapSize struct{ entries, bytes uint64 }
 
 // encode returns the write for each shard, or nil if the changes are the same for all shards. If ready is false, the
-// operation has failed or must wait.
+// operation has failed or must wait. A write that has to wait afterwards is encoded again, because its shards are not
+// counted until it is ordered.
 func (ws *writer) encode(o *object, op *operation, next *projected,
 	changes []wire.Step, data []byte) (shards []erasure.Write, ready bool) {
 	if !ws.isErasure() {
@@ -39,8 +39,8 @@ func (ws *writer) encode(o *object, op *operation, next *projected,
 	if !ws.checkOmap(o, op, next, changes, data) {
 		return nil, false
 	}
-	if enc.shards != nil || !slices.ContainsFunc(changes, changesData) {
-		return enc.shards, true
+	if !slices.ContainsFunc(changes, changesData) {
+		return nil, true
 	}
 	if enc.replaced == nil {
 		if ranges := ws.code().Replaced(o.proj.size, changes, data); len(ranges) > 0 {
@@ -48,14 +48,17 @@ func (ws *writer) encode(o *object, op *operation, next *projected,
 			return nil, false
 		}
 	}
-	enc.shards = ws.code().Encode(o.proj.size, changes, data, enc.replaced, ws.buffer)
-	for _, shard := range enc.shards {
+	if ws.awaitTargets() || ws.awaitMemory() {
+		return nil, false
+	}
+	shards = ws.code().Encode(o.proj.size, changes, data, enc.replaced, ws.buffer)
+	for _, shard := range shards {
 		if err := checkSize(o.key, shard.Steps, shard.Bulk); err != nil {
 			ws.queue.endOp(op, nil, nil, err)
 			return nil, false
 		}
 	}
-	return enc.shards, true
+	return shards, true
 }
 
 func changesData(s wire.Step) bool {
@@ -206,6 +209,7 @@ func (ws *writer) useShards(w *write, shards []erasure.Write) {
 	}
 	own := shards[ws.own.info.Shard-1]
 	w.shards, w.sub.Steps, w.bulk = shards, own.Steps, own.Bulk
+	ws.chargeShards(w)
 	ws.recycle(w.op.bulk)
 	w.op.bulk, w.op.encoding = nil, nil
 }

@@ -21,21 +21,31 @@ import (
 const maxLaggingBytes = 8 << 20
 
 // mayContinue reports whether a throttled write should be retried, because the free space or the backfill targets'
-// progress has changed since it was throttled.
+// progress has changed since it was throttled, or because there is memory for its shards.
 func (ws *writer) mayContinue() bool {
-	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news)
+	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news) || ws.isWokenForMemory()
 }
 
 // unthrottle records that the throttled writes are being retried.
-func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false }
+func (ws *writer) unthrottle() {
+	ws.throttled, ws.targetsCaughtUp, ws.needsMemory = false, false, false
+}
+
+// awaitTargets reports whether writes must wait because backfill targets lag behind.
+func (ws *writer) awaitTargets() bool {
+	if ws.laggingBytes <= maxLaggingBytes {
+		return false
+	}
+	ws.throttled, ws.targetsCaughtUp = true, false
+	return true
+}
 
 // throttle decides whether a write may be ordered now, must wait, or must be rejected with err. If the write must wait,
 // throttle records why, so that mayContinue can tell when to retry it. If it may be ordered, growth is an upper bound
 // on the bytes that it adds (see growthOf).
 func (ws *writer) throttle(k store.Key, shards []erasure.Write,
 	changes []wire.Step, data []byte) (growth uint64, v verdict, err *wire.Error) {
-	if ws.laggingBytes > maxLaggingBytes {
-		ws.throttled, ws.targetsCaughtUp = true, false
+	if ws.awaitTargets() {
 		return 0, spaceLater, nil
 	}
 	steps, bulk := largest(shards, changes, data)

@@ -1,0 +1,123 @@
+package pg
+
+import (
+	"cmp"
+	"slices"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+)
+
+// ShardMemory limits how many bytes of shards the PGs of one OSD hold at a time (16.7). Reads and writes have separate
+// shares, because a write may have to wait for recovery, which reads.
+type ShardMemory struct {
+	reads  gatherMemory
+	writes encodeMemory
+}
+
+// NewShardMemory returns a ShardMemory with the given limit in bytes, half of which is for reads. A limit of 0 selects
+// 64 MiB.
+func NewShardMemory(limit uint64) *ShardMemory {
+	half := (cmp.Or(limit, 64<<20) + 1) / 2
+	return &ShardMemory{gatherMemory{limit: half}, encodeMemory{limit: half}}
+}
+
+// gatherMemory counts the shards that are being collected. Reads that do not fit wait in arrival order. A read that
+// exceeds the whole limit runs alone.
+type gatherMemory struct {
+	limit, used uint64
+	waiting     []*claim
+}
+
+// claim is one read's request for memory.
+type claim struct {
+	pg      osdmap.PGID
+	bytes   uint64
+	granted bool
+}
+
+// claimMemory requests memory. If the claim has to wait, the PG receives an event once it is granted.
+func (h *host) claimMemory(c *claim) {
+	m := &h.cfg.Shards.reads
+	if c.pg = h.cfg.PG; len(m.waiting) > 0 || !m.grant(c) {
+		h.sometimes("pg waits for memory to gather shards")
+		m.waiting = append(m.waiting, c)
+	}
+}
+
+// releaseMemory releases a claim, whether or not it was granted.
+func (h *host) releaseMemory(c *claim) {
+	m := &h.cfg.Shards.reads
+	if c.granted {
+		m.used -= c.bytes
+	} else {
+		m.waiting = slices.DeleteFunc(m.waiting, func(other *claim) bool { return other == c })
+	}
+	for len(m.waiting) > 0 && m.grant(m.waiting[0]) {
+		h.emit(core.Continue{Token: core.Token{PG: m.waiting[0].pg}})
+		m.waiting = dropFirst(m.waiting, 1)
+	}
+}
+
+func (m *gatherMemory) grant(c *claim) bool {
+	if c.granted = m.used == 0 || m.used+c.bytes <= m.limit; c.granted {
+		m.used += c.bytes
+	}
+	return c.granted
+}
+
+// encodeMemory counts how many bytes encoding has added to the unacknowledged writes. Their payloads are already
+// charged to the budget for messages. No write is encoded while the limit is reached, so only one can exceed it.
+//
+// Unlike reads, writes reserve nothing while they wait, because something else may block them once their turn comes.
+type encodeMemory struct {
+	limit, used uint64
+	waiting     []osdmap.PGID // PGs to wake when there is memory again
+}
+
+// awaitMemory reports whether a write must wait for memory before it is encoded. If so, the PG will receive an event.
+func (ws *writer) awaitMemory() bool {
+	m := &ws.cfg.Shards.writes
+	if m.used < m.limit {
+		return false
+	}
+	ws.sometimes("pg waits for memory to encode a write")
+	if ws.needsMemory = true; !slices.Contains(m.waiting, ws.cfg.PG) {
+		m.waiting = append(m.waiting, ws.cfg.PG)
+	}
+	return true
+}
+
+// isWokenForMemory reports whether memory has become free since a write had to wait for it.
+func (ws *writer) isWokenForMemory() bool {
+	return ws.needsMemory && !slices.Contains(ws.cfg.Shards.writes.waiting, ws.cfg.PG)
+}
+
+// chargeShards counts the bytes by which a write's shards exceed the client's payload.
+func (ws *writer) chargeShards(w *write) {
+	total := 0
+	for _, shard := range w.shards {
+		total += len(shard.Bulk)
+	}
+	w.charged = uint64(max(0, total-len(w.op.bulk)))
+	ws.cfg.Shards.writes.used += w.charged
+}
+
+// releaseShards undoes chargeShards, and wakes the PGs that may encode again.
+func (ws *writer) releaseShards(w *write) {
+	m := &ws.cfg.Shards.writes
+	if m.used, w.charged = m.used-w.charged, 0; m.used < m.limit {
+		for _, pg := range m.waiting {
+			ws.emit(core.Continue{Token: core.Token{PG: pg}})
+		}
+		m.waiting = nil
+	}
+}
+
+// stop releases what the writes in flight are charged for, at the end of the interval.
+func (ws *writer) stop() {
+	ws.clearAllUnacked()
+	for _, w := range ws.inFlight {
+		ws.releaseShards(w)
+	}
+}
