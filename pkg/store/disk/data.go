@@ -52,36 +52,42 @@ func (b *batch) write(o *object, off uint64, data []byte, placed []piece) error 
 func (b *batch) link(o *object, block uint64, pieces []piece) error {
 	b.placed = true
 	for _, p := range pieces {
-		for i := range p.n {
+		for i := uint64(0); i < p.n; {
 			g, err := o.group(b.view, uint32(block/groupBlocks))
 			if err != nil {
 				return err
 			}
-			if err := b.unlink(o, g, block); err != nil {
+			end := min(block+p.n-i, groupEnd(block))
+			if err := b.unlink(o, g, block, end); err != nil {
 				return err
 			}
-			g.set(int(block%groupBlocks), p.start+i, p.sums[i])
-			block++
+			for ; block < end; block, i = block+1, i+1 {
+				g.set(int(block%groupBlocks), p.start+i, p.sums[i])
+			}
 		}
 	}
 	return nil
 }
 
-// unlink must be called before a block's address is replaced or cleared in g, one of the object's block groups.
-func (b *batch) unlink(o *object, g *blockGroup, block uint64) error {
-	sharers, err := b.prepareChange(o, g, block)
-	if err == nil {
+// groupEnd returns the index of the first block after the group that holds the given block.
+func groupEnd(block uint64) uint64 { return (block/groupBlocks + 1) * groupBlocks }
+
+// unlink must be called before the addresses of the blocks in [first, end) are replaced or cleared. They must all be in
+// g, one of the object's block groups.
+func (b *batch) unlink(o *object, g *blockGroup, first, end uint64) error {
+	sharers, err := b.prepareChange(o, g, first)
+	for block := first; block < end && err == nil; block++ {
 		b.families.release(sharers, g, int(block%groupBlocks))
 	}
 	return err
 }
 
-// prepareChange must be called before changing a block in g, one of the object's block groups. It saves the group if
-// the transaction is a kept write, and returns the groups that may share the block.
+// prepareChange must be called before changing g, one of the object's block groups, from the given block on. It saves
+// the group if the transaction is a kept write, and returns the groups that may share those blocks.
 func (b *batch) prepareChange(o *object, g *blockGroup, block uint64) ([]member, error) {
 	n := uint32(block / groupBlocks)
 	b.keeper.saveGroup(o, n, g)
-	if g.at[block%groupBlocks] == 0 {
+	if int(block%groupBlocks) >= g.n { // only holes follow
 		return nil, nil
 	}
 	return b.families.sharers(o, n)
@@ -203,18 +209,20 @@ func (b *batch) content(o *object, g *blockGroup, i int, block uint64) (content 
 
 // dropBlocks turns the blocks in [first, end) into holes.
 func (b *batch) dropBlocks(o *object, first, end uint64) error {
-	for block := first; block < end; block++ {
-		g, err := o.group(b.view, uint32(block/groupBlocks))
+	for ; first < end; first = groupEnd(first) {
+		g, err := o.group(b.view, uint32(first/groupBlocks))
 		if err != nil {
 			return err
 		}
-		if i := int(block % groupBlocks); i >= g.n {
-			block += uint64(groupBlocks - 1 - i) // the rest of the group is a hole
-		} else if g.at[i] != 0 {
-			if err := b.unlink(o, g, block); err != nil {
-				return err
-			}
-			g.clear(i)
+		if int(first%groupBlocks) >= g.n { // only holes follow
+			continue
+		}
+		last := min(end, groupEnd(first))
+		if err := b.unlink(o, g, first, last); err != nil {
+			return err
+		}
+		for block := first; block < last; block++ {
+			g.clear(int(block % groupBlocks))
 		}
 	}
 	return nil
