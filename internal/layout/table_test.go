@@ -54,11 +54,13 @@ internal/script      io    -                                                 -
 internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
 internal/loadgen     io    internal/stats                                    -
-pkg/buffers          io    -                                                 -
+internal/hugepage    io    -                                                 -
+internal/tcptune     io    -                                                 -
+pkg/buffers          io    internal/hugepage                                 -
 pkg/auth             io    wire,caps                                         noise
 pkg/login            io    wire                                              oidc,oauth2
 pkg/messenger        io    wire,buffers,auth                                 -
-pkg/messenger/zmq    io    messenger                                         zmq4
+pkg/messenger/zmq    io    messenger,internal/tcptune                        zmq4
 pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
@@ -66,7 +68,7 @@ pkg/messenger/messengertest io  messenger,messenger/messengertest/script     -
 internal/diskspace   io    -                                                 -
 pkg/durable          io    -                                                 -
 internal/cutgate     io    messenger,durable                                 -
-pkg/blockio          io    internal/diskspace                                -
+pkg/blockio          io    internal/diskspace,internal/hugepage              -
 pkg/blockio/powerloss io   blockio                                           -
 pkg/boltmeta         io    blockio                                           bbolt
 pkg/store/journal    io    blockio,durable                                   xxhash

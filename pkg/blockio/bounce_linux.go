@@ -1,20 +1,10 @@
 package blockio
 
 import (
-	"bytes"
-	"os"
 	"runtime"
-	"sync"
 	"syscall"
 	"unsafe"
 )
-
-// hugePagesOnRequest reports whether the kernel provides huge pages, but only for memory that asks for them. In its
-// other modes, a bounce buffer is no different from the Go heap.
-var hugePagesOnRequest = sync.OnceValue(func() bool {
-	mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
-	return bytes.Contains(mode, []byte("[madvise]"))
-})
 
 // newBounce maps memory outside the Go heap, because the heap is usually already backed by small pages.
 func newBounce() *bounce {

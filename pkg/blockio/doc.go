@@ -9,8 +9,8 @@
 //	Sync                makes the content durable, but not the file's timestamps
 //
 // WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too; other
-// memory is copied first, and so are large writes if the copy can use a huge page. On macOS, and on file systems
-// without direct I/O, everything goes through the page cache.
+// memory is copied first, and so are large writes if only the copy would be in a huge page. On macOS, and on file
+// systems without direct I/O, everything goes through the page cache.
 //
 // A Recorder observes every change to a file, so that a test can reconstruct the file's state after a power failure.
 package blockio

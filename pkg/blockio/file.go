@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
+
+	"zeph/internal/hugepage"
 )
 
 // Align is the alignment in bytes that direct I/O requires of memory, offsets and lengths.
@@ -140,8 +142,14 @@ func (f *File) WriteGathered(parts [][]byte, off int64) error {
 		off += int64(len(b))
 		return err
 	}
-	if len(parts) == 1 && isAligned(parts[0]) && !gainsFromBounce(len(parts[0])) {
-		return write(parts[0])
+	for len(parts) > 0 && isWrittenInPlace(parts[0], len(parts) == 1) {
+		if err := write(parts[0]); err != nil {
+			return err
+		}
+		parts = parts[1:]
+	}
+	if len(parts) == 0 {
+		return nil
 	}
 	bounce := takeBounce()
 	defer returnBounce(bounce)
@@ -270,6 +278,7 @@ func DropCache(name string) error {
 // Buffer returns n bytes of aligned memory.
 func Buffer(n int) []byte {
 	b := make([]byte, n+Align)
+	hugepage.Back(b)
 	skip := (Align - addressOf(b)%Align) % Align
 	return b[skip : skip+n : skip+n]
 }

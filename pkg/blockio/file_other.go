@@ -27,6 +27,4 @@ func writeDurable(*os.File, []byte, int64, bool) (done bool, err error) { return
 // Reserve returns errors.ErrUnsupported, because this platform cannot preallocate.
 func Reserve(*os.File, int64, int64) error { return errors.ErrUnsupported }
 
-func hugePagesOnRequest() bool { return false }
-
 func newBounce() *bounce { return &bounce{Buffer(bounceBytes)} }

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+
+	"zeph/internal/hugepage"
 )
 
 type recorder []string
@@ -180,5 +182,27 @@ func TestFailedSyncPoisons(t *testing.T) {
 		if err == nil || errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("call %d after the failure: %v", i, err)
 		}
+	}
+}
+
+// TestHugeParts gathers parts that are written in place, and parts that go through the bounce buffer.
+func TestHugeParts(t *testing.T) {
+	hugepage.Enable()
+	f := openNew(t, nil)
+	var parts [][]byte
+	for i, n := range []int{hugepage.Size + Align, hugepage.Size / 2, Align, hugepage.Size / 2} {
+		part := Buffer(n)
+		if bytes.Count(part, []byte{0}) != n {
+			t.Fatalf("a new buffer of %d bytes is not all zeros", n)
+		}
+		parts = append(parts, part[:copy(part, bytes.Repeat([]byte{byte(i + 1)}, n))])
+	}
+	if err := f.WriteGathered(parts, Align); err != nil {
+		t.Fatal(err)
+	}
+	want := bytes.Join(parts, nil)
+	got := make([]byte, len(want))
+	if _, err := f.ReadAt(got, Align); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("%v, or other data", err)
 	}
 }
