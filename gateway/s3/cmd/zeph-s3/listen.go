@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/tcptune"
 	"zeph/internal/textfile"
 	"zeph/pkg/daemon"
 )
@@ -19,7 +20,10 @@ func listen(address string) (net.Listener, error) {
 	if errors.Is(err, daemon.ErrPortInUse) {
 		err = fmt.Errorf("%w; to use a free one: --listen 127.0.0.1:0", err)
 	}
-	return l, err
+	if err != nil {
+		return nil, err
+	}
+	return tcptune.Listener{Listener: l}, nil
 }
 
 // reachable returns an address that local clients can use to reach a listener.

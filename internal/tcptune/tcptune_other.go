@@ -1,0 +1,9 @@
+//go:build !linux
+
+package tcptune
+
+import "net"
+
+func useReno(*net.TCPConn) {}
+
+func limitUnsent(*net.TCPConn, int) {}
