@@ -13,16 +13,21 @@ import (
 	"time"
 
 	"zeph/internal/loadgen"
+	"zeph/internal/tcptune"
 )
 
 // measureLimit returns the operations per second that the machine achieves for a row's workload with raw disk or
 // network I/O, without any storage software.
-func measureLimit(ctx context.Context, r row, d time.Duration) (float64, error) {
+func measureLimit(ctx context.Context, r row, erasure bool, d time.Duration) (float64, error) {
+	stored, copies := r, 3
+	if erasure {
+		stored.size, copies = (r.size+dataShards-1)/dataShards, erasureOSDs
+	}
 	switch r.op {
 	case "write":
-		return rawWrites(ctx, r, 3, d)
+		return rawWrites(ctx, stored, copies, d)
 	case "rebuild":
-		return rawWrites(ctx, r, 1, d)
+		return rawWrites(ctx, stored, 1, d)
 	case "read":
 		return rawReads(ctx, r, d)
 	}
@@ -32,7 +37,7 @@ func measureLimit(ctx context.Context, r row, d time.Duration) (float64, error) 
 // rawFile is the size of the files that rawWrites overwrites, and of its largest write.
 const rawFile = 64 << 20
 
-// rawWrites writes to one file for each copy. All operations in flight share one direct write and one sync.
+// rawWrites writes to one file for each replica or shard. All operations in flight share one direct write and one sync.
 func rawWrites(ctx context.Context, r row, copies int, d time.Duration) (float64, error) {
 	dir, err := os.MkdirTemp("", "bench-limit")
 	if err != nil {
@@ -82,6 +87,8 @@ func rawReads(ctx context.Context, r row, d time.Duration) (float64, error) {
 		if err != nil {
 			return 0, err
 		}
+		tcptune.Unpace(conns[i]) // as Zeph does
+		tcptune.Unpace(server)
 		buffers[i] = make([]byte, r.size)
 		go func() {
 			defer server.Close()

@@ -111,7 +111,7 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 			fmt.Fprintf(progress, "turn %d of %d: %v:", turn+1, o.turns, row)
 			var limit float64
 			if o.limits {
-				if limit, err = measureLimit(ctx, row, time.Duration(o.seconds*float64(time.Second)/2)); err != nil {
+				if limit, err = measureLimit(ctx, row, o.erasure, time.Duration(o.seconds*float64(time.Second)/2)); err != nil {
 					fmt.Fprintln(progress)
 					return fmt.Errorf("physical limit: %w; -limits=false skips it", err)
 				}

@@ -63,7 +63,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return err
 	})
 	fs.BoolVar(&o.erasure, "erasure", false, "measure a 4+2 erasure pool on six OSDs instead of three replicas on three")
-	fs.BoolVar(&o.limits, "limits", true, "measure raw synced writes and loopback copies, too (not with -erasure)")
+	fs.BoolVar(&o.limits, "limits", true, "measure raw synced writes and loopback copies, too")
 	encrypted := fs.Bool("encrypted", false, "measure the last build with encrypted sessions, too")
 	rows := fs.String("rows", "", "`rows` of the table, as OPERATION:SIZE:IN_FLIGHT (default: all that have a target)")
 	fs.IntVar(&o.turns, "turns", 5, "number of turns, of which medians are shown")
@@ -83,7 +83,6 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	if *encrypted {
 		o.builds = append(o.builds, build{"encrypted", o.builds[len(o.builds)-1].folder, true})
 	}
-	o.limits = o.limits && !o.erasure
 	if *rows == "" && o.erasure {
 		*rows = erasureRows
 	}
