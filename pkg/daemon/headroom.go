@@ -2,6 +2,9 @@ package daemon
 
 import (
 	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 
 	"zeph/internal/hugepage"
@@ -28,3 +31,34 @@ var addHeapHeadroom = sync.OnceFunc(func() {
 		hugepage.Enable()
 	}
 })
+
+// minHeapGrowth is how many bytes of growth LimitHeapGrowth always allows, unless Go's default is less.
+const minHeapGrowth = 40 << 20
+
+// LimitHeapGrowth lowers this process's peak memory. By default, the heap grows by its live size between collections.
+// Payload buffers are much of an OSD's heap but cost the collector nothing, so LimitHeapGrowth counts only the memory
+// that has to be scanned. It does nothing if GOGC is set.
+func LimitHeapGrowth() { limitHeapGrowth() }
+
+var limitHeapGrowth = sync.OnceFunc(func() {
+	if os.Getenv("GOGC") == "" {
+		adjustGCPercent(100)
+	}
+})
+
+// adjustGCPercent replaces the given GC percentage if the last collection calls for another, and runs again after the
+// next collection.
+func adjustGCPercent(current int) {
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
+	metrics.Read(heap)
+	percent := gcPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64())
+	if percent != current { // setting it stops the world
+		debug.SetGCPercent(percent)
+	}
+	runtime.AddCleanup(new(*byte), adjustGCPercent, percent)
+}
+
+// gcPercent returns the GC percentage for a heap with the given live and scannable bytes, in steps of 5.
+func gcPercent(live, scannable uint64) int {
+	return 5 * int(min(20, max(minHeapGrowth, scannable)*20/max(1, live)+1))
+}

@@ -55,6 +55,7 @@ authentication.`,
 func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	daemon.AddHeapHeadroom()
+	daemon.LimitHeapGrowth()
 	relaxTimers()
 	cluster, err := s.ReadCluster()
 	if err != nil {
