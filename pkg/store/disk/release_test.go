@@ -182,6 +182,23 @@ func TestSteadyLoadKeepsItsSpace(t *testing.T) {
 	}
 }
 
+// TestLargeOverwritesReuseBlocks checks that the blocks freed by large overwrites are reused long before freedLimit.
+func TestLargeOverwritesReuseBlocks(t *testing.T) {
+	t.Parallel()
+	s := openWithObjects(t, t.TempDir(), Config{reviewEvery: time.Hour}, 0)
+	data := noise(earlyFreed*store.BlockSize/3, 1)
+	for range 5 {
+		do(t, s, func(t *store.Txn) { t.WriteFull(benchKey(0), data) })
+	}
+	s.committing.Lock()
+	defer s.committing.Unlock()
+	_, err := s.checkpoints.await()
+	must(t, err)
+	if _, waiting := s.blocks.counts(); waiting > earlyFreed {
+		t.Errorf("%d freed blocks are waiting for a checkpoint", waiting)
+	}
+}
+
 // TestFilesStayWithinSize fills a store and keeps overwriting objects. The files must stay within the configured size,
 // although the old blocks can be reused only after a checkpoint.
 func TestFilesStayWithinSize(t *testing.T) {
