@@ -71,11 +71,8 @@ func (h *History) MadeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	if !ok {
 		return 0
 	}
-	c, err := h.atlas.Change(b)
-	if err != nil {
-		return 0 // cannot happen: the change has already been applied once
-	}
-	return c.Modified
+	made, _ := osdmap.ChangeModified(b) // cannot fail, because the change has already been applied once
+	return made
 }
 
 // Each calls yield for each map in order, starting at the given epoch, until yield returns false.

@@ -36,7 +36,7 @@ func (l *leader) beaconReply(b *wire.Beacon) *wire.BeaconReply {
 		r.Settings, r.All = l.c.st.settingsOf("osd", b.OSD.String()), l.c.st.allSettings()
 	}
 	v := l.view()
-	for _, id := range v.SortedOSDs() {
+	for _, id := range l.soft.Flapped() {
 		if g := v.Grace(v.OSDs[id]); g != v.Settings.Grace && id != b.OSD {
 			r.Grace = append(r.Grace, wire.PeerGrace{OSD: id, Grace: wire.Millis(g / time.Millisecond)})
 		}

@@ -55,11 +55,12 @@ type reportCheck struct {
 // report it. In a tie, the OSD that became unreachable earlier is confirmed first.
 func (j *reportCheck) findUnreachable() {
 	var reported []osdmap.OSDID
-	for _, id := range j.SortedOSDs() {
-		if s := j.OSDs[id]; s.Up && len(s.Reports) > 0 {
+	for id, s := range j.OSDs {
+		if s.Up && len(s.Reports) > 0 {
 			reported = append(reported, id)
 		}
 	}
+	slices.Sort(reported)
 	slices.SortStableFunc(reported, func(a, b osdmap.OSDID) int {
 		return cmp.Or(cmp.Compare(len(j.OSDs[b].Reports), len(j.OSDs[a].Reports)), cmp.Compare(j.firstReport(a), j.firstReport(b)))
 	})
@@ -102,14 +103,16 @@ func (j *reportCheck) firstReport(id osdmap.OSDID) time.Duration {
 // hasEnoughReports reports whether valid reports about an OSD come from enough failure domains.
 func (j *reportCheck) hasEnoughReports(id osdmap.OSDID) bool {
 	s := j.OSDs[id]
+	needed := j.reportersNeeded(id)
 	var domains []crush.ItemID
 	for _, r := range s.Reports {
-		if j.isValid(s, r) {
-			domains = append(domains, j.Tree.Domain(r.From, j.Settings.ReporterLevel))
+		if d := j.Tree.Domain(r.From, j.Settings.ReporterLevel); j.isValid(s, r) && !slices.Contains(domains, d) {
+			if domains = append(domains, d); len(domains) == needed {
+				return true
+			}
 		}
 	}
-	slices.Sort(domains)
-	return len(slices.Compact(domains)) >= j.reportersNeeded(id)
+	return false
 }
 
 // isValid reports whether a failure report counts. The reporter must itself be up and reachable, and must have repeated
@@ -132,13 +135,14 @@ func (j *reportCheck) reportersNeeded(id osdmap.OSDID) int {
 		if !s.Up || other == id || slices.Contains(j.confirmed, other) || j.Now.After(j.LastContact(s)+soft.ContactLifetime) {
 			continue
 		}
-		if d := j.Tree.Domain(other, j.Settings.ReporterLevel); d != own {
-			domains = append(domains, d)
+		if d := j.Tree.Domain(other, j.Settings.ReporterLevel); d != own && !slices.Contains(domains, d) {
+			// Stop early, because this runs for every reported OSD whenever a report arrives.
+			if domains = append(domains, d); len(domains) >= j.Settings.MinReporters {
+				break
+			}
 		}
 	}
-	slices.Sort(domains)
-	most := j.Settings.MinReporters
-	return max(1, min(most, len(slices.Compact(domains))))
+	return max(1, len(domains))
 }
 
 // describe returns a human-readable list of the valid reports about an OSD.

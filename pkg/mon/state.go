@@ -86,11 +86,11 @@ func (s *State) madeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	if !ok {
 		return 0
 	}
-	c, err := osdmap.DecodeChange(b)
+	made, err := osdmap.ChangeModified(b)
 	if err != nil {
 		panic("mon: State: " + err.Error()) // this change has been applied successfully before
 	}
-	return c.Modified
+	return made
 }
 
 // next returns the map that follows m. The change that produces it must not have been trimmed.

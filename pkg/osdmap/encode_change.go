@@ -78,3 +78,15 @@ func DecodeChange(b []byte) (*Change, error) {
 	}
 	return c, nil
 }
+
+// ChangeModified returns the Modified field of an encoded Change. It is much faster than DecodeChange, because it
+// neither decodes nor validates the other fields.
+func ChangeModified(b []byte) (UnixMilli, error) {
+	var w struct {
+		Modified UnixMilli `cbor:"3,keyasint"`
+	}
+	if err := decode(changeMagic, b, &w); err != nil {
+		return 0, fmt.Errorf("osdmap: decode change: %w", err)
+	}
+	return w.Modified, nil
+}

@@ -48,13 +48,21 @@ func (f *Facts) SortedOSDs() []osdmap.OSDID {
 	return ids
 }
 
+// Flapped returns the OSDs that have flapped during this term, in ascending order. Only these can have an extended
+// grace period.
+func (s *State) Flapped() []osdmap.OSDID { return s.flapped }
+
 // updateOSDs syncs every OSD's status with the newest map, adding and removing OSDs to match.
 func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
+	s.flapped = nil
 	for id, o := range m.OSDs() {
 		known := s.OSD(id)
 		s.OSDs[id] = known
 		if wire.GID(o.GID) != known.GID || o.Up != known.Up {
 			known.runChanged(&o, now)
+		}
+		if len(known.Flaps) > 0 {
+			s.flapped = append(s.flapped, id)
 		}
 	}
 	for id := range s.OSDs {

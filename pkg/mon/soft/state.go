@@ -27,8 +27,9 @@ type Facts struct {
 // State is the soft state of a leader. Its methods store what daemons and clients report.
 type State struct {
 	Facts
-	cleanEpochs cleanEpochs // last_epoch_clean of all PGs
-	updated     *osdmap.Map // map passed to the last Update; nil before the first call
+	flapped     []osdmap.OSDID // see Flapped
+	cleanEpochs cleanEpochs    // last_epoch_clean of all PGs
+	updated     *osdmap.Map    // map passed to the last Update; nil before the first call
 }
 
 // New returns the empty soft state for a new term.
