@@ -71,6 +71,7 @@ var settings = []Setting{
 	{"osd_deep_scrub_interval", Duration, "168h", "osd", "interval between deep scrubs of a PG, which read every byte; randomly extended by up to 50% to stagger the scrubs", 1000, nil},
 	{"osd_heartbeat_grace", Duration, "2s", "osd", "report an OSD that has been silent for this long", 100, nil},
 	{"osd_heartbeat_interval", Duration, "500ms", "osd", "interval between pings to a peer", 10, nil},
+	{"osd_heartbeat_min_healthy_ratio", Share, "0.33", "osd", "fraction of its peers that an OSD must reach before it rejoins after being marked down", 10_000, nil},
 	{"osd_max_backfills", Number, "2", "osd", "maximum number of PGs that an OSD recovers concurrently; counted separately for the primary and target roles", 1, nil},
 	{"osd_max_scrubs", Number, "1", "osd", "maximum number of PGs that an OSD scrubs concurrently; counted separately for the primary and replica roles", 1, nil},
 	{"osd_op_complaint_time", Duration, "30s", "osd", "report operations that take longer than this as slow", 1, nil},
@@ -148,20 +149,11 @@ func formatDuration(d time.Duration) string {
 }
 
 func parseShare(s string) (osdmap.Ratio, error) {
-	n, err := parseMillionths(s)
+	n, err := units.ParseMillionths(s)
 	if err != nil || n > uint64(osdmap.Whole) {
 		return 0, fmt.Errorf("%q: expected a fraction from 0 to 1, such as 0.25", s)
 	}
 	return osdmap.Ratio(n), nil
-}
-
-// parseMillionths parses a decimal number with at most six fractional digits, and returns its value in millionths.
-func parseMillionths(s string) (uint64, error) {
-	whole, part, _ := strings.Cut(s, ".")
-	if len(part) > 6 || len(whole) > 12 || whole == "" {
-		return 0, fmt.Errorf("%q: not a decimal, or too many digits", s)
-	}
-	return strconv.ParseUint(whole+(part + "000000")[:6], 10, 64)
 }
 
 // value returns a setting's effective value for a daemon. A value set for the daemon takes precedence, then one set for

@@ -91,8 +91,6 @@ func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) 
 		func(a core.Answered) { then(a.Err) })
 }
 
-const neededShare = 3 // the OSD boots again only if at least 1/neededShare of its peers are reachable
-
 // whyUnreached returns "" if this OSD can reach enough peers to boot again, and otherwise a description of the problem.
 func (h *heartbeats) whyUnreached() string {
 	var silent, unreached []osdmap.OSDID
@@ -105,10 +103,11 @@ func (h *heartbeats) whyUnreached() string {
 		}
 	}
 	all := len(h.peers)
+	tooFew := func(n int) bool { return uint64(n)*uint64(osdmap.Whole) < uint64(all)*uint64(h.set.MinHealthy) }
 	switch heard := all - len(silent); {
-	case heard*neededShare < all:
+	case tooFew(heard):
 		return fmt.Sprintf("it gets ping replies from only %d of the %d OSDs that are up (not from %s)", heard, all, names(silent))
-	case (heard-len(unreached))*neededShare < all:
+	case tooFew(heard - len(unreached)):
 		return fmt.Sprintf("data gets through between it and only %d of %d OSDs that are up (not %s): check its firewall and the path MTU", heard-len(unreached), all, names(unreached))
 	}
 	return ""

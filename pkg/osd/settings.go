@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
@@ -18,6 +19,9 @@ type Settings struct {
 	HeartbeatGrace    time.Duration // how long a peer may stay silent before it is reported; default 2s
 	BeaconInterval    time.Duration // time between beacons; default 1s
 	SlowOp            time.Duration // latency above which an operation counts as slow; default 30s
+
+	// MinHealthy is the fraction of its peers that the OSD must reach to boot after being marked down; default 0.33.
+	MinHealthy osdmap.Ratio
 
 	ClientBytes uint64 // maximum bytes of client writes in progress; default 256 MiB
 	ClientOps   uint64 // maximum number of client operations in progress; default 4096
@@ -34,12 +38,13 @@ type Settings struct {
 	PG pg.Settings // settings of each PG
 }
 
-// setting maps a configuration name to a field of Settings. The field is either a duration or a number, so exactly one
-// of the two accessors is non-nil.
+// setting maps a configuration name to a field of Settings. The field is a duration, a number or a ratio, so exactly one
+// of the accessors is non-nil.
 type setting struct {
 	name     string
 	duration func(*Settings) *time.Duration
 	number   func(*Settings) *uint64
+	ratio    func(*Settings) *osdmap.Ratio
 }
 
 var settings = []setting{
@@ -49,6 +54,7 @@ var settings = []setting{
 	{name: "osd_deep_scrub_interval", duration: func(s *Settings) *time.Duration { return &s.PG.DeepScrub }},
 	{name: "osd_heartbeat_grace", duration: func(s *Settings) *time.Duration { return &s.HeartbeatGrace }},
 	{name: "osd_heartbeat_interval", duration: func(s *Settings) *time.Duration { return &s.HeartbeatInterval }},
+	{name: "osd_heartbeat_min_healthy_ratio", ratio: func(s *Settings) *osdmap.Ratio { return &s.MinHealthy }},
 	{name: "osd_max_backfills", number: func(s *Settings) *uint64 { return &s.MaxBackfills }},
 	{name: "osd_max_scrubs", number: func(s *Settings) *uint64 { return &s.MaxScrubs }},
 	{name: "osd_op_complaint_time", duration: func(s *Settings) *time.Duration { return &s.SlowOp }},
@@ -69,6 +75,7 @@ func (s Settings) filled() Settings {
 	s.HeartbeatGrace = cmp.Or(s.HeartbeatGrace, 2*time.Second)
 	s.BeaconInterval = cmp.Or(s.BeaconInterval, time.Second)
 	s.SlowOp = cmp.Or(s.SlowOp, 30*time.Second)
+	s.MinHealthy = cmp.Or(s.MinHealthy, osdmap.Whole*33/100)
 	s.ClientBytes = cmp.Or(s.ClientBytes, 256<<20)
 	s.ClientOps = cmp.Or(s.ClientOps, 4096)
 	s.MaxBackfills = cmp.Or(s.MaxBackfills, 2)
@@ -112,6 +119,14 @@ func (d *setting) set(s *Settings, value string) error {
 		}
 		return err
 	}
+	if d.ratio != nil {
+		n, err := units.ParseMillionths(value)
+		if err != nil || n == 0 || n > uint64(osdmap.Whole) {
+			return fmt.Errorf("%q: expected a fraction above 0 and at most 1", value)
+		}
+		*d.ratio(s) = osdmap.Ratio(n)
+		return nil
+	}
 	n, err := strconv.ParseUint(value, 10, 64)
 	if err != nil || n == 0 {
 		return fmt.Errorf("%q: expected a number above 0", value)
@@ -125,9 +140,12 @@ func (s Settings) list() []wire.Setting {
 	var list []wire.Setting
 	for _, d := range settings {
 		v := wire.Setting{Name: d.name}
-		if d.duration != nil {
+		switch {
+		case d.duration != nil:
 			v.Value = d.duration(&s).String()
-		} else {
+		case d.ratio != nil:
+			v.Value = d.ratio(&s).String()
+		default:
 			v.Value = strconv.FormatUint(*d.number(&s), 10)
 		}
 		list = append(list, v)

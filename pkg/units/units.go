@@ -135,3 +135,12 @@ func (f DurationFlag) Set(text string) error {
 	}
 	return f.Flag.Set(d.String())
 }
+
+// ParseMillionths parses a decimal number with at most six fractional digits, and returns its value in millionths.
+func ParseMillionths(s string) (uint64, error) {
+	whole, part, _ := strings.Cut(s, ".")
+	if len(part) > 6 || len(whole) > 12 || whole == "" {
+		return 0, fmt.Errorf("%q: not a decimal, or too many digits", s)
+	}
+	return strconv.ParseUint(whole+(part + "000000")[:6], 10, 64)
+}
