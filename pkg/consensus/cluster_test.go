@@ -26,6 +26,9 @@ type cluster struct {
 	edit    func(*Config) // modifies each member's Config before Open
 	late    bool          // if set, some messages are delayed by seconds
 	resend  atomic.Int32  // number of upcoming messages to delay as if TCP retransmitted a lost packet (200 ms or more)
+	// route returns the latency of a message from one member to another, and whether the message is lost. If it is
+	// unset, all members are on one LAN.
+	route atomic.Pointer[func(from, to *testMember) (time.Duration, bool)]
 
 	under sync.WaitGroup // messages in flight
 	over  context.Context
@@ -253,7 +256,9 @@ func (m *testMember) call(ctx context.Context, to core.Member, class wire.Class,
 func (m *testMember) carry(ctx context.Context, other *testMember, call *wire.LogCall, bulk []byte) served {
 	late, cancel := context.WithTimeout(m.c.over, time.Minute) // the message may sit in a network buffer this long
 	defer cancel()
-	time.Sleep(m.c.delay())
+	if !m.travel(other) {
+		return served{err: errLost}
+	}
 	for _, end := range []*testMember{m, other} {
 		if err := end.pass(late); err != nil {
 			return served{err: err}
@@ -277,13 +282,25 @@ func (m *testMember) carry(ctx context.Context, other *testMember, call *wire.Lo
 	if len(b) > wire.MaxLogAnswer {
 		m.c.t.Errorf("an answer of %d bytes", len(b))
 	}
-	time.Sleep(m.c.delay())
+	if !other.travel(m) {
+		return served{err: errLost}
+	}
 	for _, end := range []*testMember{other, m} {
 		if err := end.pass(ctx); err != nil {
 			return served{err: err}
 		}
 	}
 	return served{reply, b, err}
+}
+
+// travel waits for a message to reach another member, and reports whether it does.
+func (m *testMember) travel(to *testMember) bool {
+	distance, lost := time.Duration(0), false
+	if route := m.c.route.Load(); route != nil {
+		distance, lost = (*route)(m, to)
+	}
+	time.Sleep(m.c.delay() + distance)
+	return !lost
 }
 
 // delay returns the simulated network latency for one message.

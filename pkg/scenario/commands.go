@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"cmp"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -96,7 +95,7 @@ func SetPool(name string, size, minSize int, lease time.Duration) Command {
 func (s *Scenario) GrowthSettings() [][2]string {
 	var all [][2]string
 	if p := s.MaxMisplaced; p > 0 {
-		all = append(all, [2]string{"target_max_misplaced_ratio", fmt.Sprintf("%d.%04d", p/100_00, p%100_00)})
+		all = append(all, [2]string{"target_max_misplaced_ratio", p.Fraction()})
 	}
 	if s.BalancerInterval > 0 {
 		all = append(all, [2]string{"balancer_interval", Millis(s.BalancerInterval)})

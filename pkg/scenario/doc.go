@@ -15,6 +15,7 @@
 //
 //	scenario.go, step.go, defaults.go   the keys of a file, and their defaults
 //	kinds.go, verbs.go, targets.go      the catalog
+//	zones.go                            zones, and the distances between them
 //	selector.go, layout.go              what a step acts on
 //	commands.go                         steps that are operator commands
 //	condition.go                        conditions and claims

@@ -19,6 +19,7 @@ type Kind struct {
 	// detect the resulting failure. Others were added after regression seeds had been recorded, and including them in
 	// the random choice would change the runs that those seeds produce.
 	OnlyOnRequest bool
+	NeedsZones    bool // the kind acts on a whole zone, so the scenario must have zones
 
 	// Deprecated: use OnlyOnRequest.
 	Asked bool `json:"-"`
@@ -89,6 +90,8 @@ var Kinds = []Kind{
 	{Name: "turn", Label: "alternate-primaries", Where: onlySim, Doc: "a primary is partitioned; then its successor is partitioned instead, and the first returns"},
 	{Name: "twin", Where: notInContainers, Doc: "a second daemon starts from a copy of an OSD's directory and must wait for the first"},
 	{Name: "wall", Label: "clock-jump", Where: notInContainers, Doc: "a node's wall clock jumps"},
+	{Name: "zone-outage", Where: onlySim, OnlyOnRequest: true, NeedsZones: true, Doc: "all daemons in a zone lose power; picked by a seed only if there are zones"},
+	{Name: "zone-partition", Where: onlySim, OnlyOnRequest: true, NeedsZones: true, Doc: "a zone is partitioned from one or all other zones; picked by a seed only if there are zones"},
 }
 
 // KindNames returns the Name of every kind.

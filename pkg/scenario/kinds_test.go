@@ -16,7 +16,7 @@ func TestKindLabels(t *testing.T) {
 			if KindNamed(name) != &Kinds[i] || KindName(name) != k.Name || KindLabel(name) != label {
 				t.Errorf("%s does not resolve to the kind %s", name, k.Name)
 			}
-			text := fmt.Sprintf("faults: [{kind: %s}]\nsteps: [{do: strike, random: %[1]s}]", name)
+			text := fmt.Sprintf("cluster: {zones: 2}\nfaults: [{kind: %s}]\nsteps: [{do: strike, random: %[1]s}]", name)
 			if _, err := Parse("f", []byte(text)); err != nil {
 				t.Error(err)
 			}

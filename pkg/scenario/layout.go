@@ -15,6 +15,8 @@ type Layout struct {
 	Leader  string   // the monitor that is the leader; empty if there is none
 	Clients []string // empty if the runner handles clients separately
 
+	Zones [][]string // the daemons and clients in each zone
+
 	FirstPool string                   // the name of pool 1
 	PGs       []string                 // ids of all placement groups, such as 1.0
 	Acting    func(pg string) []string // returns the acting set in the newest map, primary first
@@ -54,6 +56,22 @@ func (l *Layout) Select(ts ...Selector) []string {
 	return all
 }
 
+// Targets returns the daemons and clients that a valid step acts on. Unlike Select, it narrows a zone to the members
+// that the verb applies to: `out` takes a zone's OSDs, `pause` its monitors too, and `kill` and `cut` also its clients.
+func (l *Layout) Targets(s *Step) []string {
+	verb, all := VerbNamed(s.Do), l.Select(s.Selectors()...)
+	if !s.Selectors().Has(Zone) || verb.Name == "heal" || slices.Contains(verb.Takes, "from") {
+		return all
+	}
+	able := l.Select(Selector{Kind: AllOSDs})
+	for _, kind := range []SelectorKind{AllMons, Clients} {
+		if slices.Contains(verb.On, kind) {
+			able = append(able, l.selectOne(Selector{Kind: kind})...)
+		}
+	}
+	return slices.DeleteFunc(all, func(name string) bool { return !slices.Contains(able, name) })
+}
+
 func (l *Layout) selectOne(t Selector) []string {
 	switch t.Kind {
 	case OneOSD, OneMon:
@@ -62,6 +80,10 @@ func (l *Layout) selectOne(t Selector) []string {
 		return l.osdsIn(hostLocation(t.N))
 	case Rack:
 		return l.osdsIn(rackLocation(t.N))
+	case Zone:
+		if t.N < len(l.Zones) {
+			return l.Zones[t.N]
+		}
 	case AllOSDs:
 		return l.osdsIn("")
 	case AllMons:
@@ -108,11 +130,14 @@ func partOf(acting []string, t Selector) []string {
 
 // OtherSide returns the daemons and clients on the far side of a network fault, such as a partition (`cut`). The own
 // argument lists the near side, which is selected by the step's `on` key. A daemon is listed twice if the `from` key
-// names it explicitly and also matches it through `others`.
+// names it explicitly and also matches it through `others`. Clients count as `others` only if the near side has a zone.
 func (l *Layout) OtherSide(s *Step, own []string) []string {
 	from := l.Select(s.From...)
 	if s.IsFromOthers() {
 		others := append(l.osdsIn(""), l.Mons...)
+		if s.Selectors().Has(Zone) {
+			others = slices.Concat(l.Zones...)
+		}
 		from = append(from, slices.DeleteFunc(others, func(name string) bool { return slices.Contains(own, name) })...)
 	}
 	return from

@@ -109,12 +109,15 @@ func (d *decoder) checkWhole(s *Scenario) {
 	}
 }
 
-// checkShortSelectors checks a step's shorthand selector keys: `osd`, `mon`, `host` and `rack`.
+// checkShortSelectors checks a step's shorthand selector keys: `osd`, `mon`, `host`, `rack` and `zone`.
 func (d *decoder) checkShortSelectors(path string, step *Step) {
 	for _, k := range []struct {
 		key, prefix string
 		names       []string
-	}{{"osd", "osd.", step.OSD}, {"mon", "mon.", step.Mon}, {"host", "host ", step.Host}, {"rack", "rack ", step.Rack}} {
+	}{
+		{"osd", "osd.", step.OSD}, {"mon", "mon.", step.Mon}, {"host", "host ", step.Host}, {"rack", "rack ", step.Rack},
+		{"zone", "zone ", step.Zone},
+	} {
 		for _, name := range k.names {
 			if _, err := ParseSelector(k.prefix + name); err != nil {
 				d.problem(d.positionOf(path+"."+k.key), "%s %q: expected a %s", k.key, name, map[bool]string{true: "name", false: "number"}[k.key == "mon"])

@@ -107,6 +107,19 @@ func TestProblems(t *testing.T) {
 		{"steps: [{do: fill, osd: 1, to: 3 pieces}]", `expected a share of the disk`},
 		{"steps: [{do: scrub, on: pg x}]", `pg "x": expected an id such as 1.0`},
 		{"cluster: {size: 9}", "1:11: size 9: expected 1 to 5, the number of hosts"},
+		{"cluster: {rtt: 2ms, mon_zones: z0}", "1:11: rtt: requires the key cluster.zones|1:21: mon_zones: requires"},
+		{"cluster: {zones: 6, rtt: 2s}", "1:11: zones 6: expected at least 2, and at most 5|1:21: rtt 2s: expected at most 1s"},
+		{"cluster: {zones: 3, racks: 4}", "1:21: 4 racks: expected a multiple of 3"},
+		{"cluster: {zones: 3, mon_zones: [z0, east]}", `1:21: zone "east": expected z0 to z2|one zone for each monitor`},
+		{"cluster:\n  zones: 3\n  links:\n  - {between: [z0, z3]}", `4:6: zone "z3": expected z0 to z2|4:5: rtt 0s: expected`},
+		{"cluster: {zones: 3, links: [{between: [z1, 1], rtt: 1ms}]}", "1:30: between: expected two different zones"},
+		{"cluster: {zones: 3, links: [{between: [0, 1], rtt: 1ms},\n {between: [1, 0], rtt: 2ms}]}", "2:3: between: an earlier link"},
+		{"cluster: {pools: [{failure_domain: zone}, {per_zone: 2}]}", "the cluster has no zones|1:44: per_zone: requires"},
+		{"cluster: {zones: 2, pools: [{failure_domain: zone}]}", "size 3: expected 1 to 2, the number of zones"},
+		{"cluster: {zones: 3, pools: [{failure_domain: zone, per_zone: 2}]}", "1:52: per_zone 2: expected 1 to 1"},
+		{"cluster: {zones: 3}\nsettings: {zone_graces: [1s, 2s]}", "2:12: zone_graces: expected one for each|expected at least 2s"},
+		{"cluster: {zones: 3}\nsteps: [{do: cut, zone: 0, from: zone z3}]", "2:28: zone z3: the cluster has 3 zones"},
+		{"faults: [{kind: zone-outage}]", "1:11: fault zone-outage: requires a scenario with cluster.zones"},
 		{"faults: [{kind: crahs}]", `fault "crahs": did you mean crash?`},
 		{"expect: [all is well]", `claim "all is well": expected one of: healthy within …`},
 		{"expect: [health says X]", "expected: health says CODE while CONDITION"},
@@ -170,7 +183,7 @@ func TestTables(t *testing.T) {
 		}
 	}
 	for _, r := range SelectorKinds {
-		text := strings.NewReplacer(".N", ".3", ".X", ".b", "rack N", "rack r1", "host N", "host h1", "N of", "two of", "pg P", "pg 1.a").Replace(string(r))
+		text := strings.NewReplacer(".N", ".3", ".X", ".b", "rack N", "rack r1", "host N", "host h1", "zone N", "zone z1", "N of", "two of", "pg P", "pg 1.a").Replace(string(r))
 		got, err := ParseSelector(text)
 		if err != nil || got.Kind != r || got.String() != text {
 			t.Errorf("%q: %v (%s), %v", text, got, got.Kind, err)

@@ -48,7 +48,8 @@ func reference(t *testing.T) string {
 	structs, docs := sources(t)
 	var b strings.Builder
 	for _, part := range []struct{ title, name string }{
-		{"Top-level keys", "Scenario"}, {"`cluster.pools`", "Pool"}, {"`workload`", "Workload"}, {"`faults`", "Fault"}, {"`steps`", "Step"},
+		{"Top-level keys", "Scenario"}, {"`cluster.pools`", "Pool"}, {"`cluster.links`", "Link"},
+		{"`workload`", "Workload"}, {"`faults`", "Fault"}, {"`steps`", "Step"},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n| key | meaning |\n|---|---|\n", part.title)
 		for _, f := range structs[part.name].Fields.List {
@@ -74,6 +75,8 @@ func reference(t *testing.T) string {
 		roles = append(roles, "`"+string(r)+"`")
 	}
 	fmt.Fprintf(&b, "%s. Combine several in a list, or with commas. They are resolved when the step runs.\n", strings.Join(roles, ", "))
+	b.WriteString("\nA zone stands for those of its OSDs, monitors and clients that the verb can act on. " +
+		"`others` means all other OSDs and monitors, and also the clients in other zones if `on` names a zone.\n")
 	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
 	fmt.Fprintf(&b, "\n## Expectations: `expect`\n\nThese are in addition to the built-in checks, such as that no acknowledged write is lost.\n\n```\n%s```\n", indented(docs["Claim"]))
 	b.WriteString("\n## Kinds of random faults\n\nA target skips the kinds that it does not support. " +
@@ -113,7 +116,7 @@ func indented(doc string) string {
 func sources(t *testing.T) (map[string]*ast.StructType, map[string]string) {
 	t.Helper()
 	structs, docs := make(map[string]*ast.StructType), make(map[string]string)
-	for _, name := range []string{"scenario.go", "step.go", "condition.go"} {
+	for _, name := range []string{"scenario.go", "step.go", "condition.go", "zones.go"} {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)

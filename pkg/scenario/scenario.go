@@ -22,6 +22,18 @@ type Scenario struct {
 	Hosts int `json:"hosts" yaml:"cluster.hosts"`
 	// Number of racks, named r0, r1 and so on; host N is in rack N modulo racks. Default: none.
 	Racks int `json:"racks,omitempty" yaml:"cluster.racks"`
+	// Number of zones (sites), named z0, z1 and so on; host N is in zone N modulo zones. Default: none. Simulator only.
+	Zones int `json:"zones,omitempty" yaml:"cluster.zones"`
+	// Round-trip time between any two zones, on top of the latency within a zone. Default 0.
+	RTT time.Duration `json:"rtt,omitempty" yaml:"cluster.rtt"`
+	// Maximum random delay added to each message between zones. Default 0.
+	Jitter time.Duration `json:"jitter,omitempty" yaml:"cluster.jitter"`
+	// A list of zone pairs that have their own round-trip time.
+	Links []Link `json:"links,omitempty" yaml:"cluster.links"`
+	// The zone of each monitor, such as [z0, z1, z1]. Default: mon.a is in z0, mon.b in z1 and so on.
+	MonZones []string `json:"mon_zones,omitempty" yaml:"cluster.mon_zones"`
+	// The zones that clients are assigned to in turn, starting with the writers. Default: all zones.
+	ClientZones []string `json:"client_zones,omitempty" yaml:"cluster.client_zones"`
 	// Number of placement groups in the pool. Default 8.
 	PGs int `json:"pg_num" yaml:"cluster.pg_num"`
 	// Number of replicas of each object. Default 3.
@@ -41,6 +53,10 @@ type Scenario struct {
 	Heartbeat time.Duration `json:"osd_heartbeat_interval" yaml:"settings.osd_heartbeat_interval"`
 	// How long an OSD may be silent before its peers report it. Default 2s.
 	Grace time.Duration `json:"osd_heartbeat_grace" yaml:"settings.osd_heartbeat_grace"`
+	// The osd_heartbeat_grace of each zone's initial OSDs, such as [2s, 7s, 12s]. By default, all zones have the same.
+	ZoneGraces []time.Duration `json:"zone_graces,omitempty" yaml:"settings.zone_graces"`
+	// Share of its peers that an OSD must reach before it rejoins after being marked down. Default 33 %.
+	MinHealthy Percent `json:"osd_heartbeat_min_healthy_ratio,omitempty" yaml:"settings.osd_heartbeat_min_healthy_ratio"`
 	// How long an OSD may be down before it is marked out. Default 10m.
 	DownOut time.Duration `json:"mon_osd_down_out_interval" yaml:"settings.mon_osd_down_out_interval"`
 	// Number of entries that a PG log keeps. Default 1000.
@@ -84,8 +100,10 @@ type Pool struct {
 	Size int `json:"size" yaml:"size"`
 	// Number of replicas that must be available to serve clients. Default 2.
 	MinSize int `json:"min_size" yaml:"min_size"`
-	// The level at which replicas are separated: host (the default), rack or osd.
+	// The level at which replicas are separated: host (the default), rack, zone or osd.
 	Domain string `json:"failure_domain,omitempty" yaml:"failure_domain"`
+	// With failure_domain zone: the number of replicas or shards in each zone, on different hosts. Default 1.
+	PerZone int `json:"per_zone,omitempty" yaml:"per_zone"`
 	// Number of data shards, which makes this an erasure pool; see cluster.k.
 	K int `json:"k,omitempty" yaml:"k"`
 }

@@ -16,6 +16,7 @@ const (
 	OneMon   SelectorKind = "mon.X"  // one monitor, such as mon.a
 	Host     SelectorKind = "host N" // the OSDs on a host
 	Rack     SelectorKind = "rack N" // the OSDs in a rack
+	Zone     SelectorKind = "zone N" // the OSDs, monitors and clients in a zone; see Layout.Targets
 	AllOSDs  SelectorKind = "all osds"
 	AllMons  SelectorKind = "all mons"
 	Leader   SelectorKind = "the leader"       // the leading monitor
@@ -23,20 +24,20 @@ const (
 	Primary  SelectorKind = "primary of pg P"  // a placement group's primary in the newest map
 	Replicas SelectorKind = "replicas of pg P" // the PG's acting set, except for the primary
 	Members  SelectorKind = "N of pg P"        // the first N members of the PG's acting set, primary first
-	Others   SelectorKind = "others"           // only for `from`: all other OSDs and monitors, but no clients
+	Others   SelectorKind = "others"           // only for `from`: all other daemons; see Layout.OtherSide
 	Clients  SelectorKind = "clients"          // all clients
 	PG       SelectorKind = "pg P"             // only for scrub and repair: a placement group
 	AllPGs   SelectorKind = "all pgs"
 )
 
 // SelectorKinds lists all kinds.
-var SelectorKinds = []SelectorKind{OneOSD, OneMon, Host, Rack, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members, Others, Clients, PG, AllPGs}
+var SelectorKinds = []SelectorKind{OneOSD, OneMon, Host, Rack, Zone, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members, Others, Clients, PG, AllPGs}
 
 // Selector names the daemons, clients or placement groups that a step acts on. What it matches may change during a run,
 // as with `the leader`.
 type Selector struct {
 	Kind SelectorKind
-	N    int    // number of the OSD, host or rack; for the Members kind, the number of members to select
+	N    int    // number of the OSD, host, rack or zone; for the Members kind, the number of members to select
 	Name string // name of the monitor, or id of the placement group
 }
 
@@ -54,7 +55,7 @@ func ParseSelector(text string) (Selector, error) {
 		prefix string
 		letter string // letter that may precede the number, as in "host h3"
 		role   SelectorKind
-	}{{"osd.", "", OneOSD}, {"host ", "h", Host}, {"rack ", "r", Rack}} {
+	}{{"osd.", "", OneOSD}, {"host ", "h", Host}, {"rack ", "r", Rack}, {"zone ", "z", Zone}} {
 		if rest, ok := strings.CutPrefix(text, p.prefix); ok {
 			n, err := strconv.ParseUint(strings.TrimPrefix(rest, p.letter), 10, 16)
 			if err != nil {
@@ -121,6 +122,8 @@ func (t Selector) String() string {
 		return "host h" + strconv.Itoa(t.N)
 	case Rack:
 		return "rack r" + strconv.Itoa(t.N)
+	case Zone:
+		return "zone " + ZoneName(t.N)
 	case Primary:
 		return "primary of pg " + t.Name
 	case Replicas:

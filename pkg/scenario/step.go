@@ -34,6 +34,8 @@ type Step struct {
 	Host []string `json:"host,omitempty" yaml:"host"`
 	// Shorthand for `on: rack N`.
 	Rack []string `json:"rack,omitempty" yaml:"rack"`
+	// Shorthand for `on: zone N`.
+	Zone []string `json:"zone,omitempty" yaml:"zone"`
 
 	// For cut, refuse and delay: the other side. Default `others`.
 	From Selectors `json:"from,omitempty" yaml:"from"`
@@ -108,13 +110,13 @@ func (s *Step) Patience() time.Duration {
 }
 
 // Selectors returns everything that the step acts on: the selectors in On, plus those from the shorthand fields OSD,
-// Mon, Host and Rack.
+// Mon, Host, Rack and Zone.
 func (s *Step) Selectors() Selectors {
 	all := slices.Clone(s.On)
 	for _, short := range []struct {
 		prefix string
 		names  []string
-	}{{"osd.", s.OSD}, {"mon.", s.Mon}, {"host ", s.Host}, {"rack ", s.Rack}} {
+	}{{"osd.", s.OSD}, {"mon.", s.Mon}, {"host ", s.Host}, {"rack ", s.Rack}, {"zone ", s.Zone}} {
 		for _, name := range short.names {
 			if t, err := ParseSelector(short.prefix + name); err == nil {
 				all = append(all, t)
@@ -138,6 +140,9 @@ func (s *Step) HostOf(id int) int {
 	}
 	return id
 }
+
+// NamesZone reports whether the step has a zone selector in `on` or `from`.
+func (s *Step) NamesZone() bool { return s.Selectors().Has(Zone) || s.From.Has(Zone) }
 
 // IsFromOthers reports whether the other side of a network step includes `others`, which is the default.
 func (s *Step) IsFromOthers() bool { return s.From == nil || s.From.Has(Others) }

@@ -75,6 +75,7 @@ func (s *Scenario) problems() []problem {
 	c.want(s.OSDs >= 1, "cluster.osds", "%d osds: expected at least one", s.OSDs)
 	c.want(s.Hosts >= 1 && s.Hosts <= s.OSDs, "cluster.hosts", "%d hosts: expected 1 to %d, the number of osds", s.Hosts, s.OSDs)
 	c.want(s.Racks >= 0 && s.Racks <= s.Hosts, "cluster.racks", "%d racks: expected 0 to %d, the number of hosts", s.Racks, s.Hosts)
+	s.checkZones(c)
 	s.checkPools(c)
 	c.want(validLease(s.Lease), "cluster.read_lease_interval", "%s", leaseProblem(s.Lease))
 	c.want(s.Seconds >= 0, "seconds", "%d seconds: expected zero or more", s.Seconds)
@@ -82,6 +83,8 @@ func (s *Scenario) problems() []problem {
 	c.want(s.Pace == 0 || s.Pace > 0 && s.Swarm, "pace", "pace %v: expected a duration above zero, and swarm: true", s.Pace)
 	c.want(s.BalancerInterval == 0 || s.BalancerInterval >= 100*time.Millisecond, "settings.balancer_interval",
 		"balancer_interval %v: expected at least 100ms", s.BalancerInterval)
+	c.want(s.MinHealthy == 0 || s.MinHealthy >= 1_00, "settings.osd_heartbeat_min_healthy_ratio",
+		"osd_heartbeat_min_healthy_ratio %v: expected at least 1 %%, such as 90 %%", s.MinHealthy)
 	w := &s.Workload
 	c.want(w.Writers+w.Readers > 0, "workload", "no writers and no readers: expected at least one client")
 	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
@@ -90,9 +93,7 @@ func (s *Scenario) problems() []problem {
 	c.want(slices.Contains(Ends, s.End), "end", "end %q: expected one of %v", s.End, Ends)
 	for i, f := range s.Faults {
 		path := fmt.Sprintf("faults[%d]", i)
-		if KindNamed(f.Kind) == nil {
-			c.want(false, path+".kind", "%v", unknownWord("fault", f.Kind, KindLabels()))
-		}
+		s.checkKind(c, path+".kind", f.Kind)
 		c.want(f.Every > 0, path+".every", "fault %s: every %v: expected a duration above zero", f.Kind, f.Every)
 	}
 	s.checkSteps(c)
@@ -120,12 +121,17 @@ func (s *Scenario) checkPools(c *checker) {
 			room, places = s.OSDs, "osds"
 		case "rack":
 			room, places = s.Racks, "racks"
-			if room == 0 {
-				c.want(false, at("failure_domain"), "failure_domain rack: the cluster has no racks")
-				room = p.Size
-			}
+		case "zone":
+			room, places = s.Zones*max(1, p.PerZone), "zones times per_zone"
 		default:
-			c.want(false, at("failure_domain"), "failure_domain %q: expected host, rack or osd", p.Domain)
+			c.want(false, at("failure_domain"), "failure_domain %q: expected host, rack, zone or osd", p.Domain)
+		}
+		if room == 0 && (p.Domain == "rack" || p.Domain == "zone") {
+			c.want(false, at("failure_domain"), "failure_domain %s: the cluster has no %[1]ss", p.Domain)
+			room = p.Size
+		}
+		if p.PerZone != 0 {
+			s.checkPerZone(c, at("per_zone"), &p)
 		}
 		c.want(p.Name != "" && !strings.ContainsAny(p.Name, "/ "), at("name"), "name %q: expected a name without spaces and slashes", p.Name)
 		c.want(p.PGs >= 1, at("pg_num"), "%d pgs: expected at least one", p.PGs)
@@ -217,6 +223,8 @@ func (s *Scenario) checkSelectors(c *checker, path string, verb *Verb, ts Select
 				units.CountText(s.Hosts, "host"))
 		case Rack:
 			c.exists(t.N < s.Racks, path, "%s: the cluster has %s", t, units.CountText(s.Racks, "rack"))
+		case Zone:
+			c.exists(t.N < s.Zones, path, "%s: the cluster has %s, numbered from z0", t, units.CountText(s.Zones, "zone"))
 		case Primary, Replicas, Members, PG:
 			s.checkPG(c, path, t.Name)
 		}
@@ -296,8 +304,8 @@ func (s *Scenario) mostPGs(n int, before *Step) int {
 
 // checkValues checks the values of a step's keys.
 func (s *Scenario) checkValues(c *checker, path string, step *Step) {
-	if step.Random != "" && KindNamed(step.Random) == nil {
-		c.want(false, path+".random", "%v", unknownWord("fault", step.Random, KindLabels()))
+	if step.Random != "" {
+		s.checkKind(c, path+".random", step.Random)
 	}
 	c.want(slices.Contains([]string{"", "both", "in", "out"}, step.Way), path+".way", "way %q: expected both, in or out", step.Way)
 	switch {

@@ -35,6 +35,9 @@ func (p Percent) String() string {
 	return fmt.Sprintf("%d.%02d", p/100, p%100) + " %"
 }
 
+// Fraction formats the percentage for the cluster's settings, as a decimal number from 0 to 1.
+func (p Percent) Fraction() string { return fmt.Sprintf("%d.%04d", p/100_00, p%100_00) }
+
 // MarshalText returns the same as String.
 func (p Percent) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 

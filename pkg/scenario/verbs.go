@@ -23,8 +23,8 @@ type Verb struct {
 }
 
 var (
-	onOSDs      = []SelectorKind{OneOSD, Host, Rack, AllOSDs, AnyOSD, Primary, Replicas, Members}
-	onDaemons   = []SelectorKind{OneOSD, OneMon, Host, Rack, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members}
+	onOSDs      = []SelectorKind{OneOSD, Host, Rack, Zone, AllOSDs, AnyOSD, Primary, Replicas, Members}
+	onDaemons   = []SelectorKind{OneOSD, OneMon, Host, Rack, Zone, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members}
 	onProcesses = append(slices.Clone(onDaemons), Clients)
 	onPGs       = []SelectorKind{PG, AllPGs}
 )

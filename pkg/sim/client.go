@@ -293,6 +293,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	}
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
 	cl.c.count(&op)
+	cl.c.meter.countWrite(&op)
 	if cl.tenant != nil && !cl.c.judgeAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
 		return // the operation definitely had no effect, so leave it out of the history
 	}

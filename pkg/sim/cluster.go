@@ -68,6 +68,7 @@ type Cluster struct {
 	held            []*Node       // nodes stopped by a scenario step; only a step may restart them
 	hosts           []int         // host number of each OSD, indexed by OSD id
 	story           narrator
+	meter           *phaseMeter   // nil if the scenario has no zones
 	timeline        *timeline     // nil if the scenario has no steps
 	pools           []createdPool // the scenario's pools; makePools sets their ids
 	laterPools      []string      // names of the pools that steps create; the workload does not use them
@@ -195,6 +196,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 	cfg.World.Seed, cfg.World.Trace = cfg.worldSeed(), trace
 	c := &Cluster{w: New(cfg.World), cfg: cfg, atlas: new(placement.Atlas), rand: core.RandFor(cfg.Seed, "cluster"), mayDestroy: true, lost: -1, capsDelay: capsDelayFaulty,
 		names: objectNames(cfg.Workload.Objects), keyByObject: make(map[string]store.Key), acked: make(map[string]ackedWrite), lastRemove: make(map[string]time.Duration), unknownRemoves: make(map[string]time.Duration), declaredLost: make(map[*Node]time.Duration)}
+	c.w.zones = geographyOf(&cfg.Scenario)
 	c.nameIndex = make(map[string]int, len(c.names))
 	for i, name := range c.names {
 		c.nameIndex[name] = i
@@ -236,6 +238,9 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 	c.operator = c.addClient("operator", true)
 	c.addTenants()
 	c.addWatchers()
+	if cfg.Zones > 0 {
+		c.placeInZones()
+	}
 	c.w.onExit = c.daemonExited
 	return c
 }
@@ -266,6 +271,9 @@ func (c *Cluster) monSettings() []wire.Setting {
 	for _, s := range c.cfg.GrowthSettings() {
 		list = append(list, wire.Setting{Name: s[0], Value: s[1]})
 	}
+	if c.cfg.MinHealthy > 0 {
+		list = append(list, wire.Setting{Name: "osd_heartbeat_min_healthy_ratio", Value: c.cfg.MinHealthy.Fraction()})
+	}
 	if c.hasKeys() {
 		list = append(list, wire.Setting{Name: "auth_cluster_required", Value: "cephx"}, wire.Setting{Name: "auth_service_required", Value: "cephx"})
 	}
@@ -280,6 +288,9 @@ func (c *Cluster) addOSD(id int) {
 	c.stores = append(c.stores, osdmap.UUID{})
 	c.gone, c.barred = append(c.gone, false), append(c.barred, false)
 	n := c.w.Add(c.osdSpec(id))
+	if c.cfg.Zones > 0 {
+		n.zone = c.hostOf(id) % c.cfg.Zones
+	}
 	c.osds = append(c.osds, n)
 	c.mkfs(id)
 }
@@ -404,6 +415,9 @@ func (c *Cluster) startCluster() bool {
 		c.violation("the cluster does not start", "not all osds are up after a minute")
 		return false
 	}
+	for zone, grace := range c.cfg.ZoneGraces {
+		c.commandUntilDone("config set", "who", scenario.ZoneName(zone), "name", "osd_heartbeat_grace", "value", scenario.Millis(grace))
+	}
 	if !c.makePools() || !c.runUntil(60*time.Second, c.allClean) {
 		c.violation("the cluster does not start", "its pools are not clean after a minute: "+c.uncleanPGs())
 		return false
@@ -439,4 +453,4 @@ func (c *Cluster) table() *placement.Table {
 func (c *Cluster) hostOf(id int) int { return c.hosts[id] }
 
 // location returns the location of an OSD in the CRUSH map.
-func (c *Cluster) location(id int) string { return scenario.Location(c.hostOf(id), c.cfg.Racks) }
+func (c *Cluster) location(id int) string { return c.cfg.HostLocation(c.hostOf(id)) }

@@ -26,6 +26,7 @@
 //	node.go, disk.go, log.go         machines, their disks, and the monitors' replicated log
 //	link.go, session.go, message.go  connections; index.go looks them up
 //	link_faults.go, queue_full.go    network faults
+//	zones.go, phases.go              zones and their faults; latency, stalls and recovery traffic in runs with zones
 //	overlap.go                       overlapping faults on one link or node, which end independently
 //	cluster.go, pools.go             the cluster; pg_state.go reports the state of its placement groups
 //	spans.go                         PGs that splits create, and replicas that have not split yet

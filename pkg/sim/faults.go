@@ -102,6 +102,9 @@ var strikeFuncs = map[string]func(*striker){
 	"turn":     (*striker).alternatePrimaries,
 	"twin":     (*striker).twin,
 	"wall":     (*striker).clockJump,
+
+	"zone-outage":    (*striker).zoneOutage,
+	"zone-partition": (*striker).zonePartition,
 }
 
 // hasFault reports whether the run injects random faults of any of the given kinds, identified by their Name.

@@ -47,7 +47,7 @@ func (w *World) addTwin(of *Node, spec Spec) *Node {
 	w.byEntity[of.entity] = of
 	t.name = of.name + "'"
 	t.rand = core.RandFor(w.rand.Uint64(), t.name)
-	t.isTwin, of.twin = true, t
+	t.zone, t.isTwin, of.twin = of.zone, true, t
 	return t
 }
 

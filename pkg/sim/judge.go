@@ -134,6 +134,7 @@ func (c *Cluster) runJudges() {
 	c.judgeDamagedCopies()
 	c.judgeDecodable()
 	c.judgeMapsAndPrimaries()
+	c.meter.look()
 	c.trackCalm()
 	c.judgeCopies()
 	c.judgeCommands()

@@ -27,9 +27,9 @@ func (l *Live) Preview(s scenario.Step) (*view.Preview, error) {
 		return nil, errNoLeader
 	}
 	st := &striker{c.strikeRun, core.RandFor(c.cfg.Seed, "preview"), nil}
-	return preview.Of(&s, st.layout().Select(s.Selectors()...), preview.Cluster{
+	return preview.Of(&s, st.layout().Targets(&s), preview.Cluster{
 		Map: c.state().Map(), PGs: pgs.(*status.PGList).PGs, NextID: len(c.osds),
-		Locate: func(host int) string { return scenario.Location(host, c.cfg.Racks) },
+		Locate: c.cfg.HostLocation,
 	})
 }
 

@@ -144,7 +144,7 @@ func (l *Log) tick() {
 		if l.cfg.Depose > 0 && l.rand.Chance(l.cfg.Depose) {
 			l.elect(nil)
 		}
-	} else if w.now-l.lastContact >= l.electionTimeout {
+	} else if w.now-l.lastContact >= l.electionTimeout+2*w.zones.longestRoundTrip() { // pre-vote and vote
 		l.elect(nil)
 	}
 	for _, m := range l.members {
@@ -239,7 +239,7 @@ func (m *member) catchUp() {
 	}
 	m.applying = true
 	proc := m.n.process
-	l.w.After(drawDuration(l.rand, 0, l.cfg.Lag), func() {
+	l.w.After(drawDuration(l.rand, 0, l.cfg.Lag)+l.w.drawDistance(l.leader.n, m.n), func() {
 		if !proc.alive() {
 			return
 		}
@@ -289,7 +289,7 @@ func (m *member) propose(t core.Token, command []byte) {
 	case m != l.leader || m.ledTerm != l.term:
 		m.stale = append(m.stale, p)
 	default:
-		l.lastDue = max(l.lastDue, l.w.now+l.cfg.Commit+drawDuration(l.rand, 0, l.cfg.Slow))
+		l.lastDue = max(l.lastDue, l.w.now+l.cfg.Commit+drawDuration(l.rand, 0, l.cfg.Slow)+m.drawQuorumTrip())
 		p.due = l.lastDue
 		l.pending = append(l.pending, p)
 		l.commitDue()

@@ -108,7 +108,12 @@ const smallPacket = 1000
 
 // isLarge reports whether a message is too big to get through a link that drops large packets.
 func (m *message) isLarge() bool {
-	return m.padded || len(m.bulk) > smallPacket || m.body != nil && wire.HeaderSize+len(m.bulk)+len(wire.AppendBody(nil, m.body)) > smallPacket
+	return m.padded || len(m.bulk) > smallPacket || m.body != nil && m.size() > smallPacket
+}
+
+// size returns the encoded size of a message that has a body, without padding.
+func (m *message) size() int {
+	return wire.HeaderSize + len(wire.AppendBody(nil, m.body)) + len(m.bulk)
 }
 
 // recode encodes and decodes a message's body, as a real messenger does.

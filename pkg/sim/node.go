@@ -47,6 +47,7 @@ type Node struct {
 	index      int
 	name       string
 	entity     wire.Entity
+	zone       int // or noZone
 	spec       Spec
 	disk       *disk
 	clock      clock
@@ -92,7 +93,7 @@ func (w *World) Add(spec Spec) *Node {
 	if err != nil {
 		panic("sim: Add: " + err.Error())
 	}
-	n := &Node{w: w, index: len(w.nodes), name: spec.Entity, entity: entity, spec: spec,
+	n := &Node{w: w, index: len(w.nodes), name: spec.Entity, entity: entity, zone: noZone, spec: spec,
 		rand: core.RandFor(w.cfg.Seed, spec.Entity)}
 	n.clock = n.drawClock()
 	if spec.Disk {

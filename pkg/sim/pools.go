@@ -81,20 +81,25 @@ func (c *Cluster) makePools() bool {
 }
 
 func (c *Cluster) makePool(p *scenario.Pool) {
+	args := []string{"read_lease_interval", scenario.Millis(c.cfg.Lease)}
+	if p.PerZone > 1 {
+		args = append(args, "rule", c.addZoneRule(p))
+	}
 	if p.K > 0 {
 		// The leader rejects the pool until every monitor has reported the feature, and one may still be joining.
 		exists := func() bool { _, ok := c.state().Map().PoolNamed(p.Name); return ok }
 		for try := 0; try < 10 && !exists(); try++ {
-			for _, do := range p.ErasureCommands("read_lease_interval", scenario.Millis(c.cfg.Lease)) {
+			for _, do := range p.ErasureCommands(args...) {
 				c.runCommand(do.Name, do.Args...)
 			}
 			c.runUntil(time.Second, exists)
 		}
 		return
 	}
-	args := []string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs),
-		"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // "yes" confirms a long lease
-	if p.Domain != "host" {
+	args = slices.Concat(
+		[]string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs)},
+		args, []string{"yes", "true"}) // "yes" confirms a long lease
+	if p.Domain != "host" && p.PerZone <= 1 {
 		c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
 		args = append(args, "rule", "by-"+p.Domain)
 	}

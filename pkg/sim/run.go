@@ -77,6 +77,11 @@ func (o *Options) Validate() error {
 		}
 	}
 	s := o.settings().Scenario
+	for _, strike := range o.Strikes {
+		if k := scenario.KindNamed(strike.Kind); k != nil && k.NeedsZones && s.Zones == 0 {
+			return fmt.Errorf("strike %v: requires a scenario with cluster.zones", &strike)
+		}
+	}
 	return s.Validate()
 }
 
@@ -107,6 +112,7 @@ type Report struct {
 	TraceHash    string         `json:"trace_hash"`
 	Story        []StoryLine    `json:"story,omitempty"`
 	Shares       []Share        `json:"by_fault,omitempty"`
+	Phases       []Phase        `json:"phases,omitempty"`      // only if the scenario has zones
 	Lost         []LostWrite    `json:"lost,omitempty"`        // acknowledged writes lost with destroyed disks
 	MarkedDown   []MarkedDown   `json:"marked_down,omitempty"` // in chronological order; empty with Quiet
 	Last         []string       `json:"-"`                     // the end of the trace; nil if the run is OK
@@ -162,6 +168,7 @@ func (r *Running) begin() *striker {
 	}
 	c.runJudges()
 	c.began = c.w.now
+	c.startPhases()
 	for _, cl := range c.clients {
 		cl.start()
 	}
@@ -312,6 +319,7 @@ func (r *Running) report(v *history.Verdict) *Report {
 			s.describe()
 		}
 	}
+	rep.Phases = c.meter.finish()
 	rep.Began, rep.BegunOps = c.began, c.begunOps
 	rep.Beyond, rep.Begun = rep.BeyondBudget, rep.BegunOps
 	if c.observed.lookCount > 0 {

@@ -5,12 +5,17 @@ import (
 	"fmt"
 	"os"
 	"runtime/pprof"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"zeph/pkg/core"
+	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
 )
 
 var (
@@ -34,6 +39,8 @@ func TestRackLost(t *testing.T) {
 	began := time.Now()
 	c := newCluster(s, nil)
 	at := began
+	var seen traffic
+	c.w.onArrival = seen.count
 	part := func(name string, do func() bool) {
 		t.Helper()
 		if *scaleProf != "" {
@@ -48,9 +55,13 @@ func TestRackLost(t *testing.T) {
 			defer pprof.StopCPUProfile()
 		}
 		virtual, steps, cpu := c.w.now, c.w.steps, cpuTime()
+		seen = traffic{}
+		states := len(c.log.states)
 		ok := do()
 		t.Logf("%-24s %8.1f s virtual, %6.1f s, %6.1f s of processors, %9d events, epoch %d, peak %s", name,
 			(c.w.now - virtual).Seconds(), time.Since(at).Seconds(), (cpuTime() - cpu).Seconds(), c.w.steps-steps, c.state().Epoch(), peak())
+		seen.log(t, c.w.now-virtual)
+		logMaps(t, c.log.states[states-1:])
 		at = time.Now()
 		if !ok || len(c.violations) > 0 {
 			t.Fatalf("%s: %v", name, c.violations)
@@ -62,17 +73,22 @@ func TestRackLost(t *testing.T) {
 		for _, cl := range c.clients {
 			cl.start()
 		}
-		c.w.Run(c.w.now + time.Second)
+		c.w.Run(c.w.now + 2*time.Second)
 		return true
 	})
 	part("a rack is lost", func() bool {
-		c.runCommand("config set", "who", "mon", "name", "mon_osd_down_out_subtree_limit", "value", "root")
 		for id, o := range c.osds {
 			if id%s.Hosts%s.Racks == 0 {
 				c.gone[id] = true
 				o.Crash(true)
 			}
 		}
+		return c.runUntil(60*time.Second, func() bool {
+			return !slices.ContainsFunc(c.allPGs(), func(id osdmap.PGID) bool { return !c.canWrite(id) })
+		})
+	})
+	part("it is marked out", func() bool {
+		c.runCommand("config set", "who", "mon", "name", "mon_osd_down_out_subtree_limit", "value", "root")
 		lost := func() int {
 			m, n := c.state().Map(), 0
 			for id := range c.osds {
@@ -91,6 +107,72 @@ func TestRackLost(t *testing.T) {
 		return true
 	})
 	t.Logf("all: %.1f s virtual, %.1f s; %+v, peak %s", c.w.now.Seconds(), time.Since(began).Seconds(), c.counts, peak())
+}
+
+// traffic counts the messages that arrive during one part of the test.
+type traffic struct {
+	pings, toMons, fromMons, failures, peering, maps tally
+}
+
+type tally struct{ messages, bytes int }
+
+func (tr *traffic) count(from, to *Node, _ wire.Class, m *message) {
+	if m.body == nil {
+		return
+	}
+	add := func(t *tally) { t.messages, t.bytes = t.messages+1, t.bytes+m.size() }
+	switch {
+	case to.member != nil:
+		add(&tr.toMons)
+	case from.member != nil:
+		add(&tr.fromMons)
+	}
+	switch m.body.(type) {
+	case *wire.Ping:
+		add(&tr.pings)
+	case *wire.Failure:
+		add(&tr.failures)
+	case *wire.PGQuery, *wire.PGNotify, *wire.PGLog, *wire.PGActivate, *wire.PGActivated:
+		add(&tr.peering)
+	case *wire.Maps:
+		add(&tr.maps)
+	}
+}
+
+// log prints the totals and their rates. Sizes exclude padding.
+func (tr *traffic) log(t *testing.T, took time.Duration) {
+	t.Helper()
+	for _, row := range []struct {
+		what string
+		tally
+	}{
+		{"pings", tr.pings}, {"to monitors", tr.toMons}, {"from monitors", tr.fromMons},
+		{"failure reports", tr.failures}, {"peering", tr.peering}, {"maps", tr.maps},
+	} {
+		if row.messages > 0 && took > 0 {
+			t.Logf("    %-16s %8d messages, %9s; per second %7.0f messages, %9s", row.what, row.messages,
+				units.SizeText(uint64(row.bytes)), float64(row.messages)/took.Seconds(),
+				units.SizeText(uint64(float64(row.bytes)/took.Seconds())))
+		}
+	}
+}
+
+// logMaps prints the size of the last state's map, and of the changes that lead to it from the first state's map.
+func logMaps(t *testing.T, states []core.State) {
+	t.Helper()
+	first, last := states[0].(*mon.State), states[len(states)-1].(*mon.State)
+	total, largest := 0, 0
+	for e := first.Epoch() + 1; e <= last.Epoch(); e++ {
+		change, _ := last.Change(e)
+		size := len(change)
+		total, largest = total+size, max(largest, size)
+	}
+	full, err := last.Map().Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("    full map %d bytes; %d changes of %d bytes in total, the largest of %d", len(full),
+		last.Epoch()-first.Epoch(), total, largest)
 }
 
 // peak returns the peak memory use of this process, or "unknown" where there is no /proc.

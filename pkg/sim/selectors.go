@@ -26,6 +26,9 @@ func (st *striker) layout() *scenario.Layout {
 	for id, o := range c.osds {
 		l.OSDs = append(l.OSDs, scenario.OSD{Name: o.name, Location: c.location(id)})
 	}
+	for _, nodes := range c.nodesByZone() {
+		l.Zones = append(l.Zones, namesOf(nodes))
+	}
 	if leader := c.log.Leader(); leader != nil {
 		l.Leader = leader.name
 	}
@@ -43,7 +46,7 @@ func (st *striker) layout() *scenario.Layout {
 
 // nodesNamed looks up daemons and clients by name, skipping OSDs that have not been added yet.
 func (c *Cluster) nodesNamed(names []string) []*Node {
-	all := slices.Concat(c.osds, c.mons, c.clientNodes())
+	all := c.w.nodes
 	var some []*Node
 	for _, name := range names {
 		if i := slices.IndexFunc(all, func(o *Node) bool { return o.name == name }); i >= 0 {

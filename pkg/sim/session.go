@@ -134,6 +134,9 @@ func (p *pipe) stop() {
 // receive handles a message that has arrived at the given side.
 func (s *session) receive(side int, m *message) {
 	proc := s.process[side]
+	if s.w.onArrival != nil {
+		s.w.onArrival(s.process[1-side].n, proc.n, s.class, m)
+	}
 	switch m.kind {
 	case replied, failed:
 		s.w.traceMessage(s, side, m)

@@ -111,12 +111,14 @@ func drawSettings(o Options) settings {
 }
 
 // hasSpareHosts reports whether another OSD can take the place of a lost one.
-func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2*s.Hosts }
+func (s *settings) hasSpareHosts() bool {
+	return (s.Hosts > s.Size || s.OSDs >= 2*s.Hosts) && hasSpareInEachZone(&s.Scenario)
+}
 
 // seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer
 // kinds are excluded, because they would consume extra random numbers and so change the run of every recorded seed.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
-	return slices.Contains([]string{"balance", "resize", "snap", "torn"}, k.Name)
+	return slices.Contains([]string{"balance", "resize", "snap", "torn"}, k.Name) || k.NeedsZones
 })
 
 // drawFaults picks the fault kinds and their rates. If want is not nil, those kinds are used and only the rates are
@@ -204,6 +206,8 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.OSDs = cmp.Or(given.OSDs, drawn.OSDs)
 	drawn.Hosts = cmp.Or(given.Hosts, min(drawn.OSDs, max(drawn.Hosts, drawn.Size)))
 	drawn.Racks = cmp.Or(given.Racks, drawn.Racks)
+	drawn.Zones, drawn.RTT, drawn.Jitter, drawn.Links = given.Zones, given.RTT, given.Jitter, given.Links
+	drawn.MonZones, drawn.ClientZones = given.MonZones, given.ClientZones
 	drawn.PGs = cmp.Or(given.PGs, drawn.PGs)
 	drawn.Size = cmp.Or(given.Size, drawn.Size)
 	if drawn.K == 0 { // an erasure pool's size cannot be reduced to fit
@@ -213,6 +217,7 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.MinSize = min(drawn.MinSize, drawn.Size)
 	drawn.Heartbeat = cmp.Or(given.Heartbeat, drawn.Heartbeat)
 	drawn.Grace = cmp.Or(given.Grace, drawn.Grace)
+	drawn.ZoneGraces, drawn.MinHealthy = given.ZoneGraces, given.MinHealthy
 	drawn.Lease = cmp.Or(given.Lease, drawn.Lease)
 	drawn.DownOut = cmp.Or(given.DownOut, drawn.DownOut)
 	drawn.MinLog = cmp.Or(given.MinLog, drawn.MinLog)
@@ -233,6 +238,9 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.Steps, drawn.Expect, drawn.Pools = given.Steps, given.Expect, given.Pools
 	if given.End != "" {
 		drawn.End = given.End
+	}
+	if given.Zones > 0 {
+		fitZones(&drawn, given)
 	}
 	drawn.Fill()
 	return drawn

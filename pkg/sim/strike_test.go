@@ -81,7 +81,11 @@ func TestEveryFaultStrikes(t *testing.T) {
 		t.Run(k.Name, func(t *testing.T) {
 			t.Parallel()
 			for seed := uint64(1); seed <= 8; seed++ {
-				r := Run(Options{Seed: seed, Mons: 3, OSDs: 5, PGs: 1, Seconds: 6, Faults: []string{k.Name}, End: scenario.Healed})
+				o := Options{Seed: seed, Mons: 3, OSDs: 5, PGs: 1, Seconds: 6, Faults: []string{k.Name}, End: scenario.Healed}
+				if k.NeedsZones {
+					o.Scenario = &scenario.Scenario{Zones: 3}
+				}
+				r := Run(o)
 				if slices.ContainsFunc(r.Strikes, func(s *Strike) bool { return len(s.Did) > 0 }) {
 					return
 				}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -100,7 +101,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
 	t.lastTaken = c.w.now
-	nodes := c.nodesNamed(st.layout().Select(s.Selectors()...)) // select only once, because `any osd` is random
+	nodes := c.nodesNamed(st.layout().Targets(s)) // select only once, because `any osd` is random
 	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
 		c.narrate("step", s.String()+selected)
@@ -108,6 +109,9 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	if !verb.NoFault {
 		c.faults++
 		c.countFault(s.Do)
+	}
+	if !slices.Contains([]string{"check", "put", "wait"}, s.Do) {
+		c.meter.next(s.String())
 	}
 	back := st.takeStep(s, nodes)
 	undo := func() {
@@ -117,6 +121,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 				what = s.String()
 			}
 			c.narrate("step", verb.Undo+": "+what+selected)
+			c.meter.next(verb.Undo + ": " + what)
 			back()
 		}
 	}

@@ -50,7 +50,8 @@ type World struct {
 	trace      *trace
 	nodes      []*Node
 	byEntity   map[wire.Entity]*Node // index of nodes; never iterated, to keep runs deterministic
-	linkFaults [][]linkFaults        // by sender index, then by receiver index
+	zones      geography
+	linkFaults [][]linkFaults // by sender index, then by receiver index
 	// link faults, with one layer for each injection; the layers are combined into linkFaults. The map is never
 	// iterated, to keep runs deterministic.
 	linkLayers   map[[2]*Node]*layers[linkFaults]
@@ -63,6 +64,8 @@ type World struct {
 	onExit       func(n *Node, err error)                        // called when a core exits; may be nil
 	onNote       func(who, what, text string)                    // called for each Note; may be nil
 	onMessage    func(from, to *Node, m *message, about subject) // called for each traced message; may be nil
+	// called for each message that arrives, even if there is no trace; may be nil
+	onArrival func(from, to *Node, class wire.Class, m *message)
 }
 
 // New returns a world without nodes.
@@ -152,7 +155,7 @@ func (w *World) latency(from, to *Node, c wire.Class, bytes int) time.Duration {
 	if w.cfg.SlowMessages > 0 && w.rand.Chance(w.cfg.SlowMessages) {
 		d += drawDuration(w.rand, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
 	}
-	return d + w.linkFaults[from.index][to.index].delay
+	return d + w.drawDistance(from, to) + w.linkFaults[from.index][to.index].delay
 }
 
 // nextID returns a fresh id.

@@ -391,6 +391,7 @@ interface Step {
   mon?: string[]
   host?: string[]
   rack?: string[]
+  zone?: string[]
   from?: string
   way?: string
   by?: number

@@ -84,6 +84,9 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if err := step.Validate(); err != nil {
 		return nil, err
 	}
+	if step.NamesZone() {
+		return nil, fmt.Errorf("%s: only the simulator can select a zone; name its hosts or daemons instead", step)
+	}
 	if !slices.Contains(operatorVerbs, step.Do) {
 		if err := h.checkLabStep(ctx, step, c); err != nil {
 			return nil, err

@@ -28,6 +28,9 @@ func settingsOf(s *scenario.Scenario) [][3]string {
 		// Raise the limit to speed up the final scrub of all PGs. No clients compete for the disks at that point.
 		{"osd", "osd_max_scrubs", "4"},
 	}
+	if s.MinHealthy > 0 {
+		all = append(all, [3]string{"osd", "osd_heartbeat_min_healthy_ratio", s.MinHealthy.Fraction()})
+	}
 	for _, set := range s.GrowthSettings() {
 		all = append(all, [3]string{"mon", set[0], set[1]})
 	}

@@ -27,6 +27,9 @@ func (r simResult) WriteText(w *bufio.Writer) {
 	if r.withStory {
 		r.story(w)
 	}
+	if len(r.Phases) > 0 {
+		writePhases(w, r.Phases)
+	}
 	r.counts(w)
 	for _, o := range r.Undecided {
 		fmt.Fprintf(w, "undecided   checking the history of %s would take too long\n", o)

@@ -1,4 +1,4 @@
-// Hosts and racks: their OSDs, and the panel of a selected one.
+// Hosts, racks and zones: their OSDs, and the panel of a selected one.
 import { h } from './dom.js'
 import { actionGrid, faultsOf, movesOf } from './faults.js'
 import { count, list, size } from './words.js'
@@ -27,7 +27,7 @@ export const adding = (label, host, n) => /^h\d+$/.test(host) &&
   { label, step: { do: 'add', on: `host ${host}`, count: n }, done: `added ${count(n, 'OSD')} on host ${host}`, harmless: true }
 
 /**
- * ofBucket describes a host or a rack.
+ * ofBucket describes a host, a rack or a zone.
  * @param {Page} page
  * @param {string} name
  * @returns {import('./dom.js').Child[]}
@@ -36,9 +36,9 @@ export function ofBucket(page, name) {
   const { frame, pgs, home } = page.moment
   const nodes = frame.tree?.nodes ?? []
   const bucket = nodes.find(n => n.type !== 'osd' && n.name === name)
-  if (!bucket) return [h('h2', {}, name), h('p', {}, 'There is no such host or rack at this moment.')]
+  if (!bucket) return [h('h2', {}, name), h('p', {}, 'There is no such host, rack or zone at this moment.')]
   const osds = osdsBelow(nodes, bucket)
-  const target = { name: `${bucket.type} ${name}`, daemons: osds.map(osd => osd.name) }
+  const target = { name: `${bucket.type} ${name}`, daemons: osds.map(osd => osd.name), site: bucket.type === 'zone' && Boolean(page.source.call) }
   const ids = new Set(osds.map(osd => osd.id))
   const here = (/** @type {PG} */ pg) => (home[pg.pg] ?? pg.acting).filter(id => ids.has(id)).length
   const up = osds.filter(osd => osd.status === 'up').length

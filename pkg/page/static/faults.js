@@ -6,10 +6,11 @@ import { h } from './dom.js'
  * @typedef {import('./page.js').Page} Page
  * @typedef {import('./actions.js').Action} Action
  *
- * Target is a daemon, a host or a rack.
+ * Target is a daemon, a host, a rack or a zone.
  * @typedef {object} Target
  * @property {string} name such as osd.3 or host h1
  * @property {string[]} daemons
+ * @property {boolean} [site] whether it is a simulated zone, whose faults also affect its monitors and clients
  */
 
 const lasts = 20e9 // nanoseconds until a disk fault clears
@@ -35,7 +36,7 @@ export function actionGrid(page, actions) {
  */
 function actionOn(target, daemons, label, step, done) {
   const whole = daemons.length === target.daemons.length
-  const selectable = /^(host h|rack r)\d+$/.test(target.name) // scenarios know only these names
+  const selectable = target.site || /^(host h|rack r)\d+$/.test(target.name) // scenarios know only these names
   const harmless = !['kill', 'pause', 'cut', 'slow', 'stick', 'rot'].includes(step.do)
   const on = whole && selectable ? target.name : daemons.join(', ')
   return daemons.length > 0 && { label, step: { ...step, on }, done: done(whole ? target.name : on), harmless }
@@ -50,7 +51,7 @@ export function faultsOf({ moment: { frame } }, target) {
   const { daemons } = target
   const inState = (/** @type {string[]} */ ...states) => daemons.filter(name => frame.daemons?.some(d => d.name === name && states.includes(d.state)))
   const running = inState('runs')
-  const isCut = frame.partitions?.some(side => isSameSet(side, daemons))
+  const isCut = frame.partitions?.some(side => (target.site ? isSiteOf : isSameSet)(side, daemons))
   const disks = daemons.length === 1 && daemons[0].startsWith('osd.') ? running : []
   return [
     actionOn(target, inState('dead'), 'Start', { do: 'start' }, name => `${name} has been started`),
@@ -75,6 +76,13 @@ export const healing = target => actionOn(target, target.daemons, 'Heal', { do: 
  * @param {string[]} b
  */
 export const isSameSet = (a, b) => a.length === b.length && a.every(name => b.includes(name))
+
+/**
+ * isSiteOf reports whether one side of a partition consists of the given OSDs plus monitors or clients.
+ * @param {string[]} side
+ * @param {string[]} osds
+ */
+export const isSiteOf = (side, osds) => side.length > osds.length && isSameSet(side.filter(name => name.startsWith('osd.')), osds)
 
 /**
  * movesOf returns the actions that move data to or from a target's OSDs.

@@ -16,7 +16,7 @@ import { count } from './words.js'
  * @typedef {import('./card.js').Grid} Grid
  * @typedef {import('./copies.js').Copy} Copy
  * @typedef {{name: string, osds: TreeNode[]}} Host
- * @typedef {{name: string, hosts: Host[]}} Rack
+ * @typedef {{name: string, title: string, hosts: Host[]}} Rack
  */
 
 /** The largest number of OSDs for each level of detail. */
@@ -58,7 +58,7 @@ export function drawMap(page) {
   const columns = (/** @type {Rack} */ rack) => Math.ceil(rack.hosts.length / rows)
   const hostsStyle = (/** @type {Rack} */ rack) => ({ gridTemplateColumns: detail === 'cards' ? `repeat(${columns(rack)}, minmax(0, 1fr))` : '' })
   draw($('racks'), ...racks.map(rack => h('div', { key: rack.name, class: `rack${chosenClass(page, rack.name)}`, style: { flexGrow: String(columns(rack)) } },
-    rack.name && title(page, rack.name, `rack ${rack.name}`),
+    rack.name && title(page, rack.name, rack.title),
     h('div', { class: 'hosts', style: hostsStyle(rack) }, ...rack.hosts.map(host => h('div', { key: host.name, class: `host${chosenClass(page, host.name)}`, style: { gridTemplateRows } },
       title(page, host.name, units ? host.name : `host ${host.name}`), ...content(host)))))))
 }
@@ -93,13 +93,15 @@ function drawLegend(page) {
 }
 
 /**
- * racksOf returns the hosts of each rack. Hosts without a rack go in an unnamed one.
+ * racksOf returns the hosts of each rack. Hosts without a rack are grouped by zone, or else go in an unnamed one.
  * @param {OSDTree} tree
  * @returns {Rack[]}
  */
 function racksOf(tree) {
   /** @type {Map<string, Map<string, TreeNode[]>>} */
   const racks = new Map()
+  /** @type {Map<string, string>} */
+  const titles = new Map()
   /** @type {TreeNode[]} */
   const above = []
   for (const node of tree.nodes) {
@@ -107,12 +109,14 @@ function racksOf(tree) {
     above[node.depth] = node
     if (node.type !== 'osd') continue
     const name = (/** @type {string} */ type) => above.find(n => n?.type === type)?.name ?? ''
-    const hosts = racks.get(name('rack')) ?? new Map()
-    racks.set(name('rack'), hosts)
+    const group = name('rack') || name('zone')
+    const hosts = racks.get(group) ?? new Map()
+    racks.set(group, hosts)
+    titles.set(group, ['rack', 'zone'].filter(name).map(type => `${type} ${name(type)}`).join(' in '))
     hosts.set(name('host'), [...(hosts.get(name('host')) ?? []), node])
   }
   const byName = (/** @type {{name: string}} */ a, /** @type {{name: string}} */ b) => a.name.localeCompare(b.name, 'en', { numeric: true })
-  return [...racks].map(([name, hosts]) => ({ name, hosts: [...hosts].map(([name, osds]) => ({ name, osds })).sort(byName) })).sort(byName)
+  return [...racks].map(([name, hosts]) => ({ name, title: titles.get(name) ?? '', hosts: [...hosts].map(([name, osds]) => ({ name, osds })).sort(byName) })).sort(byName)
 }
 
 /**

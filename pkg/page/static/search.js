@@ -1,4 +1,4 @@
-// The search box, which finds daemons, PGs, hosts, racks, pools and objects.
+// The search box, which finds daemons, PGs, hosts, racks, zones, pools and objects.
 import { accessTo } from './access.js'
 import { h } from './dom.js'
 import { messageOf } from './query.js'
@@ -55,7 +55,7 @@ async function find(page, text) {
 
 /**
  * lookUp returns what a text names, or a sentence that says why nothing was found. It accepts osd.3 or 3, mon.a, a PG
- * such as 1.c, a host, a rack, a pool, POOL/OBJECT, or all or part of an object's name.
+ * such as 1.c, a host, a rack, a zone, a pool, POOL/OBJECT, or all or part of an object's name.
  * @param {Page} page
  * @param {string} text
  * @returns {Promise<Choice | string>}
@@ -96,7 +96,7 @@ function inFrame({ moment: { frame, pgs } }, pools, text) {
   if (pg) return { pg: pg.pg }
   const mon = frame.mons?.find(name => text === `mon.${name}`)
   if (mon) return { mon }
-  const bucket = nodes.find(n => (n.type === 'host' || n.type === 'rack') && named(n.type, n.name))
+  const bucket = nodes.find(n => ['host', 'rack', 'zone'].includes(n.type) && named(n.type, n.name))
   if (bucket) return { bucket: bucket.name }
   const pool = pools.find(name => named('pool', name))
   return pool === undefined ? null : { browse: pool }

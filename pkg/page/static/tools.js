@@ -3,7 +3,7 @@ import { actionButtons, take } from './actions.js'
 import { adding, osdsBelow } from './buckets.js'
 import { closeDialog, openDialog } from './dialog.js'
 import { $, draw, h } from './dom.js'
-import { healing, isSameSet } from './faults.js'
+import { healing, isSameSet, isSiteOf } from './faults.js'
 import { objectsButton } from './objects.js'
 import { list } from './words.js'
 
@@ -103,10 +103,11 @@ function newPool(page, pools, hosts) {
  * @param {string[]} side
  */
 function partition(page, nodes, side) {
-  const bucket = side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
-    .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name)))
+  const zone = nodes.find(n => n.type === 'zone' && isSiteOf(side, osdsBelow(nodes, n).map(osd => osd.name)))
+  const bucket = zone ?? (side.length > 1 && ['host', 'rack'].flatMap(type => nodes.filter(n => n.type === type))
+    .find(n => isSameSet(side, osdsBelow(nodes, n).map(osd => osd.name))))
   const name = bucket ? `${bucket.type} ${bucket.name}` : list(side)
   const hasClients = side.some(node => node.startsWith('client.')) // a step can only name them all
   const daemons = [...side.filter(node => !node.startsWith('client.')), ...(hasClients ? ['clients'] : [])]
-  return h('span', { key: side.join(), class: 'partition' }, `${name} partitioned`, ...actionButtons(page, [healing({ name, daemons })]))
+  return h('span', { key: side.join(), class: 'partition' }, `${name} partitioned`, ...actionButtons(page, [healing({ name, daemons, site: Boolean(zone) })]))
 }

@@ -1,0 +1,190 @@
+package sim
+
+import (
+	"encoding/base64"
+	"slices"
+	"strconv"
+	"time"
+
+	"zeph/pkg/crush"
+	"zeph/pkg/scenario"
+)
+
+// noZone is the zone of a node that is close to every other node and unaffected by the faults of zones. That is every
+// node in a run without zones, and otherwise the operator and the checkers' own clients.
+const noZone = -1
+
+// geography holds the distances between zones. The zero value describes a run without zones.
+type geography struct {
+	rtt    [][]time.Duration // round-trip times, indexed by the two zones
+	jitter time.Duration     // maximum random addition to the latency of a message between zones
+}
+
+func geographyOf(s *scenario.Scenario) geography {
+	g := geography{jitter: s.Jitter}
+	for a := range s.Zones {
+		g.rtt = append(g.rtt, make([]time.Duration, s.Zones))
+		for b := range s.Zones {
+			g.rtt[a][b] = s.RoundTrip(a, b)
+		}
+	}
+	return g
+}
+
+// longestRoundTrip returns an upper bound on the time that distance adds to a round trip.
+func (g geography) longestRoundTrip() (most time.Duration) {
+	for _, row := range g.rtt {
+		most = max(most, slices.Max(row)+2*g.jitter)
+	}
+	return most
+}
+
+// areApart reports whether two nodes are in different zones.
+func areApart(a, b *Node) bool { return a.zone != b.zone && a.zone != noZone && b.zone != noZone }
+
+// drawDistance returns the latency that distance adds to a message. Within a zone it consumes no random numbers.
+func (w *World) drawDistance(from, to *Node) time.Duration {
+	if !areApart(from, to) {
+		return 0
+	}
+	return w.zones.rtt[from.zone][to.zone]/2 + drawDuration(w.rand, 0, w.zones.jitter)
+}
+
+// drawQuorumTrip returns the time that distance adds to a commit: a round trip from this member to the farthest member
+// of the nearest majority that it reaches.
+func (m *member) drawQuorumTrip() time.Duration {
+	w := m.l.w
+	var trips []time.Duration
+	for _, o := range m.l.members {
+		if m.reaches(o) {
+			trips = append(trips, w.drawDistance(m.n, o.n)+w.drawDistance(o.n, m.n))
+		}
+	}
+	slices.Sort(trips)
+	return trips[min(len(m.l.members)/2, len(trips)-1)]
+}
+
+// placeInZones assigns the monitors and the workload's clients to their zones. OSDs get theirs when they are added.
+func (c *Cluster) placeInZones() {
+	for i, n := range c.mons {
+		n.zone = c.cfg.MonZone(i)
+	}
+	clients := c.clientNodes()
+	for _, t := range c.tenants {
+		clients = append(clients, t.n)
+	}
+	for i, n := range clients {
+		n.zone = c.cfg.ClientZone(i)
+	}
+}
+
+// nodesByZone returns the daemons and clients in each zone, without the twins of OSDs.
+func (c *Cluster) nodesByZone() [][]*Node {
+	all := make([][]*Node, c.cfg.Zones)
+	for _, n := range c.w.nodes {
+		if n.zone != noZone && !n.isTwin {
+			all[n.zone] = append(all[n.zone], n)
+		}
+	}
+	return all
+}
+
+// addZoneRule adds a CRUSH rule that picks zones, and then p.PerZone hosts in each. It returns the rule's name. No
+// command creates such a rule, so addZoneRule replaces the CRUSH map, as an operator would.
+func (c *Cluster) addZoneRule(p *scenario.Pool) string {
+	old := c.state().Map().Crush()
+	root, _ := old.ItemNamed("default")
+	zone, _ := old.TypeNamed("zone")
+	host, _ := old.TypeNamed("host")
+	rule := crush.Rule{Name: "zones-" + strconv.Itoa(len(old.Rules)), Type: crush.Replicated, MinSize: 1, MaxSize: 255}
+	choose, chooseLeaf := crush.OpChooseFirstn, crush.OpChooseleafFirstn
+	if p.K > 0 {
+		rule.Type, choose, chooseLeaf = crush.Erasure, crush.OpChooseIndep, crush.OpChooseleafIndep
+	}
+	rule.Steps = []crush.Step{
+		{Op: crush.OpSetChooseTries, Arg1: 100},
+		{Op: crush.OpTake, Arg1: int32(root)},
+		{Op: choose, Arg1: int32((p.Size + p.PerZone - 1) / p.PerZone), Arg2: int32(zone)},
+		{Op: chooseLeaf, Arg1: int32(p.PerZone), Arg2: int32(host)},
+		{Op: crush.OpEmit},
+	}
+	for _, r := range old.Rules {
+		rule.ID = max(rule.ID, r.ID+1)
+	}
+	next := old.Clone()
+	next.Rules = append(next.Rules, rule)
+	encoded, err := next.MarshalBinary()
+	if err != nil {
+		panic("sim: " + err.Error())
+	}
+	c.commandUntilDone("crush set", "map", base64.StdEncoding.EncodeToString(encoded), "base", old.Fingerprint())
+	return rule.Name
+}
+
+// zoneOutage cuts the power to all daemons in one zone, and later restarts them in a random order.
+func (st *striker) zoneOutage() {
+	back := drawDuration(st.rand, 500*time.Millisecond, 10*time.Second)
+	for _, n := range pick(st.rand, st.c.nodesByZone()...) {
+		if n.disk != nil || n.member != nil {
+			n.Crash(true)
+			st.after(back, back+time.Second, func() { st.c.restart(n) })
+		}
+	}
+}
+
+// zonePartition partitions one zone, including its clients, from one other zone or from all of them.
+func (st *striker) zonePartition() {
+	zones := st.c.nodesByZone()
+	i := st.rand.IntN(len(zones))
+	own := zones[i]
+	others := slices.Delete(zones, i, i+1)
+	far := slices.Concat(others...)
+	if st.chance(50) {
+		far = pick(st.rand, others...)
+	}
+	st.cutBetween(own, far, st.chance(75), 500*time.Millisecond, 10*time.Second)
+}
+
+// fitZones adapts a generated run to the zones of the given scenario: it makes room for the pools, raises timeouts that
+// are too short for the distance, and adds the faults of zones. Values that the given scenario sets are left alone.
+func fitZones(drawn, given *scenario.Scenario) {
+	if given.Mons == 0 && given.MonZones != nil {
+		drawn.Mons = len(given.MonZones)
+	}
+	if given.OSDs == 0 {
+		drawn.OSDs = max(drawn.OSDs, given.Hosts, given.Racks, given.Zones*hostsPerZone(given))
+	}
+	if given.Hosts == 0 {
+		drawn.Hosts = drawn.OSDs
+	}
+	if len(given.Pools) > 0 { // Fill takes these from the first pool
+		drawn.PGs, drawn.Size, drawn.MinSize = 0, 0, 0
+	}
+	trip := geographyOf(given).longestRoundTrip()
+	if given.Grace == 0 {
+		drawn.Grace = max(drawn.Grace, 10*trip)
+	}
+	if given.Lease == 0 { // the fault "pool" may shorten the lease to a quarter, which must outlast a round trip
+		drawn.Lease = min(max(drawn.Lease, 8*trip), time.Minute)
+	}
+	if given.Faults == nil && given.Steps == nil {
+		for _, kind := range []string{"zone-outage", "zone-partition"} {
+			drawn.Faults = append(drawn.Faults, scenario.Fault{Kind: kind, Every: 10 * time.Second})
+		}
+	}
+	if given.End == "" && drawn.End == scenario.Lost && !hasSpareInEachZone(drawn) {
+		drawn.End = scenario.Healed
+	}
+}
+
+// hostsPerZone returns how many hosts of one zone a PG needs at most.
+func hostsPerZone(s *scenario.Scenario) int {
+	most := 1
+	for _, p := range s.Pools {
+		most = max(most, p.PerZone)
+	}
+	return most
+}
+
+// hasSpareInEachZone reports whether every zone has a host that can take over from a lost one.
+func hasSpareInEachZone(s *scenario.Scenario) bool { return s.Hosts >= s.Zones*(hostsPerZone(s)+1) }
