@@ -33,9 +33,16 @@ func (l *leader) markReportedDown(v *soft.View) {
 	}
 	j := reportCheck{View: v}
 	j.findUnreachable()
+	queued := make(map[osdmap.OSDID]bool) // skipping these saves describing them again for every report that arrives
+	for _, in := range l.queue {
+		if w, ok := in.(*markDown); ok {
+			queued[w.osd] = true
+		}
+	}
 	for _, id := range j.confirmed {
-		s := v.OSDs[id]
-		l.enqueue(&markDown{osd: id, gid: s.GID, why: "reported by " + j.describe(s), how: strongestReason(s)}, gathered)
+		if s := v.OSDs[id]; !queued[id] {
+			l.enqueue(&markDown{osd: id, gid: s.GID, why: "reported by " + j.describe(s), how: strongestReason(s)}, gathered)
+		}
 	}
 }
 

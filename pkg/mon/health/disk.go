@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -31,10 +32,11 @@ func checkSlowDisks(v *soft.View) *status.Check {
 		Code: "OSD_SLOW_COMMIT", Severity: status.Warn,
 		Why: "a write is acknowledged only when every replica is on disk, so this disk delays every write that involves it",
 	}
+	sorted := slices.Sorted(maps.Values(commits))
 	var slow []osdmap.OSDID
 	var d details
 	for _, id := range v.SortedOSDs() {
-		others := medianOfOthers(commits, id)
+		others := medianOfOthers(sorted, commits[id])
 		if commits[id] < slowCommit || others == 0 || commits[id] < slowTimes*others {
 			continue
 		}
@@ -82,19 +84,16 @@ func checkDamagedReads(v *soft.View) *status.Check {
 	}
 }
 
-// medianOfOthers returns the median of all values except one, or 0 if there are no others.
-func medianOfOthers(all map[osdmap.OSDID]time.Duration, except osdmap.OSDID) time.Duration {
-	var others []time.Duration
-	for id, d := range all {
-		if id != except {
-			others = append(others, d)
-		}
-	}
-	if len(others) == 0 {
+// medianOfOthers returns the median of a sorted list after removing one occurrence of own, or 0 if nothing is left.
+func medianOfOthers(sorted []time.Duration, own time.Duration) time.Duration {
+	if len(sorted) < 2 {
 		return 0
 	}
-	slices.Sort(others)
-	return others[(len(others)-1)/2]
+	middle := (len(sorted) - 2) / 2
+	if own <= sorted[middle] {
+		middle++
+	}
+	return sorted[middle]
 }
 
 // millis formats a duration in milliseconds, with one decimal below 10 ms.
