@@ -164,3 +164,13 @@ func TestCrowdedDiskIsNotMeasured(t *testing.T) {
 		}
 	}
 }
+
+func TestRatioSetting(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]string{"0.9": "0.9", "1": "1", "0": "0.33", "1.5": "0.33", "half": "0.33"} {
+		s, errs := Settings{}.with([]wire.Setting{{Name: "osd_heartbeat_min_healthy_ratio", Value: value}})
+		if s.MinHealthy.String() != want || (errs == nil) != (value == want) {
+			t.Errorf("%s gives %v, %v", value, s.MinHealthy, errs)
+		}
+	}
+}

@@ -14,9 +14,9 @@ func TestZones(t *testing.T) {
 	p := newTab(t, 1440, 900)
 	p.open(server.URL + "#lesson=three-zones&t=2")
 	p.wait(`document.querySelector('[data-bucket=z1]')?.textContent === 'zone z1'`)
-	p.click("[data-bucket=z1]")
-	p.act(".faults", "Cut off", "^zone z1 is partitioned")
+	p.choose("zone z1")
+	p.act(".faults", "Cut off", "^Zone z1 is partitioned")
 	p.wait(`document.querySelector('.partition')?.textContent.startsWith('zone z1 partitioned')`)
-	p.click(".partition button")
+	p.act(".partition", "Heal", "zone z1 is healed")
 	p.wait(`!document.querySelector('.partition')`)
 }
