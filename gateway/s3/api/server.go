@@ -10,6 +10,7 @@ import (
 	"net"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gofiber/fiber/v3"
@@ -76,6 +77,8 @@ type Server struct {
 	backend *permitted
 	root    string // access key of the root user
 	log     *slog.Logger
+
+	draining atomic.Bool // set by Drain
 }
 
 // setGlobals applies the versitygw settings that all servers in a process share.
@@ -104,7 +107,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	checks := &health{cfg: &cfg}
-	first := []s3api.Option{s3api.WithMiddleware("/", closeAfterChunks), s3api.WithMiddleware("/", checks.handle)}
+	first := []s3api.Option{s3api.WithMiddleware("/", s.closeAfter), s3api.WithMiddleware("/", checks.handle)}
 	if cfg.Region == "" {
 		other := &regions{handlers: map[string]fasthttp.RequestHandler{}}
 		other.build = func(region string) (*fiber.App, error) { return s.newApp(&cfg, region) }
@@ -142,12 +145,12 @@ func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fibe
 	return appOf(inner)
 }
 
-// closeAfterChunks closes the connection after a request whose body has no declared length. versitygw may leave the end
-// of such a body unread, and the leftover bytes would be parsed as the next request. minio-go sends empty objects this
-// way.
-func closeAfterChunks(ctx fiber.Ctx) error {
+// closeAfter closes the connection after a request if the server is draining, or if the request's body has no declared
+// length. versitygw may leave the end of such a body unread, and the leftover bytes would be parsed as the next
+// request. minio-go sends empty objects this way.
+func (s *Server) closeAfter(ctx fiber.Ctx) error {
 	err := ctx.Next()
-	if ctx.Request().Header.ContentLength() == -1 {
+	if s.draining.Load() || ctx.Request().Header.ContentLength() == -1 {
 		ctx.Response().Header.SetConnectionClose()
 	}
 	return err
@@ -179,6 +182,19 @@ func (s *Server) Serve(l net.Listener) error {
 	// If Close runs before the HTTP server has registered the listener, Listener returns only once l is closed.
 	context.AfterFunc(ctx, func() { l.Close() })
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
+}
+
+// Drain asks clients to close their connections, and returns once none is open or ctx is done. The server keeps serving
+// meanwhile, so no request fails while a load balancer moves the clients to other servers.
+func (s *Server) Drain(ctx context.Context) {
+	s.draining.Store(true)
+	for s.app.Server().GetOpenConnectionsCount() > 0 {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
 }
 
 // Close stops accepting connections and waits for requests in flight. When ctx is done, it cancels the remaining ones.

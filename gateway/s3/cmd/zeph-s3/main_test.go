@@ -201,6 +201,7 @@ func TestWrongSettings(t *testing.T) {
 		{"", "run --cors-origin http://a.example,http://b.example", "expected * or one origin"},
 		{"", "run --cors-origin localhost:3000", "expected * or one origin"},
 		{"", "run --buckets photos,photos:download", "bucket photos is listed with two policies"},
+		{"", "run --stop-wait -1s", "expected a positive time"},
 		{"", "run now", `"now": expected flags only`},
 	} {
 		t.Run(fmt.Sprint(c.env, c.args), func(t *testing.T) {

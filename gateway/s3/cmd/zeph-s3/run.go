@@ -32,6 +32,7 @@ type settings struct {
 
 	kmsKeys, masterKeys []string
 	dataPool            string
+	stopWait            time.Duration
 }
 
 func runCommand() *cobra.Command {
@@ -62,6 +63,7 @@ func runCommand() *cobra.Command {
 	f.StringSliceVar(&s.kmsKeys, "kms-key", nil, "`name` of a key for aws:kms encryption, which is created if it is missing; repeatable")
 	f.StringSliceVar(&s.masterKeys, "master-key", nil, "base64 `key` that protects the encryption keys, followed by any "+
 		"that it replaces; prefer $ZEPH_S3_MASTER_KEY_FILE (default: the monitors provide one)")
+	f.DurationVar(&s.stopWait, "stop-wait", 0, "maximum `time` to keep serving after SIGTERM while clients are connected")
 	useEnvironment(cmd)
 	return cmd
 }
@@ -79,6 +81,9 @@ func (s *settings) run(cmd *cobra.Command) error {
 	}
 	if err := s.checkNames(); err != nil {
 		return daemon.Usage(err)
+	}
+	if s.stopWait < 0 {
+		return daemon.Usage(fmt.Errorf("--stop-wait %v: expected a positive time, such as 30s", s.stopWait))
 	}
 	masterKeys, err := s.checkKeys()
 	if err != nil {
@@ -129,6 +134,14 @@ func (s *settings) run(cmd *cobra.Command) error {
 	}
 	if err := s.advise(ctx, log, pool); err != nil {
 		return err
+	}
+	if s.stopWait > 0 {
+		daemon.BeforeEnd(ctx, func(ctx context.Context) {
+			log.Info("received a stop signal; continuing until all clients have disconnected", "most", s.stopWait)
+			ctx, cancel := context.WithTimeout(ctx, s.stopWait)
+			defer cancel()
+			server.Drain(ctx)
+		})
 	}
 	scheme := "http"
 	if s.tls.cert != "" {
