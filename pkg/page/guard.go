@@ -5,15 +5,19 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 )
 
 // Guard wraps h and rejects requests whose Host header is not this server's own name or address. This prevents DNS
 // rebinding, in which a malicious website resolves its domain name to this machine so that its scripts can read the web
 // UI's data. Set local if the server listens only on loopback.
-func Guard(local bool, h http.Handler) http.Handler {
+func Guard(local bool, h http.Handler) http.Handler { return GuardHosts(local, nil, h) }
+
+// GuardHosts is like Guard, but also accepts the given host names.
+func GuardHosts(local bool, hosts []string, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !isOwn(r.Host, local) {
+		if !isOwn(r.Host, local, hosts) {
 			http.Error(w, fmt.Sprintf("host %q: this server only accepts requests for its own address: use http://ADDRESS:PORT", r.Host), http.StatusForbidden)
 			return
 		}
@@ -24,13 +28,13 @@ func Guard(local bool, h http.Handler) http.Handler {
 
 // isOwn reports whether a Host header names this server. IP addresses and names without a dot are safe, because an
 // attacker's website cannot use them as its domain name.
-func isOwn(host string, local bool) bool {
+func isOwn(host string, local bool, aliases []string) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
 		name = strings.Trim(host, "[]") // host has no port
 	}
 	name = strings.ToLower(name)
-	if name == "localhost" {
+	if name == "localhost" || slices.ContainsFunc(aliases, func(a string) bool { return strings.EqualFold(a, name) }) {
 		return true
 	}
 	if ip := net.ParseIP(name); ip != nil {

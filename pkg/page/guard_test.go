@@ -28,13 +28,15 @@ func TestGuard(t *testing.T) {
 		{"page.example:9283", false, false},
 		{"127.0.0.1.example", false, false},
 		{"localhost.example:9283", false, false},
+		{"Proxy.example:443", true, true},
 		{"", false, false},
 	} {
 		for _, local := range []bool{true, false} {
 			r := httptest.NewRequest("GET", "/", nil)
 			r.Host = c.host
 			w := httptest.NewRecorder()
-			Guard(local, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, r)
+			h := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+			GuardHosts(local, []string{"proxy.example"}, h).ServeHTTP(w, r)
 			want := c.other
 			if local {
 				want = c.local

@@ -23,6 +23,9 @@ type Config struct {
 	Connect func(context.Context) (*client.Client, error) // connects to the cluster; retried until it succeeds
 	Lab     *lab.Lab                                      // nil unless the cluster is a lab
 	Act     Act                                           // what the web UI may change
+
+	// Hosts lists the host names that the web UI accepts in addition to the server's own, such as a proxy's name.
+	Hosts []string
 }
 
 // Server serves a cluster's web UI and metrics over HTTP.
@@ -103,7 +106,7 @@ func (s *Server) handler(local bool) http.Handler {
 	own.HandleFunc("POST /api/objects/{op}", s.objects)
 
 	mux := http.NewServeMux()
-	mux.Handle("/", page.Guard(local, own))
+	mux.Handle("/", page.GuardHosts(local, s.cfg.Hosts, own))
 	mux.Handle("GET /metrics", metrics.Handler(s.collector.scrape))
 	mux.HandleFunc("GET /livez", s.live)
 	mux.HandleFunc("GET /readyz", s.ready)

@@ -24,6 +24,7 @@ import (
 
 func serveCommand(a *app.App) *cobra.Command {
 	var listen, act string
+	var hosts []string
 	cmd := cmdline.Verb("serve", "Serve the web UI and Prometheus metrics", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		cluster, path, err := a.ReadCluster()
 		if err == nil {
@@ -36,11 +37,17 @@ func serveCommand(a *app.App) *cobra.Command {
 		if err := o.CheckKeyring(cluster); err != nil {
 			return err
 		}
+		for _, host := range hosts {
+			if host == "" || strings.ContainsAny(host, ":/*, ") {
+				return cmdline.Usagef(cmd, "--allow-host %q: expected one host name, such as zeph.example.com", host)
+			}
+		}
 		at, err := app.ListenHTTP(cmd, listen)
 		if err != nil {
 			return err
 		}
 		config := serve.Config{Name: filepath.Base(filepath.Dir(path)), Version: app.ThisBuild().Version, Lab: labOf(path)}
+		config.Hosts = hosts
 		config.Connect = func(ctx context.Context) (*client.Client, error) { return app.OpenClient(ctx, a) }
 		if config.Act, err = whatToAct(cmd, act, at.Addr(), config.Lab); err != nil {
 			return errors.Join(err, at.Close())
@@ -60,6 +67,7 @@ func serveCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` to listen on; port 0 picks a free port")
 	cmd.Flags().StringVar(&act, "act", "", "`ACTIONS` that the web UI allows: none, operator (such as marking OSDs out) or faults (also inject faults into a lab) (default faults for a lab, otherwise none)")
+	cmd.Flags().StringArrayVar(&hosts, "allow-host", nil, "also serve the web UI under this host `NAME`, such as a proxy's; may be repeated")
 	// Registration fails only for an unknown flag, so the error can be ignored.
 	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
