@@ -1,4 +1,4 @@
-# One image for all of Zeph: a static binary that acts as zeph, zeph-mon and zeph-osd, a second one for the S3 gateway,
+# One image for all of Zeph: a static binary that acts as zeph, zeph-mon, zeph-osd and zeph-kube, the S3 gateway,
 # and the root certificates with which monitors verify identity providers.
 #
 #   docker run -p 8080:9283 zeph                              starts a one-container cluster and its web UI
@@ -46,7 +46,7 @@ ARG REVISION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false"
 RUN mkdir /out && flags="-s -w -X zeph/pkg/daemon.release=$VERSION+$REVISION" && \
       go build -ldflags="$flags" -o /out/zeph ./cmd/zeph && go -C gateway/s3 build -ldflags="$flags" -o /out/zeph-s3 ./cmd/zeph-s3 && \
-      ln -s zeph /out/zeph-mon && ln -s zeph /out/zeph-osd && ln -s zeph /out/s3
+      ln -s zeph /out/zeph-mon && ln -s zeph /out/zeph-osd && ln -s zeph /out/zeph-kube && ln -s zeph /out/s3
 
 FROM base AS image
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

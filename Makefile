@@ -43,7 +43,7 @@ test: ## run the quick tests; needs only Go
 	@$(BUILD_TOOLS)
 	@bin/test/testsum -- $(QUICK) ./... -- -C gateway/s3 $(QUICK) ./api ./bucket ./cmd/... ./index ./internal/... ./s3test
 
-CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
+CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet k8s-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
 # make lint builds these before its checks start, because a binary cannot run while another check is writing it.
 BUILD_LINTERS = go build -ldflags='-s -w' -o bin/lint/ ./scripts/testsum honnef.co/go/tools/cmd/staticcheck
@@ -120,7 +120,7 @@ image-binaries: ## build static binaries for a container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
 	@CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o dist/image/zeph ./cmd/zeph
 	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
-	@ln -s zeph dist/image/zeph-mon && ln -s zeph dist/image/zeph-osd && ln -s zeph dist/image/s3
+	@ln -s zeph dist/image/zeph-mon && ln -s zeph dist/image/zeph-osd && ln -s zeph dist/image/zeph-kube && ln -s zeph dist/image/s3
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
 image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without a container engine
@@ -160,6 +160,9 @@ page-vet: ## vet the web UI's tests
 
 metrics-vet: ## vet the metrics' tests
 	@go vet -C test/metrics ./...
+
+k8s-vet: ## vet the Kubernetes test
+	@go vet -tags k8s ./test/k8s
 
 staticcheck: ## run the version of staticcheck that go.mod pins
 	@$(BUILD_LINTERS) && bin/lint/staticcheck ./...
@@ -264,6 +267,14 @@ soak-consensus: ## test the replicated log under faults in virtual time (SOAK=6h
 test-ceph: ## compare balancer plans and ceph output with a real Ceph; needs root, ceph-mon, ceph-osd and ceph-mgr
 	@scripts/no-uplink.sh go test -count=1 -v -run CephMonitor ./internal/balance -ceph-mon
 	@scripts/no-uplink.sh go test -count=1 -v -timeout 30m -run AgainstCeph ./pkg/cli -ceph
+
+k8s-test: image-binaries ## test the Helm chart on a real Kubernetes; needs root (ARGS=-test.run=/Lost, KEEP=1)
+	@go run ./scripts/image-tar -o dist/k8s-old.tar -name zeph:old
+	@go run ./scripts/image-tar -o dist/k8s-new.tar -name zeph:new
+	@go run ./scripts/image-tar -o dist/k8s-pause.tar -name pause:test -command 'zeph-kube idle'
+	@go test -c -tags k8s -o bin/k8s.test ./test/k8s
+	@cd test/k8s && K8S_IMAGES="$$(echo ../../dist/k8s-*.tar)" ../../scripts/no-uplink.sh ./isolate.sh ./cluster.sh \
+		../../bin/k8s.test -test.v -test.timeout 1h $(ARGS)
 
 soak-crush: ## compare with Ceph's crushtool on many random maps
 	@go run ./scripts/crush-diff

@@ -1,5 +1,5 @@
-// Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the repository root, and
-// stack.yml for Docker Swarm. One test starts the whole cluster with Docker Compose.
+// Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the repository root,
+// stack.yml for Docker Swarm, and the Helm chart. One test starts the whole cluster with Docker Compose.
 package deploy
 
 import (

@@ -104,6 +104,7 @@ pkg/cli/mapinput     io    cli/app                                           cob
 internal/pgsizes     io    cli/mapinput,internal/balance                     cobra
 internal/balancecmd  io    internal/pgsizes                                  cobra
 pkg/cli/whatif       io    internal/pgsizes                                  cobra
+internal/kube        io    cli/whatif,mon/soft                               cobra
 pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,internal/cephreply,osd,view  cobra
 pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,pflag,progress
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
@@ -111,7 +112,7 @@ pkg/cli/crushcmd     io    cli/whatif,internal/why                           cob
 pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag
 pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
-pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon  cobra
+pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon,internal/kube  cobra
 internal/testenv     io    -                                                 -
 internal/idp         io    internal/testenv                                  -
 internal/smalldisk   io    -                                                 -

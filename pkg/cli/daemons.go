@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"zeph/internal/kube"
 	"zeph/pkg/chaos"
 	"zeph/pkg/lab"
 	"zeph/pkg/mondaemon"
@@ -10,7 +11,7 @@ import (
 )
 
 // daemons maps daemon names to entry points. When invoked under one of these names, the binary runs that daemon.
-var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main}
+var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main, "zeph-kube": kube.Main}
 
 func init() { lab.HasDaemons = true }
 

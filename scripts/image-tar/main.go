@@ -27,6 +27,9 @@ import (
 // user is the uid that the container's processes run as. It also owns the volume mount points.
 const user = 65532
 
+// defaultCommand matches the CMD in the Dockerfile.
+const defaultCommand = "zeph lab up --foreground --page-listen 0.0.0.0:9283"
+
 func main() {
 	from := flag.String("binaries", "dist/image", "`directory` with zeph and zeph-s3")
 	arch := flag.String("arch", runtime.GOARCH, "`architecture` of the binaries, as in GOARCH")
@@ -34,13 +37,14 @@ func main() {
 	name := flag.String("name", "zeph:latest", "`name` of the image")
 	version := flag.String("version", "unknown", "`version` to put into a label")
 	revision := flag.String("revision", "unknown", "`commit` to put into a label")
+	command := flag.String("command", defaultCommand, "the `words` of the command that containers run by default")
 	certs := flag.String("certificates", "", "only write the image's root certificates to this `file`, for the Dockerfile")
 	flag.Parse()
 	var err error
 	if *certs != "" {
 		err = writeCertificates(*certs)
 	} else {
-		err = run(*from, *to, *name, *arch, *version, *revision)
+		err = run(*from, *to, *name, *arch, *version, *revision, *command)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "image-tar:", err)
@@ -48,12 +52,12 @@ func main() {
 	}
 }
 
-func run(from, to, name, arch, version, revision string) error {
+func run(from, to, name, arch, version, revision, command string) error {
 	layer, err := layer(from)
 	if err != nil {
 		return err
 	}
-	config, err := config(layer, arch, version, revision)
+	config, err := config(layer, arch, version, revision, command)
 	if err != nil {
 		return err
 	}
@@ -105,7 +109,7 @@ func layer(from string) ([]byte, error) {
 			return nil, err
 		}
 	}
-	for _, link := range []string{"zeph-mon", "zeph-osd", "s3"} {
+	for _, link := range []string{"zeph-mon", "zeph-osd", "zeph-kube", "s3"} {
 		if err := w.WriteHeader(&tar.Header{Name: "usr/bin/" + link, Mode: 0o777, Typeflag: tar.TypeSymlink, Linkname: "zeph"}); err != nil {
 			return nil, err
 		}
@@ -125,13 +129,13 @@ func put(w *tar.Writer, name string, mode int64, text []byte) error {
 }
 
 // config returns the image's configuration, according to the OCI image specification.
-func config(layer []byte, arch, version, revision string) ([]byte, error) {
+func config(layer []byte, arch, version, revision, command string) ([]byte, error) {
 	return json.Marshal(map[string]any{
 		"architecture": arch, "os": "linux", "created": time.Unix(0, 0).UTC(),
 		"config": map[string]any{
 			"User": fmt.Sprintf("%d:%d", user, user),
 			"Env":  []string{"PATH=/usr/bin", "ZEPH_CLUSTER=/cluster/zeph.yaml"},
-			"Cmd":  []string{"zeph", "lab", "up", "--foreground", "--page-listen", "0.0.0.0:9283"},
+			"Cmd":  strings.Fields(command),
 
 			"ExposedPorts": map[string]any{"9283/tcp": struct{}{}, "9000/tcp": struct{}{}},
 			"Labels": map[string]string{

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: zeph
+description: A Ceph-style object store with an S3 gateway
+type: application
+version: 0.1.0
+kubeVersion: ">=1.30.0-0"

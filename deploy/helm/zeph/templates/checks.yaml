@@ -1,0 +1,61 @@
+{{- /* Checks of the values that a JSON schema cannot express. This template produces no objects. */ -}}
+
+{{- if and .Values.prometheus.enabled (not .Values.web.enabled) }}
+{{- fail "prometheus.enabled needs web.enabled, because the web UI's pod serves the metrics" }}
+{{- end }}
+
+{{- if and (eq .Values.failureDomain "zone") (eq (int .Values.mon.replicas) 1) }}
+{{- fail "failureDomain=zone needs mon.replicas=3 or 5, because a single monitor does not survive the loss of its zone" }}
+{{- end }}
+
+{{- range $component := list "mon" "osd" "s3" "web" "toolbox" }}
+{{- $resources := (get $.Values $component).resources }}
+{{- range $name, $limit := $resources.limits }}
+{{- $request := get ($resources.requests | default dict) $name | default 0 }}
+{{- if gt (include "zeph.number" $request | float64) (include "zeph.number" $limit | float64) }}
+{{- fail (printf "%s.resources: the %s request %v exceeds the limit %v" $component $name $request $limit) }}
+{{- end }}
+{{- if and (eq $name "memory") (lt (include "zeph.number" $limit | float64) 128e6) }}
+{{- fail (printf "%s.resources.limits.memory is %v, but must be at least 128Mi" $component $limit) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- range $component := list "mon" "osd" }}
+{{- $size := (get $.Values $component).storage.size }}
+{{- if lt (include "zeph.number" $size | float64) 1e9 }}
+{{- fail (printf "%s.storage.size is %s, but must be at least 1Gi" $component $size) }}
+{{- end }}
+{{- end }}
+
+{{- with .Values.osd.capacity }}
+{{- $capacity := include "zeph.number" . | float64 }}
+{{- if or (lt $capacity 256e6) (gt (addf $capacity 268435456) (include "zeph.number" $.Values.osd.storage.size | float64)) }}
+{{- fail (printf "osd.capacity is %s, but must be at least 256Mi, and leave 256Mi of osd.storage.size for the journal" .) }}
+{{- end }}
+{{- end }}
+
+{{- range .Values.s3.env }}
+{{- if regexMatch "^ZEPH_(CLUSTER|KEYRING|S3_(ACCESS_KEY|SECRET_KEY|BUCKETS|LISTEN|NAME|POOL|STOP_WAIT|CLUSTER|KEYRING|TLS_.*))(_FILE)?$" .name }}
+{{- fail (printf "s3.env cannot set %s, because the chart controls that setting" .name) }}
+{{- end }}
+{{- end }}
+
+{{- /* Fail at once if the pods could not be scheduled. lookup finds no nodes under helm template, which skips this. */}}
+{{- if and .Release.IsInstall .Values.waitForHealth (ne .Values.failureDomain "pod") }}
+{{- with (lookup "v1" "Node" "" "").items }}
+{{- $advice := "if nodes will be added on demand, set waitForHealth=false" }}
+{{- $need := max $.Values.mon.replicas (ternary $.Values.osd.replicas 3 $.Values.osd.onePerNode) }}
+{{- if lt (len .) (int $need) }}
+{{- $fix := lt (len .) (max 3 $.Values.mon.replicas | int) | ternary "failureDomain=pod" "osd.onePerNode=false" }}
+{{- fail (printf "these values need %d nodes, but there are only %d: to let pods share a node, set %s; %s" $need (len .) $fix $advice) }}
+{{- end }}
+{{- $zones := list }}
+{{- range . }}
+{{- $zones = append $zones (dig "metadata" "labels" "topology.kubernetes.io/zone" "" .) | compact | uniq }}
+{{- end }}
+{{- if and (eq $.Values.failureDomain "zone") (lt (len $zones) 3) }}
+{{- fail (printf "failureDomain=zone needs 3 zones, but the nodes' topology.kubernetes.io/zone labels name %d; %s" (len $zones) $advice) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,184 @@
+package kube
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"zeph/internal/moncache"
+	"zeph/pkg/auth"
+	"zeph/pkg/caps"
+	"zeph/pkg/client"
+	"zeph/pkg/world"
+)
+
+// release is one installation of the chart, with the size that its values ask for.
+type release struct {
+	name       string // prefix of the names of its objects
+	mons, osds int
+
+	api  *api
+	open openFunc
+	log  *slog.Logger
+}
+
+// prepare creates the release's missing Secrets, and brings the number of OSDs in line with the values.
+func (r *release) prepare(ctx context.Context) error {
+	cluster, err := r.ensureKeys(ctx)
+	if err != nil {
+		return err
+	}
+	return r.resize(ctx, client.OpenOptions{Config: client.Config{Cluster: cluster}})
+}
+
+// clusterLabel has the release's name prefix as its value, on every object of the release.
+const clusterLabel = "zeph/cluster"
+
+// claims returns the volume claims of the component "mon" or "osd", keyed by the ordinal of their pod.
+func (r *release) claims(ctx context.Context, component string) (map[int]metadata, error) {
+	all, err := r.api.claims(ctx, clusterLabel+"="+r.name)
+	byOrdinal := make(map[int]metadata)
+	for _, claim := range all {
+		if text, ok := strings.CutPrefix(claim.Name, "data-"+r.name+"-"+component+"-"); ok {
+			if n, err := strconv.Atoi(text); err == nil {
+				byOrdinal[n] = claim
+			}
+		}
+	}
+	return byOrdinal, err
+}
+
+// clusterFile is the name of the cluster file in every Secret that has a keyring.
+const clusterFile = "zeph.yaml"
+
+// chartClients are the clients that the chart needs in addition to client.admin and client.bootstrap-osd.
+var chartClients = []auth.Entry{
+	{Name: "client.init-osd", Caps: map[caps.Service]string{
+		caps.Mon: `allow r, allow command "osd replace", ` +
+			`allow command "crush move", allow command "crush rm", allow command "crush set"`,
+	}},
+	{Name: "client.s3", Caps: map[caps.Service]string{
+		caps.Mon: `allow r, allow command "pool create"`, caps.OSD: "allow rw pool=s3",
+	}},
+	{Name: "client.web", Caps: map[caps.Service]string{caps.Mon: "allow r"}},
+}
+
+// ensureKeys creates the Secrets that are missing, and returns the cluster file with the key of client.admin. The
+// monitors' Secret comes first and the other keyrings are derived from it, so an interruption cannot leave keys that do
+// not match. The Secrets do not belong to the Helm release, which is why they survive an uninstall.
+func (r *release) ensureKeys(ctx context.Context) (*world.Cluster, error) {
+	data, err := r.ensureSecret(ctx, "mon", func() (map[string][]byte, error) { return r.newCluster(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := world.ParseCluster(data[clusterFile])
+	if err != nil {
+		return nil, fmt.Errorf("the Secret %s-mon: %s: %w", r.name, clusterFile, err)
+	}
+	if len(cluster.Mons) != r.mons {
+		return nil, fmt.Errorf("the number of monitors cannot change from %d to %d: set mon.replicas=%[1]d",
+			len(cluster.Mons), r.mons)
+	}
+	first, err := auth.ParseKeyring(data[world.KeyringOf(clusterFile, auth.MonName)])
+	if err != nil {
+		return nil, fmt.Errorf("the Secret %s-mon: %w", r.name, err)
+	}
+	for _, e := range first.Entries {
+		role, isClient := strings.CutPrefix(e.Name, "client.")
+		if !isClient {
+			continue
+		}
+		file, ring := world.KeyringOf(clusterFile, e.Name), auth.Keyring{Entries: []auth.Entry{e}}
+		current, err := r.ensureSecret(ctx, role, func() (map[string][]byte, error) {
+			return map[string][]byte{clusterFile: data[clusterFile], file: ring.Encode()}, nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		if e.Name == auth.AdminName { // use the key in the Secret, because the operator may have rotated it
+			if cluster.Keys.Ring, err = auth.ParseKeyring(current[file]); err != nil {
+				return nil, fmt.Errorf("the Secret %s-admin: %w", r.name, err)
+			}
+		}
+	}
+	if cluster.Keys.Ring == nil {
+		return nil, fmt.Errorf("the Secret %s-mon has no keyring with %s: restore it", r.name, auth.AdminName)
+	}
+	_, err = r.ensureSecret(ctx, "s3-root", func() (map[string][]byte, error) {
+		return map[string][]byte{
+			"AWS_ACCESS_KEY_ID": []byte(rand.Text()[:20]), "AWS_SECRET_ACCESS_KEY": []byte(rand.Text()),
+		}, nil
+	})
+	return cluster, err
+}
+
+// ensureSecret returns the contents of the release's Secret for a role. If there is none, it stores the result of
+// generate.
+func (r *release) ensureSecret(ctx context.Context, role string,
+	generate func() (map[string][]byte, error)) (map[string][]byte, error) {
+	name := r.name + "-" + role
+	s, err := find[secret](ctx, r.api, r.api.path("secrets/"+name))
+	if err != nil {
+		return nil, err
+	}
+	if s != nil {
+		return s.Data, nil
+	}
+	s = &secret{Metadata: metadata{Name: name, Labels: map[string]string{clusterLabel: r.name}}}
+	if s.Data, err = generate(); err != nil {
+		return nil, err
+	}
+	r.log.Info("creating a Secret", "name", name)
+	return s.Data, r.api.do(ctx, http.MethodPost, r.api.path("secrets"), s, nil)
+}
+
+// newCluster returns the cluster file and the monitors' keyring of a new cluster.
+func (r *release) newCluster(ctx context.Context) (map[string][]byte, error) {
+	if err := r.checkNoData(ctx); err != nil {
+		return nil, err
+	}
+	cluster := world.Cluster{FSID: world.NewUUID()}
+	for i := range r.mons {
+		// The pod's DNS search path supplies the cluster domain.
+		m, err := moncache.At(strconv.Itoa(i), fmt.Sprintf("%s-mon-%d.%s.svc", r.name, i, r.api.namespace))
+		if err != nil {
+			return nil, err
+		}
+		m.Store = world.NewUUID()
+		cluster.Mons = append(cluster.Mons, m)
+	}
+	ring := auth.FirstKeys(map[string]string{"auth_cluster_required": "cephx", "auth_service_required": "cephx"})
+	mon, _ := ring.Entry(auth.MonName)
+	for _, e := range chartClients {
+		e.Key, e.Cluster = auth.NewKey(), []auth.ClusterPublic{mon.Signer.Public()}
+		ring.Entries = append(ring.Entries, e)
+	}
+	return map[string][]byte{
+		clusterFile: cluster.Encode(), world.KeyringOf(clusterFile, auth.MonName): ring.Encode(),
+	}, nil
+}
+
+// checkNoData returns an error if the release's volumes may hold a cluster, which new keys could not open. Unused
+// claims are allowed, because "helm template | kubectl apply" creates them at the same time as this hook.
+func (r *release) checkNoData(ctx context.Context) error {
+	claims, err := r.api.claims(ctx, clusterLabel+"="+r.name)
+	if err != nil || len(claims) == 0 {
+		return err
+	}
+	set, err := find[statefulSet](ctx, r.api, r.api.setPath(r.name+"-mon"))
+	if err != nil {
+		return err
+	}
+	predatesSet := func(claim metadata) bool { return claim.Created.Before(set.Metadata.Created) }
+	if set != nil && set.Status.ReadyReplicas == 0 && !slices.ContainsFunc(claims, predatesSet) {
+		return nil
+	}
+	return fmt.Errorf("the volume claim %s exists, but the Secret %s-mon with its cluster's keys does not: restore the "+
+		"Secret, or discard the data with: kubectl delete pvc,secret -n %s -l %s=%[2]s",
+		claims[0].Name, r.name, r.api.namespace, clusterLabel)
+}

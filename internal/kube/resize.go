@@ -1,0 +1,218 @@
+package kube
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/whatif"
+	"zeph/pkg/client"
+	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// weightAnnotation is set on the volume claim of an OSD that is being drained. It holds the OSD's previous CRUSH
+// weight, so that a scale-down can be called off.
+const weightAnnotation = "zeph/crush-weight"
+
+// resize changes the number of OSD pods to r.osds. Surplus OSDs are drained before their pods stop, and their volume
+// claims are deleted last. It connects to the cluster only if it has OSDs to drain or restore, so that a broken cluster
+// can still be upgraded.
+func (r *release) resize(ctx context.Context, admin client.OpenOptions) error {
+	set, err := find[statefulSet](ctx, r.api, r.api.setPath(r.name+"-osd"))
+	if err != nil {
+		return err
+	}
+	claims, err := r.claims(ctx, "osd")
+	if err != nil {
+		return err
+	}
+	had, interrupted := 0, false
+	for n, claim := range claims {
+		if claim.Deleted.IsZero() {
+			had, interrupted = max(had, n+1), interrupted || claim.Annotations[weightAnnotation] != ""
+		}
+	}
+	if set == nil {
+		if had > r.osds {
+			return fmt.Errorf("there are volume claims for %d OSDs, but osd.replicas is %d: install with "+
+				"osd.replicas=%[1]d, and then scale down with helm upgrade, which drains them", had, r.osds)
+		}
+		return nil
+	}
+	if had = max(had, set.Spec.Replicas); had <= r.osds && !interrupted {
+		return r.scale(ctx, set)
+	}
+
+	c, err := connect(ctx, r.log, r.open, admin)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	s := shrink{release: r, c: c, claims: claims}
+	for n := r.osds; n < had; n++ {
+		s.surplus = append(s.surplus, osdmap.OSDID(n))
+	}
+	for _, step := range []func() error{
+		func() error { return s.restore(ctx) },
+		func() error { return s.drain(ctx) },
+		func() error { return r.scale(ctx, set) },
+		func() error { return s.remove(ctx) },
+	} {
+		if err := await(ctx, r.log, step); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scale sets the number of OSD pods. Helm would do this too, but the admission policy lets only this hook lower the
+// number, and Helm's server-side apply fails if it changes a number that kubectl scale has set.
+func (r *release) scale(ctx context.Context, set *statefulSet) error {
+	if set.Spec.Replicas == r.osds {
+		return nil
+	}
+	r.log.Info("scaling the OSDs", "from", set.Spec.Replicas, "to", r.osds)
+	patch := map[string]any{"spec": map[string]int{"replicas": r.osds}}
+	return r.api.do(ctx, http.MethodPatch, r.api.setPath(set.Metadata.Name)+"/scale", patch, nil)
+}
+
+// shrink holds the state of a scale-down. Each of its steps is repeated until it succeeds.
+type shrink struct {
+	*release
+	c       app.Commander
+	claims  map[int]metadata // the OSDs' volume claims when the hook started
+	surplus []osdmap.OSDID
+}
+
+// restore gives their weight back to OSDs that an earlier hook started to drain, but that now stay.
+func (s *shrink) restore(ctx context.Context) error {
+	m, err := s.c.Map(ctx)
+	if err != nil {
+		return err
+	}
+	for _, n := range slices.Sorted(maps.Keys(s.claims)) {
+		id, weight := osdmap.OSDID(n), s.claims[n].Annotations[weightAnnotation]
+		if n >= s.osds || weight == "" {
+			continue
+		}
+		if !m.Exists(id) { // the OSD was already removed, so its store cannot boot again
+			err = s.deleteClaim(ctx, id)
+		} else if err = change(ctx, s.c, s.log, "crush weight", app.Arguments{"name": id.String(), "weight": weight}); err == nil {
+			err = s.annotate(ctx, id, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// drain moves the data off the surplus OSDs, and returns an error until no PG needs them. The error is permanent if the
+// other OSDs cannot take the data.
+func (s *shrink) drain(ctx context.Context) error {
+	m, err := s.c.Map(ctx)
+	if err != nil {
+		return err
+	}
+	ids := s.existing(m)
+	if len(ids) == 0 {
+		return nil
+	}
+	weighted := slices.DeleteFunc(slices.Clone(ids), func(id osdmap.OSDID) bool { return weightOf(m, id) == 0 })
+	if len(weighted) > 0 {
+		why, next, err := whatif.DrainObstacle(ctx, s.c, m, weighted)
+		if err != nil {
+			return err
+		}
+		if why != "" {
+			return permanent{fmt.Errorf("cannot scale down to %d OSDs: %s; %s", s.osds, why, next)}
+		}
+		for _, id := range weighted {
+			if err := s.annotate(ctx, id, new(weightOf(m, id).String())); err != nil {
+				return err
+			}
+		}
+		if err := change(ctx, s.c, s.log, "osd drain", idsArgument(weighted)); err != nil {
+			return err
+		}
+	}
+	r, err := app.Ask[status.SafeToDestroy](ctx, s.c, "osd safe-to-destroy", idsArgument(ids))
+	switch {
+	case err != nil || r.Safe:
+		return err
+	case r.Unknown != "":
+		return errors.New(r.Unknown)
+	}
+	return fmt.Errorf("draining: about %d PGs to go; for details, run zeph status", len(r.Bad))
+}
+
+// remove removes the surplus OSDs from the cluster once they have stopped, and deletes their volume claims.
+func (s *shrink) remove(ctx context.Context) error {
+	// Drain again, because a pod that was still starting may have booted since.
+	if err := s.drain(ctx); err != nil {
+		return err
+	}
+	m, err := s.c.Map(ctx)
+	if err != nil {
+		return err
+	}
+	if ids := s.existing(m); len(ids) > 0 {
+		// The monitors reject this while an OSD is up or a PG may need its data.
+		if err := change(ctx, s.c, s.log, "osd retire", idsArgument(ids).With("yes", "true")); err != nil {
+			return err
+		}
+		for _, id := range ids {
+			pruneAbove(ctx, s.c, s.log, m.Crush(), crush.ItemID(id))
+		}
+	}
+	for _, id := range s.surplus {
+		if err := s.deleteClaim(ctx, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// existing returns the surplus OSDs that are in the map.
+func (s *shrink) existing(m *osdmap.Map) []osdmap.OSDID {
+	return slices.DeleteFunc(slices.Clone(s.surplus), func(id osdmap.OSDID) bool { return !m.Exists(id) })
+}
+
+// annotate sets weightAnnotation on an OSD's volume claim, or removes it if weight is nil.
+func (s *shrink) annotate(ctx context.Context, id osdmap.OSDID, weight *string) error {
+	patch := map[string]any{"metadata": map[string]any{"annotations": map[string]*string{weightAnnotation: weight}}}
+	return s.editClaim(ctx, http.MethodPatch, id, patch)
+}
+
+func (s *shrink) deleteClaim(ctx context.Context, id osdmap.OSDID) error {
+	s.log.Info("deleting the volume claim of " + id.String())
+	return s.editClaim(ctx, http.MethodDelete, id, nil)
+}
+
+// editClaim sends a request for an OSD's volume claim. A missing claim is not an error, because the OSD may have lost
+// its volume.
+func (s *shrink) editClaim(ctx context.Context, method string, id osdmap.OSDID, body any) error {
+	path := s.api.path(fmt.Sprintf("persistentvolumeclaims/data-%s-osd-%d", s.name, int32(id)))
+	if err := s.api.do(ctx, method, path, body, nil); !errors.Is(err, errNotFound) {
+		return err
+	}
+	return nil
+}
+
+// weightOf returns an OSD's CRUSH weight, or 0 if it is not in the CRUSH map.
+func weightOf(m *osdmap.Map, id osdmap.OSDID) crush.Weight {
+	w, _ := soft.CrushWeight(m.Crush(), id)
+	return w
+}
+
+func idsArgument(ids []osdmap.OSDID) app.Arguments {
+	return app.Arguments{"ids": strings.Join(app.Numbers(ids), ",")}
+}

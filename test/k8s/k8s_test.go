@@ -1,0 +1,239 @@
+//go:build k8s
+
+// Package k8s tests the Helm chart on a real Kubernetes, which cluster.sh starts. Run it with make k8s-test.
+package k8s
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"zeph/pkg/client"
+)
+
+// suite is the release that the steps share. Each step starts and ends with three OSDs and HEALTH_OK.
+type suite struct {
+	release
+	notes  string
+	bucket bucket
+	loads  []*load
+	zones  map[string]string // the CRUSH zone of each node that has one
+}
+
+const nodeD = "node-d.example.org"
+
+// values are the settings of all releases. The volumes share one disk, and a short wait keeps the test quick.
+const values = "--set image.tag=old,osd.capacity=4Gi,stopWaitSeconds=20"
+
+func TestChart(t *testing.T) {
+	if os.Getenv("K8S_STATE") == "" {
+		t.Fatal("this test needs its own Kubernetes: run make k8s-test")
+	}
+	defer func() {
+		if t.Failed() {
+			describe(t)
+		}
+	}()
+	s := &suite{release: release{name: "zeph", prefix: "zeph", values: values + ",s3.buckets={load}"}}
+	s.start(t)
+	for _, step := range []struct {
+		name   string
+		run    func(*testing.T)
+		outage bool // requests may fail
+	}{
+		{"Installed", s.installed, false},
+		{"Confined", s.confined, false},
+		{"ScaleUp", s.scaleUp, false},
+		{"ScaleDownRefused", s.scaleDownRefused, false},
+		{"ScaleDownCalledOff", s.scaleDownCalledOff, false},
+		{"RollingUpgrade", s.rollingUpgrade, false},
+		{"NewAddresses", s.newAddresses, false},
+		{"KilledPods", s.killedPods, true},
+		{"LostVolumes", s.lostVolumes, false},
+		{"NodeDrain", s.nodeDrain, false},
+		{"Zones", s.failureDomainZone, false},
+		{"RestartAll", s.restartAll, true},
+		{"Reinstall", s.reinstall, true},
+		{"LostMonitors", s.lostMonitors, true},
+		{"SingleNode", singleNode, false},
+		{"Rendered", rendered, false},
+	} {
+		passed := t.Run(step.name, func(t *testing.T) {
+			step.run(t)
+			s.settle(t, 3)
+			s.checkLocations(t)
+			for _, l := range s.loads {
+				l.verify(t, step.outage)
+			}
+		})
+		if !passed {
+			return
+		}
+	}
+	for _, l := range s.loads {
+		l.verified = 0 // read everything again
+		l.verify(t, false)
+	}
+}
+
+// start installs the release, and starts the clients.
+func (s *suite) start(t *testing.T) {
+	run(t, "kubectl create namespace %s", namespace)
+	run(t, "kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", namespace)
+	createVolumes(t)
+	rejected(t, "needs 3 zones", "helm install zeph %s --set failureDomain=zone", chart)
+	rejected(t, "set failureDomain=pod", "helm install zeph %s --set mon.replicas=5", chart)
+	rejected(t, "set osd.onePerNode=false", "helm install zeph %s --set osd.replicas=5", chart)
+	// One node has no zone, and one zone has the name of the CRUSH root.
+	s.zones = map[string]string{"node-a": "east", "node-b": "west", "node-c": "zone_default"}
+	for node, zone := range s.zones {
+		run(t, "kubectl label node %s topology.kubernetes.io/zone=%s", node, strings.TrimPrefix(zone, "zone_"))
+	}
+
+	rejected(t, "replica", "helm install zeph %s --set osd.replica=4", chart)
+	if left := run(t, "kubectl get all,secrets,pvc -o name"); left != "" {
+		t.Fatalf("bad values installed %s", left)
+	}
+
+	s.notes = s.install(t)
+	s.connect(t)
+	if health := s.zeph(t, "health"); !strings.HasPrefix(health, "HEALTH_OK") {
+		t.Fatalf("after helm install: %s", health)
+	}
+	s.settle(t, 3)
+	s.zeph(t, "pool create load")
+	_, err := s.admin.Map(t.Context(), client.MapOptions{Fresh: true})
+	check(t, err)
+	pool, err := s.admin.Pool(t.Context(), "load")
+	check(t, err)
+	root := s.secret(t, "s3-root")
+	s.bucket = bucket{"http://zeph-s3.store.svc:9000/load", string(root["AWS_ACCESS_KEY_ID"]), string(root["AWS_SECRET_ACCESS_KEY"])}
+	s.loads = []*load{startLoad(t, "client", poolStore{pool}), startLoad(t, "S3", s.bucket)}
+}
+
+// checkLocations checks that each OSD has its own node, and that the CRUSH map has its node and zone.
+func (s *suite) checkLocations(t *testing.T) {
+	t.Helper()
+	m, pods, nodes := s.osdmap(t), s.pods(t, "osd"), map[string]bool{}
+	for id := range len(pods) {
+		node := pods[fmt.Sprint("zeph-osd-", id)].Spec.NodeName
+		want := "host=" + node + " root=default"
+		if zone := s.zones[node]; zone != "" {
+			want = "host=" + node + " zone=" + zone + " root=default"
+		}
+		if got := location(m, id); got != want || nodes[node] {
+			t.Errorf("osd.%d is at %s, want %s and no other OSD there", id, got, want)
+		}
+		nodes[node] = true
+	}
+	for _, b := range m.Crush().Buckets {
+		if len(b.Items) == 0 {
+			t.Errorf("the bucket %s is empty", b.Name)
+		}
+	}
+}
+
+// followNotes runs the install notes' commands that store a first object.
+func followNotes(t *testing.T, notes string) {
+	t.Helper()
+	commands := regexp.MustCompile(`(?m)^  .* exec -i .*$`).FindAllString(notes, -1)
+	out, err := try("", "bash", "-ec", strings.Join(commands, "\n"))
+	check(t, err)
+	if !strings.Contains(out, "HEALTH_OK") || !strings.HasSuffix(out, "\nhello\n") {
+		t.Errorf("the commands of the notes print:\n%s", out)
+	}
+}
+
+func (s *suite) installed(t *testing.T) {
+	followNotes(t, s.notes)
+	nodes := map[string]bool{}
+	for _, p := range s.pods(t, "mon") {
+		nodes[p.Spec.NodeName] = true
+	}
+	if len(nodes) != 3 {
+		t.Errorf("the monitors share nodes: %v", nodes)
+	}
+	for name, p := range s.pods(t, allComponents) {
+		if n := p.Status.ContainerStatuses[0].RestartCount; n > 0 {
+			t.Errorf("%s restarted %d times", name, n)
+		}
+	}
+	for path, want := range map[string]string{"/": "<html", "/api/frame": "HEALTH_OK", "/metrics": "\nzeph_up 1\n"} {
+		eventually(t, func() error {
+			response, err := http.Get("http://zeph-web.store.svc:9283" + path)
+			if err != nil {
+				return err
+			}
+			defer response.Body.Close()
+			body, err := io.ReadAll(response.Body)
+			if !strings.Contains(string(body), want) {
+				return fmt.Errorf("%s: %s, %v: %.300s", path, response.Status, err, body)
+			}
+			return nil
+		})
+	}
+}
+
+// confined checks what the restricted pod security level of the namespace does not cover.
+func (s *suite) confined(t *testing.T) {
+	if c, err := s.open(t, "zeph.yaml"); err == nil {
+		_, err := c.MonCommand(t.Context(), "status", nil)
+		c.Close()
+		if !client.WantsKey(err) {
+			t.Errorf("a client without a key got %v", err)
+		}
+	} else if !client.WantsKey(err) {
+		t.Error(err)
+	}
+	rejected(t, "read-only file system", "kubectl exec deploy/zeph-toolbox -- zeph mon backup /data/backup")
+	for request, want := range map[string]string{"get nodes": "yes", "list nodes": "no", "get secrets": "no"} {
+		got, _ := try("", line("kubectl auth can-i %s --as system:serviceaccount:store:zeph-osd", request)...)
+		if strings.TrimSpace(got) != want {
+			t.Errorf("may an OSD pod %s? %s", request, got)
+		}
+	}
+	if left := run(t, "kubectl get roles,rolebindings,jobs -o name"); left != "" {
+		t.Errorf("the hooks left %s", left)
+	}
+}
+
+// singleNode installs a second release in the same namespace, with the longest name that Helm allows.
+func singleNode(t *testing.T) {
+	r := &release{
+		name:   "1.with-a-name-that-is-far-too-long-for-a-stateful-set",
+		values: values + `,failureDomain=pod,s3.replicas=1,nodeSelector.kubernetes\.io/hostname=node-a`,
+	}
+	notes := r.install(t)
+	r.prefix = regexp.MustCompile(`deploy/(\S+)-toolbox`).FindStringSubmatch(notes)[1]
+	if !strings.Contains(notes, "if its disk is lost") {
+		t.Errorf("the notes do not warn of the single node:\n%s", notes)
+	}
+	followNotes(t, notes)
+	r.connect(t)
+	r.upgrade(t, "osd.replicas=5")
+	r.settle(t, 5)
+	for id := range 5 {
+		if got, want := location(r.osdmap(t), id), fmt.Sprintf("host=%s-osd-%d root=default", r.prefix, id); got != want {
+			t.Errorf("osd.%d is at %s, want %s", id, got, want)
+		}
+	}
+	run(t, "helm rollback %s 1 --wait", r.name) // drains two OSDs at once
+	r.settle(t, 3)
+	if got := r.zeph(t, "cat demo/greeting"); got != "hello" {
+		t.Errorf("the object contains %q", got)
+	}
+	run(t, "helm uninstall %s", r.name)
+}
+
+// rendered installs the chart without Helm's help: all objects at once, including the hooks.
+func rendered(t *testing.T) {
+	r := &release{prefix: "zeph-plain"}
+	apply(t, run(t, "helm template plain %s %s,failureDomain=pod,mon.replicas=1,s3.enabled=false,web.enabled=false", chart, values))
+	run(t, "kubectl wait --for condition=Complete job/zeph-plain-finish --timeout %v", patience)
+	r.connect(t)
+	r.settle(t, 3)
+}

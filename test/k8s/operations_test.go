@@ -1,0 +1,303 @@
+//go:build k8s
+
+package k8s
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// pgsOn returns the number of PGs that an OSD serves.
+func (s *suite) pgsOn(t *testing.T, id osdmap.OSDID) (n int) {
+	list, err := ask[status.PGList](t, &s.release, "pg ls")
+	check(t, err)
+	for _, pg := range list.PGs {
+		if slices.Contains(pg.Acting, id) {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *suite) checkGrown(t *testing.T) {
+	t.Helper()
+	s.settle(t, 4)
+	s.checkLocations(t) // with four OSDs, this covers all nodes
+	if s.pgsOn(t, 3) == 0 {
+		t.Error("the new OSD has no data")
+	}
+}
+
+func (s *suite) scaleDown(t *testing.T) {
+	t.Helper()
+	s.upgrade(t, "osd.replicas=3")
+	if s.osdmap(t).Exists(3) {
+		t.Error("osd.3 is still in the map")
+	}
+	run(t, "kubectl wait --for delete pvc/data-zeph-osd-3 --timeout %v", patience)
+}
+
+func (s *suite) scaleUp(t *testing.T) {
+	run(t, "kubectl scale statefulset zeph-osd --replicas 4")
+	s.checkGrown(t)
+	s.scaleDown(t)
+}
+
+func (s *suite) scaleDownRefused(t *testing.T) {
+	s.upgrade(t, "osd.replicas=4")
+	s.checkGrown(t)
+	before := s.pods(t, "mon,osd")
+
+	const undrained = "OSDs must be drained"
+	rejected(t, undrained, "kubectl scale statefulset zeph-osd --replicas 3")
+	rejected(t, undrained, "kubectl scale statefulset zeph-osd --replicas 0")
+	rejected(t, undrained, `kubectl patch statefulset zeph-osd -p {"spec":{"replicas":3}}`)
+	rejected(t, undrained, "helm upgrade zeph %s --reuse-values --no-hooks --set osd.replicas=3", chart)
+	rejected(t, "monitors cannot change", "kubectl scale statefulset zeph-mon --replicas 1")
+	rejected(t, "monitors cannot change", "helm upgrade zeph %s --reuse-values --set mon.replicas=5", chart)
+	s.zeph(t, "pool create wide --size 4 --pg-num 4")
+	rejected(t, "that pool wide needs", "helm upgrade zeph %s --reuse-values --set osd.replicas=3", chart)
+	s.zeph(t, "pool rm wide wide --yes")
+
+	if w, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3); w == 0 || !reflect.DeepEqual(before, s.pods(t, "mon,osd")) {
+		t.Errorf("a rejected change had an effect; osd.3 has the weight %v", w)
+	}
+	s.scaleDown(t)
+}
+
+// scaleDownCalledOff lets Helm time out in the middle of a drain, and then keeps the OSD.
+func (s *suite) scaleDownCalledOff(t *testing.T) {
+	s.upgrade(t, "osd.replicas=4")
+	s.checkGrown(t)
+	weight, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3)
+	s.zeph(t, "flag set norebalance")
+	s.zeph(t, "flag set norecover")
+	eventually(t, func() error {
+		rejected(t, "hooks failed", "helm upgrade zeph %s --reuse-values --set osd.replicas=3 --timeout 10s", chart)
+		if w, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3); w != 0 {
+			return errors.New("the drain has not started")
+		}
+		return nil
+	})
+	if !s.osdmap(t).IsUp(3) {
+		t.Error("osd.3 stopped before it was drained")
+	}
+	s.upgrade(t, "osd.replicas=4")
+	if w, _ := soft.CrushWeight(s.osdmap(t).Crush(), 3); w != weight {
+		t.Errorf("osd.3 has the weight %v, want %v", w, weight)
+	}
+	s.zeph(t, "flag unset norebalance")
+	s.zeph(t, "flag unset norecover")
+	s.checkGrown(t)
+	s.scaleDown(t)
+}
+
+func (s *suite) rollingUpgrade(t *testing.T) {
+	keys, old := s.secret(t, "mon"), s.pods(t, allComponents)
+
+	// This upload stays in flight until its gateway has been asked to stop.
+	data := content(0)
+	body, upload := io.Pipe()
+	uploaded := make(chan error, 1)
+	go func() {
+		_, err := s.bucket.do(t.Context(), http.MethodPut, "slow", body, len(data))
+		uploaded <- err
+	}()
+	_, err := upload.Write(data[:1<<20])
+	check(t, err)
+	run(t, "helm upgrade zeph %s --reuse-values --set image.tag=new", chart)
+	run(t, "kubectl rollout status deploy/zeph-s3 --timeout %v", patience)
+	eventually(t, func() error {
+		for name, p := range s.pods(t, "s3") {
+			if _, isOld := old[name]; isOld && p.Metadata.DeletionTimestamp != "" {
+				if logs, err := try("", line("kubectl logs %s", name)...); err == nil && !strings.Contains(logs, "stop signal") {
+					return fmt.Errorf("%s has not been asked to stop", name)
+				}
+			}
+		}
+		return nil
+	})
+	_, err = upload.Write(data[1<<20:])
+	check(t, errors.Join(err, upload.Close(), <-uploaded))
+	if got, err := s.bucket.get(t.Context(), "slow"); !bytes.Equal(got, data) {
+		t.Errorf("the slow upload has %d wrong bytes (error: %v)", len(got), err)
+	}
+
+	run(t, "kubectl rollout status statefulset zeph-mon zeph-osd --timeout %v", patience)
+	s.settle(t, 3)
+	for name, p := range s.pods(t, allComponents) {
+		if p.Metadata.UID == old[name].Metadata.UID {
+			t.Errorf("%s was not replaced", name)
+		}
+	}
+	if !reflect.DeepEqual(keys, s.secret(t, "mon")) {
+		t.Error("the upgrade changed the keys")
+	}
+}
+
+// replace deletes pods, and waits until they are back with other addresses.
+func (s *suite) replace(t *testing.T, flags string, names ...string) {
+	t.Helper()
+	old := s.pods(t, allComponents)
+	run(t, "kubectl delete pod %s %s", flags, strings.Join(names, " "))
+	eventually(t, func() error {
+		now := s.pods(t, allComponents)
+		for _, name := range names {
+			p, exists := now[name]
+			if hasOrdinal := strings.Contains(name, "-mon-") || strings.Contains(name, "-osd-"); (hasOrdinal || exists) &&
+				(p.Status.PodIP == "" || p.Status.PodIP == old[name].Status.PodIP) {
+				return fmt.Errorf("%s has no new address", name)
+			}
+		}
+		return nil
+	})
+	s.settle(t, 3)
+}
+
+// newAddresses replaces each monitor in turn, so that in the end no process can reach one at an address that it started
+// with.
+func (s *suite) newAddresses(t *testing.T) {
+	for _, name := range []string{"zeph-mon-0", "zeph-mon-1", "zeph-mon-2", "zeph-osd-1"} {
+		s.replace(t, "", name)
+	}
+}
+
+// killedPods stops the leading monitor and an OSD without a graceful shutdown.
+func (s *suite) killedPods(t *testing.T) {
+	mons, err := ask[status.MonList](t, &s.release, "mon ls")
+	check(t, err)
+	names := []string{"zeph-mon-" + mons.Leader, "zeph-osd-0"}
+	for _, name := range names {
+		id := run(t, "kubectl get pod %s -o jsonpath={.status.containerStatuses[0].containerID}", name)
+		socket := fmt.Sprintf("/run/%s/containerd.sock", s.pods(t, "mon,osd")[name].Spec.NodeName)
+		_, err := try("", "ctr", "-a", socket, "-n", "k8s.io", "task", "kill", "-s", "KILL", strings.TrimPrefix(id, "containerd://"))
+		check(t, err)
+	}
+	s.replace(t, "", names...)
+}
+
+func (s *suite) lostVolumes(t *testing.T) {
+	stores := func() (string, osdmap.UUID) {
+		mons, err := ask[status.MonList](t, &s.release, "mon ls")
+		check(t, err)
+		i := slices.IndexFunc(mons.Mons, func(m status.Mon) bool { return m.Name == "1" && m.Voter })
+		if i < 0 {
+			return "", osdmap.UUID{}
+		}
+		osd, _ := s.osdmap(t).OSD(2)
+		return mons.Mons[i].Store, osd.Store
+	}
+	oldMon, oldOSD := stores()
+	run(t, "kubectl delete pvc data-zeph-mon-1 data-zeph-osd-2 --wait=false")
+	s.replace(t, "", "zeph-mon-1", "zeph-osd-2")
+	eventually(t, func() error {
+		if mon, osd := stores(); mon == "" || mon == oldMon || osd == oldOSD {
+			return fmt.Errorf("mon.1 has the store %q and osd.2 has %v; both should be new", mon, osd)
+		}
+		return nil
+	})
+}
+
+// nodeDrain checks the disruption budgets, and that an OSD follows its volume to another node.
+func (s *suite) nodeDrain(t *testing.T) {
+	evict := func(name string) error {
+		_, err := try(fmt.Sprintf(`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %q}}`, name),
+			"kubectl", "create", "-f", "-", "--raw", "/api/v1/namespaces/store/pods/"+name+"/eviction")
+		return err
+	}
+	nodes := "node-a node-b node-c " + nodeD
+	run(t, "kubectl cordon %s", nodes) // keeps the evicted pods from returning
+	for _, component := range []string{"mon", "osd"} {
+		eventually(t, func() error { return evict("zeph-" + component + "-0") })
+		if err := evict("zeph-" + component + "-1"); err == nil || !strings.Contains(err.Error(), "disruption budget") {
+			t.Errorf("evicting a second %s: %v", component, err)
+		}
+	}
+	run(t, "kubectl uncordon %s", nodes)
+	s.settle(t, 3)
+
+	node := s.pods(t, "osd")["zeph-osd-0"].Spec.NodeName
+	host := s.osdmap(t).Crush().Parents()[0][0]
+	run(t, "kubectl drain %s --delete-emptydir-data --timeout %v", node, patience)
+	s.settle(t, 3)
+	run(t, "kubectl uncordon %s", node)
+	if now := s.osdmap(t).Crush().Parents()[0][0]; now != host {
+		t.Errorf("osd.0 moved from bucket %d to %d, which moves data", host, now)
+	}
+}
+
+// failureDomainZone relabels a node, and switches the failure domain to zones and back.
+func (s *suite) failureDomainZone(t *testing.T) {
+	run(t, "kubectl label node node-c --overwrite topology.kubernetes.io/zone=1")
+	s.zones["node-c"] = "zone_1"
+	for _, domain := range []string{"zone", "host"} {
+		s.upgrade(t, "failureDomain="+domain)
+		s.settle(t, 3)
+		s.checkLocations(t)
+		if want := "chooseleaf firstn 0 type " + domain; !bytes.Contains(s.osdmap(t).Crush().Text(), []byte(want)) {
+			t.Errorf("no rule has the step %q", want)
+		}
+	}
+}
+
+func (s *suite) restartAll(t *testing.T) {
+	s.replace(t, "--grace-period 1", slices.Collect(maps.Keys(s.pods(t, allComponents)))...)
+}
+
+// uninstall removes the release, and waits until its pods are gone.
+func (s *suite) uninstall(t *testing.T) {
+	t.Helper()
+	run(t, "helm uninstall zeph")
+	eventually(t, func() error {
+		if n := len(s.pods(t, allComponents)); n > 0 {
+			return fmt.Errorf("%d pods are left", n)
+		}
+		return nil
+	})
+}
+
+func (s *suite) reinstall(t *testing.T) {
+	s.upgrade(t, "osd.replicas=4")
+	s.checkGrown(t)
+	s.uninstall(t)
+	rejected(t, "install with osd.replicas=4", "helm install zeph %s %s", chart, s.values)
+	run(t, "helm uninstall zeph")
+
+	backup := run(t, "kubectl get secret zeph-mon -o yaml")
+	run(t, "kubectl delete secret zeph-mon")
+	rejected(t, "restore the Secret", "helm install zeph %s %s,osd.replicas=4", chart, s.values)
+	run(t, "helm uninstall zeph")
+	_, err := try(backup, line("kubectl create -f -")...)
+	check(t, err)
+
+	run(t, "helm install zeph %s %s,osd.replicas=4", chart, s.values)
+	s.checkGrown(t)
+	s.scaleDown(t)
+}
+
+// lostMonitors follows the manual's procedure for two lost monitor volumes.
+func (s *suite) lostMonitors(t *testing.T) {
+	s.uninstall(t)
+	run(t, "kubectl delete pvc data-zeph-mon-0 data-zeph-mon-1")
+	manual, err := os.ReadFile("../../docs/operate/kubernetes.md")
+	check(t, err)
+	manifest := regexp.MustCompile("(?s)```yaml\n(apiVersion: v1\nkind: Pod\n.*?)```").FindSubmatch(manual)[1]
+	apply(t, strings.Replace(string(manifest), "zeph:latest", "zeph:old", 1))
+	run(t, "kubectl wait pod/recover --for jsonpath={.status.phase}=Succeeded --timeout %v", patience)
+	run(t, "kubectl delete pod recover")
+	s.install(t)
+}
