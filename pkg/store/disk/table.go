@@ -2,8 +2,10 @@ package disk
 
 import (
 	"bytes"
+	"encoding/binary"
 	"hash/maphash"
 	"math/bits"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 )
@@ -81,6 +83,7 @@ func (s *slab[T]) take(n int) []T {
 type node struct {
 	bucket byte
 	hash   uint32
+	prefix prefix
 	key    []byte
 	newest atomic.Pointer[revision]
 	chain  *node                  // next node in the same hash chain
@@ -128,10 +131,10 @@ type path [skipLevels]*node
 
 // before searches for the path to a row.
 func (l *skipList) before(r row) (p path) {
-	at, limit := &l.head, (*node)(nil)
+	at, limit, start := &l.head, (*node)(nil), prefixOf(r.key)
 	for level := skipLevels - 1; level >= 0; level-- {
 		next := at.next[level].Load()
-		for next != nil && next != limit && next.isBefore(r) {
+		for next != nil && next != limit && next.isBefore(r, start) {
 			at, next = next, next.next[level].Load()
 		}
 		p[level], limit = at, next
@@ -139,7 +142,23 @@ func (l *skipList) before(r row) (p path) {
 	return p
 }
 
-func (n *node) isBefore(r row) bool { return isBefore(row{bucket: n.bucket, key: n.key}, r) }
+// prefix is the start of a key, padded with zeros. It includes an object's hash, so comparing prefixes usually saves the
+// cache miss of reading a node's key.
+type prefix [2]uint64
+
+func prefixOf(key []byte) prefix {
+	var b [16]byte
+	copy(b[:], key)
+	return prefix{binary.BigEndian.Uint64(b[:]), binary.BigEndian.Uint64(b[8:])}
+}
+
+// isBefore reports whether the node sorts before a row whose key has the given prefix.
+func (n *node) isBefore(r row, start prefix) bool {
+	if n.bucket == r.bucket && n.prefix != start {
+		return slices.Compare(n.prefix[:], start[:]) < 0
+	}
+	return isBefore(row{bucket: n.bucket, key: n.key}, r)
+}
 
 // pathTo returns a path to a new row that is valid for the given number of levels. A PG appends to its log and to its
 // other rows in key order, so the path of its previous insertion usually saves the search.
@@ -148,10 +167,11 @@ func (l *skipList) pathTo(r row, levels int) *path {
 	if (r.bucket == bucketLog[0] || r.bucket == bucketRows[0]) && len(r.key) >= pgKeyBytes {
 		p = &l.paths[maphash.Bytes(tableSeed, r.key[:pgKeyBytes])%pathSlots]
 	}
-	valid := p[0] != nil && p[0].isBefore(r)
+	start := prefixOf(r.key)
+	valid := p[0] != nil && p[0].isBefore(r, start)
 	for level := 0; valid && level < levels; level++ {
 		next := p[level].next[level].Load()
-		valid = next == nil || !next.isBefore(r)
+		valid = next == nil || !next.isBefore(r, start)
 	}
 	if !valid {
 		*p = l.before(r)
@@ -170,7 +190,7 @@ func (t *table) set(r row) {
 	}
 	chain := &t.chains[hash%hashChains]
 	n = &t.nodes.take(1)[0]
-	n.bucket, n.hash, n.key, n.chain = r.bucket, uint32(hash), r.key, chain.Load()
+	n.bucket, n.hash, n.prefix, n.key, n.chain = r.bucket, uint32(hash), prefixOf(r.key), r.key, chain.Load()
 	n.first = revision{value: r.value, generation: t.generation}
 	n.newest.Store(&n.first)
 	n.next = n.low[:]
