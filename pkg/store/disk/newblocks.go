@@ -1,6 +1,8 @@
 package disk
 
 import (
+	"slices"
+
 	"zeph/internal/diskspace"
 	"zeph/pkg/store"
 )
@@ -9,8 +11,9 @@ import (
 // many small objects, as recovery does, therefore treats their blocks like one large payload: it writes them once, and
 // syncs them before the journal.
 
-// defaultLongRun is the number of adjacent new blocks (128 KiB) at which writing them only once outweighs the extra sync.
-const defaultLongRun = 32
+// defaultLongRun is the number of adjacent new blocks (320 KiB) from which they are written only once. Shorter runs
+// would gain too, but such blocks bypass the page cache, and clients often read their new objects soon.
+const defaultLongRun = 80
 
 // noteNew records that the batch has allocated a block for a small write.
 func (b *batch) noteNew(at uint64) {
@@ -21,25 +24,24 @@ func (b *batch) noteNew(at uint64) {
 	b.fresh = append(b.fresh, extent{at, 1})
 }
 
-// placeNew writes long runs of new blocks to the block file, and removes them from the journaled blocks. It writes through
-// the page cache, because small objects are often read again soon.
+// placeNew writes long runs of new blocks directly to the block file, and removes them from the journaled blocks.
 func (b *batch) placeNew() error {
-	if !b.c.blocks.ownsSpace || b.c.blocks.held.any.Load() { // the sync could fail for lack of space, which is fatal
+	if b.c.blocks.held.any.Load() { // the disk is full
 		return nil
 	}
 	for _, run := range b.fresh {
 		if run.n < b.c.cfg.longRun {
 			continue
 		}
-		content := b.c.adjacent[:0]
-		for at := run.start; at < run.end(); at++ {
-			content = append(content, b.small[at]...)
+		blocks := make([][]byte, run.n)
+		for i := range blocks {
+			blocks[i] = b.small[run.start+uint64(i)]
 		}
-		if b.c.adjacent = content; uint64(len(content)) < run.n*store.BlockSize {
-			continue // the batch has freed some of the blocks again
+		if slices.ContainsFunc(blocks, func(content []byte) bool { return content == nil }) {
+			continue // the batch has freed a block again
 		}
-		if _, err := b.c.blocks.WriteAt(content, int64(run.start*store.BlockSize)); diskspace.IsFull(err) {
-			return nil
+		if err := b.c.blocks.WriteGathered(blocks, int64(run.start*store.BlockSize)); diskspace.IsFull(err) {
+			return nil // the journal is preallocated
 		} else if err != nil {
 			return err
 		}
