@@ -93,7 +93,15 @@ func (l *Lab) Start(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return started.awaitReady(ctx)
+	if err := started.awaitReady(ctx); err != nil || started.Kind != Mon {
+		return err
+	}
+	return l.update(ctx, func(s *state) error {
+		if len(s.Cuts) == 0 {
+			return nil
+		}
+		return l.applyCuts(s) // the monitor's reports port is known only now
+	})
 }
 
 // awaitReady waits up to readyTimeout for a daemon to become ready. Callers release the lab's lock first, so that other

@@ -303,7 +303,7 @@ func (s *state) portOf(c Cut) (string, error) {
 		return "", err
 	}
 	var names []string
-	for _, a := range d.Addresses {
+	for _, a := range d.allAddresses() {
 		if a.Name != c.Port {
 			names = append(names, a.Name)
 		} else if _, port, err := net.SplitHostPort(strings.TrimPrefix(a.Addr, "tcp://")); err == nil {

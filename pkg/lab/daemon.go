@@ -1,11 +1,13 @@
 package lab
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -64,6 +66,20 @@ type Daemon struct {
 type Address struct {
 	Name string `json:"name"` // such as control or public.data
 	Addr string `json:"addr"` // such as tcp://127.0.0.1:41001
+}
+
+// allAddresses returns d.Addresses and the reports listener of a running monitor. The monitor opens that listener
+// itself, because releases 0.1 and 0.2 reject a flag for it.
+func (d *Daemon) allAddresses() []Address {
+	if d.Kind != Mon || d.Pid == 0 {
+		return d.Addresses
+	}
+	var announced map[string]string
+	text, _ := os.ReadFile(filepath.Join(d.Folder, "addrs.json")) // missing until the monitor listens
+	if json.Unmarshal(text, &announced) != nil || announced["reports"] == "" {
+		return d.Addresses
+	}
+	return append(slices.Clip(d.Addresses), Address{"reports", announced["reports"]})
 }
 
 // The disk faults that appear in Daemon.Faults.

@@ -139,7 +139,7 @@ func removeStaleRules() error {
 // ports, or "d" to match them as destination ports.
 func ports(end string, d *Daemon) string {
 	var list []string
-	for _, a := range d.Addresses {
+	for _, a := range d.allAddresses() {
 		if _, port, err := net.SplitHostPort(strings.TrimPrefix(a.Addr, "tcp://")); err == nil {
 			list = append(list, port)
 		}

@@ -64,7 +64,7 @@ func (s *state) gateRules(d *Daemon) cutgate.Rules {
 			continue
 		}
 		for _, peer := range s.Daemons {
-			for _, a := range peer.Addresses {
+			for _, a := range peer.allAddresses() {
 				switch {
 				case c.Daemon == d.Name && slices.Contains(c.From, peer.Name):
 					block(cutgate.PortOf(a.Addr), out, in)

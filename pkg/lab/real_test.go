@@ -3,7 +3,6 @@ package lab
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -237,16 +236,8 @@ func testSockets(t *testing.T, l *Lab) {
 	pids := make(map[int]string)
 	for _, d := range list(t, l) {
 		pids[d.Pid] = d.Name
-		for _, a := range d.Addresses {
+		for _, a := range d.allAddresses() {
 			listed[strings.TrimPrefix(a.Addr, "tcp://")] = d.Name
-		}
-		if d.Kind == Mon { // a monitor picks the port of its reports listener itself
-			var announced map[string]string
-			text, err := os.ReadFile(filepath.Join(d.Folder, "addrs.json"))
-			if err := errors.Join(err, json.Unmarshal(text, &announced)); err != nil {
-				t.Fatal(err)
-			}
-			listed[strings.TrimPrefix(announced["reports"], "tcp://")] = d.Name
 		}
 	}
 	listens, connected := 0, 0
