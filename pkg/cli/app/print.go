@@ -16,7 +16,7 @@ func (a *App) Print(r render.Result) error { return a.Output.Write(a.Stdout, r) 
 func (a *App) PrintLine(r render.Result) error {
 	switch a.Output {
 	case render.FormatJSON:
-		return json.NewEncoder(a.Stdout).Encode(r)
+		return render.NewJSONEncoder(a.Stdout).Encode(r)
 	case render.FormatYAML:
 		if _, err := io.WriteString(a.Stdout, "---\n"); err != nil {
 			return err

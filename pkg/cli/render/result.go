@@ -64,7 +64,7 @@ func (f Format) Write(out io.Writer, r Result) error {
 }
 
 func writeJSON(w io.Writer, r Result) error {
-	enc := json.NewEncoder(w)
+	enc := NewJSONEncoder(w)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
 	return enc.Encode(r)

@@ -100,7 +100,7 @@ func yamlString(s string) string {
 		return s
 	}
 	var quoted bytes.Buffer
-	enc := json.NewEncoder(&quoted)
+	enc := NewJSONEncoder(&quoted)
 	enc.SetEscapeHTML(false)
 	_ = enc.Encode(s) // a string can always be encoded
 	return strings.TrimRight(quoted.String(), "\n")
