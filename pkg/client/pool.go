@@ -43,9 +43,13 @@ type Pool struct {
 // Pool looks up a pool by name. If the pool is later removed, operations fail with ErrNoPool; they never switch to a
 // new pool with the same name.
 func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
-	d, err := c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
+	lookUp := func(tok core.Token, timeout time.Duration) core.Event {
 		return objecter.LookUp{Token: tok, Pool: objecter.Pool{Name: name}, Timeout: timeout}
-	})
+	}
+	d, err := c.do(ctx, lookUp)
+	if errors.Is(err, ErrNoPool) && c.leaderHasPool(ctx, name) {
+		d, err = c.do(ctx, lookUp) // waits for the map of the leader's reply
+	}
 	if errors.Is(err, ErrNoPool) {
 		return Pool{}, err // already includes the pool's name
 	}
@@ -54,6 +58,15 @@ func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
 	}
 	found := d.Body.(*osdmap.Pool)
 	return Pool{c: c, id: found.ID, name: found.Name}, nil
+}
+
+// leaderHasPool asks the leading monitor whether a pool exists, because the follower that supplied the client's map may
+// not have applied the pool's creation yet. Without a quorum, it gives up quickly and returns false.
+func (c *Client) leaderHasPool(ctx context.Context, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	_, err := c.MonCommand(ctx, "pool get", Args{"name": name})
+	return err == nil
 }
 
 // Client returns the client that the pool belongs to.
