@@ -24,6 +24,7 @@ var cephCommandNames = map[string]string{
 	"osd crush reweight": "crush weight", "osd crush remove": "crush rm", "osd crush rule list": "crush rule ls",
 	"osd crush set": "crush add", // Ceph's command places one OSD, whereas "crush set" replaces the whole map
 	"osd lspools":   "pool ls", "osd pool delete": "pool rm", "osd pool set-quota": "pool quota",
+	"osd pool mksnap": "snap create", "osd pool rmsnap": "snap rm",
 }
 
 // isCommand is set to IsCommand by init, to break an initialization cycle: IsCommand reads the command table, which
