@@ -40,13 +40,15 @@ func (p Pool) withQuota(ctx context.Context, err error) error {
 		if pool.ID != p.id {
 			continue
 		}
-		if pool.QuotaBytes > 0 && pool.StoredBytes >= pool.QuotaBytes {
+		// Clones do not count toward quotas.
+		bytes, objects := pool.StoredBytes-min(pool.StoredBytes, pool.SnapBytes), pool.Objects-min(pool.Objects, pool.Clones)
+		if pool.QuotaBytes > 0 && bytes >= pool.QuotaBytes {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
-				err, units.CountText(int(pool.StoredBytes), "byte"), pool.QuotaBytes)
+				err, units.CountText(int(bytes), "byte"), pool.QuotaBytes)
 		}
-		if pool.QuotaCount > 0 && pool.Objects >= pool.QuotaCount {
+		if pool.QuotaCount > 0 && objects >= pool.QuotaCount {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
-				err, units.CountText(int(pool.Objects), "object")+status.WithChunks, pool.QuotaCount)
+				err, units.CountText(int(objects), "object")+status.WithChunks, pool.QuotaCount)
 		}
 	}
 	return err

@@ -120,7 +120,8 @@ func TestRollback(t *testing.T) {
 	expect(t, p.RemoveSnap(ctx, "monday"), client.ErrNoSnap)
 }
 
-// TestSnapshotAtQuota removes a striped object from a pool at its quota, although that adds clones.
+// TestSnapshotAtQuota removes a striped object from a pool at its quota. Its clones do not count, so the pool
+// accepts writes again.
 func TestSnapshotAtQuota(t *testing.T) {
 	t.Parallel()
 	c, ctx := zephtest.Start(t, 1, 3), t.Context()
@@ -130,9 +131,8 @@ func TestSnapshotAtQuota(t *testing.T) {
 	expect(t, err, nil)
 	snap := takeSnap(t, p, "monday")
 	c.Command(nil, "pool quota", client.Args{"name": "demo", "bytes": "1"})
-	c.Wait("quota", func(s *status.Status) bool {
-		return slices.ContainsFunc(s.Health.Checks, func(check status.Check) bool { return check.Code == "POOL_FULL" })
-	})
+	isFull := func(check status.Check) bool { return check.Code == "POOL_FULL" }
+	c.Wait("quota", func(s *status.Status) bool { return slices.ContainsFunc(s.Health.Checks, isFull) })
 	_, err = p.Client().Map(ctx, client.MapOptions{Fresh: true})
 	expect(t, err, nil)
 	expect(t, p.Remove(ctx, "large"), nil)
@@ -140,12 +140,7 @@ func TestSnapshotAtQuota(t *testing.T) {
 		t.Errorf("the snapshot has %d bytes: %v", len(got), err)
 	}
 
-	cl, err := client.Connect(ctx, client.Config{Cluster: c.File(), Transport: c.Transport(), RefuseQuota: true})
+	c.Wait("free quota", func(s *status.Status) bool { return !slices.ContainsFunc(s.Health.Checks, isFull) })
+	_, err = p.Append(ctx, "a", data)
 	expect(t, err, nil)
-	defer cl.Close()
-	p, err = cl.Pool(ctx, "demo")
-	expect(t, err, nil)
-	if _, err = p.Append(ctx, "a", data); !errors.Is(err, client.ErrFull) || !strings.Contains(err.Error(), "zeph snap rm") {
-		t.Errorf("a write beyond the quota: %v", err)
-	}
 }

@@ -102,7 +102,7 @@ func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	if q == (osdmap.Quota{}) && !has {
 		return ""
 	}
-	u := v.PoolUse(&pool)
+	u := v.QuotaUse(&pool)
 	bytes := v.QuotaBytes(&pool, &u)
 	over := q.MaxBytes > 0 && bytes >= q.MaxBytes || q.MaxObjects > 0 && u.Objects >= q.MaxObjects
 	switch {

@@ -156,7 +156,7 @@ func blockedBy(op *op, m *osdmap.Map, pool *osdmap.Pool) (string, wire.Code) {
 	case m.Has(osdmap.FlagFull):
 		return "the cluster is full" + m.SnapSpaceHint(pool.ID), wire.Full
 	case pool.Flags&osdmap.PoolFullQuota != 0:
-		return fmt.Sprintf("pool '%s' has reached its quota%s", pool.Name, m.SnapSpaceHint(pool.ID)), wire.Full
+		return fmt.Sprintf("pool '%s' has reached its quota", pool.Name), wire.Full
 	case pool.Flags&osdmap.PoolFull != 0:
 		return fmt.Sprintf("pool '%s' is full%s", pool.Name, m.SnapSpaceHint(pool.ID)), wire.Full
 	}

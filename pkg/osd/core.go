@@ -36,6 +36,7 @@ type Core struct {
 
 	watches pg.WatchLoad  // updated by the PGs
 	txnPool pg.TxnPool    // used by the PGs
+	trim    pg.TrimPace   // updated by the PGs
 	todo    []todo        // events to deliver to PGs at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 

@@ -82,7 +82,9 @@ func (l *leases) send() {
 	s := l.space.Own(uint64(l.now.Mono / time.Microsecond))
 	for _, to := range l.to {
 		l.emit(core.Send{To: to.dest, Class: wire.Control, Type: wire.TypePGLeases, Epoch: l.epoch(), Reserved: true,
-			Body: &wire.PGLeases{To: to.dest.GID, Leases: to.list, Used: s.Used, Size: s.Size, Coming: s.Coming, At: s.At}})
+			Body: &wire.PGLeases{
+				To: to.dest.GID, Leases: to.list, Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At,
+			}})
 		if id, ok := osdOf(to.dest.Entity); ok {
 			if p := l.beats.peer(id); p != nil && p.gid == to.dest.GID {
 				p.spaceNext, p.spaceSent = l.nextDue(spaceEvery), s

@@ -120,7 +120,7 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q.extended = a.Extended
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
-	p.space.SetPeer(id, q.gid, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, At: a.At})
+	p.space.SetPeer(id, q.gid, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, Spare: a.Spare, At: a.At})
 	if a.Lease.Ack {
 		p.lease.handleAck(id, a.Lease)
 	}

@@ -194,6 +194,8 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 		o.uuid[0]++
 	case "full", "tight", "empty":
 		o.used = map[string]uint64{"full": 960_000, "tight": 910_000}[args[0]]
+	case "spare":
+		o.spare, _ = strconv.ParseUint(args[1], 10, 64)
 	case "lost":
 		w.lostWrite(o, args[1], args[2], args[3])
 	}

@@ -84,6 +84,9 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Txns == nil {
 		cfg.Txns = new(TxnPool)
 	}
+	if cfg.Trim == nil {
+		cfg.Trim = new(TrimPace)
+	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
 		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},

@@ -114,6 +114,7 @@ func (qu *queue) handleRead(r core.Received, rd *wire.Read) {
 // handleList accepts a client's listing request.
 func (qu *queue) handleList(r core.Received, l *wire.List) {
 	qu.lease.noteUse()
+	qu.cfg.Trim.noteClient(qu.now.Mono)
 	qu.lister.add(r, l)
 }
 
@@ -146,6 +147,7 @@ func (qu *queue) enqueue(r core.Received, o *operation, timeout wire.Millis) {
 	}
 	qu.ops = append(qu.ops, o)
 	qu.lease.noteUse()
+	qu.cfg.Trim.noteClient(qu.now.Mono)
 	obj := qu.object(o.key)
 	obj.queue = append(obj.queue, o)
 	qu.run(obj)

@@ -209,7 +209,7 @@ func (rep *replica) sendActivated(round uint64) {
 		s := rep.ownSpace()
 		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
 			Info: info, Missing: slices.Clone(list), Bounds: rep.bounds.remaining(), Lease: lease,
-			Used: s.Used, Size: s.Size, Coming: s.Coming, At: s.At, Extended: true,
+			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,
 		}, nil)
 	})
 }

@@ -46,6 +46,7 @@ import (
 //	scrubs 0 hold|go     osd.0 grants no reservations for scrubs, or grants them again
 //	disk 0 full|empty    osd.0 reports a full disk, or free space again
 //	disk 0 tight         osd.0 reports a disk that is too full for recovery, but not for clients
+//	disk 0 spare N       osd.0 reports N bytes of disk space for copying omaps; 0 means plenty
 //	disk 0 lost OBJ E'S TEXT  restores an older version of an object, as if the disk had lost an acknowledged write
 //	rot 0 NAME [N|row KEY|record]  corrupts a block of an object's data on osd.0 (the first, or number N), a key in its
 //	                     omap, or its record

@@ -21,6 +21,7 @@ type Config struct {
 
 	Watches *WatchLoad // shared by all PGs of the OSD; if nil, the PG creates its own
 	Txns    *TxnPool   // shared by all PGs of the OSD; if nil, the PG creates its own
+	Trim    *TrimPace  // shared by all PGs of the OSD; if nil, the PG creates its own
 
 	Shards *ShardMemory // shared by all PGs of the OSD; if nil, the PG creates its own
 	// Buffer returns n bytes with undefined contents for the shards of a write. The PG releases them with core.Recycle.

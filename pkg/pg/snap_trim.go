@@ -2,7 +2,6 @@ package pg
 
 import (
 	"slices"
-	"time"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
@@ -17,29 +16,20 @@ type trimmer struct {
 	group *group
 	queue *queue
 
-	epoch    osdmap.Epoch  // epoch of the map that the known field was copied from
-	known    []osdmap.Snap // the pool's snapshots in that map
-	wanted   bool          // another pass is needed
-	passing  bool          // a pass is in progress
-	found    bool          // this pass has found garbage
-	left     keyRange      // the keys that this pass has yet to list
-	more     bool          // this pass has more keys to list
-	listing  bool          // a page is being read
-	garbage  []store.Item  // clones from the last page that have yet to be removed
-	cloned   []store.Key   // clones that were written since the last page was requested, so its versions may be stale
-	nextTurn time.Duration // earliest time of the next removal
+	epoch   osdmap.Epoch  // epoch of the map that the known field was copied from
+	known   []osdmap.Snap // the pool's snapshots in that map
+	wanted  bool          // another pass is needed
+	passing bool          // a pass is in progress
+	found   bool          // this pass has found garbage
+	left    keyRange      // the keys that this pass has yet to list
+	more    bool          // this pass has more keys to list
+	listing bool          // a page is being read
+	garbage []store.Item  // clones from the last page that have yet to be removed
+	cloned  []store.Key   // clones that were written during that read, so the page may have stale versions for them
 }
 
-// Each OSD removes about this many clones per second in a pool, over all the PGs that it leads.
-const (
-	busyTrimRate = 100  // while the OSD serves clients
-	idleTrimRate = 2000 // otherwise
-)
-
-const (
-	trimBurst       = 100 * time.Millisecond // unused turns expire after this long, which is the longest tick
-	maxTrimInFlight = 64                     // no removal starts while the PG has this many writes in flight
-)
+// maxTrimInFlight is the number of writes in flight in the PG at which no further removal starts.
+const maxTrimInFlight = 64
 
 // afterEvent decides whether the last event calls for another pass.
 func (tr *trimmer) afterEvent() {
@@ -78,8 +68,13 @@ func (tr *trimmer) states() states {
 
 // noteCloned records a write to a clone, which makes the clone serve the newest snapshot.
 func (tr *trimmer) noteCloned(k store.Key) {
-	if (tr.listing || len(tr.garbage) > 0) && !slices.Contains(tr.cloned, k) {
+	if tr.listing {
 		tr.cloned = append(tr.cloned, k)
+	}
+	if i, found := slices.BinarySearchFunc(tr.garbage, k, func(it store.Item, k store.Key) int {
+		return it.Key.Compare(k)
+	}); found {
+		tr.garbage = slices.Delete(tr.garbage, i, i+1)
 	}
 }
 
@@ -91,28 +86,19 @@ func (tr *trimmer) tick() {
 	if !tr.passing {
 		tr.wanted, tr.passing, tr.found, tr.left, tr.more = false, true, false, keyRange{first: true, end: true}, true
 	}
-	tr.nextTurn = max(tr.nextTurn, tr.now.Mono-trimBurst)
-	for len(tr.garbage) > 0 && tr.nextTurn <= tr.now.Mono && tr.remove(&tr.garbage[0]) {
+	pace := tr.cfg.Trim
+	pace.refill(tr.now.Mono)
+	for len(tr.garbage) > 0 && pace.budget > 0 && tr.remove(&tr.garbage[0]) {
 		tr.garbage = tr.garbage[1:]
-		tr.nextTurn += tr.pause()
+		pace.budget--
 	}
 	switch {
 	case len(tr.garbage) > 0:
-	case tr.more:
-		tr.listPage()
-	default:
+	case !tr.more:
 		tr.passing = false
+	case pace.budget > 0 || tr.left.first: // the first page does not wait, so that the PG's state shows its garbage
+		tr.listPage()
 	}
-}
-
-// pause returns the time between two removals. It assumes that the pool's primaries are spread evenly over the OSDs.
-func (tr *trimmer) pause() time.Duration {
-	rate := time.Duration(idleTrimRate)
-	if tr.settings.Busy {
-		rate = busyTrimRate
-	}
-	pgsPerOSD := max(1, int64(tr.pool.PGNum)/int64(max(1, tr.m.MaxOSD())))
-	return time.Second * time.Duration(pgsPerOSD) / rate
 }
 
 // listPage reads the next page of keys, and keeps the clones that are garbage.
@@ -136,7 +122,10 @@ func (tr *trimmer) listPage() {
 			if tr.more = got.more; got.more {
 				tr.left = keyRange{from: got.items[len(got.items)-1].Key, end: true}
 			}
-			tr.garbage = slices.DeleteFunc(got.items, func(it store.Item) bool { return !tr.isGarbage(&it) })
+			tr.cfg.Trim.budget -= len(got.items) / keysPerRemoval
+			tr.garbage = slices.DeleteFunc(got.items, func(it store.Item) bool {
+				return !tr.isGarbage(&it) || slices.Contains(tr.cloned, it.Key)
+			})
 			tr.found = tr.found || len(tr.garbage) > 0
 		})
 	})
@@ -148,13 +137,9 @@ func (tr *trimmer) isGarbage(it *store.Item) bool {
 	return it.Key.IsClone() && !slices.ContainsFunc(tr.snaps(), func(s osdmap.Snap) bool { return itemServes(it, s.ID) })
 }
 
-// remove orders the removal of a clone, or skips the clone if the listing is out of date. It returns false if it has to
-// wait.
+// remove orders the removal of a clone, or its repair. It returns false if it has to wait.
 func (tr *trimmer) remove(it *store.Item) bool {
 	qu, k, v := tr.queue, it.Key, wire.PGVersion(it.Info.Version)
-	if slices.Contains(tr.cloned, k) {
-		return true
-	}
 	if o := qu.objects[k.Head()]; o != nil && o.loading || qu.writer.isHeldBack(k) || tr.group.isLackedByMember(k) ||
 		qu.writer.count() >= maxTrimInFlight {
 		return false

@@ -10,11 +10,12 @@ import (
 // cloneState is the stored state of the clone that preserves an object's current version. An interrupted write may have
 // left that clone behind, complete or not.
 type cloneState struct {
-	key      store.Key
-	version  wire.PGVersion // zero if the clone does not exist
-	rows     uint64         // omap entries that the clone has
-	headRows uint64         // omap entries that it needs
-	err      error
+	key              store.Key
+	version          wire.PGVersion // zero if the clone does not exist
+	rows             uint64         // omap entries that the clone has
+	headRows         uint64         // omap entries that it needs
+	bytes, headBytes uint64         // size of those entries' keys and values
+	err              error
 }
 
 // cloneFor returns the key of the clone that must preserve an object before its next write, and false if no snapshot
@@ -33,8 +34,9 @@ func (ws *writer) cloneFor(o *object) (store.Key, bool) {
 // contains it (25.3). The caller must order the write in the same step, before another snapshot can arrive.
 //
 // An omap is cloned one slice per log entry, so that a large one does not stall the store. The write waits at the head
-// of the object's queue meanwhile, and preserve is called again after each slice.
-func (ws *writer) preserve(o *object, op *operation) bool {
+// of the object's queue meanwhile, and preserve is called again after each slice. If the copy does not fit on a disk,
+// preserve fails the operation. removes says whether the write removes the object.
+func (ws *writer) preserve(o *object, op *operation, removes bool) bool {
 	k, needed := ws.cloneFor(o)
 	if !needed {
 		return true
@@ -45,6 +47,10 @@ func (ws *writer) preserve(o *object, op *operation) bool {
 	c, snaps := o.clone, ws.snaps()
 	if o.clone = nil; c == nil || c.key != k {
 		ws.queue.loadClone(o, k)
+		return false
+	}
+	if err := ws.checkCloneSpace(c, removes); err != nil {
+		ws.queue.endOp(op, nil, nil, err)
 		return false
 	}
 	// If the last slice copied nothing, the head was corrupt. It may have been repaired since, and the other replicas
@@ -93,7 +99,12 @@ func (qu *queue) loadClone(o *object, k store.Key) {
 		if headErr != nil {
 			return nil
 		}
-		return &cloneState{k, wire.PGVersion(clone.Version), clone.OmapRows, head.OmapRows, err}
+		c := &cloneState{key: k, version: wire.PGVersion(clone.Version), rows: clone.OmapRows, headRows: head.OmapRows, err: err}
+		if c.rows < c.headRows { // an omap that cannot be read counts as empty, like a clone that does not exist
+			c.headBytes, _ = store.OmapBytes(r, k.Head())
+			c.bytes, _ = store.OmapBytes(r, k)
+		}
+		return c
 	}, func(res any) {
 		o.loading = false
 		c, ok := res.(*cloneState)
@@ -119,7 +130,7 @@ func (ws *writer) orderClone(o *object, c *cloneState, op wire.StepOp) {
 	sub.Steps = []wire.Step{{Op: op}, {Op: wire.StepSetModified, Offset: uint64(o.proj.modified)}}
 	o.writers++
 	ws.queue.trimmer.noteCloned(c.key)
-	ws.orderWrite(&write{sub: sub, key: c.key, obj: o})
+	ws.orderWrite(&write{sub: sub, key: c.key, obj: o, growth: min(c.bytesToCopy(), store.MaxPageBytes)})
 }
 
 // cloneWaitsFor returns what the first operation in an object's queue is waiting for, if a clone is blocking it.

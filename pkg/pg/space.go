@@ -43,6 +43,7 @@ type SpaceTracker struct {
 type StoreSpace struct {
 	Used, Size uint64 // bytes
 	Coming     uint64 // pending growth not yet included in Used
+	Spare      uint64 // see store.Stats
 	At         uint64 // when the usage was measured, in microseconds on the reporting OSD's clock
 }
 
@@ -102,7 +103,7 @@ func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 
 // Own returns the local store's space usage, as reported to other OSDs.
 func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
-	return StoreSpace{Used: r.stats.Used, Size: r.stats.Size, Coming: r.comingSum, At: microseconds}
+	return StoreSpace{Used: r.stats.Used, Size: r.stats.Size, Coming: r.comingSum, Spare: r.stats.Spare, At: microseconds}
 }
 
 // SetPeer records the space usage that another OSD has reported.
@@ -136,6 +137,14 @@ func (r *SpaceTracker) setUnacked(id osdmap.OSDID, before, now uint64) {
 	if now < before {
 		r.news++
 	}
+}
+
+// unackedAt returns the bytes that this OSD's unacknowledged writes may add to an OSD's store.
+func (r *SpaceTracker) unackedAt(id osdmap.OSDID) uint64 {
+	if i, found := r.findStore(id); found {
+		return r.stores[i].unacked
+	}
+	return 0
 }
 
 // check decides whether a write of n bytes may be sent to an OSD's store. self is this OSD's id.

@@ -30,7 +30,7 @@ func (pg *PG) Stat() wire.PGStat {
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
 	s.Omap = wire.OmapCounting
 	if u := pg.omaps; u != nil && u.scanned && !s.Uncounted && pg.pri.peering.isActive() {
-		s.Omap, s.OmapBytes = wire.OmapCounted, u.bytes
+		s.Omap, s.OmapBytes, s.CloneOmapBytes = wire.OmapCounted, u.bytes, u.ofClones
 	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
 	s.TooFull = pg.pri.recovery.tooFullOSDs()

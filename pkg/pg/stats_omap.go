@@ -10,9 +10,10 @@ import (
 // primary first measures every omap in an incremental scan, and afterwards remeasures only the omaps that change
 // (decision 0024).
 type omapUsage struct {
-	bytes   uint64               // total of all values in the sizes map
-	sizes   map[store.Key]uint64 // size of each omap that is not empty
-	changed map[store.Key]uint64 // omaps to remeasure; the value is host.txns at the omap's last change
+	bytes    uint64               // total of all values in the sizes map
+	ofClones uint64               // the part of bytes that belongs to clones
+	sizes    map[store.Key]uint64 // size of each omap that is not empty
+	changed  map[store.Key]uint64 // omaps to remeasure; the value is host.txns at the omap's last change
 	// host.txns when tracking started; the scan waits until that many transactions are durable
 	since   uint64
 	next    store.Key // where the initial scan continues
@@ -124,6 +125,9 @@ func (s *omapSlice) listOmaps(r store.Reader, span store.Span) {
 func (u *omapUsage) record(s *omapSlice) (more bool) {
 	for i, k := range s.keys {
 		u.bytes += s.sizes[i] - u.sizes[k]
+		if k.IsClone() {
+			u.ofClones += s.sizes[i] - u.sizes[k]
+		}
 		if u.sizes[k] = s.sizes[i]; s.sizes[i] == 0 {
 			delete(u.sizes, k)
 		}

@@ -215,7 +215,11 @@ func (sw *subWriter) ackSubWrite(r *core.Received, ack *wire.SubWriteReply, w *w
 	}
 	ack.Times = sw.traced[r.Request].result(sw.now)
 	s := sw.ownSpace()
-	ack.Used, ack.Size, ack.Coming, ack.At = s.Used, s.Size, s.Coming, s.At
+	ack.Used, ack.Size, ack.Coming, ack.Spare, ack.At = s.Used, s.Size, s.Coming, s.Spare, s.At
+	if w.Asker != (wire.Asker{}) {
+		sw.cfg.Trim.noteClient(sw.now.Mono)
+	}
+	ack.Busy = !w.Clone.IsZero() && sw.cfg.Trim.hasClients(sw.now.Mono)
 	sw.answerSubWrite(r.Request, ack)
 }
 

@@ -86,25 +86,48 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 		rec.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", rec.cfg.PG, unasked))
 		return
 	}
-	keys := sortedKeys(rec.unfound)
-	if !revert {
-		rec.applyToUnfound(to, "deleted", keys, rec.deleteLost)
-		return
+	keys, clones := sortedKeys(rec.unfound), rec.clonesOfUnfound()
+	what, do := "deleted", rec.deleteLost
+	if revert {
+		what, do = "reverted", rec.revertLost
 	}
 	rec.commands = append(rec.commands, to)
-	rec.read(func(r store.Reader) any {
-		var older []store.Key
-		for _, k := range keys {
-			// An older version of a clone may be incomplete, so a clone can only be deleted.
-			if info, err := r.Stat(k); err == nil && info.Version != (store.Version{}) && !k.IsClone() {
-				older = append(older, k)
-			}
+	all := slices.Clone(keys)
+	for _, k := range keys {
+		if clone, ok := clones[k]; ok {
+			all = append(all, clone)
 		}
-		return older
-	}, func(res any) {
-		rec.commands = slices.DeleteFunc(rec.commands, func(r core.Request) bool { return r == to })
-		rec.applyToUnfound(to, "reverted", res.([]store.Key), rec.revertLost)
+	}
+	rec.afterDurable(func() {
+		rec.read(func(r store.Reader) any { return statAll(r, all) }, func(res any) {
+			rec.commands = slices.DeleteFunc(rec.commands, func(r core.Request) bool { return r == to })
+			stored := res.(map[store.Key]store.Info)
+			if revert { // an older version of a clone may be incomplete, so a clone can only be deleted
+				keys = slices.DeleteFunc(keys, func(k store.Key) bool { return k.IsClone() || stored[k].Version == store.Version{} })
+			}
+			if slices.ContainsFunc(keys, func(k store.Key) bool { return !k.IsClone() && rec.isCloneBusy(clones[k]) }) {
+				rec.fail(to, wire.Denied.Errorf("pg %v: clones of the objects are still being recovered; try again later", rec.cfg.PG))
+				return
+			}
+			rec.applyToUnfound(to, what, keys, func(k store.Key) {
+				if clone, ok := clones[k]; ok {
+					rec.dropUnfinished(clone, stored[clone])
+				}
+				do(k)
+			})
+		})
 	})
+}
+
+// statAll returns the Info of the objects that the store can read.
+func statAll(r store.Reader, keys []store.Key) map[store.Key]store.Info {
+	infos := map[store.Key]store.Info{}
+	for _, k := range keys {
+		if info, err := r.Stat(k); err == nil {
+			infos[k] = info
+		}
+	}
+	return infos
 }
 
 // applyToUnfound calls do for each object that is still unfound, and then replies to the command.

@@ -64,6 +64,7 @@ type testOSD struct {
 	reqs              map[core.Request]*message
 	rate              int64
 	missed            time.Duration // how long its monotonic clock was stopped
+	spare             uint64        // reported as store.Stats.Spare
 	used              uint64        // reported bytes used, out of 1,000,000; 0 means nearly empty
 	ownReservation    bool          // local recovery reservation, held as primary
 	remoteReservation bool          // remote recovery reservation, held as a replica
@@ -478,7 +479,7 @@ func (w *world) wait(d time.Duration) {
 			if o.pg != nil {
 				st := o.store.Stats()
 				st.Size = 1_000_000
-				st.Used = max(o.used, 1000)
+				st.Used, st.Spare = max(o.used, 1000), o.spare
 				o.queue = append(o.queue, core.StoreStats{Stats: st}, Tick{})
 				for _, other := range w.osds { // an OSD shares its usage with its peers
 					if other != o && other.pg != nil {

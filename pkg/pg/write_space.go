@@ -56,7 +56,7 @@ func (ws *writer) throttle(k store.Key, shards []erasure.Write,
 	// Truncating or zeroing part of a stripe writes parity, which needs store space but adds nothing to the pool.
 	addsData := grows(changes)
 	if addsData && ws.pool.Flags&osdmap.PoolFullQuota != 0 {
-		return 0, noSpace, ws.fullError("pool '%s' has reached its quota", ws.pool.Name)
+		return 0, noSpace, wire.Full.Errorf("pool '%s' has reached its quota", ws.pool.Name)
 	}
 	ws.spaceNews = ws.space.news
 	v, full := ws.spaceFor(k, growth)

@@ -36,7 +36,7 @@ type PoolUse struct {
 
 	Snapshots int    `json:"snapshots,omitempty"` // number of snapshots
 	Clones    uint64 `json:"clones,omitempty"`    // the part of Objects that only snapshots keep
-	// SnapBytes is the part of StoredBytes that is the data of clones. It includes blocks that they share with objects.
+	// SnapBytes is the part of StoredBytes that belongs to clones. It includes blocks that they share with objects.
 	SnapBytes uint64 `json:"snapshot_bytes,omitempty"`
 }
 

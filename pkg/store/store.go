@@ -106,6 +106,10 @@ type Stats struct {
 	Checkpoints   uint64        // completed checkpoints
 	Checkpointing bool          // a checkpoint is running
 	Journal       uint64        // journal bytes that a restart would replay
+
+	// Spare is the free disk space, in bytes, that the index can still use, even if that exceeds Size. It is 0 if the
+	// disk has plenty, and only the disk store reports it.
+	Spare uint64
 }
 
 // FullAt is the fraction of its capacity, in parts per million, at which a store starts returning ErrFull. This is only

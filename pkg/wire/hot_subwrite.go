@@ -53,6 +53,9 @@ type SubWriteReply struct {
 	// With AckApplied: only the log entry was stored, because the replica is missing the object's prior version.
 	Lacks bool   `cbor:"12,keyasint,omitzero"`
 	Times *Times `cbor:"13,keyasint,omitempty"` // latency breakdown, if the request was traced
+
+	Spare uint64 `cbor:"14,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
+	Busy  bool   `cbor:"15,keyasint,omitzero"` // the replica's OSD is serving clients; set only for writes to clones
 }
 
 // Ack is the result of a SubWrite.
@@ -173,6 +176,8 @@ func (r *SubWriteReply) AppendCBOR(b []byte) []byte {
 	m.unlessZero(11, r.At)
 	m.ifTrue(12, r.Lacks)
 	m.times(13, r.Times)
+	m.unlessZero(14, r.Spare)
+	m.ifTrue(15, r.Busy)
 	return m.b
 }
 
@@ -210,6 +215,10 @@ func (r *SubWriteReply) scan(b []byte) bool {
 			r.Lacks = s.bool()
 		case 13:
 			r.Times = s.times()
+		case 14:
+			r.Spare = scanUint[uint64](&s)
+		case 15:
+			r.Busy = s.bool()
 		default:
 			s.decline()
 		}

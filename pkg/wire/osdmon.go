@@ -251,6 +251,8 @@ type PGStat struct {
 	InDoubt    uint64 `cbor:"33,keyasint,omitzero"`
 	Clones     uint64 `cbor:"34,keyasint,omitzero"` // how many of Objects are clones, which snapshots keep
 	CloneBytes uint64 `cbor:"35,keyasint,omitzero"` // how many of Bytes belong to clones
+
+	CloneOmapBytes uint64 `cbor:"36,keyasint,omitzero"` // how many of OmapBytes belong to clones
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -272,7 +274,8 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&
-		s.Clones == o.Clones && s.CloneBytes == o.CloneBytes && s.InDoubt == o.InDoubt && slices.Equal(s.Shards, o.Shards)
+		s.Clones == o.Clones && s.CloneBytes == o.CloneBytes && s.CloneOmapBytes == o.CloneOmapBytes &&
+		s.InDoubt == o.InDoubt && slices.Equal(s.Shards, o.Shards)
 }
 
 // BeaconReply is the reply to a Beacon.

@@ -63,7 +63,8 @@ type PGActivated struct {
 	At uint64 `cbor:"13,keyasint,omitzero"`
 	// The replica supports the steps "remove omap range" and "set modified", as well as writes with more than 16,000
 	// steps. Releases 0.1 and 0.2 never set this flag.
-	Extended bool `cbor:"14,keyasint,omitzero"`
+	Extended bool   `cbor:"14,keyasint,omitzero"`
+	Spare    uint64 `cbor:"15,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
 }
 
 // PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the
@@ -76,7 +77,8 @@ type PGLeases struct {
 	Size   uint64    `cbor:"4,keyasint,omitzero"` // size of the sender's store in bytes
 	Coming uint64    `cbor:"5,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
 	// Sender's clock when it sampled the store usage, in microseconds; newer samples supersede older ones.
-	At uint64 `cbor:"6,keyasint,omitzero"`
+	At    uint64 `cbor:"6,keyasint,omitzero"`
+	Spare uint64 `cbor:"7,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
 }
 
 // PGLease is a primary's request for a read lease of a given duration, or a replica's acknowledgment of that request.

@@ -34,7 +34,7 @@ func fullCheck(v *soft.View, also []osdmap.OSDID, level soft.Fullness, how strin
 		"add OSDs; data will rebalance onto them",
 		fmt.Sprintf("if %v is fuller than the others, see what balancing would gain: zeph balancer eval", ids[0]),
 	}
-	c.Next = slices.Insert(c.Next, 2, snapAdvice(v, func(*osdmap.Pool) bool { return true })...)
+	c.Next = slices.Insert(c.Next, 2, snapAdvice(v)...)
 	return &c
 }
 

@@ -19,7 +19,7 @@ func checkPoolFull(v *soft.View) *status.Check {
 		if p.Flags&(osdmap.PoolFullQuota|osdmap.PoolFull) == 0 {
 			continue
 		}
-		u := v.PoolUse(&p)
+		u := v.QuotaUse(&p)
 		if d.all == 0 {
 			first, stored = p, u.Stored()
 		}
@@ -33,7 +33,6 @@ func checkPoolFull(v *soft.View) *status.Check {
 		c.Summary = fmt.Sprintf("%d pools have reached their quotas", d.all)
 	}
 	c.Next = []string{"zeph df", "delete objects; deletes still work", "or raise the quota, for example by doubling it: " + raiseQuota(&first, stored)}
-	c.Next = append(c.Next, snapAdvice(v, func(p *osdmap.Pool) bool { return p.ID == first.ID })...)
 	return c
 }
 
@@ -49,7 +48,7 @@ func checkPoolNearFull(v *soft.View) *status.Check {
 		if p.Quota == (osdmap.Quota{}) || p.Flags&osdmap.PoolFullQuota != 0 {
 			continue
 		}
-		u := v.PoolUse(&p)
+		u := v.QuotaUse(&p)
 		text, summary, advice := poolUseText(&p, &u), "is close to its quota", "delete objects, or raise the quota: "
 		switch {
 		case v.OmapWouldFill(&p, &u):

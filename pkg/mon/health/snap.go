@@ -4,17 +4,17 @@ import (
 	"fmt"
 
 	"zeph/pkg/mon/soft"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/units"
 )
 
-// snapAdvice returns advice on freeing the space held by snapshots, for each selected pool that has snapshots.
-func snapAdvice(v *soft.View, selects func(*osdmap.Pool) bool) (next []string) {
+// snapAdvice returns advice on freeing the space held by snapshots, for each pool that has snapshots.
+func snapAdvice(v *soft.View) (next []string) {
 	const most = 3
 	for p := range v.Map.Pools() {
-		if snaps := v.Map.Snaps(p.ID); len(snaps) > 0 && selects(&p) && len(next) < most {
+		if snaps := v.Map.Snaps(p.ID); len(snaps) > 0 && len(next) < most {
+			u := v.PoolUse(&p)
 			next = append(next, fmt.Sprintf("deleting objects that are in a snapshot frees no space; snapshots keep %s in pool %s, "+
-				"and this removes the oldest: zeph snap rm %[2]s %s", units.SizeText(v.PoolUse(&p).CloneBytes), p.Name, snaps[0].Name))
+				"and this removes the oldest: zeph snap rm %[2]s %s", units.SizeText(u.InSnapshots()), p.Name, snaps[0].Name))
 		}
 	}
 	return next

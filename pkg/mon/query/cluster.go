@@ -40,7 +40,7 @@ func DF(v *soft.View) *status.DF {
 			Objects:   u.Objects, OmapBytes: u.OmapBytes,
 			MaxAvail: maxAvail(v, &pool), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
 		}
-		p.Snapshots, p.Clones, p.SnapBytes = len(v.Map.Snaps(pool.ID)), u.Clones, u.CloneBytes
+		p.Snapshots, p.Clones, p.SnapBytes = len(v.Map.Snaps(pool.ID)), u.Clones, u.InSnapshots()
 		p.Used = status.Share(p.StoredBytes, p.StoredBytes+p.MaxAvail)
 		r.Pools = append(r.Pools, p)
 	}

@@ -79,11 +79,14 @@ type Use struct {
 	OmapBytes uint64 // total size of omap keys and values; not included in Bytes
 	OmapKnown bool   // the omaps of all PGs have been counted
 
-	Clones, CloneBytes uint64 // the portions of Objects and Bytes that are retained only by snapshots
+	Clones, CloneBytes, CloneOmapBytes uint64 // the portions of Objects, Bytes and OmapBytes that only snapshots retain
 }
 
 // Stored returns the size of the pool's data and omaps.
 func (u *Use) Stored() uint64 { return u.Bytes + u.OmapBytes }
+
+// InSnapshots returns the part of Stored that only snapshots retain.
+func (u *Use) InSnapshots() uint64 { return u.CloneBytes + u.CloneOmapBytes }
 
 // PoolUse sums the statistics reported by a pool's primaries.
 func (v *View) PoolUse(pool *osdmap.Pool) Use {
@@ -98,6 +101,7 @@ func (v *View) PoolUse(pool *osdmap.Pool) Use {
 		u.Bytes += p.Bytes
 		u.Clones += p.Clones
 		u.CloneBytes += p.CloneBytes
+		u.CloneOmapBytes += p.CloneOmapBytes
 		u.OmapBytes += p.OmapBytes
 		u.OmapKnown = u.OmapKnown && p.Omap == wire.OmapCounted
 		u.Degraded += p.Degraded

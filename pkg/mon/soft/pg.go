@@ -56,7 +56,7 @@ func (p *PG) keepCounts(old *wire.PGStat, size int) {
 		p.Objects, p.Bytes, p.Clones, p.CloneBytes = old.Objects, old.Bytes, old.Clones, old.CloneBytes
 	}
 	if p.Omap == wire.OmapCounting && old.Omap == wire.OmapCounted {
-		p.Omap, p.OmapBytes = old.Omap, old.OmapBytes
+		p.Omap, p.OmapBytes, p.CloneOmapBytes = old.Omap, old.OmapBytes, old.CloneOmapBytes
 	}
 	if !serves {
 		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause

@@ -2,6 +2,16 @@ package soft
 
 import "zeph/pkg/osdmap"
 
+// QuotaUse is like PoolUse, but excludes clones, so that a snapshot never takes a pool to its quota (protocol 7.9).
+func (v *View) QuotaUse(pool *osdmap.Pool) Use {
+	u := v.PoolUse(pool)
+	u.Objects -= min(u.Objects, u.Clones)
+	u.Bytes -= min(u.Bytes, u.CloneBytes)
+	u.OmapBytes -= min(u.OmapBytes, u.CloneOmapBytes)
+	u.Clones, u.CloneBytes, u.CloneOmapBytes = 0, 0, 0
+	return u
+}
+
 // Releases 0.1 and 0.2 did not count omap data against a pool's byte quota. To keep an upgrade from suddenly making a
 // pool full, a quota set by those releases includes omap data only after an operator sets the quota again, or once the
 // pool's usage including omap data is well below the quota (protocol 7.9).

@@ -21,8 +21,10 @@ const headroom = 32 << 20
 type capacity struct {
 	*env
 	index *indexDB
+	views *views
 
 	size, used atomic.Uint64 // see store.Stats
+	spare      atomic.Uint64 // see store.Stats
 	diskLow    atomic.Bool   // the disk is nearly full, and even overwrites need free space (see headroom)
 	measuredAt atomic.Int64  // when free space was last measured, in ns since start; 0 if never
 	free       uint64        // free disk space as of measuredAt, in bytes
@@ -68,6 +70,22 @@ func (c *capacity) measure() {
 		most = min(most, c.cfg.Size)
 	}
 	c.size.Store(max(1, most)) // at least 1, because 0 would mean no limit
+	c.spare.Store(c.spareOf(free, keep))
+}
+
+// spareOf returns store.Stats.Spare, given the free disk space and the amount that the block file must leave free.
+func (c *capacity) spareOf(free, keep uint64) uint64 {
+	const plenty, step = 4, 1 << 20 // rounding to a step keeps small changes from being reported to peers
+	pending := c.views.working.size
+	if frozen := c.views.current().frozen; frozen != nil {
+		pending += frozen.size
+	}
+	// The next checkpoints need up to twice the size of the changed rows, because index pages may be half empty.
+	spare := free - min(free, keep/2+2*uint64(pending))
+	if spare > plenty*c.size.Load() {
+		return 0
+	}
+	return max(1, spare/step*step)
 }
 
 // The block file must leave part of the disk free for the index and the journal, because otherwise a full store could

@@ -1,0 +1,51 @@
+package pg
+
+import (
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+// A clone shares its head's data blocks, but needs a copy of its omap. That copy may take a store beyond its capacity,
+// so that a full cluster still accepts removals. It must not fill the disk, because a store that cannot write its index
+// cannot remove anything either, not even the clone (25.3).
+
+const (
+	omapRowOverhead = 64 // bytes that a store needs for an omap entry, besides its key, value and object name
+	omapExpansion   = 3  // an entry is written to the journal, and then to index pages that are half empty
+)
+
+// bytesToCopy returns the approximate size of the omap entries that the clone still needs, as a store keeps them.
+func (c *cloneState) bytesToCopy() uint64 {
+	rows := c.headRows - min(c.headRows, c.rows)
+	return c.headBytes - min(c.headBytes, c.bytes) + rows*uint64(omapRowOverhead+len(c.key.Namespace)+len(c.key.Name))
+}
+
+// fitsOneSlice reports whether a single log entry clones the whole omap.
+func (c *cloneState) fitsOneSlice() bool {
+	return c.headRows <= store.MaxPage && c.headBytes <= store.MaxPageBytes
+}
+
+// checkCloneSpace returns an error if the rest of a clone's omap does not fit on a member's disk. Removing an object
+// whose omap fits one slice is always allowed, because that frees the space again immediately.
+func (ws *writer) checkCloneSpace(c *cloneState, removes bool) *wire.Error {
+	rest := c.bytesToCopy()
+	if rest == 0 || removes && c.fitsOneSlice() {
+		return nil
+	}
+	ids := []osdmap.OSDID{ws.cfg.OSD}
+	for _, q := range ws.group.members() {
+		if !q.target || !isBeyondCursor(q.info, c.key) {
+			ids = append(ids, q.id)
+		}
+	}
+	for _, id := range ids {
+		spare := ws.space.reportOf(id, ws.cfg.OSD).Spare
+		if spare > 0 && omapExpansion*(rest+ws.space.unackedAt(id)) > spare {
+			return wire.Full.Errorf("a snapshot needs a copy of the object's omap, which takes about %s more on the disk of "+
+				"%v; free that space, or remove the snapshot: zeph snap ls %s", units.SizeText(omapExpansion*rest), id, ws.pool.Name)
+		}
+	}
+	return nil
+}
