@@ -28,9 +28,13 @@ type Answer struct {
 // MonCommand sends the monitors a command, such as "osd out" with {"id": "3"}. A mutating command is executed at most
 // once. If the outcome is unknown, the error wraps ErrUnknown.
 func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answer, error) {
-	return c.command(ctx, name, args, func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
+	answer, err := c.command(ctx, name, args, func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
 		return objecter.MonCommand{Token: tok, Name: name, Args: args, Timeout: timeout}
 	})
+	if errors.Is(err, wire.Denied) && strings.HasPrefix(name, "snap ") && strings.Contains(err.Error(), "no such command") {
+		err = fmt.Errorf("%w; snapshots need monitors and OSDs newer than release 0.2", err)
+	}
+	return answer, err
 }
 
 // PGCommand sends a command, such as "pg query", to the primary of a PG.
