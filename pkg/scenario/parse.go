@@ -101,7 +101,10 @@ func (d *decoder) checkWhole(s *Scenario) {
 		d.checkShortSelectors(fmt.Sprintf("steps[%d]", i), &s.Steps[i])
 	}
 	if s.Swarm {
-		return // the simulator validates the scenario after generating the missing values
+		for _, p := range s.swarmZoneProblems() {
+			d.problem(d.positionOf(p.path), "%s", p.text)
+		}
+		return // the simulator validates the rest after generating the missing values
 	}
 	s.Fill()
 	for _, p := range s.problems() {

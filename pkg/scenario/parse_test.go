@@ -119,6 +119,7 @@ func TestProblems(t *testing.T) {
 		{"cluster: {zones: 3, pools: [{failure_domain: zone, per_zone: 2}]}", "1:52: per_zone 2: expected 1 to 1"},
 		{"cluster: {zones: 3}\nsettings: {zone_graces: [1s, 2s]}", "2:12: zone_graces: expected one for each|expected at least 2s"},
 		{"cluster: {zones: 3}\nsteps: [{do: cut, zone: 0, from: zone z3}]", "2:28: zone z3: the cluster has 3 zones"},
+		{"swarm: true\ncluster: {zones: 9, client_zones: z9}\nsteps: [{do: cut, zone: 9}]", `2:21: zone "z9"|3:9: zone z9`},
 		{"faults: [{kind: zone-outage}]", "1:11: fault zone-outage: requires a scenario with cluster.zones"},
 		{"faults: [{kind: crahs}]", `fault "crahs": did you mean crash?`},
 		{"expect: [all is well]", `claim "all is well": expected one of: healthy within …`},

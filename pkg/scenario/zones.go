@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -108,6 +109,27 @@ func (s *Scenario) checkZones(c *checker) {
 	s.checkZoneNames(c, "cluster.client_zones", s.ClientZones)
 	c.want(s.MonZones == nil || len(s.MonZones) == s.Mons, "cluster.mon_zones",
 		"mon_zones: expected one zone for each monitor, and the cluster has %d", s.Mons)
+}
+
+// swarmZoneProblems returns the problems with zones that a swarm scenario has for every seed. Where the seed picks a
+// value, it assumes the most permissive one.
+func (s Scenario) swarmZoneProblems() []problem {
+	const plenty = 1 << 16
+	s.Pools, s.Faults = slices.Clone(s.Pools), slices.Clone(s.Faults) // Fill modifies them
+	s.Mons, s.OSDs, s.Grace = cmp.Or(s.Mons, len(s.MonZones), 9), cmp.Or(s.OSDs, plenty), cmp.Or(s.Grace, 1)
+	if len(s.Pools) == 0 {
+		s.PGs = cmp.Or(s.PGs, plenty)
+	}
+	s.Fill()
+	c := new(checker)
+	s.checkZones(c)
+	if s.Zones > 0 && len(s.Pools) > 0 {
+		s.checkPools(c)
+	}
+	if s.Zones > 0 {
+		s.checkSteps(c)
+	}
+	return c.problems
 }
 
 func (s *Scenario) checkLink(c *checker, i int, l Link) {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/base64"
 	"slices"
 	"strconv"
@@ -161,7 +162,12 @@ func fitZones(drawn, given *scenario.Scenario) {
 		drawn.PGs, drawn.Size, drawn.MinSize = 0, 0, 0
 	}
 	trip := geographyOf(given).longestRoundTrip()
-	if given.Grace == 0 {
+	switch {
+	case given.Grace != 0:
+	case len(given.ZoneGraces) > 0:
+		drawn.Grace = slices.Min(given.ZoneGraces)
+		drawn.Heartbeat = cmp.Or(given.Heartbeat, drawn.Grace/4)
+	default:
 		drawn.Grace = max(drawn.Grace, 10*trip)
 	}
 	if given.Lease == 0 { // the fault "pool" may shorten the lease to a quarter, which must outlast a round trip

@@ -5,12 +5,12 @@ about: three regions 60 ms apart; one loses power, then another is partitioned, 
 #
 # What to look at
 #   - A replicated write takes one round trip from the primary to the other regions, and another one if the client is
-#     not in the primary's region. A partial write to an erasure pool takes a third, to read the rest of the stripe.
+#     not in the primary's region. An erasure write that must first read the rest of its stripe takes one more.
 #   - Distance alone marks no OSD down, and no lease expires: a lease of 800 ms is renewed every 200 ms.
 #   - When z1 loses power, writes stall for longer than in three-zones. The grace period grows with the ping time, and
 #     failure reports, the new map and each step of peering all cross between regions.
 #   - When z1 returns, it recovers what it missed, including a 4 MiB object in each pool. Every object costs round
-#     trips, so recovery takes seconds even though there is little data.
+#     trips, so recovery takes over a second even though there is little data.
 #   - When z2 is partitioned, the two regions that have a monitor quorum keep serving. The clients in z2 wait, even for
 #     reads from a primary next to them, because its lease has expired.
 cluster:

@@ -1,5 +1,5 @@
 name: three-zones
-about: three zones 2 ms apart; one loses power, then another is partitioned, and every pool keeps serving
+about: three zones 2 ms apart; one loses power, then another is partitioned, and writes resume within seconds
 # Each zone has a monitor, two hosts and two clients. Three pools survive the loss of a zone: "replicated" keeps one
 # replica in each zone, "ec-2-1" one shard of a 2+1 code, and "ec-3-3" two shards of a 3+3 code. They store 3, 1.5 and 2
 # bytes for each byte written. zeph sim run prints each pool's write latency, stalls and recovery traffic.
