@@ -69,5 +69,6 @@ func testDistance(t *testing.T, a *observer, rtt time.Duration) {
 		time.Sleep(15 * time.Second)
 	}
 	slices.Sort(took)
-	t.Logf("commands work again %v (median), %v (worst) after the leader is partitioned", took[len(took)/2], slices.Max(took))
+	t.Logf("commands work again %v (median), %v (worst) after the leader is partitioned",
+		took[len(took)/2], slices.Max(took))
 }

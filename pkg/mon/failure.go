@@ -41,7 +41,8 @@ func (l *leader) markReportedDown(v *soft.View) {
 	}
 	for _, id := range j.confirmed {
 		if s := v.OSDs[id]; !queued[id] {
-			l.enqueue(&markDown{osd: id, gid: s.GID, why: "reported by " + j.describe(s), how: strongestReason(s)}, gathered)
+			why := "reported by " + j.describe(s)
+			l.enqueue(&markDown{osd: id, gid: s.GID, why: why, how: strongestReason(s)}, gathered)
 		}
 	}
 }

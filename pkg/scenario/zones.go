@@ -79,8 +79,8 @@ func (s *Scenario) linkBetween(a, b int) int {
 // checkZones validates the zones, the distances between them, and the zones of monitors and clients.
 func (s *Scenario) checkZones(c *checker) {
 	if len(s.ZoneGraces) > 0 {
-		c.want(len(s.ZoneGraces) == s.Zones, "settings.zone_graces", "zone_graces: expected one for each zone; the cluster has %s",
-			units.CountText(s.Zones, "zone"))
+		c.want(len(s.ZoneGraces) == s.Zones, "settings.zone_graces",
+			"zone_graces: expected one for each zone; the cluster has %s", units.CountText(s.Zones, "zone"))
 		c.want(slices.Min(s.ZoneGraces) >= s.Grace, "settings.zone_graces",
 			"zone_graces: expected at least %v, the osd_heartbeat_grace that the monitors apply", s.Grace)
 	}

@@ -416,7 +416,8 @@ func (c *Cluster) startCluster() bool {
 		return false
 	}
 	for zone, grace := range c.cfg.ZoneGraces {
-		c.commandUntilDone("config set", "who", scenario.ZoneName(zone), "name", "osd_heartbeat_grace", "value", scenario.Millis(grace))
+		c.commandUntilDone("config set", "who", scenario.ZoneName(zone),
+			"name", "osd_heartbeat_grace", "value", scenario.Millis(grace))
 	}
 	if !c.makePools() || !c.runUntil(60*time.Second, c.allClean) {
 		c.violation("the cluster does not start", "its pools are not clean after a minute: "+c.uncleanPGs())

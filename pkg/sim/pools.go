@@ -96,9 +96,8 @@ func (c *Cluster) makePool(p *scenario.Pool) {
 		}
 		return
 	}
-	args = slices.Concat(
-		[]string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs)},
-		args, []string{"yes", "true"}) // "yes" confirms a long lease
+	args = slices.Concat([]string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize),
+		"pg_num", strconv.Itoa(p.PGs)}, args, []string{"yes", "true"}) // "yes" confirms a long lease
 	if p.Domain != "host" && p.PerZone <= 1 {
 		c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
 		args = append(args, "rule", "by-"+p.Domain)
