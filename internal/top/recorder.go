@@ -1,6 +1,7 @@
 package top
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"math/bits"
@@ -22,9 +23,12 @@ const (
 	maxObjects = 20
 )
 
-// Recorder counts the operations of one interval. The zero value is ready to use. Its memory is fixed, apart from one
+// Recorder counts the operations of one interval. The zero value is ready to use. Its memory is bounded, apart from one
 // counter for each PG that the OSD has served in the interval.
 type Recorder struct {
+	batch []operation // operations that are not counted yet
+	names []byte      // the names of their objects
+
 	pgs     []wire.TopPG
 	pgIndex map[wire.PG]int // positions in pgs
 	recent  [1024]int32     // caches pgIndex, which is too slow for every operation; entries may be stale
@@ -50,25 +54,65 @@ type objectEntry struct {
 	// The state of a Boyer-Moore majority vote among the object's clients.
 	client wire.Entity
 	lead   uint64
-	// The namespace is text[:split] and the name is text[split:end]. They are copied, because a decoded string keeps
+	// The namespace is text[:split] and the name is text[split:]. They are copied, because a decoded string keeps
 	// its whole request in memory.
-	split, end int
-	text       [store.MaxNamespace + store.MaxName]byte
+	split uint16
+	text  []byte
+}
+
+// batchSize is how many operations are counted together. The counters drop out of the CPU's caches between two
+// operations, so counting each one at once would mostly wait for memory.
+const batchSize = 256
+
+// operation is a completed operation that has not been counted yet.
+type operation struct {
+	pg     wire.PG
+	client wire.Entity
+	load   wire.Load
+	// The lengths of the object's namespace and name in Recorder.names. Both are 0 if the operation has no object.
+	namespace, name uint16
+	chunk           bool // the operation was on a chunk of that object
 }
 
 // Record counts a completed operation. on is nil if the operation has no object. Record allocates only when the number
-// of active PGs reaches a new high.
+// of active PGs or the length of names reaches a new high.
 func (r *Recorder) Record(pg wire.PG, client *wire.Entity, on *wire.Target, load *wire.Load) {
-	add(r.loadOf(pg), load)
-	switch c, fresh := r.clients.hit(hashClient(client, pg.Pool)); {
-	case fresh:
-		*c = clientEntry{*client, pg.Pool, *load}
-	case c != nil && c.pool == pg.Pool && c.client == *client:
-		add(&c.load, load)
+	r.batch = append(r.batch, operation{pg: pg, client: *client, load: *load})
+	if op := &r.batch[len(r.batch)-1]; on != nil {
+		key := objectKey{namespace: on.Namespace, name: on.Object}
+		if key.namespace != "" {
+			if p, ok := wire.PieceOf(key.namespace, key.name); ok {
+				key.namespace, key.name, op.chunk = p.Namespace, p.Object, true
+			}
+		}
+		if key.isValid() {
+			r.names = append(append(r.names, key.namespace...), key.name...)
+			op.namespace, op.name = uint16(len(key.namespace)), uint16(len(key.name))
+		}
 	}
-	if on != nil {
-		r.recordObject(pg, client, on, load)
+	if len(r.batch) == batchSize {
+		r.countBatch()
 	}
+}
+
+// countBatch adds the waiting operations to the counters and sketches.
+func (r *Recorder) countBatch() {
+	names := r.names
+	for i := range r.batch {
+		op := &r.batch[i]
+		add(r.loadOf(op.pg), &op.load)
+		switch c, fresh := r.clients.hit(hashClient(&op.client, op.pg.Pool)); {
+		case fresh:
+			*c = clientEntry{op.client, op.pg.Pool, op.load}
+		case c != nil && c.pool == op.pg.Pool && c.client == op.client:
+			add(&c.load, &op.load)
+		}
+		if n := op.namespace + op.name; n > 0 {
+			r.countObject(op, names[:n])
+			names = names[n:]
+		}
+	}
+	r.batch, r.names = r.batch[:0], r.names[:0]
 }
 
 // loadOf returns the counters of a PG, adding them if necessary.
@@ -98,40 +142,24 @@ func hashClient(client *wire.Entity, pool osdmap.PoolID) uint64 {
 	return hash
 }
 
-func (r *Recorder) recordObject(pg wire.PG, client *wire.Entity, on *wire.Target, load *wire.Load) {
-	key, hash, chunk := objectKey{pg.Pool, on.Namespace, on.Object}, uint64(pg.Pool), false
-	if key.namespace != "" {
-		if p, ok := wire.PieceOf(key.namespace, key.name); ok {
-			key.namespace, key.name, chunk = p.Namespace, p.Object, true
-		}
-	}
-	if !key.isValid() {
-		return
-	}
-	if key.namespace != "" {
-		hash += 3 * xxhash.Sum64String(key.namespace) // the factor distinguishes namespace a, name b from b, a
-	}
-	o, fresh := r.objects.hit(hash + xxhash.Sum64String(key.name))
+// countObject adds an operation to the sketch of objects. text is the object's namespace followed by its name.
+func (r *Recorder) countObject(op *operation, text []byte) {
+	o, fresh := r.objects.hit(xxhash.Sum64(text) + uint64(op.pg.Pool) + uint64(op.namespace)<<32)
 	if fresh {
-		o.load, o.lead, o.split = wire.Load{}, 0, copy(o.text[:], key.namespace)
-		o.end = o.split + copy(o.text[o.split:], key.name)
-	} else if o == nil || !o.is(&key) {
+		o.load, o.lead, o.split, o.text = wire.Load{}, 0, op.namespace, append(o.text[:0], text...)
+	} else if o == nil || o.pg.Pool != op.pg.Pool || o.split != op.namespace || !bytes.Equal(o.text, text) {
 		return
 	}
-	add(&o.load, load)
-	o.pg, o.chunk = pg, chunk
+	add(&o.load, &op.load)
+	o.pg, o.chunk = op.pg, op.chunk
 	switch {
 	case o.lead == 0:
-		o.client, o.lead = *client, 1
-	case o.client == *client:
+		o.client, o.lead = op.client, 1
+	case o.client == op.client:
 		o.lead++
 	default:
 		o.lead--
 	}
-}
-
-func (o *objectEntry) is(k *objectKey) bool {
-	return o.pg.Pool == k.pool && string(o.text[:o.split]) == k.namespace && string(o.text[o.split:o.end]) == k.name
 }
 
 // isValid reports whether the namespace and the name are within the length limits for objects.
@@ -142,7 +170,7 @@ func (k *objectKey) isValid() bool {
 // Take returns the summary of the interval, without its times, and starts a new interval. It returns nil if there were
 // no operations.
 func (r *Recorder) Take() *wire.Top {
-	if len(r.pgs) == 0 {
+	if r.countBatch(); len(r.pgs) == 0 {
 		return nil
 	}
 	t := new(wire.Top)
@@ -160,7 +188,7 @@ func (r *Recorder) Take() *wire.Top {
 	}
 	for _, o := range busiest(objects, maxObjects, func(o *objectEntry) wire.Load { return o.load }) {
 		t.Objects = append(t.Objects, wire.TopObject{
-			PG: o.pg, Namespace: string(o.text[:o.split]), Name: string(o.text[o.split:o.end]),
+			PG: o.pg, Namespace: string(o.text[:o.split]), Name: string(o.text[o.split:]),
 			Client: o.client.String(), Load: o.load, Chunk: o.chunk,
 		})
 	}
