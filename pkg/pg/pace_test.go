@@ -57,3 +57,23 @@ func TestIdleRecovery(t *testing.T) {
 		}
 	}
 }
+
+// TestIdleWindow checks that full-speed recovery limits the bytes in flight, and starts transfers in groups only when
+// many are allowed.
+func TestIdleWindow(t *testing.T) {
+	for _, test := range []struct {
+		size             uint64
+		atOnce, refillAt int
+	}{{4 << 10, 128, 96}, {200 << 10, 40, 30}, {4 << 20, 4, 4}} {
+		p := pace{host: &host{settings: Settings{IdleDepth: 128}.withDefaults()}}
+		for range 1000 {
+			p.transferred(test.size, 0, false)
+		}
+		if got := p.transfersAtOnce(); got != test.atOnce {
+			t.Errorf("%d bytes: %d at once, expected %d", test.size, got, test.atOnce)
+		}
+		if p.waitsForGroup(test.refillAt) || test.refillAt < test.atOnce && !p.waitsForGroup(test.refillAt+1) {
+			t.Errorf("%d bytes: new transfers do not start when %d are left", test.size, test.refillAt)
+		}
+	}
+}

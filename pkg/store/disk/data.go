@@ -9,7 +9,7 @@ import (
 // Data reaches the block file in one of two ways. A large write goes to free blocks before the batch that refers to
 // those blocks is committed; see stager. For small writes and partial blocks, the new block contents are
 // journaled as part of the batch. These blocks are written in place only after the batch is durable, so that replaying
-// the journal repairs a write torn by a crash.
+// the journal repairs a write torn by a crash. newblocks.go describes an exception.
 
 // directBlocks is the minimum number of whole blocks (32 KiB) that a write must cover to bypass the journal and go
 // directly to free blocks. Smaller writes are faster through the journal, which takes one sync instead of two.
