@@ -34,7 +34,7 @@ func (k *keeper) begin(pg osdmap.PGID, id store.KeptWrite) error {
 	k.open, k.saved = &keptWrite{KeptWrite: id, row: keptKey(id), existed: o.there}, nil
 	if o.isIntact() {
 		k.open.setRecord(o.record)
-		k.open.record.attrs = slices.Clone(o.record.attrs)
+		k.open.record.attrs = o.record.copyAttrs()
 	}
 	k.index.add(pg, k.open)
 	return nil

@@ -26,8 +26,12 @@ func (t *pgTable) update(pgs map[osdmap.PGID]*pgState) {
 	for id, p := range pgs {
 		if p.gone {
 			delete(t.all, id)
-		} else if p.dirty {
-			t.set(&p.pgRecord)
+		} else if old := t.all[id]; p.dirty {
+			if old == nil {
+				old = new(pgRecord)
+			}
+			*old = p.pgRecord // a copy, because the next batch reuses p
+			t.set(old)
 		}
 	}
 }
