@@ -90,7 +90,7 @@ func (q *queue) takeBatch(buffer []pending) (batch []pending, last bool) {
 	defer q.mu.Unlock()
 	n, bytes := 0, uint64(0)
 	for n < len(q.waiting) && n < batchTxns && bytes < batchBytes && q.waiting[n].staged.isReady() {
-		bytes += q.waiting[n].bytes
+		bytes += q.waiting[n].bytes - q.waiting[n].staged.size() // staged data does not delay the batch
 		n++
 	}
 	batch = append(buffer, q.waiting[:n]...)

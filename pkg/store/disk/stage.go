@@ -152,6 +152,14 @@ func (st *staged) failure() error {
 	return st.err
 }
 
+// size returns the number of bytes that were staged.
+func (st *staged) size() (n uint64) {
+	for _, p := range st.all() {
+		n += uint64(len(p.data))
+	}
+	return n
+}
+
 // of returns the block runs that were staged for operation i.
 func (st *staged) of(i int) []piece {
 	if st == nil {
