@@ -36,8 +36,8 @@ type commit struct {
 	mu       sync.RWMutex
 	branches map[uint64]node // cache of branch nodes, by page id
 
-	// The fingerprints of recently validated nodes, by page id. Validating a leaf takes several times as long as reading
-	// it, so it is skipped if the leaf has not changed.
+	// The fingerprints of recently validated nodes, by page id. Validating a leaf takes several times as long as
+	// reading it, so it is skipped if the leaf has not changed.
 	validated [1024]atomic.Uint64
 }
 

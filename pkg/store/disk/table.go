@@ -142,8 +142,8 @@ func (l *skipList) before(r row) (p path) {
 	return p
 }
 
-// prefix is the start of a key, padded with zeros. It includes an object's hash, so comparing prefixes usually saves the
-// cache miss of reading a node's key.
+// prefix is the start of a key, padded with zeros. It includes an object's hash, so comparing prefixes usually saves
+// the cache miss of reading a node's key.
 type prefix [2]uint64
 
 func prefixOf(key []byte) prefix {
