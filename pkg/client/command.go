@@ -28,10 +28,11 @@ type Answer struct {
 // MonCommand sends the monitors a command, such as "osd out" with {"id": "3"}. A mutating command is executed at most
 // once. If the outcome is unknown, the error wraps ErrUnknown.
 func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answer, error) {
-	answer, err := c.command(ctx, name, args, func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
+	event := func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
 		return objecter.MonCommand{Token: tok, Name: name, Args: args, Timeout: timeout}
-	})
-	if errors.Is(err, wire.Denied) && strings.HasPrefix(name, "snap ") && strings.Contains(err.Error(), "no such command") {
+	}
+	answer, err := c.command(ctx, name, args, event)
+	if err != nil && strings.HasPrefix(name, "snap ") && strings.Contains(err.Error(), "have no such command") {
 		err = fmt.Errorf("%w; snapshots need monitors and OSDs newer than release 0.2", err)
 	}
 	return answer, err

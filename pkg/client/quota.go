@@ -41,7 +41,8 @@ func (p Pool) withQuota(ctx context.Context, err error) error {
 			continue
 		}
 		// Clones do not count toward quotas.
-		bytes, objects := pool.StoredBytes-min(pool.StoredBytes, pool.SnapBytes), pool.Objects-min(pool.Objects, pool.Clones)
+		bytes := pool.StoredBytes - min(pool.StoredBytes, pool.SnapBytes)
+		objects := pool.Objects - min(pool.Objects, pool.Clones)
 		if pool.QuotaBytes > 0 && bytes >= pool.QuotaBytes {
 			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
 				err, units.CountText(int(bytes), "byte"), pool.QuotaBytes)

@@ -95,7 +95,9 @@ func (c *Core) fromOSD(id osdmap.OSDID, m core.Received) {
 		if b.To != c.gid {
 			return
 		}
-		c.space.SetPeer(id, m.From.GID, pg.StoreSpace{Used: b.Used, Size: b.Size, Coming: b.Coming, Spare: b.Spare, At: b.At})
+		c.space.SetPeer(id, m.From.GID, pg.StoreSpace{
+			Used: b.Used, Size: b.Size, Coming: b.Coming, Spare: b.Spare, At: b.At,
+		})
 		for _, l := range b.Leases {
 			if s := c.pgs.get(osdmap.PGID(l.PG)); s != nil {
 				c.give(s, pg.LeaseReceived{From: m.From, Lease: l})

@@ -43,8 +43,9 @@ func (ws *writer) checkCloneSpace(c *cloneState, removes bool) *wire.Error {
 	for _, id := range ids {
 		spare := ws.space.reportOf(id, ws.cfg.OSD).Spare
 		if spare > 0 && omapExpansion*(rest+ws.space.unackedAt(id)) > spare {
-			return wire.Full.Errorf("a snapshot needs a copy of the object's omap, which takes about %s more on the disk of "+
-				"%v; free that space, or remove the snapshot: zeph snap ls %s", units.SizeText(omapExpansion*rest), id, ws.pool.Name)
+			return wire.Full.Errorf("a snapshot needs a copy of the object's omap, which takes about %s more "+
+				"on the disk of %v; free that space, or remove the snapshot: zeph snap ls %s",
+				units.SizeText(omapExpansion*rest), id, ws.pool.Name)
 		}
 	}
 	return nil

@@ -99,7 +99,9 @@ func (qu *queue) loadClone(o *object, k store.Key) {
 		if headErr != nil {
 			return nil
 		}
-		c := &cloneState{key: k, version: wire.PGVersion(clone.Version), rows: clone.OmapRows, headRows: head.OmapRows, err: err}
+		c := &cloneState{
+			key: k, version: wire.PGVersion(clone.Version), rows: clone.OmapRows, headRows: head.OmapRows, err: err,
+		}
 		if c.rows < c.headRows { // an omap that cannot be read counts as empty, like a clone that does not exist
 			c.headBytes, _ = store.OmapBytes(r, k.Head())
 			c.bytes, _ = store.OmapBytes(r, k)

@@ -103,7 +103,9 @@ func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 
 // Own returns the local store's space usage, as reported to other OSDs.
 func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
-	return StoreSpace{Used: r.stats.Used, Size: r.stats.Size, Coming: r.comingSum, Spare: r.stats.Spare, At: microseconds}
+	return StoreSpace{
+		Used: r.stats.Used, Size: r.stats.Size, Coming: r.comingSum, Spare: r.stats.Spare, At: microseconds,
+	}
 }
 
 // SetPeer records the space usage that another OSD has reported.

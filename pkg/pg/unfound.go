@@ -103,10 +103,12 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 			rec.commands = slices.DeleteFunc(rec.commands, func(r core.Request) bool { return r == to })
 			stored := res.(map[store.Key]store.Info)
 			if revert { // an older version of a clone may be incomplete, so a clone can only be deleted
-				keys = slices.DeleteFunc(keys, func(k store.Key) bool { return k.IsClone() || stored[k].Version == store.Version{} })
+				keys = slices.DeleteFunc(keys, func(k store.Key) bool {
+					return k.IsClone() || stored[k].Version == store.Version{}
+				})
 			}
 			if slices.ContainsFunc(keys, func(k store.Key) bool { return !k.IsClone() && rec.isCloneBusy(clones[k]) }) {
-				rec.fail(to, wire.Denied.Errorf("pg %v: clones of the objects are still being recovered; try again later", rec.cfg.PG))
+				rec.fail(to, wire.Denied.Errorf("pg %v: clones are still being recovered; try again later", rec.cfg.PG))
 				return
 			}
 			rec.applyToUnfound(to, what, keys, func(k store.Key) {
