@@ -316,6 +316,24 @@ func TestList(t *testing.T) {
 	wantError(t, err, ErrNotFound)
 }
 
+// A follower's map may not show a pool that was just created, so the client asks the leader before it gives up.
+func TestPoolUnknownToFollower(t *testing.T) {
+	f := newFake(t)
+	change := f.omap.Next(4)
+	pool, _ := f.omap.Pool(1)
+	pool.ID, pool.Name = 3, "new"
+	change.Pools = append(change.Pools, pool)
+	var err error
+	f.unapplied, err = f.omap.Apply(change)
+	wantError(t, err, nil)
+	c := f.connect()
+	if p, err := c.Pool(t.Context(), "new"); err != nil || p.ID() != pool.ID {
+		t.Errorf("pool %d, %v", p.ID(), err)
+	}
+	_, err = c.Pool(t.Context(), "absent")
+	wantError(t, err, ErrNoPool)
+}
+
 func TestCommands(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)

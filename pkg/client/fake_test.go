@@ -27,6 +27,7 @@ type fake struct {
 	cluster   *world.Cluster
 	omap      *osdmap.Map
 	past      []*osdmap.Map // older maps that the monitor still stores, oldest first
+	unapplied *osdmap.Map   // a newer map, which the monitor serves only after it has replied to "pool get"
 
 	mu      sync.Mutex
 	objects map[fakeKey]*fakeObject
@@ -182,8 +183,12 @@ func (f *fake) mon(ev core.Received) core.Effect {
 	return core.Fail{To: ev.Request, Err: wire.NoHandler.Errorf("")}
 }
 
-// command handles only the "echo" command, and sends its JSON reply in several parts.
+// command handles the "echo" command, whose JSON reply it sends in several parts, and "pool get" for unapplied.
 func (f *fake) command(ev core.Received, c *wire.Command) core.Effect {
+	if c.Name == "pool get" && f.unapplied != nil {
+		f.past, f.omap, f.unapplied = append(f.past, f.omap), f.unapplied, nil
+		return core.Reply{To: ev.Request, Body: &wire.CommandReply{Epoch: f.omap.Epoch()}}
+	}
 	if c.Name != "echo" {
 		return core.Fail{To: ev.Request, Err: wire.Denied.Errorf("no such command")}
 	}
