@@ -110,12 +110,12 @@ func wholeBlocks(off uint64, max int) uint64 {
 	return end - off
 }
 
-// readData reads data up to the first corrupt block.
+// readData reads data up to the first corrupt block. If the data is sent in a message, the runtime may then reuse it.
 func readData(r store.Reader, k store.Key, off, n uint64) ([]byte, store.Info, error) {
-	data, info, err := r.Read(nil, k, off, n)
+	data, info, err := store.ReadOnce(r, nil, k, off, n)
 	var damage *store.CorruptError
 	if errors.As(err, &damage) && damage.Part == store.PartData && damage.Off > off {
-		return r.Read(nil, k, off, damage.Off-off)
+		return store.ReadOnce(r, nil, k, off, damage.Off-off)
 	}
 	return data, info, err
 }

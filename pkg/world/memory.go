@@ -50,7 +50,7 @@ func (l *loop) stepRead(now core.Time, token core.Token, ev core.Event) {
 	if taken == nil {
 		return
 	}
-	left, last := taken.bytes, from+onlyUser(l.effects[from:], taken.buffer)
+	left, last := taken.bytes, from+onlyUser(l.effects[from:], taken.buffer, taken.once)
 	for i := from; i < len(l.effects); i++ {
 		n := 0
 		switch e := l.effects[i].(type) {
@@ -74,8 +74,9 @@ func (l *loop) stepRead(now core.Time, token core.Token, ev core.Event) {
 }
 
 // onlyUser returns the index of the only reply in effects that references the given client read buffer, or -1 if there
-// is not exactly one such reply. The core sends the data of a client read once and keeps no reference to it.
-func onlyUser(effects []core.Effect, memory []byte) int {
+// is not exactly one such reply. The core sends the data of a client read once and keeps no reference to it. If
+// sends is set, a one-way message counts as a reply; see meteredReader.ReadOnce.
+func onlyUser(effects []core.Effect, memory []byte, sends bool) int {
 	found := -1
 	for i, e := range effects {
 		var bulk []byte
@@ -84,7 +85,7 @@ func onlyUser(effects []core.Effect, memory []byte) int {
 		case core.Reply:
 			bulk, isReply = e.Bulk, true
 		case core.Send:
-			bulk = e.Bulk
+			bulk, isReply = e.Bulk, sends
 		case core.Call:
 			bulk = e.Bulk
 		}

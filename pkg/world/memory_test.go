@@ -21,8 +21,12 @@ func TestOnlyUser(t *testing.T) {
 		{"also sent to another OSD", []core.Effect{reply, core.Send{Bulk: memory}}, -1},
 		{"sent to another OSD", []core.Effect{core.Call{Send: core.Send{Bulk: memory}}}, -1},
 	} {
-		if got := onlyUser(tt.effects, memory); got != tt.want {
+		if got := onlyUser(tt.effects, memory, false); got != tt.want {
 			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
 		}
+	}
+	push := core.Send{Bulk: memory}
+	if onlyUser([]core.Effect{push}, memory, true) != 0 || onlyUser([]core.Effect{push, push}, memory, true) != -1 {
+		t.Error("after ReadOnce, a message must own the buffer exactly if it is the only user")
 	}
 }

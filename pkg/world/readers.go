@@ -52,7 +52,8 @@ func (l *readBudget) fits(n int) bool { return l.used == 0 || l.used+n <= l.limi
 type readMemory struct {
 	budget *readBudget
 	bytes  int
-	buffer []byte // pooled buffer from the buffers package, if any; only client reads use one
+	buffer []byte // pooled buffer from the buffers package, if any; only client reads and ReadOnce use one
+	once   bool   // the read has called ReadOnce
 }
 
 func newReaders(w *World, s store.Store) *readers {
@@ -238,15 +239,26 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, err
 }
 
-// readPooled is like Read, but assumes that the memory is already reserved. For a client request, the first read of at
-// least one block goes into a pooled buffer.
+// ReadOnce implements store.OnceReader. If the core sends the data in exactly one message, it must not keep it, because
+// its buffer is then reused.
+func (m *meteredReader) ReadOnce(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
+	m.once = true
+	return m.Read(dst, k, off, n)
+}
+
+// readPooled is like Read, but assumes that the memory is already reserved. For a client request or ReadOnce, the first
+// read of at least one block goes into a pooled buffer.
 func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
-	if n < store.BlockSize || m.budget != &m.r.budgets[0] || m.buffer != nil {
-		return m.Reader.Read(dst, k, off, n)
+	read := store.Reader.Read
+	if m.once {
+		read = store.ReadOnce
+	}
+	if n < store.BlockSize || m.budget != &m.r.budgets[0] && !m.once || m.buffer != nil {
+		return read(m.Reader, dst, k, off, n)
 	}
 	blocks := (off%store.BlockSize + n + store.BlockSize - 1) / store.BlockSize // stores read whole blocks
 	into := append(buffers.Get(len(dst) + int(blocks)*store.BlockSize)[:0], dst...)
-	got, info, err := m.Reader.Read(into, k, off, n)
+	got, info, err := read(m.Reader, into, k, off, n)
 	if err != nil {
 		buffers.Put(into)
 		return dst, info, err

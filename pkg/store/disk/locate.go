@@ -21,10 +21,13 @@ func (c cachedReader) Locate(k store.Key, off, n uint64) (sections []*io.Section
 	return sections
 }
 
-// sections returns the parts of the block file that hold an object's bytes in [off, end), or nil.
-func (r *reader) sections(o *object, off, end uint64) []*io.SectionReader {
-	type run struct{ at, n uint64 } // in bytes
-	runs, limit := make([]run, 0, 4), int((end-off)/minSection)
+// byteRun is a range of the block file, in bytes.
+type byteRun struct{ at, n uint64 }
+
+// runs appends the parts of the block file that hold an object's bytes in [off, end) to an empty slice. It returns nil
+// if the data has holes or is fragmented.
+func (r *reader) runs(runs []byteRun, o *object, off, end uint64) []byteRun {
+	limit := int((end - off) / minSection)
 	for off < end && len(runs) <= limit {
 		block, skip := off/store.BlockSize, off%store.BlockSize
 		g, err := o.group(r.view, uint32(block/groupBlocks))
@@ -32,7 +35,7 @@ func (r *reader) sections(o *object, off, end uint64) []*io.SectionReader {
 		if err != nil || g.at[i] == 0 || g.at[i] >= lostBlock {
 			return nil
 		}
-		next := run{g.at[i]*store.BlockSize + skip, min(uint64(g.adjacent(i))*store.BlockSize-skip, end-off)}
+		next := byteRun{g.at[i]*store.BlockSize + skip, min(uint64(g.adjacent(i))*store.BlockSize-skip, end-off)}
 		if last := len(runs) - 1; last >= 0 && runs[last].at+runs[last].n == next.at {
 			runs[last].n += next.n
 		} else {
@@ -41,6 +44,30 @@ func (r *reader) sections(o *object, off, end uint64) []*io.SectionReader {
 		off += next.n
 	}
 	if len(runs) > limit {
+		return nil
+	}
+	return runs
+}
+
+// readDirectly reads an object's whole blocks from off with few requests, bypassing the page cache. It does not verify
+// them, and reports false if the caller must read them in the usual way.
+func (r *reader) readDirectly(into []byte, o *object, off uint64) bool {
+	if len(into) < longRead || r.blocks.readOnly || r.blocks.held.any.Load() {
+		return false
+	}
+	for _, run := range r.runs(nil, o, off, off+uint64(len(into))) {
+		if _, err := r.blocks.ReadDirect(into[:run.n], int64(run.at)); err != nil {
+			return false
+		}
+		into = into[run.n:]
+	}
+	return len(into) == 0
+}
+
+// sections returns the parts of the block file that hold an object's bytes in [off, end), or nil.
+func (r *reader) sections(o *object, off, end uint64) []*io.SectionReader {
+	runs := r.runs(make([]byteRun, 0, 4), o, off, end)
+	if runs == nil {
 		return nil
 	}
 	sections := make([]*io.SectionReader, len(runs))
