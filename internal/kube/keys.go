@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strconv"
@@ -13,45 +12,8 @@ import (
 	"zeph/internal/moncache"
 	"zeph/pkg/auth"
 	"zeph/pkg/caps"
-	"zeph/pkg/client"
 	"zeph/pkg/world"
 )
-
-// release is one installation of the chart, with the size that its values ask for.
-type release struct {
-	name       string // prefix of the names of its objects
-	mons, osds int
-
-	api  *api
-	open openFunc
-	log  *slog.Logger
-}
-
-// prepare creates the release's missing Secrets, and brings the number of OSDs in line with the values.
-func (r *release) prepare(ctx context.Context) error {
-	cluster, err := r.ensureKeys(ctx)
-	if err != nil {
-		return err
-	}
-	return r.resize(ctx, client.OpenOptions{Config: client.Config{Cluster: cluster}})
-}
-
-// clusterLabel has the release's name prefix as its value, on every object of the release.
-const clusterLabel = "zeph/cluster"
-
-// claims returns the volume claims of the component "mon" or "osd", keyed by the ordinal of their pod.
-func (r *release) claims(ctx context.Context, component string) (map[int]metadata, error) {
-	all, err := r.api.claims(ctx, clusterLabel+"="+r.name)
-	byOrdinal := make(map[int]metadata)
-	for _, claim := range all {
-		if text, ok := strings.CutPrefix(claim.Name, "data-"+r.name+"-"+component+"-"); ok {
-			if n, err := strconv.Atoi(text); err == nil {
-				byOrdinal[n] = claim
-			}
-		}
-	}
-	return byOrdinal, err
-}
 
 // clusterFile is the name of the cluster file in every Secret that has a keyring.
 const clusterFile = "zeph.yaml"

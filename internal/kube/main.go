@@ -15,7 +15,9 @@ package kube
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -71,6 +73,7 @@ func prepareCommand() *cobra.Command {
 	cmd.Flags().StringVar(&r.name, "prefix", "", "`prefix` of the names of the release's objects")
 	cmd.Flags().IntVar(&r.mons, "mons", 0, "`number` of monitors")
 	cmd.Flags().IntVar(&r.osds, "osds", 0, "`number` of OSDs")
+	cmd.Flags().BoolVar(&r.zones, "zones", false, "the failure domain is the zone")
 	return require(cmd, "prefix", "mons", "osds")
 }
 
@@ -111,6 +114,9 @@ func caughtUpCommand() *cobra.Command {
 			defer cancel()
 			if err := osd.Complete(nil); err != nil {
 				return daemon.Usage(err)
+			}
+			if _, err := os.Stat(osd.KeyringPath()); err != nil { // the monitors would log a rejected client
+				return fmt.Errorf("the OSD has not registered its key yet: %w", err)
 			}
 			file, err := osd.ReadCluster()
 			if err != nil {

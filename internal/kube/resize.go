@@ -103,9 +103,10 @@ func (s *shrink) restore(ctx context.Context) error {
 		if n >= s.osds || weight == "" {
 			continue
 		}
+		args := app.Arguments{"name": id.String(), "weight": weight}
 		if !m.Exists(id) { // the OSD was already removed, so its store cannot boot again
 			err = s.deleteClaim(ctx, id)
-		} else if err = change(ctx, s.c, s.log, "crush weight", app.Arguments{"name": id.String(), "weight": weight}); err == nil {
+		} else if err = change(ctx, s.c, s.log, "crush weight", args); err == nil {
 			err = s.annotate(ctx, id, nil)
 		}
 		if err != nil {

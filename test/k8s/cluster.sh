@@ -118,6 +118,8 @@ start_node() {
 	for hierarchy in $(findmnt -rn -t cgroup,cgroup2 -o TARGET); do
 		mkdir "$hierarchy/$1"
 	done
+	# On a busy machine, the pods get CPU time before the control plane, which would normally run elsewhere.
+	echo 8192 2>/dev/null >"/sys/fs/cgroup/cpu/$1/cpu.shares" || echo 800 >"/sys/fs/cgroup/$1/cpu.weight"
 	cat >"$dir/kubelet.yaml" <<-END
 		apiVersion: kubelet.config.k8s.io/v1beta1
 		kind: KubeletConfiguration

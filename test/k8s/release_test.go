@@ -234,7 +234,7 @@ func (r *release) settle(t *testing.T, osds int) {
 		}
 		list, err := ask[status.PGList](t, r, "pg ls")
 		for _, pg := range list.PGs {
-			if !status.HasState(pg.State, "clean") || !slices.Equal(pg.Up, pg.Acting) {
+			if !status.HasState(pg.State, "clean") || status.HasState(pg.State, "remapped") {
 				return fmt.Errorf("pg %s is %s", pg.PG, pg.State)
 			}
 		}

@@ -66,6 +66,7 @@ spec:
             - --prefix={{ $name }}
             - --mons={{ int .Values.mon.replicas }}
             - --osds={{ int .Values.osd.replicas }}
+            - --zones={{ eq .Values.failureDomain "zone" }}
 ---
 {{- $finish := list . "finish" }}
 apiVersion: batch/v1

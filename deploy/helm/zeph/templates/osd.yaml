@@ -3,7 +3,9 @@
 {{- $readsNode := ne .Values.failureDomain "pod" }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "zeph.metadata" $osd | nindent 2 }}
+metadata:
+  {{- include "zeph.metadata" $osd | nindent 2 }}
+  annotations: {zeph/failure-domain: {{ .Values.failureDomain }}} # for the hook of the next upgrade
 spec:
   serviceName: {{ $name }}-osd
   replicas: {{ int .Values.osd.replicas }}

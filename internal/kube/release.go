@@ -1,0 +1,66 @@
+package kube
+
+import (
+	"context"
+	"log/slog"
+	"strconv"
+	"strings"
+
+	"zeph/pkg/client"
+)
+
+// release is one installation of the chart, as its values describe it.
+type release struct {
+	name       string // prefix of the names of its objects
+	mons, osds int
+	zones      bool // the failure domain is the zone
+
+	api  *api
+	open openFunc
+	log  *slog.Logger
+}
+
+// prepare creates the release's missing Secrets, and brings the number of OSDs in line with the values.
+func (r *release) prepare(ctx context.Context) error {
+	cluster, err := r.ensureKeys(ctx)
+	if err != nil {
+		return err
+	}
+	admin := client.OpenOptions{Config: client.Config{Cluster: cluster}}
+	if err := r.leaveZones(ctx, admin); err != nil {
+		return err
+	}
+	return r.resize(ctx, admin)
+}
+
+// leaveZones changes the failure domain to hosts if it was the zone and no longer is. This cannot wait for the last
+// hook, because the upgrade lets the OSDs move into too few zones.
+func (r *release) leaveZones(ctx context.Context, admin client.OpenOptions) error {
+	set, err := find[statefulSet](ctx, r.api, r.api.setPath(r.name+"-osd"))
+	if err != nil || set == nil || r.zones || set.Metadata.Annotations["zeph/failure-domain"] != "zone" {
+		return err
+	}
+	c, err := connect(ctx, r.log, r.open, admin)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return new(goal).reach(ctx, c, r.log)
+}
+
+// clusterLabel has the release's name prefix as its value, on every object of the release.
+const clusterLabel = "zeph/cluster"
+
+// claims returns the volume claims of the component "mon" or "osd", keyed by the ordinal of their pod.
+func (r *release) claims(ctx context.Context, component string) (map[int]metadata, error) {
+	all, err := r.api.claims(ctx, clusterLabel+"="+r.name)
+	byOrdinal := make(map[int]metadata)
+	for _, claim := range all {
+		if text, ok := strings.CutPrefix(claim.Name, "data-"+r.name+"-"+component+"-"); ok {
+			if n, err := strconv.Atoi(text); err == nil {
+				byOrdinal[n] = claim
+			}
+		}
+	}
+	return byOrdinal, err
+}
