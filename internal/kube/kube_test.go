@@ -64,7 +64,8 @@ func (f *fakeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.osds = set.Spec.Replicas
 		f.scaled <- true
 	case f.osds > 0 && strings.Contains(r.URL.Path, "/statefulsets/"):
-		_, err = fmt.Fprintf(w, `{"metadata": {"name": %q}, "spec": {"replicas": %d}, "status": {"readyReplicas": 1}}`, name, f.osds)
+		_, err = fmt.Fprintf(w, `{"metadata": {"name": %q}, "spec": {"replicas": %d}, "status": {"readyReplicas": 1}}`,
+			name, f.osds)
 	default:
 		w.WriteHeader(http.StatusNotFound)
 	}
@@ -155,7 +156,8 @@ func TestScaleDown(t *testing.T) {
 	}
 	r.osds = 4
 	wantError(t, r.resize(t.Context(), admin), "")
-	if w := weightOf(currentMap(t, c), 3); w != crush.One || f.claims["data-zeph-osd-3"].Annotations[weightAnnotation] != "" {
+	w := weightOf(currentMap(t, c), 3)
+	if w != crush.One || f.claims["data-zeph-osd-3"].Annotations[weightAnnotation] != "" {
 		t.Fatalf("osd.3 has the weight %v, and the claims are %v", w, f.claims)
 	}
 

@@ -102,7 +102,7 @@ func initCommand() *cobra.Command {
 	return require(cmd, "id", "data", "host", "out")
 }
 
-// probeTimeout is shorter than the probe's timeout in the chart, so that the pod's events show the reason for a failure.
+// probeTimeout is shorter than the probe's timeout in the chart, so that the pod's events show why it failed.
 const probeTimeout = 8 * time.Second
 
 func caughtUpCommand() *cobra.Command {

@@ -14,8 +14,8 @@ domain=zeph.test  # not cluster.local, so that the chart cannot depend on the de
 state=$K8S_STATE
 export KUBECONFIG=$state/kubeconfig HOME=$state
 
-for program in etcd kube-{apiserver,controller-manager,scheduler,proxy} kubelet kubectl helm coredns containerd ctr runc \
-	iptables openssl /usr/lib/cni/bridge; do
+for program in etcd kube-{apiserver,controller-manager,scheduler,proxy} kubelet kubectl helm coredns containerd ctr \
+	runc iptables openssl /usr/lib/cni/bridge; do
 	command -v "$program" >/dev/null || { echo "$0: $program is missing; see CONTRIBUTING.md" >&2; exit 1; }
 done
 
@@ -63,7 +63,8 @@ start_control_plane() {
 	echo "$token,admin,admin,system:masters" >"$state/tokens.csv"
 	cat >"$KUBECONFIG" <<-END
 		{"apiVersion": "v1", "kind": "Config", "current-context": "test",
-		 "clusters": [{"name": "test", "cluster": {"server": "https://$host:6443", "certificate-authority": "$state/cert.pem"}}],
+		 "clusters": [{"name": "test",
+		   "cluster": {"server": "https://$host:6443", "certificate-authority": "$state/cert.pem"}}],
 		 "users": [{"name": "admin", "user": {"token": "$token"}}],
 		 "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}]}
 	END
@@ -162,7 +163,8 @@ status=0
 "$@" || status=$?
 if [ -n "${KEEP:-}" ]; then
 	echo "The cluster runs until Ctrl-C. Its logs are in $state/var/log. For a shell in it:"
-	echo "  sudo nsenter --all --wd --target \$(pgrep -P \$(pgrep -P $K8S_PARENT)) env KUBECONFIG=$KUBECONFIG PATH=\"\$PATH\" bash"
+	echo "  sudo nsenter --all --wd --target \$(pgrep -P \$(pgrep -P $K8S_PARENT))" \
+		"env KUBECONFIG=$KUBECONFIG PATH=\"\$PATH\" bash"
 	sleep infinity
 fi
 exit "$status"

@@ -111,7 +111,9 @@ func (s *suite) start(t *testing.T) {
 	pool, err := s.admin.Pool(t.Context(), "load")
 	check(t, err)
 	root := s.secret(t, "s3-root")
-	s.bucket = bucket{"http://zeph-s3.store.svc:9000/load", string(root["AWS_ACCESS_KEY_ID"]), string(root["AWS_SECRET_ACCESS_KEY"])}
+	s.bucket = bucket{
+		"http://zeph-s3.store.svc:9000/load", string(root["AWS_ACCESS_KEY_ID"]), string(root["AWS_SECRET_ACCESS_KEY"]),
+	}
 	s.loads = []*load{startLoad(t, "client", poolStore{pool}), startLoad(t, "S3", s.bucket)}
 }
 
@@ -162,6 +164,13 @@ func (s *suite) installed(t *testing.T) {
 			t.Errorf("%s restarted %d times", name, n)
 		}
 	}
+	run(t, "kubectl exec deploy/zeph-s3 -- zeph-s3 key add --name client.s3 --user alice")
+	eventually(t, func() error { // this needs the monitors' fourth port
+		if top := s.zeph(t, "top --once"); !strings.Contains(top, "client.s3") {
+			return fmt.Errorf("zeph top does not show the gateways:\n%s", top)
+		}
+		return nil
+	})
 	for path, want := range map[string]string{"/": "<html", "/api/frame": "HEALTH_OK", "/metrics": "\nzeph_up 1\n"} {
 		eventually(t, func() error {
 			response, err := http.Get("http://zeph-web.store.svc:9283" + path)
@@ -232,7 +241,8 @@ func singleNode(t *testing.T) {
 // rendered installs the chart without Helm's help: all objects at once, including the hooks.
 func rendered(t *testing.T) {
 	r := &release{prefix: "zeph-plain"}
-	apply(t, run(t, "helm template plain %s %s,failureDomain=pod,mon.replicas=1,s3.enabled=false,web.enabled=false", chart, values))
+	const smallest = "failureDomain=pod,mon.replicas=1,s3.enabled=false,web.enabled=false"
+	apply(t, run(t, "helm template plain %s %s,%s", chart, values, smallest))
 	run(t, "kubectl wait --for condition=Complete job/zeph-plain-finish --timeout %v", patience)
 	r.connect(t)
 	r.settle(t, 3)

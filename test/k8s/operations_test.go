@@ -184,8 +184,9 @@ func (s *suite) killedPods(t *testing.T) {
 	names := []string{"zeph-mon-" + mons.Leader, "zeph-osd-0"}
 	for _, name := range names {
 		id := run(t, "kubectl get pod %s -o jsonpath={.status.containerStatuses[0].containerID}", name)
+		id = strings.TrimPrefix(id, "containerd://")
 		socket := fmt.Sprintf("/run/%s/containerd.sock", s.pods(t, "mon,osd")[name].Spec.NodeName)
-		_, err := try("", "ctr", "-a", socket, "-n", "k8s.io", "task", "kill", "-s", "KILL", strings.TrimPrefix(id, "containerd://"))
+		_, err := try("", "ctr", "-a", socket, "-n", "k8s.io", "task", "kill", "-s", "KILL", id)
 		check(t, err)
 	}
 	s.replace(t, "", names...)
@@ -255,8 +256,11 @@ func (s *suite) failureDomainZone(t *testing.T) {
 	}
 }
 
+// restartAll deletes all pods at once: first gracefully, and then without time to shut down.
 func (s *suite) restartAll(t *testing.T) {
-	s.replace(t, "--grace-period 1", slices.Collect(maps.Keys(s.pods(t, allComponents)))...)
+	for _, flags := range []string{"", "--grace-period 1"} {
+		s.replace(t, flags, slices.Collect(maps.Keys(s.pods(t, allComponents)))...)
+	}
 }
 
 // uninstall removes the release, and waits until its pods are gone.
