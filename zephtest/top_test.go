@@ -9,7 +9,7 @@ import (
 	"zeph/zephtest"
 )
 
-// In a cluster that requires authentication, a hammered object shows up in "top", also after the leader has changed.
+// In a cluster that requires authentication, a hot object shows up in "top", even after a leader change.
 func TestTopFollowsTheLeader(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 3, 3, zephtest.Auth())
@@ -19,7 +19,7 @@ func TestTopFollowsTheLeader(t *testing.T) {
 			if _, err := pool.WriteAt(t.Context(), name, 0, []byte("x")); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(20 * time.Millisecond) // only limits the load
+			time.Sleep(20 * time.Millisecond) // throttles the load; not needed for synchronization
 			var top status.Top
 			c.Command(&top, "top", nil)
 			seen = slices.ContainsFunc(top.Objects, func(o status.TopObject) bool {

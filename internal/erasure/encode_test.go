@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestEncodedSize checks the bound on the memory of an encoded write that docs/use/erasure.md states.
+// TestEncodedSize checks that an encoded write stays within the memory bound stated in docs/use/erasure.md.
 func TestEncodedSize(t *testing.T) {
 	const size, omap = 4 << 20, 1000
 	for _, c := range []Code{{2, 1}, {4, 2}, {2, 30}, {28, 4}} {

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// apply executes steps on plain bytes.
+// apply executes steps on an unencoded byte slice, as a reference for the results on shards.
 func apply(data []byte, steps []wire.Step, bulk []byte) []byte {
 	resize := func(n uint64) {
 		data = append(data[:min(n, uint64(len(data)))], make([]byte, n-min(n, uint64(len(data))))...)
@@ -97,7 +97,8 @@ func TestParityMatchesLibraryEncoder(t *testing.T) {
 	}
 }
 
-// Random steps on shards have the same effect as on plain bytes, whichever k shards the object is then read from.
+// Applying random steps to shards gives the same result as applying them to the unencoded data, regardless of which k
+// shards the object is then read from.
 func TestStepsOnShardsEqualStepsOnBytes(t *testing.T) {
 	for seed := range uint64(100) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -193,7 +194,7 @@ func TestCheckFolds(t *testing.T) {
 	}{{0, 0, 0, true}, {0, 3, 0, true}, {2, 0, 2, false}, {6, 0, 6, false}, {2, 3, 0, false}} {
 		folds := make([][]byte, c.Shards())
 		for i, shard := range shardsOf(c, randomBytes(rand.New(rand.NewPCG(7, 8)), 50_000)) {
-			if i+1 == tt.flipped { // the same error in two blocks, which a plain sum would miss
+			if i+1 == tt.flipped { // flip the same bits in two blocks; a plain XOR of the blocks would miss this
 				shard[7], shard[block+7] = ^shard[7], ^shard[block+7]
 			}
 			if i+1 != tt.absent {

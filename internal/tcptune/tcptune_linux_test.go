@@ -35,7 +35,8 @@ func TestListener(t *testing.T) {
 	var name [4]byte
 	var unsent int
 	control(c.(*net.TCPConn), func(fd int) (err error) {
-		name, _ = syscall.GetsockoptInet4Addr(fd, syscall.IPPROTO_TCP, syscall.TCP_CONGESTION) // reads any four bytes
+		// syscall has no getsockopt for strings, so use the IPv4 variant to read the first four bytes of the name.
+		name, _ = syscall.GetsockoptInet4Addr(fd, syscall.IPPROTO_TCP, syscall.TCP_CONGESTION)
 		unsent, err = syscall.GetsockoptInt(fd, syscall.IPPROTO_TCP, notSentLowWater)
 		return err
 	})

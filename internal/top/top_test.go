@@ -29,7 +29,8 @@ func entity(name string) *wire.Entity {
 	return &e
 }
 
-// An object and a client with 1 % of the operations stand out from a crowd that is far larger than the sketches.
+// An object and a client that account for 1% of the operations are detected as heavy hitters, even among far more
+// objects and clients than the sketches can hold.
 func TestHeavyHitterInCrowd(t *testing.T) {
 	var r Recorder
 	rng, hits := rand.New(rand.NewPCG(1, 2)), uint64(0)
@@ -105,7 +106,7 @@ func TestRecordDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// BenchmarkRecord measures what the statistics add to each client operation.
+// BenchmarkRecord measures the overhead that recording statistics adds to each client operation.
 func BenchmarkRecord(b *testing.B) {
 	for _, objects := range []int{1, 1 << 14} {
 		b.Run(fmt.Sprint("objects=", objects), func(b *testing.B) {
@@ -130,7 +131,7 @@ func BenchmarkReport(b *testing.B) {
 	}
 }
 
-// leader is a Board with a cluster whose OSDs have all said that they send reports.
+// leader is a test fixture: a Board for a cluster in which every OSD's beacon has announced that reporting is enabled.
 type leader struct {
 	Board
 	Query
@@ -148,7 +149,7 @@ func newLeader() *leader {
 	return l
 }
 
-// report returns the summary of half a second, ending at start, in which a client read each object n times.
+// report returns an OSD's summary for the 500 ms ending at start, during which a client read each object n times.
 func (l *leader) report(client string, n int, objects ...wire.Target) *wire.Top {
 	var r Recorder
 	for i := range n * len(objects) {

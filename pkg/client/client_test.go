@@ -316,7 +316,8 @@ func TestList(t *testing.T) {
 	wantError(t, err, ErrNotFound)
 }
 
-// A follower's map may not show a pool that was just created, so the client asks the leader before it gives up.
+// A follower monitor's map may not yet contain a newly created pool, so the client asks the leader before it reports
+// that the pool does not exist.
 func TestPoolUnknownToFollower(t *testing.T) {
 	f := newFake(t)
 	change := f.omap.Next(4)

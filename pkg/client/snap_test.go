@@ -32,8 +32,8 @@ func takeSnap(t *testing.T, p client.Pool, name string) client.Pool {
 	return snap
 }
 
-// TestSnapshotOfStripedObject takes snapshots while another client keeps replacing a striped object. Each must contain
-// one complete version, although that client has removed its chunks since.
+// TestSnapshotOfStripedObject takes snapshots while another client keeps replacing a striped object. Each snapshot must
+// contain one complete version of the object, even though the writer has since removed that version's chunks.
 func TestSnapshotOfStripedObject(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -120,8 +120,8 @@ func TestRollback(t *testing.T) {
 	expect(t, p.RemoveSnap(ctx, "monday"), client.ErrNoSnap)
 }
 
-// TestSnapshotAtQuota removes a striped object from a pool at its quota. Its clones do not count, so the pool
-// accepts writes again.
+// TestSnapshotAtQuota removes a striped object from a pool that has reached its quota. The object's clones do not count
+// toward the quota, so the pool accepts writes again.
 func TestSnapshotAtQuota(t *testing.T) {
 	t.Parallel()
 	c, ctx := zephtest.Start(t, 1, 3), t.Context()

@@ -47,7 +47,7 @@ func flipInBlockFile(t *testing.T, osd int, data []byte) {
 	}
 }
 
-// Every way of reading returns the right data although the primary sends corrupt blocks unverified.
+// Every read method returns correct data, even when the primary sends corrupt blocks without verifying them.
 func TestUnverifiedDataIsCheckedAndRepaired(t *testing.T) {
 	t.Parallel()
 	needUnverifiedReads(t)
@@ -56,7 +56,7 @@ func TestUnverifiedDataIsCheckedAndRepaired(t *testing.T) {
 	pool := c.Pool("demo")
 	pool.Client().SetPiece(piece)
 	get := func(name string, _ int) ([]byte, error) {
-		var b bytes.Buffer // not a Restarter, so nothing may be written twice
+		var b bytes.Buffer // not a Restarter, so GetTo cannot discard data that it has already written
 		_, err := pool.GetTo(ctx, name, &b)
 		return b.Bytes(), err
 	}
@@ -91,7 +91,7 @@ func TestUnverifiedDataIsCheckedAndRepaired(t *testing.T) {
 		if unverified, err := pool.IsUnverified(ctx, tt.name); tt.size <= piece && !unverified || err != nil {
 			t.Errorf("%s: the OSD verifies cached data itself: %v", tt.name, err)
 		}
-		for osd := range 3 { // a different block on each, so that it does not matter which one is the primary
+		for osd := range 3 { // corrupt a different block on each OSD, so that it does not matter which is the primary
 			flipInBlockFile(t, osd, want[tt.size-(osd+1)*8192:][:32])
 		}
 		check("with a corrupt block")

@@ -29,8 +29,8 @@ func TestDistance(t *testing.T) {
 }
 
 func testDistance(t *testing.T, a *observer, rtt time.Duration) {
-	// separate makes each message take half a round trip, plus up to a third of one as jitter. It drops the messages
-	// between the members in apart.
+	// separate gives each message a latency of rtt/2 plus up to rtt/3 of jitter, and drops all messages between the
+	// given members.
 	separate := func(apart ...*testMember) {
 		route := func(from, to *testMember) (time.Duration, bool) {
 			return rtt/2 + rand.N(rtt/3), slices.Contains(apart, from) && slices.Contains(apart, to)

@@ -23,7 +23,7 @@ func (p pushRelay) Dial(ctx context.Context, endpoint string, pattern messenger.
 	return p.Transport.Dial(ctx, endpoint, pattern)
 }
 
-// Reports of an authenticated session are encrypted, and are delivered only if they are intact and new.
+// Reports on an authenticated session are encrypted, and are dropped if they have been modified or replayed.
 func TestSealedReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newProver()

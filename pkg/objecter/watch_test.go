@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// watch executes the command "watch". It first acknowledges the last notify, if the command says so.
+// watch executes the script command "watch". If the command has a "reply" argument, it first acknowledges the last
+// notify with that reply.
 func (p *play) watch(w []string) {
 	if len(w) > 4 && w[3] == "reply" {
 		p.watchState.Acknowledge(p.notified, []byte(w[4]))

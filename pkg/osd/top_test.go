@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD reports only the seconds in which it served clients, and only to a leader that has named an endpoint.
+// An OSD sends a report only for seconds in which it served clients, and only after the leader has announced an
+// endpoint for reports.
 func TestTopReports(t *testing.T) {
 	e := newEnv(Config{})
 	mon, _ := wire.ParseEntity("mon.b")

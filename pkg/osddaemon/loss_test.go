@@ -103,7 +103,8 @@ func TestOpenStoreAfterLoss(t *testing.T) {
 	}
 }
 
-// TestLossInErasurePool checks that an OSD does not discard writes on its own if it may hold one of only k shards.
+// TestLossInErasurePool checks that an OSD does not automatically discard writes if a pool's min_size equals k, because
+// the OSD may then hold one of only k shards of an acknowledged write.
 func TestLossInErasurePool(t *testing.T) {
 	t.Parallel()
 	replicated := mapOf(t, stoppedStore(t), 2)

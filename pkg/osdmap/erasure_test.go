@@ -12,7 +12,8 @@ func codedPool() Pool {
 	return p
 }
 
-// A release that does not know K and Profile sees them as part of the application, and encodes the same bytes.
+// An older release that does not know Pool.K and Pool.Profile decodes them as part of Pool.Application, and re-encodes
+// the map to identical bytes.
 func TestCodeIsEncodedInTheApplication(t *testing.T) {
 	before := testMap(t, 4, 2)
 	c := before.Next(before.Modified())

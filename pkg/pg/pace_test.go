@@ -58,8 +58,8 @@ func TestIdleRecovery(t *testing.T) {
 	}
 }
 
-// TestIdleWindow checks that full-speed recovery limits the bytes in flight, and starts transfers in groups only when
-// many are allowed.
+// TestIdleWindow checks that full-speed recovery limits the bytes in flight, and that it starts transfers in groups
+// only when the concurrency limit is high.
 func TestIdleWindow(t *testing.T) {
 	for _, test := range []struct {
 		size             uint64

@@ -25,7 +25,8 @@ func TestRandom(t *testing.T) {
 	}
 }
 
-// TestRandomErasure is like TestRandom for erasure-coded pools. Its words are long enough to fill several stripes.
+// TestRandomErasure is like TestRandom, but for erasure-coded pools. Its payloads are long enough to fill several
+// stripes.
 func TestRandomErasure(t *testing.T) {
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -280,7 +281,7 @@ func (c *chaos) scrub() {
 		return
 	}
 	if c.w.isErasure() && (c.lostTail || c.size == c.w.k+1) {
-		return // a write may be on only k sound shards, so it could not survive corruption
+		return // a write may exist on only k intact shards, so corrupting one would lose it
 	}
 	at := c.w.view(c.w.newest().Epoch()).Mapping.Acting
 	o, name := c.w.osds[at[c.rand.IntN(len(at))]], c.objects[c.rand.IntN(len(c.objects))]

@@ -15,7 +15,7 @@ import (
 
 // This file has the script commands for erasure-coded pools.
 
-// expand returns the bytes that a script's text stands for: "a*3,b*2" is aaabb, and "a*2K" is 2,048 times a.
+// expand decodes the run-length notation used in scripts: "a*3,b*2" is "aaabb", and "a*2K" is "a" repeated 2,048 times.
 func expand(text string) (data []byte) {
 	if !strings.Contains(text, "*") {
 		return []byte(text)
@@ -122,8 +122,8 @@ func (w *world) objectsOn(o *testOSD) []store.Item {
 	return items
 }
 
-// decode returns an object's data, as computed from the first k acting OSDs. It also checks that all acting OSDs have
-// the shards of that data.
+// decode returns an object's data, decoded from the shards on the first k acting OSDs. It also checks that every acting
+// OSD's shard is consistent with that data.
 func (w *world) decode(acting []osdmap.OSDID, k store.Key) ([]byte, error) {
 	pool, _ := w.newest().Pool(1)
 	object := erasure.Object{Code: erasure.Code{K: w.k, M: int(pool.Size) - w.k}}

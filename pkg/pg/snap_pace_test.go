@@ -24,7 +24,7 @@ func TestTrimPace(t *testing.T) {
 		w.do("map rmsnap s5")
 		batches, last := 0, w.primary().pg.own.info.LastUpdate
 		for range 10 {
-			if busy != "" { // a client of another PG
+			if busy != "" { // simulate client I/O to another PG on the busy OSD
 				pg := w.osd(busy).pg
 				pg.cfg.Trim.noteClient(pg.now.Mono)
 			}

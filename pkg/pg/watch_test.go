@@ -80,7 +80,8 @@ func watcherNames(all []wire.Watcher) (names []string) {
 	return names
 }
 
-// TestWatchLimits exceeds each limit, and checks that an interval change releases everything that was counted.
+// TestWatchLimits exceeds each watch and notify limit, and checks that an interval change releases everything that was
+// charged against the limits.
 func TestWatchLimits(t *testing.T) {
 	w := &world{t: t}
 	w.do("cluster 3")

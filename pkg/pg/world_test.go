@@ -25,7 +25,7 @@ type world struct {
 	t      *testing.T
 	set    Settings
 	k      int    // number of data shards; 0 for a replicated pool
-	gather uint64 // bytes of shards for reads, and again for writes; see NewShardMemory
+	gather uint64 // shard memory limit in bytes, for reads and writes each; see NewShardMemory
 	now    time.Duration
 	osds   []*testOSD
 	maps   []*osdmap.Map // by epoch
@@ -232,7 +232,7 @@ func (w *world) giveMaps(o *testOSD) {
 		o.epoch++
 		v := w.view(o.epoch)
 		if o.pg != nil {
-			// The script follows only the half that keeps the PG's id.
+			// When the PG splits, the script tracks only the parent, which keeps the PG's id.
 			if before, _ := w.maps[o.epoch-1].Pool(1); before.PGNum == 1 && v.Map.HasPG(theChild) {
 				o.queue = append(o.queue, Split{Child: New(Config{PG: theChild})})
 			}

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestShardOmapEntries fills an omap with entries that are far too small to reach the limit on its bytes.
+// TestShardOmapEntries checks the limit on the number of omap entries, using entries that are far too small to reach
+// the omap's byte limit.
 func TestShardOmapEntries(t *testing.T) {
 	t.Parallel()
 	w, name := &world{t: t}, strings.Repeat("n", store.MaxName)

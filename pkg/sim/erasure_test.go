@@ -27,8 +27,8 @@ func TestErasure(t *testing.T) {
 	}
 }
 
-// TestCheckersCoder checks the checkers' coder against values that were computed by hand. With k=2, the first parity
-// shard is a/2 + b/3, and 1/2 = 0x8e and 1/3 = 0xf4.
+// TestCheckersCoder checks the checkers' own erasure coder against hand-computed values. With k=2 and data bytes a and
+// b, the first parity byte is a/2 + b/3 in GF(2^8), where 1/2 = 0x8e and 1/3 = 0xf4.
 func TestCheckersCoder(t *testing.T) {
 	t.Parallel()
 	object := make([]byte, store.BlockSize+2)

@@ -139,7 +139,7 @@ func (tr *traffic) count(from, to *Node, _ wire.Class, m *message) {
 	}
 }
 
-// log prints the totals and their rates. Sizes exclude padding.
+// log prints the message totals and rates. Sizes exclude the padding of pings.
 func (tr *traffic) log(t *testing.T, took time.Duration) {
 	t.Helper()
 	for _, row := range []struct {

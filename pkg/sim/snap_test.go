@@ -6,7 +6,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// TestSnapshots is like TestSeeds, with snapshots and small runs.
+// TestSnapshots is like TestSeeds, but enables snapshots and runs short simulations of small clusters.
 func TestSnapshots(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(testenv.Size(6, 30)) {

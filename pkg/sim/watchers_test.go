@@ -16,8 +16,8 @@ func TestWatchers(t *testing.T) {
 	}
 }
 
-// TestNotifiesSurviveKills kills the primary over and over under ten notifies a second. Every notify must succeed and
-// reach each watcher exactly once, and no watch may lapse.
+// TestNotifiesSurviveKills repeatedly kills the primary while a client sends ten notifies per second. Every notify must
+// succeed and reach each watcher exactly once, and no watch may lapse.
 func TestNotifiesSurviveKills(t *testing.T) {
 	t.Parallel()
 	s, err := scenario.Parse("kills.yaml", []byte(`

@@ -40,7 +40,8 @@ seconds: 15`, rtt, jitter))
 	}
 }
 
-// TestPhases loses a zone while a large object is written to each pool, and checks the stalls and recovery traffic.
+// TestPhases takes a zone down, writes a large object to the erasure pool during the outage, and checks the stalls and
+// recovery traffic reported for each phase.
 func TestPhases(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
@@ -64,7 +65,7 @@ seconds: 12`, size))
 	if down.Resumed < 1500*time.Millisecond || down.Resumed > 5*time.Second || down.Recovery > 0 {
 		t.Errorf("while the zone is down: %+v", down)
 	}
-	// Two shards must enter the zone, and each is computed from three others.
+	// Recovery must send two shards into the restarted zone, and each is reconstructed from three other shards.
 	if back.RecoveryAcross < 2*size/3 || back.RecoveryAcross >= back.Recovery || back.Recovery > 3*size {
 		t.Errorf("after it has returned: %+v", back)
 	}

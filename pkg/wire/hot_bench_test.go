@@ -82,8 +82,8 @@ func BenchmarkHeader(b *testing.B) {
 	}
 }
 
-// Decoding a body makes a single allocation, which all its strings share. Pairs instead get one for the list, and one
-// for each name and value.
+// Decoding a body makes a single allocation, which all its strings share. The exception is Pairs, which makes one
+// allocation for the list and one for each name and value.
 func TestHotAllocatesOnce(t *testing.T) {
 	for _, body := range exampleHot() {
 		buf, into := body.AppendCBOR(nil), fresh(body)

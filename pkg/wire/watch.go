@@ -33,7 +33,7 @@ type WatchReply struct {
 	Version PGVersion `cbor:"1,keyasint,omitzero"` // the object's version; zero: it does not exist
 	Notify  Asker     `cbor:"2,keyasint,omitzero"` // identifies the notify; zero: there is none
 	From    string    `cbor:"3,keyasint,omitzero"` // name of the notifier, such as client.admin
-	Floor   uint64    `cbor:"4,keyasint,omitzero"` // copied from the notify
+	Floor   uint64    `cbor:"4,keyasint,omitzero"` // copied from Notify.Floor
 	Left    Millis    `cbor:"5,keyasint,omitzero"` // time until the notify times out
 }
 
@@ -62,14 +62,15 @@ type WatchersReply struct {
 	Watchers []Watcher `cbor:"1,keyasint,omitempty"`
 }
 
-// Watcher identifies a watch. In a NotifyReply, it has acknowledged the notify unless Lapsed or Late is set.
+// Watcher identifies a watch. A watcher listed in a NotifyReply has acknowledged the notify unless Lapsed or Late is
+// set.
 type Watcher struct {
 	Client string `cbor:"1,keyasint"` // name of the client, such as client.admin
 	GID    GID    `cbor:"2,keyasint"`
 	Cookie uint64 `cbor:"3,keyasint"`
 	Reply  []byte `cbor:"4,keyasint,omitempty"` // sent with the acknowledgement
 	Lapsed bool   `cbor:"5,keyasint,omitzero"`  // the watch expired before it acknowledged the notify
-	Late   bool   `cbor:"6,keyasint,omitzero"`  // the notify timed out first
+	Late   bool   `cbor:"6,keyasint,omitzero"`  // the notify timed out before the watcher acknowledged it
 }
 
 // WatchTarget returns the object of a Watch, Notify or Watchers request, or nil for any other body.
@@ -94,7 +95,7 @@ func CheckNotifyPayload(n int) *Error {
 	return nil
 }
 
-// CheckNotifyReply returns an error if n bytes are too many for a watcher's reply.
+// CheckNotifyReply returns an error if a watcher's reply of n bytes is too large.
 func CheckNotifyReply(n int) *Error {
 	if n > MaxNotifyReply {
 		return TooLarge.Errorf("the reply to a notify has %d bytes, and the limit is %d", n, MaxNotifyReply)

@@ -25,8 +25,9 @@ func (w *World) borrowLoop() {
 	}
 }
 
-// afterBurst runs when a data session's reader has delivered the messages that it has read. They were queued without
-// waking the loop. If the reader has more input, the loop's goroutine handles them in parallel.
+// afterBurst runs when a data session's reader has queued a burst of messages without waking the loop. If the reader is
+// idle, it borrows the loop to handle them. Otherwise it wakes the loop's goroutine, which handles them while the
+// reader continues reading.
 func (w *World) afterBurst(idle bool) {
 	if idle {
 		w.borrowLoop()

@@ -22,7 +22,7 @@ type mailbox struct {
 	mark core.Request                        // value of the field "last" at the previous call to takeStanding
 
 	claimed bool // a goroutine holds the loop, and checks for new events when it releases the loop
-	wanted  bool // the loop's own goroutine woke up while another held the loop
+	wanted  bool // the loop's own goroutine woke up while a borrower held the loop
 }
 
 // oneWay is the bit that is set in the core.Request number of a one-way message. Such numbers are internal to the
@@ -61,8 +61,8 @@ func (b *mailbox) receive(r core.Received, m *messenger.Message) {
 	b.mu.Unlock()
 }
 
-// claim gives the caller the exclusive use of the loop, or returns false if another goroutine holds it. own is true for
-// the loop's own goroutine, which is then woken again when the loop is released.
+// claim gives the caller exclusive use of the loop, or returns false if another goroutine holds it. own is true if the
+// caller is the loop's own goroutine; if its claim fails, it is woken again when the loop is released.
 func (b *mailbox) claim(own bool) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

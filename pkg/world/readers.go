@@ -239,8 +239,8 @@ func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, st
 	return got, info, err
 }
 
-// ReadOnce implements store.OnceReader. If the core sends the data in exactly one message, it must not keep it, because
-// its buffer is then reused.
+// ReadOnce implements store.OnceReader. If the core sends the data in exactly one message, the core must not keep a
+// reference to the data, because the buffer is reused after the send.
 func (m *meteredReader) ReadOnce(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	m.once = true
 	return m.Read(dst, k, off, n)
@@ -289,7 +289,7 @@ func (m *meteredReader) Kept(pg osdmap.PGID) ([]store.KeptWrite, error) {
 	return store.Kept(m.Reader, pg)
 }
 
-// Locate implements store.Locator. Sections need no memory.
+// Locate implements store.Locator. It reserves no memory, because the returned sections only refer to file ranges.
 func (m *meteredReader) Locate(k store.Key, off, n uint64) []*io.SectionReader {
 	return store.Locate(m.Reader, k, off, n)
 }

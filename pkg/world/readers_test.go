@@ -121,8 +121,8 @@ func (corruptReader) Read(dst []byte, _ store.Key, _, _ uint64) ([]byte, store.I
 	return dst, store.Info{}, &store.CorruptError{Part: store.PartData}
 }
 
-// TestFailedReadsShareOneReservation reads as an OSD does from a shard with many corrupt blocks. Charging each attempt
-// would use up the budget, and stall all other large reads.
+// TestFailedReadsShareOneReservation simulates an OSD that reads a shard with many corrupt blocks. Charging each failed
+// attempt to the memory budget would exhaust it and stall all other large reads.
 func TestFailedReadsShareOneReservation(t *testing.T) {
 	r := &readers{budgets: [2]readBudget{{limit: 4 << 20}}}
 	m := &meteredReader{Reader: corruptReader{}, r: r, readMemory: readMemory{budget: &r.budgets[0]}}

@@ -69,7 +69,8 @@ func hazards(page string, all []mutant) []string {
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return !strings.HasPrefix(id, "H") })
 }
 
-// testedInGo lists the test files of the hazards that no script can reproduce, because they lie outside the cores.
+// testedInGo maps each hazard that no script can reproduce, because it arises outside the cores, to the Go file that
+// tests it.
 var testedInGo = map[string]string{
 	"H81":  "pkg/store/storetest/keep.go",
 	"H105": "pkg/store/storetest/clone.go",

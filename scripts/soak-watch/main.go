@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command soak-watch measures watch and notify on a cluster of real processes, and then kills the primary repeatedly
-// under ten notifies a second.
+// while a client sends ten notifies per second.
 //
 //	make soak-watch                      100 kills, which take about a quarter of an hour
 //	make soak-watch ARGS='-kills 0'      only the measurements
@@ -130,7 +130,8 @@ func (s *soak) measureLatency(ctx context.Context) (err error) {
 	read, notify := reads[samples/2], notifies[samples/2]
 	fmt.Printf("median read %v, median notify %v: %.1f reads\n", read, notify, float64(notify)/float64(read))
 	fmt.Printf("%d store transactions on all OSDs during %d notifies\n", after-before, samples)
-	if after-before >= samples/10 { // an OSD also writes occasionally to check its disk
+	// allow a few transactions, because OSDs also write occasionally to check their disks
+	if after-before >= samples/10 {
 		return errors.New("notifies write to the store")
 	}
 	return nil
@@ -195,7 +196,8 @@ func cpuTime(pid int) (time.Duration, error) {
 	return (user + system) * 10 * time.Millisecond, err
 }
 
-// killPrimaries kills the primary under ten notifies a second, and checks that each notify arrives exactly once.
+// killPrimaries repeatedly kills the primary while sending ten notifies per second, and checks that each notify arrives
+// exactly once.
 func (s *soak) killPrimaries(ctx context.Context, kills int) error {
 	received, lapses := map[string]int{}, 0
 	stop := s.watch(ctx, func(ev *client.Event) {

@@ -23,7 +23,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// checkAccessibility runs axe-core on what the tab shows, which error messages call name.
+// checkAccessibility runs axe-core on the tab's current content. name identifies that content in error messages.
 func (p *tab) checkAccessibility(name string) {
 	p.t.Helper()
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")

@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestOptIntoErasure creates an erasure pool. Daemons of older releases prevent that while they run, and are locked
-// out afterwards. Clients of older releases keep working, and can use the pool even while it is degraded.
+// TestOptIntoErasure checks that an erasure pool cannot be created while daemons of older releases are running, and
+// that such daemons are locked out once it exists. Clients of older releases keep working, and can use the pool even
+// while it is degraded.
 func TestOptIntoErasure(t *testing.T) {
 	begin(t)
 	needPython(t, "zmq, cryptography, yaml")
@@ -19,7 +20,7 @@ func TestOptIntoErasure(t *testing.T) {
 	c := startPresent(t, lab.Options{Mons: 1})
 	create := []string{"pool", "create", "cold", "erasure", "ec21", "--pg-num", "4"}
 	c.run(now.zeph(), "osd", "erasure-code-profile", "set", "ec21", "k=2", "m=1")
-	c.replace("mon.a", old) // a profile does not rule out a downgrade
+	c.replace("mon.a", old) // creating a profile alone does not prevent a downgrade
 	c.fails(c.command(now.zeph(), create...), "runs an older release")
 	c.replace("mon.a", now)
 	c.replace("osd.2", old)

@@ -103,7 +103,7 @@ func testACLInputs(w *wire) {
 			w.want(c[0], line, c[1], c[2])
 		}
 		w.want("InvalidRequest", line, "", publicRead, "x-amz-grant-read: id=alice")
-		w.want("200", line, w.want("200", "GET"+line[3:], "").body) // a response is also a valid request
+		w.want("200", line, w.want("200", "GET"+line[3:], "").body) // the ACL returned by GET is valid input for PUT
 	}
 	for _, line := range []string{"GET /", "GET /k"} {
 		w.as(alice).want("200", line, "")

@@ -72,7 +72,7 @@ func testDetailHeaders(w *wire) {
 	const deny = `{"Effect":"Deny","Principal":"*","Action":"s3:GetObjectTagging","Resource":"ARN/*"}`
 	w.policy(deny)
 	check(key.AccessKey, "GetObjectLegalHold", "GetObjectRetention")
-	// Release 0.2 stored a policy without its checksum.
+	// Simulate a policy stored by release 0.2, which did not store a checksum with it.
 	if err := w.server.backend.set(w.bucket, settingPolicy, []byte(policyOf(w.bucket, allowAll, deny))); err != nil {
 		w.Fatal(err)
 	}

@@ -65,7 +65,8 @@ func testV2Headers(w *wire) {
 		w.has(w.send("GET /a%20b", "").header.Get("x-amz-meta-b"), "2,3")
 		c.want("200", "GET /?versions&prefix=a", "", "x-amz-date: "+now,
 			by(root, "GET", "", "", "", "x-amz-date:"+now, path+"/?versions"))
-		for _, query := range []string{"", "?attributes"} { // clients disagree about newer subresources
+		// Clients disagree on whether newer subresources are part of the string to sign, so both forms are accepted.
+		for _, query := range []string{"", "?attributes"} {
 			c.want("200", "GET /k?attributes", "", date, "x-amz-object-attributes: ETag",
 				by(root, "GET", "", "", now, "x-amz-object-attributes:ETag", path+"/k"+query))
 		}
@@ -143,7 +144,7 @@ func testFormLimits(w *wire) {
 		w.Helper()
 		w.as(nobody).want(result, "POST /", string(formBytes(fields...)), formType, header)
 	}
-	// A form's signature covers no headers, so they must not override its fields.
+	// A POST form's signature does not cover the HTTP headers, so headers must not override the form's fields.
 	post("204", classHeader+": STANDARD", "key=a", classHeader+"=GLACIER", "file=1")
 	w.has(w.send("HEAD /a", "").header.Get(classHeader), "GLACIER")
 	post("InvalidArgument", "Accept: */*", "key=k", "acl=private", "x-amz-acl=public-read", "file=1")
@@ -233,7 +234,7 @@ func testSignedForms(w *wire) {
 	moved := stay.want("303", "POST /", string(formBytes("key=a", "success_action_redirect=/done", "file=1")), formType)
 	w.has(moved.header.Get("Location"), "/done?bucket="+w.bucket+"&key=a&etag=%22")
 
-	// PutObject stores a form as it is.
+	// PutObject stores a multipart form body verbatim, without parsing it.
 	form := string(formBytes("file=data"))
 	w.want("200", "PUT /form", form, formType)
 	w.has(w.send("GET /form", "").body, form)
@@ -404,7 +405,7 @@ func testTransitions(w *wire) {
 	w.want("200", "PUT /small", "x")
 	for _, step := range []struct {
 		days    int
-		classes string // of the two versions of k, and of small
+		classes string // expected storage classes of both versions of "k", then of "small"
 	}{{10, "STANDARD DEEP_ARCHIVE STANDARD"}, {40, "STANDARD_IA DEEP_ARCHIVE STANDARD"}, {70, "GLACIER DEEP_ARCHIVE GLACIER"}} {
 		p := pass{store: w.server.backend.store, bucket: w.bucket, now: time.Now().AddDate(0, 0, step.days)}
 		if err := p.run(w.Context()); err != nil {

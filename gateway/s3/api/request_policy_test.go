@@ -105,7 +105,7 @@ func testStoredPolicy(w *wire) {
 	}
 }
 
-// testPolicyConditions checks that each kind of request supplies the values of the condition keys.
+// testPolicyConditions checks that each kind of request supplies the right values for policy condition keys.
 func testPolicyConditions(w *wire) {
 	guest := w.as(alice)
 	deny := func(action, condition string) {

@@ -33,7 +33,8 @@ func (w *wire) anonymousPool() client.Pool {
 	return pool
 }
 
-// TestEncryptionKeys follows a pool from an upgrade through changes of its master key to the loss of that key.
+// TestEncryptionKeys tests the life cycle of a pool's encryption keys: an upgrade, master key changes, and finally the
+// loss of the master key.
 func TestEncryptionKeys(t *testing.T) {
 	base := serve(t)
 	w, ctx, pool := &base, t.Context(), base.server.backend.kms.pool
@@ -44,7 +45,8 @@ func TestEncryptionKeys(t *testing.T) {
 		w.must(err)
 		return string(text)
 	}
-	// While encryption is impossible, AES256 is accepted but not confirmed, and everything else is rejected.
+	// While encryption is unavailable, a request for AES256 succeeds, but the object is stored unencrypted and the
+	// response has no encryption header. Requests for SSE-KMS or default bucket encryption are rejected.
 	impossible := func(cause string) {
 		t.Helper()
 		w.reports(w.want("200", "PUT /k", "plain", withS3))
@@ -89,7 +91,7 @@ func TestEncryptionKeys(t *testing.T) {
 	w.has(w.want("InternalError", "GET /s3", "").body, "--master-key")
 	w.want("InternalError", "PUT /new", "data", withS3)
 
-	// Removing the managed keys gives up the old objects, and makes encryption work again.
+	// Removing the managed keys leaves the old encrypted objects unreadable, but lets new objects be encrypted again.
 	w.must(pool.Remove(ctx, kmsObject))
 	w.reports(w.want("200", "PUT /new", "data", withS3), withS3)
 	w.has(w.want("InternalError", "GET /s3", "").body, "was removed")

@@ -114,7 +114,7 @@ func (w *wire) useTLS() {
 	donor.Close()
 	l, err := tls.Listen("tcp", "127.0.0.1:0", donor.TLS)
 	w.must(err)
-	w.want("NoSuchBucket", "GET /", "") // the server has finished starting
+	w.want("NoSuchBucket", "GET /", "") // wait for the server to finish starting
 	go w.server.app.Server().Serve(l)
 	dialer := &tls.Dialer{Config: donor.Client().Transport.(*http.Transport).TLSClientConfig}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -124,7 +124,8 @@ func (w *wire) useTLS() {
 	w.Cleanup(w.client.CloseIdleConnections)
 }
 
-// reports checks that a response names the encryption that the given request headers ask for, and no other.
+// reports checks that a response's encryption headers match exactly the encryption that the given request headers ask
+// for.
 func (w *wire) reports(r reply, headers ...string) reply {
 	w.Helper()
 	for _, name := range []string{sseHeader, kmsKeyHeader, bucketKeyHeader, customerPrefix + "key-MD5"} {
@@ -152,7 +153,7 @@ func (w *wire) holds(path, data string, m sseMode) reply {
 	return r
 }
 
-// ranges reads the ranges between all pairs of ascending positions.
+// ranges checks a range read between every pair of the given positions, which must be in ascending order.
 func (w *wire) ranges(path, data string, m sseMode, positions ...int) {
 	w.Helper()
 	for i, from := range positions {
@@ -213,7 +214,8 @@ func testEncryptedCopies(w *wire) {
 			headers := slices.Concat(from.source, to.write, []string{w.source("a")})
 			w.reports(w.want("200", "PUT /b", "", headers...), to.write...)
 			w.holds("/b", data, to)
-			// A copy onto itself changes the encryption, or keeps the data in place if the encryption is the same.
+			// Copying an object onto itself changes its encryption, or leaves the data in place if the encryption is
+			// the same.
 			if to.name == "plain" {
 				headers = append(headers, "x-amz-metadata-directive: REPLACE")
 				if from.name != "plain" { // editing the metadata must not decrypt the object
@@ -455,7 +457,7 @@ func testSecrecy(w *wire) {
 			}
 		}
 	}
-	// The search does find what is stored unencrypted.
+	// As a control, check that the search does find an unencrypted object.
 	w.want("200", "PUT /source", small, "x-amz-checksum-crc32: "+crc32Of(small))
 	if all := w.stored(w.bucket); !bytes.Contains(all, []byte(small)) || !bytes.Contains(all, []byte(crc32Of(small))) {
 		w.Error("the search misses an unencrypted object")
@@ -487,7 +489,7 @@ func testTampering(w *wire) {
 		w.must(err)
 		w.has(w.want("InternalError", "GET /k", "", fmt.Sprintf("Range: bytes=%d-", packageData+1)).body, "corrupt")
 		w.want("InternalError", "PUT /copy", "", w.source("k"))
-		// A download that has started ends at the corruption.
+		// A download that is already in progress fails when it reaches the corrupt data.
 		of := subject{bucket: w.bucket, key: "k"}
 		k, err := b.openEnvelope(ctx, of, &o, nil, true)
 		w.must(err)
@@ -530,7 +532,7 @@ func TestEncryptedStreamMemory(t *testing.T) {
 	}
 }
 
-// anyBytes is an endless reader that leaves the buffer as it is.
+// anyBytes is an endless reader that reports full reads without writing to the buffer.
 type anyBytes struct{}
 
 func (anyBytes) Read(p []byte) (int, error) { return len(p), nil }

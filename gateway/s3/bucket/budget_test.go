@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// TestBudget admits an upload while a slow one holds all memory. The upload must complete if it can be spooled, and
-// otherwise as soon as the memory is free. Either way its body must be intact.
+// TestBudget starts an upload while a slow upload holds the entire memory budget. The new upload must complete without
+// waiting if it can be spooled, and otherwise as soon as the memory is free. Either way its body must be intact.
 func TestBudget(t *testing.T) {
 	text := randomText(5 * readSize)
 	broken := errors.New("the connection broke")

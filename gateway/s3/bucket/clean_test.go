@@ -171,7 +171,7 @@ func upload(t *testing.T, s *Store, key, body string) Object {
 // testGarbage checks that unreferenced data is removed, and that other data is kept.
 func testGarbage(t *testing.T, s *Store) {
 	pool, ctx := s.cfg.Pool, t.Context()
-	s.shardInline = 0 // inline objects leave no garbage
+	s.shardInline = 0 // disable inlining, because inline objects leave no garbage
 	put(t, s, "a", "one")
 	put(t, s, "a", "two")
 	upload(t, s, "b", "one")

@@ -200,7 +200,7 @@ func TestSweptTooEarly(t *testing.T) {
 	slow, err := open(t.Context(), Config{Pool: pool, Shards: 1}, times{beat: time.Hour, dead: quick.dead})
 	want(t, "open", err, nil)
 	defer slow.Close()
-	slow.shardInline = 0 // only data objects can be swept
+	slow.shardInline = 0 // disable inlining, because only separate data objects can be swept
 	want(t, "create", slow.Create(t.Context(), Bucket{Name: "b"}), nil)
 	s := openQuick(t, pool)
 	defer s.Close()

@@ -49,7 +49,7 @@ func checkBodies(t *testing.T, s *Store) int {
 	return len(has)
 }
 
-// testInline checks which objects are stored inline, and that they can be read in every way.
+// testInline checks which objects are stored inline, and that every kind of read works on them.
 func testInline(t *testing.T, s *Store) {
 	ctx := t.Context()
 	for _, size := range []int{1, maxInline, maxInline + 1, 0, 5} {

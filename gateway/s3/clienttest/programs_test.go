@@ -35,8 +35,8 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
-// program returns a command that runs an interpreter in a new directory, against the server s. Its arguments are the given
-// files of testdata.
+// program returns a command that runs an interpreter in a new temporary directory, configured to use the server s. The
+// given files, which are relative to testdata, are passed as arguments.
 func program(t *testing.T, s server, interpreter string, files ...string) *exec.Cmd {
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 
 var terraformPlugins = flag.String("terraform-plugins", "", "run TestTerraform, with the AWS provider from this directory")
 
-// TestTerraform applies a bucket with the usual settings, and checks that a second plan finds nothing to change. It runs
-// only on request, because the provider is a download of 300 MB.
+// TestTerraform runs terraform apply for a bucket with common settings, and checks that a second plan finds nothing to
+// change. The test is opt-in, because the provider is a 300 MB download.
 func TestTerraform(t *testing.T) {
 	if *terraformPlugins == "" {
 		t.Skip("needs -terraform-plugins")

@@ -65,7 +65,8 @@ func runFlow() {
 	)
 	// The tests that count buckets run first, because a test that is expected to fail may leave its bucket behind.
 	state := integration.NewTestState(context.Background(), conf, false)
-	// They also expect numbered buckets to sort in order, so two other groups use up the single-digit numbers.
+	// The ListBuckets tests expect numbered bucket names to sort numerically, so run two other test groups first to use
+	// up the single-digit numbers.
 	integration.TestPutBucketTagging(state)
 	integration.TestGetBucketTagging(state)
 	integration.TestListBuckets(state)

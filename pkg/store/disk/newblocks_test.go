@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestNewBlocksSurvive checks that a batch of many new objects is durable although its blocks bypass the journal, and
-// that an object which the batch removes again does not shift the others' data.
+// TestNewBlocksSurvive checks that a batch of many new objects is durable even though its blocks bypass the journal,
+// and that creating and removing an object in the same batch does not shift the other objects' data.
 func TestNewBlocksSurvive(t *testing.T) {
 	t.Parallel()
 	const objects = 2 * defaultLongRun

@@ -146,7 +146,8 @@ func TestReserveSurvivesRelease(t *testing.T) {
 	})
 }
 
-// TestFormatIsRaisedOnFullDisk removes objects on a full disk in the two ways that need a newer format.
+// TestFormatIsRaisedOnFullDisk checks that the store can raise its format on a full disk. It removes one object in a
+// kept write and another after cloning it, each of which requires a newer format.
 func TestFormatIsRaisedOnFullDisk(t *testing.T) {
 	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
 		data, v := filepath.Join(dir, "osd.3"), store.Version{Epoch: 1, Seq: 1}

@@ -44,7 +44,8 @@ func crashCount(t *testing.T) int {
 type workload struct {
 	name string
 	txn  func(n uint64) *store.Txn
-	// check verifies that a store holds a prefix of the sequence that includes acked, and returns the prefix's length.
+	// check verifies that the store holds a prefix of the transaction sequence that extends at least to transaction
+	// acked, and returns the prefix's length.
 	check   func(t *testing.T, s *Store, acked uint64) uint64
 	longRun uint64 // see Config
 }

@@ -182,7 +182,8 @@ func TestSteadyLoadKeepsItsSpace(t *testing.T) {
 	}
 }
 
-// TestLargeOverwritesReuseBlocks checks that the blocks freed by large overwrites are reused long before freedLimit.
+// TestLargeOverwritesReuseBlocks checks that the blocks freed by large overwrites are reused long before their number
+// reaches freedLimit.
 func TestLargeOverwritesReuseBlocks(t *testing.T) {
 	t.Parallel()
 	s := openWithObjects(t, t.TempDir(), Config{reviewEvery: time.Hour}, 0)

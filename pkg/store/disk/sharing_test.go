@@ -120,7 +120,8 @@ func TestSharingLeaksNothing(t *testing.T) {
 	}, testenv.Size(2, 6), 60)
 }
 
-// TestCompactMovesSharedBlocks compacts a store whose kept writes and clones lie behind a large gap.
+// TestCompactMovesSharedBlocks compacts a store in which the blocks of kept writes and clones are located after a large
+// free gap.
 func TestCompactMovesSharedBlocks(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -25,7 +25,7 @@ func TestTableSnapshots(t *testing.T) {
 	checkTable(t, table, model)
 }
 
-// checkTable compares a table with a map whose keys start with the bucket's name.
+// checkTable compares a table with want, whose keys are the bucket byte followed by the entry's key.
 func checkTable(t *testing.T, table *table, want map[string]string) {
 	var forward, backward []string
 	for c := table.seek(row{}); c.at != nil; c.next() {

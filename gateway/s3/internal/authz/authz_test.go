@@ -92,8 +92,8 @@ func TestParsePolicy(t *testing.T) {
 	}
 }
 
-// FuzzPolicy checks that a policy that is not public allows nothing to an anonymous caller from an unknown address, and
-// that release 0.2's reading of a plain policy allows no more than the current one.
+// FuzzPolicy checks two properties: a non-public policy allows nothing to an anonymous caller from an unknown address,
+// and a plain policy (see IsPlain) allows no more under release 0.2's parser than under the current parser.
 func FuzzPolicy(f *testing.F) {
 	for statement := range statements {
 		f.Add(document(statement), "k")
@@ -115,7 +115,8 @@ func FuzzPolicy(f *testing.F) {
 }
 
 func TestConditions(t *testing.T) {
-	// The columns of want are for a request without the key, with the first value, and with both values.
+	// want has one character (+ for a match) for each of three requests: one without the condition key, one with the
+	// first value, and one with both values.
 	for _, c := range []struct{ operator, operands, first, second, want string }{
 		{"StringEquals", `["a*","b"]`, "ab", "a*", "--+"},
 		{"StringNotEquals", `["a","b"]`, "c", "b", "++-"},
