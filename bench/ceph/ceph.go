@@ -61,7 +61,7 @@ log_file =
 admin_socket =
 `
 
-// startCeph starts a Ceph cluster whose pool matches the pool of startZeph.
+// startCeph starts a Ceph cluster with a pool configured like the one that startZeph creates.
 func startCeph(ctx context.Context, o options) (*ceph, error) {
 	for _, name := range []string{"monmaptool", "ceph-mon", "ceph-mgr", "ceph-osd", "ceph", "cc"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -118,7 +118,8 @@ func (c *ceph) start(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} { // scrubs would skew cleanSince
+	// Disable scrubs too, because they would update the PG timestamps that cleanSince reads.
+	for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} {
 		if err := c.setFlag(ctx, flag, true); err != nil {
 			return err
 		}

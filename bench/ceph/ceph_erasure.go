@@ -69,7 +69,8 @@ func (c *ceph) states(ctx context.Context) (pgStates, error) {
 	return states, err
 }
 
-// cleanSince uses the PGs' own timestamps, because their states take seconds to reach the manager.
+// cleanSince returns the time at which the last PG became clean. It uses the PGs' own timestamps, because state changes
+// take seconds to reach the manager.
 func (c *ceph) cleanSince(ctx context.Context) (latest time.Time, err error) {
 	list, err := c.pgs(ctx)
 	for _, pg := range list.PGs {

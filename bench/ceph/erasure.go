@@ -18,8 +18,9 @@ const (
 
 const erasureRows = "write:4K:16,overwrite:4K:16,read:4K:16,write:4M:4,read:4M:4,degraded:4M:4,rebuild:4M:4"
 
-// For each second of -seconds, a rebuild row writes rebuildBytes in at most rebuildObjects objects. maxRebuilt keeps
-// the writes within the PG logs, so that both systems use log-based recovery.
+// A rebuild benchmark writes rebuildBytes, in at most rebuildObjects objects, per second of the -seconds flag.
+// maxRebuilt caps the total number of objects so that the writes fit in the PG logs and both systems use log-based
+// recovery.
 const (
 	rebuildBytes   = 256 << 20
 	rebuildObjects = 16384
@@ -53,8 +54,8 @@ func isClean(s pgStates) bool { return s.all("clean") }
 // isMissingAnOSD reports whether all PGs are active and undersized, as they are while the last OSD is down.
 func isMissingAnOSD(s pgStates) bool { return s.all("active") && s.count("undersized") >= poolPGs }
 
-// hasAllOSDs reports whether all PGs are active and can recover to all their OSDs. Ceph may keep an OSD out of the
-// acting set until it has recovered, so a PG that is remapped may also be undersized.
+// hasAllOSDs reports whether all PGs are active and have all their OSDs available for recovery. It tolerates undersized
+// PGs that are remapped, because Ceph may keep a returning OSD out of the acting set until that OSD has caught up.
 func hasAllOSDs(s pgStates) bool {
 	return s.all("active") && s.count("undersized") <= s.count("remapped")
 }

@@ -34,7 +34,7 @@ func measureLimit(ctx context.Context, r row, erasure bool, d time.Duration) (fl
 	return 0, nil
 }
 
-// rawFile is the size of the files that rawWrites overwrites, and of its largest write.
+// rawFile is the size in bytes of each file that rawWrites overwrites. It also caps the size of a single write.
 const rawFile = 64 << 20
 
 // rawWrites writes to one file for each replica or shard. All operations in flight share one direct write and one sync.
@@ -56,7 +56,8 @@ func rawWrites(ctx context.Context, r row, copies int, d time.Duration) (float64
 			return 0, err
 		}
 		defer files[i].Close()
-		if _, err := files[i].Write(data); err != nil { // so that the timed writes allocate no blocks
+		// Fill the file first, so that the timed writes do not have to allocate blocks.
+		if _, err := files[i].Write(data); err != nil {
 			return 0, err
 		}
 	}
@@ -87,7 +88,7 @@ func rawReads(ctx context.Context, r row, d time.Duration) (float64, error) {
 		if err != nil {
 			return 0, err
 		}
-		tcptune.Unpace(conns[i]) // as Zeph does
+		tcptune.Unpace(conns[i]) // disable TCP pacing on loopback, as Zeph does
 		tcptune.Unpace(server)
 		buffers[i] = make([]byte, r.size)
 		go func() {

@@ -48,7 +48,8 @@ type reading struct {
 	OSDs     float64 `json:"osds_cpu_us"`     // CPU time of all OSDs per operation
 	Client   float64 `json:"client_cpu_us"`   // CPU time of the client per operation
 	Peak     float64 `json:"largest_osd_mib"` // highest peak RSS of any OSD since it started
-	Limit    float64 `json:"limit,omitempty"` // operations per second of raw I/O in the same turn; see measureLimit
+	// raw I/O operations per second, measured in the same round as this reading; see measureLimit
+	Limit float64 `json:"limit,omitempty"`
 }
 
 func (r reading) row() row { return row{r.Op, r.Size, r.InFlight} }
@@ -169,7 +170,7 @@ func measureOne(ctx context.Context, s system, r row, seconds float64) (reading,
 	return measureLoad(ctx, s, r, seconds)
 }
 
-// measureLoad measures a workload that only involves a client.
+// measureLoad measures a plain client workload, during which no OSD is stopped or rebuilt.
 func measureLoad(ctx context.Context, s system, r row, seconds float64) (reading, error) {
 	osds, err := s.osds()
 	if err != nil {

@@ -38,7 +38,7 @@ type build struct {
 
 // row is one workload, which becomes one row of the results table.
 type row struct {
-	op       string // one of operations
+	op       string // an element of the operations list
 	size     int    // object size in bytes
 	inFlight int    // number of concurrent operations
 }
@@ -47,7 +47,8 @@ const allRows = "write:4K:1,write:4K:16,write:4K:64,read:4K:1,read:4K:16,read:4K
 
 var operations = []string{"write", "read", "overwrite", "degraded", "rebuild"}
 
-// overwritten is the size of the objects in an overwrite row, as in zeph bench overwrite.
+// overwritten is the size in bytes of the objects that the overwrite benchmark writes into. It matches the size that
+// "zeph bench overwrite" uses.
 const overwritten = 1 << 20
 
 var formats = []string{"text", "markdown", "json"}

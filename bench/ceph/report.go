@@ -147,8 +147,8 @@ func (r *report) medians() figures.Table {
 	return t
 }
 
-// number formats a figure that a row may not have. A rebuild has no client, so its latencies and client CPU time are 0,
-// and their ratios are NaN.
+// number formats a measurement, or returns "-" if it does not apply. For example, a rebuild has no client, so its
+// latencies and client CPU time are 0, and their ratios are NaN.
 func number(v float64) string {
 	if v == 0 || math.IsNaN(v) {
 		return "-"

@@ -95,7 +95,8 @@ func (z *zeph) states(ctx context.Context) (pgStates, error) {
 	return states, err
 }
 
-// cleanSince counts the delay of the PGs' reports as recovery time, because the reports have no timestamps.
+// cleanSince returns the current time, because Zeph's PG reports have no timestamps. The reporting delay therefore
+// counts as recovery time.
 func (z *zeph) cleanSince(context.Context) (time.Time, error) { return time.Now(), nil }
 
 func (z *zeph) setFlag(ctx context.Context, flag string, on bool) error {

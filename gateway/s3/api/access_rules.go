@@ -73,7 +73,8 @@ type storedACL struct {
 func encodeACL(acl authz.ACL) []byte {
 	owner := auth.Grantee{Permission: auth.PermissionFullControl, Access: acl.Owner, Type: types.TypeCanonicalUser}
 	old := auth.ACL{Owner: acl.Owner, Grantees: []auth.Grantee{owner}}
-	doc, _ := json.Marshal(storedACL{old, append([]authz.Grant{}, acl.Grants...)}) // strings always encode
+	// cannot fail: the value contains only strings
+	doc, _ := json.Marshal(storedACL{old, append([]authz.Grant{}, acl.Grants...)})
 	return doc
 }
 
@@ -92,7 +93,7 @@ func decodeACL(doc []byte, owner string) (acl authz.ACL, legacy bool, err error)
 	acl.Owner = owner
 	for _, g := range stored.Grantees {
 		grant := authz.Grant{Account: g.Access, Permission: authz.Permission(g.Permission)}
-		if g.Type == types.TypeGroup { // the only group was all-users
+		if g.Type == types.TypeGroup { // all-users is the only group that the legacy format supports
 			grant.Account, grant.Group = "", authz.AllUsers
 		}
 		acl.Grants = append(acl.Grants, grant)
@@ -134,10 +135,10 @@ func policyRules(e *bucket.Bucket) (*authz.Policy, error) {
 	return authz.ParseLegacyPolicy(doc)
 }
 
-// encodeObjectACL returns the stored form of an object's ACL. The bucket's owner is stored as the empty account, so
-// that its objects follow a bucket to a new owner.
+// encodeObjectACL returns the stored form of an object's ACL. The bucket's owner is stored as an empty account name, so
+// that when the bucket is transferred, the old owner's objects and grants pass to the new owner.
 func encodeObjectACL(e *bucket.Bucket, acl authz.ACL) []byte {
-	doc, _ := json.Marshal(acl.Rename(e.Owner, "")) // strings always encode
+	doc, _ := json.Marshal(acl.Rename(e.Owner, "")) // cannot fail: the value contains only strings
 	return doc
 }
 

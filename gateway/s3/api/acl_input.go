@@ -46,7 +46,7 @@ func (r *request) headerACL(owner, bucketOwner string) (*authz.ACL, error) {
 	for i, name := range grantHeaders {
 		for item := range strings.FieldsFuncSeq(strings.Clone(r.option(name)), func(c rune) bool { return c == ',' }) {
 			kind, value, typed := strings.Cut(item, "=")
-			if !typed { // release 0.2 took bare account names
+			if !typed { // release 0.2 accepted account names without a type
 				kind, value = "id", item
 			}
 			g := authz.Grant{Permission: authz.Permissions[i]}

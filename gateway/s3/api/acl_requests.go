@@ -128,7 +128,8 @@ func (r *request) chooseObjectACL() error {
 	if err == nil {
 		r.acl = acl
 	} else if !explicit && errors.Is(err, bucket.ErrOlderGateway) {
-		return nil // until all gateways are upgraded, a guest's upload still belongs to the bucket's owner
+		// Until all gateways are upgraded, an object uploaded by another account belongs to the bucket's owner.
+		return nil
 	}
 	return apiError(err, r.subject())
 }
@@ -173,8 +174,8 @@ func (r *request) putObjectACL() (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Even with ACLs disabled, S3 accepts a document that gives the bucket's owner full control. s3cmd depends on that,
-	// because it sets the ACL of the source on each copy.
+	// Even with ACLs disabled, S3 accepts an ACL document that gives the bucket's owner full control. s3cmd depends on
+	// this, because after copying an object it applies the source's ACL to the copy.
 	if rules.Ownership == authz.BucketOwnerEnforced && len(r.BodyRaw()) > 0 && !r.hasGrantHeaders() && !r.has("x-amz-acl") {
 		acl, err := parseACL(r.BodyRaw(), current.Owner)
 		if err == nil && reflect.DeepEqual(*acl, authz.Private(current.Owner)) {
@@ -190,7 +191,8 @@ func (r *request) putObjectACL() (*response, error) {
 	}
 	doc, admin := encodeObjectACL(r.target, *acl), r.admin
 	err = r.backend.edit(r.seen.of, func(o *bucket.Object) error {
-		// The request was authorized for one version, and its ACL names that version's owner.
+		// Fail if the object has been replaced since it was read: the request was authorized against the old version,
+		// and the new ACL names that version's owner.
 		replaced := o.Version != old.Version || !o.Modified.Equal(old.Modified)
 		now := o.Extra[extraACL]
 		if replaced || !admin && !bytes.Equal(now, old.Extra[extraACL]) && !bytes.Equal(now, doc) {

@@ -159,8 +159,8 @@ func (b *s3Backend) recreate(r *request, old, n *bucket.Bucket) error {
 		switch {
 		case err != nil:
 			return err
-		// Keep an ACL that release 0.2 stored. That release rejected this request, so replacing the ACL would make an
-		// upgrade revoke access.
+		// Do not replace an ACL that release 0.2 stored. That release rejected attempts to re-create a bucket, so a
+		// client that repeats CreateBucket would otherwise start revoking existing grants after an upgrade.
 		case rules.LegacyACL && r.acl != nil:
 			return owned
 		case rules.LegacyACL:

@@ -16,7 +16,8 @@ const (
 	extraClass  = "class" // key in Object.Extra; absent for STANDARD
 )
 
-// storageClasses lists the classes of general purpose buckets. Lifecycle rules move objects only toward the end.
+// storageClasses lists the storage classes of general purpose buckets, from warmest to coldest. Lifecycle rules can
+// only move an object to a class later in the list.
 var storageClasses = []types.StorageClass{
 	types.StorageClassStandard, types.StorageClassReducedRedundancy, types.StorageClassStandardIa,
 	types.StorageClassIntelligentTiering, types.StorageClassOnezoneIa, types.StorageClassGlacierIr,

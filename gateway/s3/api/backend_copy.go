@@ -84,8 +84,8 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if o.Extra, err = b.extra(ctx, to.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
-	// Clients copy an object onto itself to edit its metadata or restore a version, which must not decrypt it. AWS
-	// applies SSE-S3 in that case, because that is the default of all its buckets.
+	// Clients copy an object onto itself to edit its metadata or restore a version, and such a copy must not leave an
+	// encrypted object unencrypted. Fall back to SSE-S3, which is the default for every bucket on AWS.
 	fallback := ""
 	if srcKey != nil && from.bucket == to.bucket && from.key == to.key {
 		fallback = modeS3

@@ -277,7 +277,7 @@ func (c *completion) checksums(parts []bucket.Part) (map[string]string, error) {
 	if want := c.request.MpuObjectSize; want != nil && *want != total {
 		return nil, s3err.GetIncorrectMpObjectSizeErr(total, *want)
 	}
-	if c.key.locked() { // the parts' checksums cannot be decrypted
+	if c.key.locked() { // without the SSE-C key, the parts' checksums cannot be decrypted
 		return nil, nil
 	}
 	all, err := combined(algorithm, kind, sums, sizes)

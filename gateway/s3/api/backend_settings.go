@@ -105,7 +105,8 @@ func (b *s3Backend) get(name, setting string, missing s3err.ErrorCode) ([]byte, 
 	return doc, nil
 }
 
-// GetBucketAcl returns an ACL that names only the bucket's owner. versitygw reads it before a CORS preflight.
+// GetBucketAcl returns a minimal ACL that names only the bucket's owner. It exists because versitygw reads the bucket's
+// ACL before handling a CORS preflight request.
 func (b *s3Backend) GetBucketAcl(_ context.Context, in *s3.GetBucketAclInput) ([]byte, error) {
 	e, err := b.bucket(text(in.Bucket))
 	if err != nil {

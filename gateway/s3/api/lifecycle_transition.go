@@ -19,11 +19,12 @@ const (
 // transition is the lifecycle action that changes a version's storage class. Exactly one of Days, Date and OlderDays is
 // set; the schema allows OlderDays and Keep only for noncurrent versions, and the others only for current ones.
 type transition struct {
-	Days      *int               `xml:"Days"`
-	Date      *date              `xml:"Date"`
-	OlderDays *int               `xml:"NoncurrentDays"`          // days after the version became noncurrent
-	Keep      *int               `xml:"NewerNoncurrentVersions"` // number of noncurrent versions to leave alone
-	Class     types.StorageClass `xml:"StorageClass"`
+	Days      *int  `xml:"Days"`
+	Date      *date `xml:"Date"`
+	OlderDays *int  `xml:"NoncurrentDays"` // days after the version became noncurrent
+	// number of most recent noncurrent versions that are exempt
+	Keep  *int               `xml:"NewerNoncurrentVersions"`
+	Class types.StorageClass `xml:"StorageClass"`
 }
 
 // transitions reports whether a rule changes storage classes.
@@ -53,8 +54,9 @@ func (r *rule) checkTransitions() error {
 // coldness returns a class's position in storageClasses, or -1 for an unknown class.
 func coldness(class types.StorageClass) int { return slices.Index(storageClasses, class) }
 
-// nextClass returns the coldest storage class to which a version is due to move, or "" if there is none. since is when
-// the version was created or, if it is noncurrent, replaced. newer is the number of more recent noncurrent versions.
+// nextClass returns the coldest storage class to which a version is due to move, or "" if there is none. The since
+// argument is the version's creation time or, for a noncurrent version, the time it was replaced. The newer argument is
+// the number of more recent noncurrent versions.
 func (l *lifecycle) nextClass(o *bucket.Object, since time.Time, newer int, now time.Time) (to types.StorageClass) {
 	for i := range l.Rules {
 		r := &l.Rules[i]

@@ -37,8 +37,8 @@ func (p *permitted) setPolicy(name string, doc []byte) error {
 	} else if len(missing) > 0 {
 		return invalid("MalformedPolicy", "%v", authz.ErrPrincipal)
 	}
-	// Release 0.2 evaluates policies with versitygw, so lock that release out if it might evaluate this policy
-	// differently.
+	// Gateways of release 0.2 evaluate policies with versitygw. If they might interpret this policy differently,
+	// require FeatureACLs, which locks those gateways out.
 	if !policy.IsPlain() || auth.ValidatePolicyDocument(doc, name, p.access) != nil {
 		if err := p.store.Require(p.ctx, bucket.FeatureACLs); err != nil {
 			return apiError(err, subject{bucket: name})
@@ -102,12 +102,12 @@ func (r *request) putPublicBlock() (*response, error) {
 	if xml.Unmarshal(r.BodyRaw(), &block) != nil {
 		return nil, s3err.GetAPIError(s3err.ErrMalformedXML)
 	}
-	if block != (authz.Block{}) { // release 0.2 would ignore the block
+	if block != (authz.Block{}) { // Lock out gateways of release 0.2, which would ignore the public access block.
 		if err := r.backend.store.Require(r.backend.ctx, bucket.FeatureACLs); err != nil {
 			return nil, apiError(err, r.subject())
 		}
 	}
-	doc, _ := json.Marshal(block) // Booleans always encode
+	doc, _ := json.Marshal(block) // cannot fail: the value contains only bools
 	return nil, r.backend.set(r.bucket, settingPublicBlock, doc)
 }
 

@@ -36,7 +36,7 @@ type request struct {
 	admission
 	op          *operation
 	bucket, key string
-	v2          bool              // the signature is of version 2; set by authenticate
+	v2          bool              // the request uses Signature Version 2; set by authenticate
 	meta        map[string]string // x-amz-meta-* parameters of the URL, by lowercase name
 	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
 	markers     []bool            // set by the backend: whether each entry of ListObjectVersions is a delete marker
@@ -72,7 +72,8 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 	}
 	r := &request{Ctx: ctx, router: rt}
 	ctx.Locals(requestKey{}, r)
-	// ProcessController sets these headers again, and would duplicate them because it spells them in lowercase.
+	// Delete the request ID headers to avoid duplicates: versitygw's ProcessController sets them again under lowercase
+	// names.
 	ctx.Response().Header.Del(utils.HeaderAmzRequestID)
 	ctx.Response().Header.Del(utils.HeaderAmzID2)
 	utils.ContextKeyRegion.Set(r, rt.region)

@@ -21,7 +21,7 @@ type admission struct {
 	admin  bool           // the caller is the root user or has full caps, so no rules apply
 	target *bucket.Bucket // the bucket in the URL; nil for ListBuckets and CreateBucket
 	acl    *authz.ACL     // the ACL to store with a new bucket or object; nil for the default
-	seen   *lookup        // the last object that a decision depended on
+	seen   *lookup        // the object version most recently read for an authorization decision
 }
 
 // lookup is the result of reading an object version from the index.
@@ -73,8 +73,9 @@ func (r *request) admitAnonymous() error {
 		r.op.body == streamBody)(r)
 }
 
-// verdict presents the result of admit as a bucket policy. It lets the gateway use versitygw's middleware for anonymous
-// requests, which also rejects the operations that always need a signature and decodes the body.
+// verdict is a stub backend that presents the result of admit to versitygw as a bucket policy. This lets the gateway
+// reuse versitygw's middleware for anonymous requests, which also decodes the body and rejects operations that always
+// need a signature.
 type verdict struct {
 	backend.BackendUnsupported
 	r *request
@@ -99,7 +100,8 @@ func (r *request) admitSigned() error {
 func (r *request) admit() error {
 	account := r.account()
 	r.admin = account.Role == auth.RoleAdmin
-	// versitygw's controllers skip their own checks for the root user, and their bypass check for an administrator.
+	// The gateway does its own authorization, so disable versitygw's. Its controllers skip their access checks for the
+	// root user, and skip the governance bypass check for an administrator.
 	utils.ContextKeyIsRoot.Set(r, true)
 	if r.Get(bypassHeader) != "" {
 		account.Role = auth.RoleAdmin
@@ -205,7 +207,8 @@ func (r *request) authorize(of subject, action auth.Action) error {
 	return r.decide(of, versioned(action, of), r.stage())
 }
 
-// decide returns an error unless the caller may perform exactly the given action, in any bucket.
+// decide returns an error unless the caller may perform the action on the subject, which may be in any bucket. Unlike
+// authorize, it does not substitute the action's per-version variant.
 func (r *request) decide(of subject, action auth.Action, stage authz.Stage) error {
 	if r.admin {
 		return nil
@@ -227,8 +230,9 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	return r.denial(decision, of, action)
 }
 
-// initiated reports whether an action aborts or lists an upload that the caller started and may still continue. As on
-// AWS, that needs no permission of its own, so a client that may only upload can clean up after a failure.
+// initiated reports whether the action aborts, or lists the parts of, a multipart upload that the caller started and is
+// still allowed to continue. As on AWS, these actions need no separate permission, so a client that may only upload can
+// clean up after a failure.
 func (r *request) initiated(of subject, action auth.Action) bool {
 	if action != auth.AbortMultipartUploadAction && action != auth.ListMultipartUploadPartsAction || r.anonymous() ||
 		r.decide(of, auth.PutObjectAction, authz.Continuing) != nil {
@@ -261,7 +265,8 @@ func (r *request) caps(of subject, action auth.Action) (authz.Caps, error) {
 	return r.backend.access.caps(r.account().Access, action, of)
 }
 
-// lookup reads an object version for a decision, at most once.
+// lookup reads an object version for an authorization decision. It caches the last result, so repeated lookups of the
+// same version read the index only once.
 func (r *request) lookup(of subject) (bucket.Object, error) {
 	if r.seen == nil || r.seen.of != of {
 		r.seen = &lookup{of: version(of.bucket, of.key, of.version)}

@@ -73,5 +73,5 @@ func authorizeTagCopy(ctx context.Context, from, to subject, src *bucket.Object)
 	return r.authorize(to, auth.PutObjectTaggingAction)
 }
 
-// pin makes the next decisions about a subject use the object version that the request has already read.
+// pin makes later authorization decisions about the subject use o, an object version that the request has already read.
 func (r *request) pin(of subject, o *bucket.Object) { r.seen = &lookup{of: of, object: *o} }

@@ -16,7 +16,8 @@ func (r *request) createBucket() (*response, error) {
 		return nil, err
 	}
 	r.Request().SetBody(bytes.Replace(r.BodyRaw(), noRegion, nil, 1))
-	// A version 2 signature names no region, so the bucket's location decides.
+	// Unlike version 4, a version 2 signature names no region, so take the region from the requested
+	// LocationConstraint.
 	var config struct{ LocationConstraint string }
 	if r.anyRegion && r.v2 && xml.Unmarshal(r.BodyRaw(), &config) == nil && config.LocationConstraint != "" {
 		utils.ContextKeyRegion.Set(r, config.LocationConstraint)

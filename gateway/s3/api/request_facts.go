@@ -18,12 +18,12 @@ import (
 	"zeph/gateway/s3/internal/authz"
 )
 
-// facts supplies what one decision needs to know about a request. It implements authz.Context.
+// facts supplies the request attributes that a single authorization decision needs. It implements authz.Context.
 type facts struct {
 	r      *request
 	of     subject
 	prefix string // overrides s3:prefix
-	err    error  // why a fact is unavailable; the decision is void if this is set
+	err    error  // set if an attribute could not be read, which invalidates the decision
 }
 
 // decide applies the rules of the subject's bucket to an action.
@@ -96,7 +96,8 @@ func (f *facts) Values(key authz.Key) []string {
 	return nil
 }
 
-// value returns the value of a condition key for which an empty value counts as absent.
+// value returns the value of a single-valued condition key, or "" if the key is absent. It handles only keys for which
+// an empty value is equivalent to a missing one.
 func (f *facts) value(key string) string {
 	r := f.r
 	switch key {
@@ -123,7 +124,8 @@ func (f *facts) value(key string) string {
 			return strings.TrimPrefix(tls.VersionName(state.Version), "TLS ")
 		}
 		return ""
-	case "s3:" + copySource: // in one canonical form, so that escaping a character cannot evade a Deny statement
+	// Canonicalize the source, so that a client cannot evade a Deny statement by escaping a character.
+	case "s3:" + copySource:
 		from, err := r.copySubject()
 		if err != nil {
 			return ""
@@ -173,7 +175,8 @@ func (f *facts) signature(key string) string {
 	return ""
 }
 
-// lockInput returns a lock setting, which is a header in an upload and an element in a retention or legal hold request.
+// lockInput returns an object lock setting from the request. It reads the named XML element for PutObjectRetention and
+// PutObjectLegalHold, and the named header for other requests.
 func (f *facts) lockInput(header, element string) string {
 	if action := f.r.op.action; action != auth.PutObjectRetentionAction && action != auth.PutObjectLegalHoldAction {
 		return f.r.option(header)

@@ -130,13 +130,14 @@ func (r *request) verifyFormV2(fields map[string]string) (auth.Account, error) {
 	if err == nil && !validV2(account.Secret, policy, signature) {
 		err = s3err.GetSignatureDoesNotMatchErr(accessKey, policy, signature, utils.HexBytes(policy), "", "")
 	}
-	// A policy must have a condition for every field except these.
+	// Remove the signature fields, which are exempt from the rule that the form's policy must cover every field.
 	delete(fields, "awsaccesskeyid")
 	delete(fields, "signature")
 	return account, err
 }
 
-// verifyFormV4 replaces versitygw's check, which rejects a form an hour after it was signed, whatever its policy says.
+// verifyFormV4 verifies a form's version 4 signature. It replaces versitygw's check, which rejects any form signed more
+// than an hour ago, regardless of the policy's expiration.
 func (r *request) verifyFormV4(fields map[string]string) (auth.Account, error) {
 	var none auth.Account
 	if algorithm := fields["x-amz-algorithm"]; algorithm != v4Algorithm {

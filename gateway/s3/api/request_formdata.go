@@ -26,10 +26,10 @@ const (
 )
 
 // readForm reads the body of a form upload. It returns the fields by lowercase name, with ${filename} expanded, and the
-// file, which the caller must close. used counts the disk space of all forms.
+// file, which the caller must close. The used counter tracks the disk space taken by all buffered form uploads.
 //
-// S3 ignores everything that follows the file. readForm does so only for fields that mean nothing to S3, such as a
-// submit button, because some clients send the file first.
+// S3 ignores all fields that follow the file. Because some clients send the file first, readForm ignores only the
+// trailing fields that have no meaning in S3, such as a submit button.
 func readForm(body io.Reader, boundary string, used *atomic.Int64) (_ map[string]string, _ *formFile, err error) {
 	f := &form{fields: inputSet{}, budget: maxFields, used: used}
 	parts := multipart.NewReader(body, boundary)
@@ -67,11 +67,11 @@ type form struct {
 	fields inputSet
 	file   *formFile     // nil until the file has been reached
 	budget int           // bytes left for further fields
-	used   *atomic.Int64 // disk space of all forms
+	used   *atomic.Int64 // bytes on disk across all buffered form uploads
 }
 
-// add reads one part of the form. A file name alone does not identify the file: some scripts send the file as an
-// ordinary field without one, and Python's requests library can set every field's file name to the field's name.
+// add reads one part of the form. The filename attribute is not enough to tell which part is the uploaded file: some
+// scripts omit it from the file, and Python's requests library can set it on every field, using the field's name.
 func (f *form) add(part *multipart.Part) error {
 	name, filename := strings.ToLower(part.FormName()), part.FileName()
 	switch {
@@ -123,8 +123,8 @@ type formFile struct {
 	size int64
 	disk *os.File // holds the data beyond fileMemory; nil for a small file
 
-	used    *atomic.Int64 // disk space of all forms
-	written int64         // this file's share of used
+	used    *atomic.Int64 // bytes on disk across all buffered form uploads
+	written int64         // bytes that this file has added to f.used
 }
 
 // fill buffers the file's data.

@@ -63,7 +63,8 @@ const (
 	sourceEcho = " x-amz-tagging-count"
 	putEcho    = " x-amz-sdk-checksum-algorithm"
 
-	// A form upload adds these parameters when it redirects the browser, and the target may be the bucket itself.
+	// redirectEcho lists the query parameters that a form upload appends to its redirect URL. They must be accepted
+	// because the redirect may point at the bucket itself.
 	redirectEcho = " bucket key etag"
 
 	// The metadata parameter, which MinIO's mc client sends, is safe to accept because it only asks for optional
@@ -101,7 +102,7 @@ var operations = []operation{
 	{"PutBucketWebsite", "PUT /bucket?website", "",
 		auth.PutBucketWebsiteAction, requiredBody, nil, by(ctl.PutBucketWebsite)},
 
-	// The following operations concern features that no bucket has; see request_unconfigured.go.
+	// The following operations are for bucket features that cannot be enabled; see request_unconfigured.go.
 	{"GetBucketAccelerateConfiguration", "GET /bucket?accelerate", "",
 		auth.GetAccelerateConfigurationAction, noBody, nil, constant("AccelerateConfiguration", "")},
 	{"GetBucketLogging", "GET /bucket?logging", "",

@@ -72,8 +72,8 @@ func listedObjects(objects []s3response.Object) []listedObject {
 	return all
 }
 
-// listedVersions interleaves versions and delete markers in listing order, as S3 does. markers gives the kind of each
-// entry.
+// listedVersions interleaves versions and delete markers in listing order, as S3 does. markers[i] is true if entry i of
+// the listing is a delete marker.
 func listedVersions(list s3response.ListVersionsResult, markers []bool) any {
 	var entries []any
 	for _, marker := range markers {

@@ -103,7 +103,7 @@ func (r *request) dateV2() (string, error) {
 	return signed, utils.ValidateDate(*date)
 }
 
-// input returns the value of a header, or of the query parameter that represents it.
+// input returns the value of a header, or of the query parameter with the same name.
 func (r *request) input(header string) string {
 	value := r.Get(header)
 	for name, v := range r.Request().URI().QueryArgs().All() {
@@ -214,8 +214,9 @@ func (r *request) subresourcesV2() (all, common string) {
 	return strings.Replace(all, "&", "?", 1), strings.Replace(common, "&", "?", 1)
 }
 
-// hidesSubresource reports whether the value of a subresource contains another one. The string to sign holds values
-// unescaped, so escaping the & before versionId would turn a URL for one version into a URL for the current version.
+// hidesSubresource reports whether another subresource is embedded in a subresource's value. Values are unescaped in
+// the string to sign, so by escaping the & before versionId, an attacker could turn a URL signed for one version into a
+// valid URL for the current version.
 func (r *request) hidesSubresource() bool {
 	for name, value := range r.Request().URI().QueryArgs().All() {
 		for _, rest := range strings.Split(string(value), "&")[1:] {

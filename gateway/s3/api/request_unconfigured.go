@@ -34,5 +34,5 @@ func absent(missing error) func(*request) (*response, error) {
 	return func(*request) (*response, error) { return nil, missing }
 }
 
-// deleteAbsent deletes a configuration that no bucket has.
+// deleteAbsent handles a request to delete a configuration that buckets never have. It always succeeds.
 func (r *request) deleteAbsent() (*response, error) { return noContent(), nil }

@@ -120,7 +120,8 @@ func New(cfg Config) (*Server, error) {
 	s.app.Server().IdleTimeout = idleTimeout
 	s.app.Server().ExpectHandler = expectContinue(s.app.Handler())
 	s.app.Server().WriteBufferSize = writeBuffer
-	s.app.Server().DisablePreParseMultipartForm = true // an object may itself have the content type of a form
+	// An object whose Content-Type is multipart/form-data must not be parsed as a form.
+	s.app.Server().DisablePreParseMultipartForm = true
 	return s, nil
 }
 
@@ -174,12 +175,13 @@ func (s *Server) Serve(l net.Listener) error {
 	var background sync.WaitGroup
 	background.Go(func() { s.backend.runLifecycles(ctx, s.log) })
 	background.Go(func() { s.backend.access.encrypter.run(ctx) })
-	// The monitors issue a pool's first key only while all of them are up, so ask now rather than at the first encrypted
-	// upload. That upload asks again after a failure, and reports the error.
+	// Request the pool's encryption key at startup rather than at the first encrypted upload, because the monitors
+	// issue a pool's first key only while all of them are up. If this fails, the upload retries and reports the error.
 	background.Go(func() { _ = s.backend.access.keys.cipher.load(ctx, false) })
 	defer background.Wait()
 	defer stop()
-	// If Close runs before the HTTP server has registered the listener, Listener returns only once l is closed.
+	// Close l directly: if Close runs before the HTTP server has registered the listener, nothing else would make
+	// s.app.Listener return.
 	context.AfterFunc(ctx, func() { l.Close() })
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
 }

@@ -14,7 +14,7 @@ const dryRunFrom = 1 << 20
 // dryRunKey is the context key that marks a request as a dry run.
 type dryRunKey struct{}
 
-// isDryRun reports whether a request is only to be validated and authorized, and has no body.
+// isDryRun reports whether a request is a dry run, which has no body and is validated and authorized but not executed.
 func isDryRun(ctx context.Context) bool { return ctx.Value(dryRunKey{}) != nil }
 
 // expectContinue returns the handler for "Expect: 100-continue". The HTTP server replies to that header before it

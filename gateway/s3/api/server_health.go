@@ -20,7 +20,7 @@ import (
 const healthPrefix = "/minio/health/"
 
 const (
-	healthAge     = time.Second     // how long a result is reused, because anyone can request a check
+	healthAge     = time.Second     // how long a result is cached, since health checks are unauthenticated
 	healthTimeout = 5 * time.Second // how long the cluster has to respond
 )
 
@@ -33,7 +33,7 @@ type health struct {
 	ended time.Time // when the last check ended
 }
 
-// poolHealth holds the reason why each check fails, or nil if it passes.
+// poolHealth holds the result of each health check: an error if it failed, or nil if it passed.
 type poolHealth struct{ ready, read, write error }
 
 // state returns the pool's health. It runs a new check unless the last result is more recent than healthAge.

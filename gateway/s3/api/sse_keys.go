@@ -31,7 +31,7 @@ const (
 	keySize   = 32    // bytes in every key
 	kmsObject = "kms" // holds the managed keys in its omap, by name
 
-	// These managed keys are created on first use. Their names are not valid for other keys.
+	// The gateway creates these built-in managed keys on first use. Their names are reserved.
 	sseS3Key      = "aws:s3" // for SSE-S3
 	defaultKMSKey = "aws/s3" // for aws:kms without a key ID
 )
@@ -92,16 +92,17 @@ func randomKey() []byte {
 // storedKey is a managed key as it is stored.
 type storedKey struct {
 	Master   string `json:"master"`             // fingerprint of the master key that encrypted it
-	Operator bool   `json:"operator,omitempty"` // that master key came from the operator, not from the monitors
+	Operator bool   `json:"operator,omitempty"` // the master key was supplied by the operator, not by the monitors
 	Data     []byte `json:"data"`               // nonce, ciphertext and tag
 }
 
 // kms is the gateway's key management service. It is safe for concurrent use.
 type kms struct {
 	pool     client.Pool
-	poolKeys *poolKeys   // the master keys that the monitors hand out
-	masters  []MasterKey // the operator's master keys; if there are any, the first replaces the pool key
-	log      *slog.Logger
+	poolKeys *poolKeys // the master keys that the monitors hand out
+	// operator-supplied master keys; the first, if any, is used for encryption instead of the monitors' key
+	masters []MasterKey
+	log     *slog.Logger
 
 	keys sync.Map // decrypted keys ([]byte) by name; a key never changes once it is created
 
@@ -120,7 +121,8 @@ var errKeyLost = errors.New("cannot be decrypted")
 func openKMS(ctx context.Context, keys *poolKeys, cfg *EncryptionConfig, log *slog.Logger) (*kms, error) {
 	cfg = cmp.Or(cfg, &EncryptionConfig{})
 	k := &kms{pool: keys.pool, poolKeys: keys, masters: cfg.MasterKeys, log: log}
-	// Without keys to create or a master key to verify, an unavailable pool must not prevent or delay startup.
+	// If there are no keys to create and no operator master key to verify, re-encryption is best effort, so that an
+	// unavailable pool does not block startup.
 	optional := len(cfg.KMSKeys) == 0 && len(k.masters) == 0
 	timeout := time.Minute
 	if optional {
@@ -144,8 +146,8 @@ func openKMS(ctx context.Context, keys *poolKeys, cfg *EncryptionConfig, log *sl
 	return k, nil
 }
 
-// rekey re-encrypts the stored keys that are under an earlier master key. It changes nothing unless it can decrypt all
-// of them, so that a wrong master key has no effect.
+// rekey re-encrypts the stored keys that were encrypted with an earlier master key. It changes nothing unless it can
+// decrypt all of them, so starting with the wrong master key does no harm.
 func (k *kms) rekey(ctx context.Context) error {
 	changed := map[string][]byte{}
 	for row, err := range k.pool.Omap(ctx, kmsObject, "") {
@@ -200,8 +202,8 @@ func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error)
 	return key, nil
 }
 
-// keyLabel is the additional authenticated data of a stored key. It never equals a secret key's label, because an
-// access key cannot contain a slash.
+// keyLabel returns the additional authenticated data (AAD) for a stored managed key. It cannot collide with the AAD of
+// an S3 secret key, which is its access key, because access keys cannot contain a slash.
 func keyLabel(name string) []byte { return []byte(kmsObject + "/" + name) }
 
 // encrypt returns the stored form of a managed key, and the fingerprint of the master key that it used.
@@ -264,7 +266,7 @@ func (k *kms) decrypt(ctx context.Context, name string, value []byte) (key []byt
 	return key, stored.Master, nil
 }
 
-// pauseTime is how long uploads that ask for SSE-S3 skip checking whether it has become available.
+// pauseTime is how long the gateway waits, after finding SSE-S3 unavailable, before it checks again.
 const pauseTime = 10 * time.Second
 
 // isPaused reports whether SSE-S3 was recently found to be unavailable.

@@ -41,12 +41,12 @@ func (e *envelope) sealingKey(parent []byte, of subject) []byte {
 // all methods.
 type objectKey struct {
 	encryption
-	secret      []byte // nil if the mode is SSE-C and the request needs no key; see uploadKey
+	secret      []byte // nil for SSE-C if the request was allowed to omit the key and did; see uploadKey
 	customerMD5 string // MD5 of the request's SSE-C key, for the response
 }
 
-// newKey decides how to encrypt a new object or upload, from the request and the bucket's default. It generates the
-// object's key and adds the envelope to o.Extra. fallback is the mode to use if neither specifies one.
+// newKey chooses the encryption of a new object or upload from the request and the bucket's default, using the fallback
+// mode if neither specifies one. It generates the object's key and adds the envelope to o.Extra.
 func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object, fallback string) (*objectKey, error) {
 	s, err := parseEncryption(ctx)
 	if err != nil {
@@ -64,8 +64,9 @@ func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object, fa
 	if err := checkKMSCaller(ctx, e.encryption); err != nil {
 		return nil, err
 	}
-	// Many clients ask for SSE-S3 by default, and release 0.2 accepted that without encrypting. So while encryption is
-	// impossible, such an upload is stored unencrypted, and the response does not claim otherwise.
+	// Many clients ask for SSE-S3 by default, and release 0.2 accepted such uploads without encrypting them. For
+	// compatibility, they are still stored unencrypted while encryption is unavailable, and the response does not
+	// report them as encrypted.
 	optional := e.Mode == modeS3 && rule == nil
 	if optional && b.kms.isPaused() {
 		return nil, nil
@@ -91,7 +92,8 @@ func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object, fa
 	return k, err
 }
 
-// prepareEncryption returns the key that will encrypt a new object's key, and raises the pool's format.
+// prepareEncryption returns the key that will encrypt a new object's key. It also adds FeatureEncryptedObjects to the
+// pool's format, which locks out older gateways.
 func (b *s3Backend) prepareEncryption(e encryption, customer []byte) (parent []byte, err error) {
 	parent = customer
 	if name := e.keyName(); name != "" {
@@ -133,7 +135,8 @@ func checkKMSCaller(ctx context.Context, e encryption) error {
 	return nil
 }
 
-// unlock returns the key of a stored object, and decrypts o.Checksums. prefix selects the request's SSE-C headers.
+// unlock returns the key of a stored object and decrypts o.Checksums. The prefix argument selects which set of SSE-C
+// headers to read: customerPrefix or sourcePrefix.
 func (b *s3Backend) unlock(ctx context.Context, of subject, o *bucket.Object, prefix string) (*objectKey, error) {
 	customer, err := parseCustomerKey(ctx, prefix)
 	if err != nil {
@@ -254,7 +257,8 @@ func (b *s3Backend) openParts(of subject, k *objectKey, parts []bucket.Part) (op
 	return opened, nil
 }
 
-// keepEnvelope returns the Extra map for an object whose metadata is replaced while its data stays in place.
+// keepEnvelope returns the replacement Extra map with the old encryption envelope carried over. It is used when an
+// object's metadata is replaced but its data is not rewritten.
 func keepEnvelope(replacement, old map[string][]byte) map[string][]byte {
 	if doc, ok := old[extraEncryption]; ok {
 		return with(replacement, extraEncryption, doc)

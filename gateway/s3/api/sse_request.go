@@ -96,8 +96,8 @@ func parseEncryption(ctx context.Context) (sseRequest, error) {
 	return s, err
 }
 
-// checkReadEncryption rejects a read that specifies managed encryption, which only a write can do. Like release 0.2, it
-// tolerates AES256 if the object is not encrypted.
+// checkReadEncryption rejects a read request with SSE-S3 or KMS headers, which are valid only on writes. Like release
+// 0.2, it tolerates AES256 if the object is not encrypted.
 func checkReadEncryption(ctx context.Context, o *bucket.Object) error {
 	mode := header(ctx, sseHeader)
 	if mode != "" && (mode != modeS3 || o.Extra[extraEncryption] != nil) || header(ctx, kmsKeyHeader) != "" {
@@ -141,8 +141,8 @@ func keyMD5(key []byte) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// agrees reports whether the request's KMS headers, if it has any, repeat the encryption that an upload was created
-// with. AES256 always agrees, because some clients add it to every request.
+// agrees reports whether the request's KMS headers, if any, match the encryption that the multipart upload was created
+// with. AES256 is always accepted, because some clients add it to every request.
 func (s sseRequest) agrees(e encryption) bool {
 	return s.Mode != modeKMS || e.Mode == modeKMS && (s.KeyID == "" || s.keyName() == e.keyName()) &&
 		(s.Context == "" || s.Context == e.Context)

@@ -14,8 +14,9 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// An encrypted object, or each part of a multipart object, is a stream in the DARE 2.0 format. The stream consists of
-// packages that are authenticated separately, so a range can be read without the rest.
+// An encrypted object, or each part of a multipart object, is a stream in the DARE 2.0 format. The stream is divided
+// into blocks that DARE calls packages. Each package is authenticated separately, so a range can be read without
+// decrypting the whole stream.
 const (
 	packageData     = 64 << 10 // plaintext bytes in each package but the last
 	packageOverhead = 32       // header and tag
@@ -65,13 +66,14 @@ func (k *objectKey) encrypt(r io.Reader, number int) (io.Reader, *plaintext, err
 	return r, p, err
 }
 
-// Read repeats the first error on all later calls, because sio drops an error that comes with a full buffer.
+// Read implements io.Reader. Errors are sticky, because the sio library drops an error that is returned together with a
+// full buffer.
 func (p *plaintext) Read(buf []byte) (n int, _ error) {
 	if p.err != nil {
 		return 0, p.err
 	}
 	n, p.err = p.r.Read(buf)
-	if p.err == io.ErrUnexpectedEOF { // sio would take the unwrapped error for the end of the data
+	if p.err == io.ErrUnexpectedEOF { // wrap it, or sio would mistake it for a normal EOF
 		p.err = fmt.Errorf("read the data: %w", p.err)
 	}
 	p.size += int64(n)
@@ -79,13 +81,14 @@ func (p *plaintext) Read(buf []byte) (n int, _ error) {
 	return n, p.err
 }
 
-// describe replaces the size and ETag that the store computed from the ciphertext. It does nothing if p is nil.
+// describe overwrites the size and ETag, which the store computed from the ciphertext, with values based on the
+// plaintext. It does nothing if p is nil.
 func (p *plaintext) describe(size *int64, etag *string) {
 	if p == nil {
 		return
 	}
-	// As on AWS, only SSE-S3 exposes the MD5 of the plaintext. The other modes use a keyed hash of it, so that a part
-	// keeps its ETag when a client sends it again.
+	// As on AWS, only SSE-S3 exposes the MD5 of the plaintext as the ETag. The other modes use a keyed hash of the MD5,
+	// which hides the MD5 but still gives a re-uploaded part the same ETag.
 	sum := p.md5.Sum(nil)
 	if p.key.Mode != modeS3 {
 		sum = derive(p.key.secret, "etag %x", sum)[:md5.Size]
@@ -164,7 +167,7 @@ func segmentsOf(parts []bucket.Part, offset, length int64) (list []segment, star
 type decrypter struct {
 	key      *objectKey
 	stored   io.ReadCloser
-	segments []segment         // not yet started
+	segments []segment         // segments still to be read after the current one
 	current  io.LimitedReader  // the unread plaintext of the current segment
 	fail     func(error) error // reports corruption
 	err      error

@@ -25,10 +25,10 @@ const (
 // uploadBudget bounds the memory of uploads. An upload reserves all the memory that it needs in one step, so uploads
 // cannot deadlock.
 //
-// A slow client holds its reservation for a long time, so waiting for memory would let a few slow clients stall all
-// others. An upload that finds no memory is therefore spooled to a temporary file until memory is free or the body has
-// ended. A complete spool file is stored from a separate share of the budget, which never waits for a client. Uploads
-// wait for slow clients only if spooling is impossible.
+// A slow client holds its reservation for a long time, so if uploads simply waited for memory, a few slow clients could
+// stall all the others. An upload that cannot reserve memory is therefore spooled to a temporary file until memory is
+// available or the whole body has arrived. Fully spooled uploads use a separate share of the budget, which slow clients
+// can never hold. An upload waits behind slow clients only if it cannot be spooled.
 type uploadBudget struct {
 	receiving *semaphore.Weighted // memory for uploads whose body is still arriving
 	received  *semaphore.Weighted // memory for uploads whose body is in a spool file
@@ -62,7 +62,8 @@ func memoryFor(size int64) int64 {
 // admit reserves memory for an upload, and returns a reader for its whole body. The caller must call release after the
 // last read, even if admit fails.
 func (u *uploadBudget) admit(ctx context.Context, in *input) (body io.Reader, release func(), err error) {
-	if size := in.maxSize(); size > 0 && size <= readSize { // no larger than the buffer that spooling needs
+	// A small body needs no reservation, because spooling it would take at least as much memory for the buffer.
+	if size := in.maxSize(); size > 0 && size <= readSize {
 		return in, func() {}, nil
 	}
 	s, share := &spool{budget: u}, u.receiving
@@ -89,7 +90,7 @@ func (u *uploadBudget) admit(ctx context.Context, in *input) (body io.Reader, re
 	return io.MultiReader(io.NewSectionReader(s.file, 0, s.size), bytes.NewReader(s.unwritten), in), release, nil
 }
 
-// spool holds the start of a body while its upload has no memory.
+// spool buffers the start of a request body on disk while the upload is waiting for memory.
 type spool struct {
 	budget    *uploadBudget
 	file      *os.File // nil until the first call to add
@@ -106,7 +107,9 @@ func (s *spool) add(in *input) bool {
 			s.warn(err)
 			return false
 		}
-		os.Remove(s.file.Name()) // so that a crash leaves nothing behind; on Windows this fails, and close removes it
+		// Unlink the file now so that a crash leaves nothing behind. On Windows this fails, and close removes the file
+		// instead.
+		os.Remove(s.file.Name())
 		s.buf = make([]byte, readSize)
 	}
 	n, end := in.Read(s.buf)

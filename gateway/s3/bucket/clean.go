@@ -22,7 +22,8 @@ type garbage struct {
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
 	Needed string    `json:"needed,omitempty"` // for an upload, the name of the part list whose parts must be kept
 	After  time.Time `json:"after"`
-	// Unstarted is set if Data is an upload object that never got an index entry, and so has no parts.
+	// Unstarted is set if Data names a multipart upload's tracking object that was never added to the index, in which
+	// case the upload has no parts.
 	Unstarted bool `json:"unstarted,omitempty"`
 	// ID of the gateway incarnation (run) that is responsible for the removal; another gateway takes over if it dies
 	Run string `json:"run"`

@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/client"
 )
 
-// A bucket may keep its data objects and part lists in a data pool, such as an erasure-coded one, in the namespace that
-// has the bucket's name. Everything that needs an omap stays in the Store's own pool: the catalogue, the index with its
-// inline data, and the objects that track multipart uploads.
+// A bucket may keep its data objects and part lists in a separate data pool, such as an erasure-coded one, under a
+// namespace named after the bucket. Everything that needs an omap stays in the Store's own pool: the bucket catalogue,
+// the index with its inline data, and the objects that track multipart uploads.
 
 // rowPool is the key prefix of the entries in runsObject that record every data pool ever used by any bucket. A sweep
 // needs them to find the data of a bucket that has since been removed.

@@ -46,10 +46,10 @@ var ErrOlderGateway = errors.New("a gateway of an older release is running, or s
 
 // guardText is stored in Bucket.Guard and Object.Guard.
 //
-// Release 0.2 checks the format only at startup, so a gateway that was paused long enough to be declared dead can
-// resume after a feature has been enabled. The guard makes such a gateway fail instead of misreading an entry. Its JSON
-// key differs from a timestamp's key only in case, so release 0.2 tries to parse it as that timestamp, and returns an
-// error that quotes this text.
+// Release 0.2 checks the format only at startup, so a 0.2 gateway that was paused long enough to be declared dead can
+// resume after a feature has been enabled. The guard makes such a gateway fail instead of misreading an entry. The
+// Guard field's JSON key differs from a timestamp field's key only in case, so release 0.2 tries to parse the guard as
+// that timestamp and returns an error that quotes this text.
 const guardText = "needs a newer zeph-s3"
 
 // Require permanently adds a feature to the pool's format, after which gateways that do not support it fail to start.
@@ -68,7 +68,8 @@ func (s *Store) Require(ctx context.Context, f Feature) error {
 	return nil
 }
 
-// guard sets the Guard field of a bucket or object that is about to be stored, if it may depend on a feature.
+// guard sets the Guard field of a bucket or object that is about to be stored. It does so only once Require has
+// succeeded, because from then on any record may depend on a feature that release 0.2 does not support.
 func (s *Store) guard(field *string) {
 	if s.guarded.Load() {
 		*field = guardText

@@ -20,8 +20,8 @@ const (
 	// shardInline limits the bytes of inline data per shard; beyond it, small objects are stored in data objects.
 	// Recovery copies a shard as a whole and blocks writes to it meanwhile, so shards must stay small.
 	shardInline = 32 << 20
-	// inlineOverhead is charged for each inline object in addition to its size, so that the bodies of tiny objects
-	// cannot use up a shard's entry limit.
+	// inlineOverhead is added to each inline object's size when it is counted against shardInline, so that tiny objects
+	// cannot fill a shard's entry limit with inline data entries.
 	inlineOverhead = 1 << 10
 )
 
@@ -62,8 +62,8 @@ func (v *versions) removeBody(o *Object) {
 }
 
 // entry reads a kindCurrent or kindOlder entry along with its inline data, if any. It returns nil if the entry does not
-// exist. version is a hint: one request is enough if it is the entry's version ID, or if it is empty and the entry is
-// the only or newest inline version.
+// exist. The version argument is a hint that saves a second round trip for the inline data. The hint is correct if it
+// is the entry's version ID, or if it is empty and the entry is the only or newest inline version.
 func (b *space) entry(ctx context.Context, kind byte, key, sub, version string) (*current, error) {
 	if !validID(version) || version == nullVersion {
 		version = ""
@@ -98,7 +98,7 @@ func (b *space) entry(ctx context.Context, kind byte, key, sub, version string) 
 
 // readInline returns a reader for a range of an inline version's data.
 func (s *Store) readInline(ctx context.Context, bucket string, o Object, offset, length int64) (io.ReadCloser, error) {
-	if o.body == nil { // o came from a listing
+	if o.body == nil { // objects from a listing do not include their inline data
 		now, err := s.Head(ctx, bucket, o.Key, cmp.Or(o.Version, nullVersion))
 		if err != nil {
 			return nil, err

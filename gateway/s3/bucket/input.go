@@ -15,21 +15,22 @@ import (
 // place, which is fast only while the data fits in the CPU cache.
 const readSize = 64 << 10
 
-// minRead is the smallest read from a request body. The reader for signed chunks parses a chunk's header again for each
-// read that ends inside it.
+// minRead is the minimum size of a read from a request body. Tiny reads are slow, because the decoder for signed chunks
+// re-parses a chunk's header whenever a read ends inside that header.
 const minRead = 1 << 10
 
-// input is a request body whose first bytes have been read ahead. It records the body's error.
+// input is a request body whose first bytes have been read ahead. It remembers any error from reading the body.
 type input struct {
 	r     io.Reader
 	limit int64  // maximum size of the body; 0 if unknown
 	size  int64  // number of bytes read from r
-	buf   []byte // holds head
+	buf   []byte // backing buffer for head
 	head  []byte // read from r, but not yet returned by Read
 	err   error  // the error that r returned, which may be io.EOF
 }
 
-// readAhead reads enough of a body to tell whether it fits inline. See Object.MaxSize for limit.
+// readAhead reads enough of a body to tell whether it can be stored inline. The limit is an upper bound on the body's
+// size, or 0 if unknown; see Object.MaxSize.
 func readAhead(body io.Reader, limit int64) (*input, error) {
 	in := &input{r: body, limit: max(limit, 0)}
 	fits := min(cmp.Or(in.limit, maxInline), maxInline)
@@ -60,7 +61,7 @@ func (in *input) maxSize() int64 {
 	return in.limit
 }
 
-// fetch reads from the body once.
+// fetch performs a single read from the body and records any error in in.err.
 func (in *input) fetch(p []byte) (n int) {
 	n, in.err = in.r.Read(p[:min(len(p), readSize)])
 	if in.size += int64(n); in.limit > 0 && in.size > in.limit {

@@ -16,8 +16,8 @@ func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, lengt
 }
 
 // ReadEncoded is like Read for an object whose body was encoded, for example encrypted, and whose Size was set to the
-// decoded size by the finish callback of Put or PutPart. stored maps the Size of the object, or of a part, to the
-// number of bytes that were stored. The range refers to the stored bytes.
+// decoded size by the finish callback of Put or PutPart. The stored function converts the Size of the object, or of a
+// part, to the number of bytes stored. Offset and length refer to the stored bytes.
 func (s *Store) ReadEncoded(
 	ctx context.Context, bucket string, o Object, stored func(int64) int64, offset, length int64,
 ) (io.ReadCloser, error) {

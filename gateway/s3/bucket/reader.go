@@ -41,7 +41,7 @@ type reader struct {
 // chunk is a piece of an extent for which a read has been issued.
 type chunk struct {
 	data    []byte
-	release func()        // recycles the buffer of data; valid if err is nil
+	release func()        // recycles data's buffer; valid only if err is nil
 	done    chan struct{} // closed when the data has arrived or err is set
 	err     error
 	shared  bool // counts against the shared limit
@@ -59,7 +59,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// WriteTo writes the remaining bytes to w, straight from the buffers that they were received in.
+// WriteTo writes the remaining bytes to w directly from the receive buffers, without copying them.
 func (r *reader) WriteTo(w io.Writer) (total int64, _ error) {
 	for {
 		n, err := w.Write(r.left)

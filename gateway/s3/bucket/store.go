@@ -22,7 +22,7 @@ type Config struct {
 	Grace  time.Duration // how long replaced data is kept so that reads in progress can finish; default 5 min
 
 	DataPool string // pool for the data of new buckets; default Pool
-	Memory   int64  // the process's memory limit in bytes, which shrinks the buffers if it is low; 0 for none
+	Memory   int64  // process memory limit in bytes, or 0 for none; a low limit shrinks the buffers
 }
 
 // Store provides access to all buckets in a pool.
@@ -39,7 +39,7 @@ type Store struct {
 	minPart   int64 // minPartSize, except in tests
 	uploads   *uploadBudget
 
-	shardInline int64                     // the constant shardInline, except in tests
+	shardInline int64                     // defaults to the constant shardInline; tests override it
 	retryInline atomic.Pointer[time.Time] // when to check again whether the older gateways have stopped
 
 	features sync.Map    // the set of Features for which Require has succeeded

@@ -102,7 +102,7 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 // older data (runRow.Left). The value must exceed both the duration of any index request and any clock skew.
 const unnamedFor = time.Hour
 
-// findData finds a dead run's unreferenced data in a pool and marks it as garbage.
+// findData finds unreferenced data that a dead gateway incarnation (run) left in a pool, and marks it as garbage.
 func (s *Store) findData(ctx context.Context, pool client.Pool, id string, row runRow) error {
 	team, ctx := errgroup.WithContext(ctx)
 	team.SetLimit(cleanParallel)
@@ -123,7 +123,8 @@ func (s *Store) findData(ctx context.Context, pool client.Pool, id string, row r
 	return team.Wait()
 }
 
-// sweepData removes an object that a dead run wrote, or schedules its removal, unless its bucket references it.
+// sweepData removes, or schedules the removal of, an object written by a dead gateway incarnation (run), unless the
+// object's bucket references it.
 func (s *Store) sweepData(ctx context.Context, pool client.Pool, info client.Info) error {
 	pool, err := pool.Namespace(info.Namespace)
 	if err != nil {

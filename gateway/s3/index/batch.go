@@ -39,7 +39,7 @@ type batch struct {
 	writes  map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
 	rows    int                          // number of rows in writes
 	bytes   int                          // total size of the rows in writes
-	payload int64                        // net change that writes make to the payload total
+	payload int64                        // net change to the shard's payload total from the pending writes
 }
 
 // run calls each change's function and writes the results. It returns an error if the results could not be written.

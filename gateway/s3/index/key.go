@@ -32,8 +32,8 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// rowKey returns the string by which a row sorts, which is also its omap key unless the key is long (see storedKey).
-// Omap keys must be UTF-8.
+// rowKey returns a row's sort key, which is also its omap key unless the row's key is longer than MaxKey (see
+// storedKey). Omap keys must be UTF-8.
 //
 // The result ends with a zero byte, which cannot occur in key or sub. Dropping that byte gives the string that sorts
 // immediately before the row's key, so a read of the rows after that string starts with this row.

@@ -15,19 +15,20 @@ import (
 //	0x01 KIND hash(HEAD) TAIL 0x00 [SUB 0x00]    the row; rows with the same kind and head are in key order
 //	KIND HEAD 0x00 U+10FFFF hash(row) 0x00       an empty pointer, which sorts before all longer keys with that head
 //
-// A scan that reaches a pointer, or starts among the keys with that head, also reads the head's rows and merges them
-// in. Buckets without long keys therefore pay nothing. Because each row has its own pointer, adding and removing a row
-// never depends on the rows of another key.
+// A scan that reaches a pointer, or that starts among the keys with a given head, also reads the rows stored under that
+// head and merges them into its results. Buckets without long keys therefore incur no overhead. Because each row has
+// its own pointer, adding or removing a row never depends on the rows of another key.
 
 const (
-	headBytes = 900 // minimum length of a head; leaves room for the rest of a pointer
+	headBytes = 900 // minimum length of a long key's head; leaves room in the omap key for the pointer's suffix
 
-	// pointerMark follows the head in a pointer. It sorts after the subkeys of a key that equals the head.
+	// pointerMark follows the head in a pointer's omap key. It makes the pointer sort after all rows whose key is
+	// exactly the head, whatever their subkeys.
 	pointerMark = "\x00" + string(utf8.MaxRune)
 )
 
-// headOf returns the shortest prefix of a key that has headBytes bytes and ends at a character boundary, or "" if the
-// key is too short. No head is a prefix of another head.
+// headOf returns the shortest prefix of a key that is at least headBytes long and ends at a character boundary, or ""
+// if the key is too short. No head is a prefix of another head.
 func headOf(key string) string {
 	if len(key) < headBytes {
 		return ""

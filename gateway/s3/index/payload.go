@@ -12,8 +12,8 @@ import (
 // while the pool is full, so the total may be too high afterwards.
 const attrPayload = "s3.inline"
 
-// AddPayload adds n, which may be negative, to the shard's payload total, which is how many bytes of object data the
-// caller keeps in the shard's rows. It may be called only by a change that has read a row.
+// AddPayload adds n, which may be negative, to the shard's payload total: the number of bytes of object data that the
+// caller stores in the shard's rows. A change must read at least one row before calling it.
 func (r *Rows) AddPayload(n int) { r.payload += int64(n) }
 
 // Payload returns the payload total of a key's shard as of this Index's last change to the shard, or 0 if there has

@@ -20,7 +20,7 @@ type Rows struct {
 	mine     map[string][]byte // like earlier, but for the entries written by this change
 	unread   bool              // the change requested a row that has not been read yet
 	borrowed bool              // the change requested a row that an earlier change in the batch has written
-	payload  int64             // sum of the calls to AddPayload
+	payload  int64             // sum of the amounts passed to AddPayload
 }
 
 // Get returns a row's value, or nil if the row does not exist.
@@ -71,7 +71,8 @@ func (r *Rows) Full() bool { return r.batch.full }
 func (r *Rows) Set(kind byte, sub string, value []byte) {
 	r.mine[storedKey(kind, r.key, sub)] = value
 	if len(r.key) > MaxKey {
-		r.mine[pointerKey(kind, r.key, sub)] = value[:0:0] // nil if value is nil, and otherwise empty
+		// Delete the pointer along with its row (nil value); otherwise store the pointer with an empty value.
+		r.mine[pointerKey(kind, r.key, sub)] = value[:0:0]
 	}
 }
 

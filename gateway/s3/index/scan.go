@@ -35,7 +35,7 @@ type Scan struct {
 	parts  []*part // one for each shard, followed by another for each shard if head is set
 	shards int
 	head   string // head of the long keys that are being merged in (see long.go); empty if none
-	jumped bool   // from was repositioned without returning a row, so it may now fall under another head
+	jumped bool   // s.from has skipped ahead, so it may now lie among the long keys of a different head
 }
 
 // part is a scan's state for one shard.
@@ -124,7 +124,8 @@ func (s *Scan) fill() error {
 	return each(empty, func(p *part) error { return s.read(p) })
 }
 
-// followHead drops the parts of a head that the scan has left, and adds the parts of a head that it has jumped to.
+// followHead updates the scan's parts after its position has moved. It drops the parts that read the long keys of a
+// head that the scan has passed, and adds parts for a head that the scan has jumped into.
 func (s *Scan) followHead() {
 	key := s.from[1:]
 	if s.head != "" && !strings.HasPrefix(key, s.head) {
@@ -147,7 +148,9 @@ func (s *Scan) read(p *part) error {
 		p.page = max(p.page/4, 1)
 	}
 	p.skips = s.skips
-	stored, sorted := "", "" // the prefix of the part's omap keys, and what replaces it in the keys that the scan sorts
+	// The part's omap keys start with stored. That prefix is replaced with sorted to get the keys that the scan orders
+	// by.
+	stored, sorted := "", ""
 	if p.head != "" {
 		stored, sorted = headPrefix(s.kind, p.head), string(rune(s.kind))+p.head
 	}

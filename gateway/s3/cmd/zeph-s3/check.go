@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// checkCommand returns the command for health checks. The container image has no curl to do this job.
+// checkCommand returns the command that runs a health check. It exists because the container image does not include
+// curl.
 func checkCommand() *cobra.Command {
 	var endpoint string
 	var wait time.Duration
@@ -46,7 +47,7 @@ func checkCommand() *cobra.Command {
 	return cmd
 }
 
-// probe asks the gateway at u once whether its cluster accepts writes.
+// probe sends one health check to the gateway at u to find out whether its cluster accepts writes.
 func probe(ctx context.Context, u *url.URL) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.JoinPath("minio/health/cluster").String(), nil)
 	if err != nil {

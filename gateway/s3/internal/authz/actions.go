@@ -2,9 +2,9 @@ package authz
 
 import "strings"
 
-// The actions that a policy may name, without the s3: prefix. They include actions that the gateway does not implement,
-// because policies written for AWS list them, and a statement about an action that no request performs is trivially
-// enforced.
+// The actions that a policy may name, without the s3: prefix. The lists include actions that the gateway does not
+// implement, because policies written for AWS often name them. Accepting these is safe, since no request can perform
+// them.
 var (
 	objectActions = strings.Fields(`AbortMultipartUpload BypassGovernanceRetention DeleteObject DeleteObjectTagging
 		DeleteObjectVersion DeleteObjectVersionTagging GetObject GetObjectAcl GetObjectAttributes GetObjectLegalHold

@@ -17,7 +17,7 @@ import (
 type operator struct {
 	negated bool
 	valid   func(operand string) bool             // nil if every operand is valid and may contain variables
-	matches func(operand glob, value string) bool // ignores negated
+	matches func(operand glob, value string) bool // compares one operand with a value; the caller applies negated
 }
 
 // operators holds the condition operators by name.
@@ -182,7 +182,7 @@ const (
 	widestIPv6 = 32
 )
 
-// limitsCallers reports whether the condition holds only for fixed accounts or networks.
+// limitsCallers reports whether the condition restricts access to a fixed set of accounts or networks.
 func (c *condition) limitsCallers() bool {
 	if c.negated || c.ifExists || c.qualifier == "ForAllValues" || c.name == "Null" {
 		return false

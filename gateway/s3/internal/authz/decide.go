@@ -4,7 +4,7 @@ package authz
 type Bucket struct {
 	Name      string
 	ACL       ACL
-	LegacyACL bool    // release 0.2 stored the ACL, so it also applies to the objects
+	LegacyACL bool    // the ACL was stored by release 0.2, so it also applies to the bucket's objects
 	Ownership string  // one of the object ownership settings; empty means ObjectWriter
 	Policy    *Policy // nil if there is none
 	Block     Block
@@ -12,9 +12,10 @@ type Bucket struct {
 
 // The object ownership settings.
 const (
-	ObjectWriter         = "ObjectWriter"         // an object belongs to the account that uploads it
-	BucketOwnerPreferred = "BucketOwnerPreferred" // the same, unless the upload has bucket-owner-full-control
-	BucketOwnerEnforced  = "BucketOwnerEnforced"  // ACLs are disabled, and all objects belong to the bucket's owner
+	ObjectWriter = "ObjectWriter" // an object belongs to the account that uploads it
+	// BucketOwnerPreferred is like ObjectWriter, but the bucket's owner owns uploads with bucket-owner-full-control.
+	BucketOwnerPreferred = "BucketOwnerPreferred"
+	BucketOwnerEnforced  = "BucketOwnerEnforced" // ACLs are disabled, and all objects belong to the bucket's owner
 )
 
 // Block is a bucket's public access block. The field names match the S3 API, and are persisted.
@@ -51,11 +52,11 @@ type Stage int
 // The stages.
 const (
 	Existing   Stage = iota // the request is not part of an upload
-	Creating                // the request describes a new object
+	Creating                // the request starts an upload, and so supplies the new object's attributes
 	Continuing              // the request adds a part to a multipart upload, or completes it
 )
 
-// Context supplies the facts that only some decisions need.
+// Context supplies request attributes on demand, because only some decisions need them.
 type Context interface {
 	// Values returns the request's values for a condition key, or nil if it has none.
 	Values(Key) []string
@@ -84,13 +85,14 @@ func (b *Bucket) Decide(r *Request) Decision {
 	owner := r.Account != "" && r.Account == b.ACL.Owner
 	switch {
 	case owner && r.Caps == NoCaps && managesPolicy(r.Action) && b.ownerAllowed(r.Action):
-		return Allowed // an owner can always undo a policy that locks it out
+		return Allowed // an owner can always replace a policy that has locked the owner out
 	case b.Policy.has(true, b.Name, r):
 		return Denied
 	case r.Caps == CapsPermit:
 		return Allowed
 	case owner && r.Caps == CapsInsufficient:
-		return NotAllowed // otherwise narrowing the caps of a bucket's creator would have no effect
+		// Ownership must not override caps, or restricting a bucket creator's caps would have no effect.
+		return NotAllowed
 	case b.allows(r, owner):
 		return Allowed
 	}
@@ -143,9 +145,9 @@ func (b *Bucket) ObjectACL(stored *ACL) ACL {
 	return Private(b.ACL.Owner)
 }
 
-// NewOwner returns the account that owns the object that a request uploads with the named canned ACL. Only an account
-// that writes as a guest, through a policy or an ACL, can own an object in another's bucket. A caller whose caps cover
-// the object acts for the bucket's owner, as a user in the owner's AWS account would.
+// NewOwner returns the account that will own an object uploaded with the given canned ACL. An uploader can own an
+// object in someone else's bucket only if its write access comes from a policy or an ACL. A caller whose caps cover the
+// object acts on behalf of the bucket's owner, like a user in the owner's AWS account.
 func (b *Bucket) NewOwner(account string, caps Caps, canned string) string {
 	if account == "" || caps == CapsPermit || b.LegacyACL || b.Ownership == BucketOwnerEnforced ||
 		b.Ownership == BucketOwnerPreferred && canned == "bucket-owner-full-control" {

@@ -9,8 +9,8 @@
 //	an Allow statement of the bucket's policy matches    allowed
 //	the ACL of the object or the bucket has a grant      allowed
 //
-// The bucket's owner and the Allow statements have no say over reading an object that another account owns, or over its
-// ACL.
+// If another account owns an object, neither bucket ownership nor the policy's Allow statements grant permission to
+// read the object or to access its ACL.
 //
 // ACLs and policies that release 0.2 stored are called legacy. They keep their original meaning until they are
 // replaced; see legacy.go.

@@ -77,7 +77,7 @@ func only(all []member, name string) (value json.RawMessage) {
 	return value
 }
 
-// elements returns the elements of an array. Any other value stands for an array with one element.
+// elements returns the elements of a JSON array. Any other value is treated as a one-element array.
 func elements(value json.RawMessage) []json.RawMessage {
 	var list []json.RawMessage
 	if json.Unmarshal(value, &list) != nil && value != nil {

@@ -23,7 +23,7 @@ var (
 	legacyKeys = strings.Fields(`aws:currenttime aws:epochtime aws:referer aws:securetransport aws:sourceip
 		aws:useragent s3:delimiter s3:max-keys s3:prefix s3:versionid s3:x-amz-acl`)
 
-	// callerKeys have the caller's account as their value.
+	// callerKeys are the condition keys whose value is the caller's account.
 	callerKeys = strings.Fields(`aws:principalaccount aws:userid aws:username`)
 
 	// creationKeys describe a new object. A multipart upload supplies them only in its first request.

@@ -33,8 +33,9 @@ func ParseLegacyPolicy(doc []byte) (*Policy, error) {
 // IsLegacy reports whether the policy was stored by release 0.2. p may be nil.
 func (p *Policy) IsLegacy() bool { return p != nil && p.legacy }
 
-// IsPlain reports whether the policy consists of unconditional Allow statements without negations or variables. Release
-// 0.2 cannot be trusted with any other policy, because it skips some elements and overlooks some Deny statements.
+// IsPlain reports whether the policy consists only of unconditional Allow statements without negations or variables.
+// Release 0.2 may evaluate any other policy incorrectly, because it ignores some elements and misses some Deny
+// statements.
 func (p *Policy) IsPlain() bool {
 	return !slices.ContainsFunc(p.statements, func(s *statement) bool {
 		return s.deny || s.conditions != nil || s.actions.not || s.resources.not ||

@@ -73,8 +73,8 @@ func hasVariables(version json.RawMessage) bool {
 	return slices.Equal(scalars(version), []string{"2012-10-17"})
 }
 
-// statement parses a statement. If it fails, it still returns the statement, in which each element that could not be
-// parsed matches every request.
+// statement parses a policy statement. Even on error it returns a usable statement, in which each element that could
+// not be parsed matches every request.
 func (p *parser) statement(doc json.RawMessage) (*statement, error) {
 	known := []string{"Sid", "Effect", "Principal", "Action", "Resource", "Condition"}
 	if !p.legacy {
@@ -91,7 +91,7 @@ func (p *parser) statement(doc json.RawMessage) (*statement, error) {
 		s.principals.parse(p, all, "Principal", p.principals),
 		s.actions.parse(p, all, "Action", p.actions),
 		s.resources.parse(p, all, "Resource", p.resources))
-	// Release 0.2 read a null condition as no condition.
+	// Release 0.2 treated a null Condition as absent.
 	element := only(all, "Condition")
 	if element != nil || !p.legacy && slices.ContainsFunc(all, func(m member) bool { return m.is("Condition") }) {
 		var bad error
@@ -104,9 +104,10 @@ func (p *parser) statement(doc json.RawMessage) (*statement, error) {
 	return s, err
 }
 
-// parse sets the selector from the named element or its negation, of which a statement must have exactly one.
+// parse sets the selector from the named element or its negated form, such as Action or NotAction. A statement must
+// have exactly one of the two.
 func (s *selector[T]) parse(p *parser, all []member, name string, f func(json.RawMessage) ([]T, error)) error {
-	s.not = true // with no items, this matches everything
+	s.not = true // a negated empty list matches everything
 	value, negated := only(all, name), only(all, "Not"+name)
 	not := negated != nil && !p.legacy
 	switch {
@@ -124,7 +125,8 @@ func (s *selector[T]) parse(p *parser, all []member, name string, f func(json.Ra
 	return err
 }
 
-// principalARN matches the ARN of an account or a user. Each S3 account is both, so either form names it.
+// principalARN matches the ARN of an AWS account or an IAM user. The gateway does not distinguish the two, so either
+// form can name an S3 account.
 var principalARN = regexp.MustCompile(`^arn:aws:iam::(?:([^:*]+):root|[^:*]*:user/(?:[^*]*/)?([^/*]+))$`)
 
 func (p *parser) principals(element json.RawMessage) ([]principal, error) {
