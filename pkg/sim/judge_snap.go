@@ -129,14 +129,16 @@ func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) 
 	}
 }
 
-// awaitTrim waits until no acting OSD holds a clone that serves no snapshot, and reports a violation otherwise (I14).
+// awaitTrim waits until the acting OSDs have trimmed every clone that no snapshot needs. It reports a violation of I14
+// on timeout.
 func (s *snapshots) awaitTrim() {
 	if !s.c.runUntil(30*time.Second, func() bool { return s.garbage() == "" }) && !s.c.isBeyondBudget() {
 		s.c.violation("a clone is left (I14)", s.garbage())
 	}
 }
 
-// garbage describes a clone on an acting OSD that serves no snapshot, or returns "" if there is none.
+// garbage describes a clone that an acting OSD still holds although no snapshot needs it, or returns "" if there is
+// none.
 func (s *snapshots) garbage() string {
 	m := s.c.state().Map()
 	for _, id := range s.c.allPGs() {

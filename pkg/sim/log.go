@@ -144,7 +144,8 @@ func (l *Log) tick() {
 		if l.cfg.Depose > 0 && l.rand.Chance(l.cfg.Depose) {
 			l.elect(nil)
 		}
-	} else if w.now-l.lastContact >= l.electionTimeout+2*w.zones.longestRoundTrip() { // pre-vote and vote
+		// An election takes two round trips, one for the pre-vote and one for the vote.
+	} else if w.now-l.lastContact >= l.electionTimeout+2*w.zones.longestRoundTrip() {
 		l.elect(nil)
 	}
 	for _, m := range l.members {

@@ -47,7 +47,7 @@ type Node struct {
 	index      int
 	name       string
 	entity     wire.Entity
-	zone       int // or noZone
+	zone       int // noZone if the node is not in a zone
 	spec       Spec
 	disk       *disk
 	clock      clock

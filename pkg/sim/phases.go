@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Phase holds the measurements of a run with zones, from one step that injects or ends a fault to the next. The first
-// phase precedes all such steps, and the last one ends with the fault phase.
+// Phase holds the measurements for one interval of a multi-zone run. Each step that injects or clears a fault starts a
+// new phase. The first phase precedes all such steps, and the last one ends when fault injection stops.
 type Phase struct {
 	Step  string        `json:"step"` // the step that started it, or "start"
 	At    time.Duration `json:"at"`   // time since Report.Began
@@ -55,7 +55,7 @@ func (c *Cluster) startPhases() {
 	c.w.onArrival = c.meter.countRecovery
 }
 
-// isRunning reports whether the meter exists and the fault phase is in progress.
+// isRunning reports whether the meter is non-nil and fault injection has not ended yet.
 func (pm *phaseMeter) isRunning() bool {
 	return pm != nil && (pm.c.strikeRun == nil || !pm.c.strikeRun.faultsEnded)
 }
@@ -65,7 +65,7 @@ func (pm *phaseMeter) current() *Phase { return &pm.phases[len(pm.phases)-1] }
 // elapsed returns the time since the current phase started.
 func (pm *phaseMeter) elapsed() time.Duration { return pm.c.w.now - pm.c.began - pm.current().At }
 
-// next starts a new phase. Simultaneous steps share one.
+// next starts a new phase. Steps that happen at the same time share a phase.
 func (pm *phaseMeter) next(step string) {
 	if !pm.isRunning() {
 		return
@@ -99,8 +99,8 @@ func (pm *phaseMeter) countWrite(op *history.Operation) {
 	}
 }
 
-// countRecovery counts a message that has arrived, if it carries recovery data: a push, or a shard that a primary has
-// requested in order to compute another one.
+// countRecovery counts a delivered message if it carries recovery data: either a push, or a shard that a primary has
+// requested in order to reconstruct another shard.
 func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message) {
 	if class != wire.Bulk || !pm.isRunning() {
 		return
@@ -110,7 +110,7 @@ func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message
 	case *wire.PGPush:
 		id = body.PG.Pool
 	case *wire.SubRead:
-		m.call.subject = subjectOf(body) // the reply does not name its PG
+		m.call.subject = subjectOf(body) // remember the PG, because the reply does not include it
 		return
 	case *wire.SubReadReply:
 		id = m.call.subject.pg.Pool

@@ -86,7 +86,8 @@ func (c *Cluster) makePool(p *scenario.Pool) {
 		args = append(args, "rule", c.addZoneRule(p))
 	}
 	if p.K > 0 {
-		// The leader rejects the pool until every monitor has reported the feature, and one may still be joining.
+		// The leader rejects an erasure pool until every monitor has reported support for erasure coding. A monitor may
+		// still be joining, so retry.
 		exists := func() bool { _, ok := c.state().Map().PoolNamed(p.Name); return ok }
 		for try := 0; try < 10 && !exists(); try++ {
 			for _, do := range p.ErasureCommands(args...) {

@@ -215,7 +215,7 @@ func (c *Cluster) endAndJudge(st *striker) {
 	}
 	limit := time.Duration(c.cfg.Heal) * time.Second
 	if c.cfg.End == scenario.Lost && c.onlyLostOSDIsUp() {
-		limit += time.Minute // the other OSDs wait that long for its ping replies before they boot
+		limit += time.Minute // the other OSDs wait a minute for the lost OSD's ping replies before they boot
 	}
 	if !c.runUntil(limit, c.allClean) {
 		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %.0f s: %s", limit.Seconds(), c.uncleanPGs()))

@@ -210,7 +210,7 @@ func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn.MonZones, drawn.ClientZones = given.MonZones, given.ClientZones
 	drawn.PGs = cmp.Or(given.PGs, drawn.PGs)
 	drawn.Size = cmp.Or(given.Size, drawn.Size)
-	if drawn.K == 0 { // an erasure pool's size cannot be reduced to fit
+	if drawn.K == 0 { // an erasure pool's size is k+m, so it cannot be capped at the number of hosts
 		drawn.Size = min(drawn.Size, drawn.Hosts)
 	}
 	drawn.MinSize = cmp.Or(given.MinSize, drawn.MinSize)

@@ -17,10 +17,11 @@ type watching struct {
 	sent      int // notifies sent so far, used to number their payloads
 	succeeded int
 	lapses    int
-	stopped   bool // the watchers have been checked and no longer renew
+	stopped   bool // the final check is done, so the watchers no longer renew their watches
 }
 
-// watcher is a client that watches one of the workload's objects, as a loop over client.Pool.Watch does.
+// watcher is a client that watches one of the workload's objects. It models an application that loops over
+// client.Pool.Watch.
 type watcher struct {
 	*client
 	rand   *core.Rand
@@ -28,11 +29,13 @@ type watcher struct {
 
 	// The remaining fields belong to the current incarnation.
 	state    *objecter.WatchState
-	since    time.Duration   // when the watch last started; 0 while it has lapsed
-	version  wire.PGVersion  // the newest version reported
+	since    time.Duration   // when the watch last started; 0 while the watch is lapsed
+	version  wire.PGVersion  // newest object version that the watch has reported
 	received map[string]bool // by payload; true once the notify is acknowledged
 	handling bool            // the application is handling a notify
-	missed   string          // a notify that succeeded without this watcher, whose next event must be a lapse
+	// missed is the payload of a notify that succeeded without this watcher's acknowledgment. If it is set, the
+	// watcher's next event must be a lapse.
+	missed string
 }
 
 // notifier is a client that sends a notify every notifyEvery, without waiting for the previous one.
@@ -46,13 +49,13 @@ const (
 	watchedObjects = 2
 )
 
-// addWatchers adds the watchers and notifiers. Every other one gets no hints about new maps, and so keeps talking to a
-// primary that has been replaced.
+// addWatchers adds the watchers and notifiers. Half of them get no hints about new maps, so they keep talking to the
+// old primary after it has been replaced.
 func (c *Cluster) addWatchers() {
 	add := func(name string, i int) (*client, *core.Rand) {
 		name = fmt.Sprint(name, i)
 		cl := c.addClient(name, i%2 == 0)
-		cl.readsPerMillion = 1_000_000 // for the operations that the load fault adds
+		cl.readsPerMillion = 1_000_000 // any operations that the "load" fault adds to this client are reads
 		c.clients = append(c.clients, cl)
 		return cl, core.RandFor(c.cfg.Seed, name)
 	}
@@ -109,7 +112,7 @@ func (w *watcher) renew() {
 		}
 		for _, ev := range d.Body.([]objecter.WatchEvent) {
 			w.judgeEvent(&ev)
-			if ev.Kind == objecter.WatchNotified { // always the last event
+			if ev.Kind == objecter.WatchNotified { // a notify is always the last event in the list
 				w.handling = true
 				w.after(w.drawHandlingTime(), func() { w.acknowledge(&ev) })
 				return
@@ -193,8 +196,8 @@ func (n *notifier) notify(object string, then func(objecter.Done)) {
 	})
 }
 
-// judgeNotify checks a notify that has succeeded: each watch that started before it has acknowledged it, or has lapsed
-// by its own clock (I13).
+// judgeNotify checks a successful notify. Every watch that started before the notify must either have acknowledged it,
+// or have lapsed according to the watcher's own clock (I13).
 func (c *Cluster) judgeNotify(object, payload string, began time.Duration) {
 	for _, w := range c.watching.watchers {
 		switch {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// noZone is the zone of a node that is close to every other node and unaffected by the faults of zones. That is every
-// node in a run without zones, and otherwise the operator and the checkers' own clients.
+// noZone is the zone of a node that has no added latency to any other node and is unaffected by zone faults. In a run
+// without zones, every node has it. Otherwise only the operator and the checkers' own clients do.
 const noZone = -1
 
 // geography holds the distances between zones. The zero value describes a run without zones.
@@ -32,7 +32,7 @@ func geographyOf(s *scenario.Scenario) geography {
 	return g
 }
 
-// longestRoundTrip returns an upper bound on the time that distance adds to a round trip.
+// longestRoundTrip returns an upper bound on the round-trip time that the distance between zones adds.
 func (g geography) longestRoundTrip() (most time.Duration) {
 	for _, row := range g.rtt {
 		most = max(most, slices.Max(row)+2*g.jitter)
@@ -43,7 +43,8 @@ func (g geography) longestRoundTrip() (most time.Duration) {
 // areApart reports whether two nodes are in different zones.
 func areApart(a, b *Node) bool { return a.zone != b.zone && a.zone != noZone && b.zone != noZone }
 
-// drawDistance returns the latency that distance adds to a message. Within a zone it consumes no random numbers.
+// drawDistance returns the inter-zone latency of a message. It consumes no random numbers if both nodes are in the same
+// zone.
 func (w *World) drawDistance(from, to *Node) time.Duration {
 	if !areApart(from, to) {
 		return 0
@@ -51,8 +52,8 @@ func (w *World) drawDistance(from, to *Node) time.Duration {
 	return w.zones.rtt[from.zone][to.zone]/2 + drawDuration(w.rand, 0, w.zones.jitter)
 }
 
-// drawQuorumTrip returns the time that distance adds to a commit: a round trip from this member to the farthest member
-// of the nearest majority that it reaches.
+// drawQuorumTrip returns the inter-zone latency of a commit: the round-trip time from this member to the farthest
+// member of the nearest reachable majority.
 func (m *member) drawQuorumTrip() time.Duration {
 	w := m.l.w
 	var trips []time.Duration
@@ -79,7 +80,7 @@ func (c *Cluster) placeInZones() {
 	}
 }
 
-// nodesByZone returns the daemons and clients in each zone, without the twins of OSDs.
+// nodesByZone returns the daemons and clients in each zone, excluding duplicate OSD daemons (twins).
 func (c *Cluster) nodesByZone() [][]*Node {
 	all := make([][]*Node, c.cfg.Zones)
 	for _, n := range c.w.nodes {
@@ -146,8 +147,9 @@ func (st *striker) zonePartition() {
 	st.cutBetween(own, far, st.chance(75), 500*time.Millisecond, 10*time.Second)
 }
 
-// fitZones adapts a generated run to the zones of the given scenario: it makes room for the pools, raises timeouts that
-// are too short for the distance, and adds the faults of zones. Values that the given scenario sets are left alone.
+// fitZones adapts a generated run to the zones of the given scenario: it ensures that there are enough hosts for the
+// pools, raises timeouts that are too short for the inter-zone latency, and adds zone faults. Values that the given
+// scenario sets are left alone.
 func fitZones(drawn, given *scenario.Scenario) {
 	if given.Mons == 0 && given.MonZones != nil {
 		drawn.Mons = len(given.MonZones)
@@ -158,7 +160,7 @@ func fitZones(drawn, given *scenario.Scenario) {
 	if given.Hosts == 0 {
 		drawn.Hosts = drawn.OSDs
 	}
-	if len(given.Pools) > 0 { // Fill takes these from the first pool
+	if len(given.Pools) > 0 { // Clear the generated PG count and sizes, so that Fill takes them from the first pool.
 		drawn.PGs, drawn.Size, drawn.MinSize = 0, 0, 0
 	}
 	trip := geographyOf(given).longestRoundTrip()
@@ -170,7 +172,8 @@ func fitZones(drawn, given *scenario.Scenario) {
 	default:
 		drawn.Grace = max(drawn.Grace, 10*trip)
 	}
-	if given.Lease == 0 { // the fault "pool" may shorten the lease to a quarter, which must outlast a round trip
+	// The "pool" fault may cut the lease to a quarter of its length, and even that must be longer than a round trip.
+	if given.Lease == 0 {
 		drawn.Lease = min(max(drawn.Lease, 8*trip), time.Minute)
 	}
 	if given.Faults == nil && given.Steps == nil {
@@ -183,7 +186,7 @@ func fitZones(drawn, given *scenario.Scenario) {
 	}
 }
 
-// hostsPerZone returns how many hosts of one zone a PG needs at most.
+// hostsPerZone returns the maximum number of hosts that a PG needs in a single zone.
 func hostsPerZone(s *scenario.Scenario) int {
 	most := 1
 	for _, p := range s.Pools {

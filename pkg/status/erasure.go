@@ -14,7 +14,8 @@ type ErasureProfile struct {
 	FailureDomain string `json:"crush_failure_domain"`
 	DeviceClass   string `json:"crush_device_class"` // empty for any class
 
-	// Plugin and Technique are recorded for scripts written for Ceph. Every pool uses the same Reed-Solomon code.
+	// Plugin and Technique are recorded only for compatibility with Ceph scripts. Every erasure pool uses the same
+	// Reed-Solomon code.
 	Plugin    string `json:"plugin"`
 	Technique string `json:"technique"`
 

@@ -43,10 +43,11 @@ type PG struct {
 	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up chosen by an upmap rather than by CRUSH
 
 	// In an erasure pool, -1 in Up or Acting is a position without an OSD.
-	K int `json:"k,omitempty"` // number of shards that reads need; 0 in a replicated pool
+	K int `json:"k,omitempty"` // number of shards needed for a read; 0 in a replicated pool
 	// Shards holds the shard number of each OSD in Acting: 1 to K for data, above K for parity, or 0 if unknown.
-	Shards  []int  `json:"shards,omitempty"`
-	InDoubt uint64 `json:"in_doubt_objects,omitempty"` // objects whose last write is on too few shards for the PG to serve
+	Shards []int `json:"shards,omitempty"`
+	// InDoubt counts the objects whose last write reached too few shards for the PG to serve it.
+	InDoubt uint64 `json:"in_doubt_objects,omitempty"`
 
 	// Client I/O that the primary has served for this PG since the primary last started.
 	ReadOps    uint64 `json:"read_ops,omitempty"`
@@ -54,7 +55,7 @@ type PG struct {
 	WriteOps   uint64 `json:"write_ops,omitempty"`
 	WriteBytes uint64 `json:"write_bytes,omitempty"`
 
-	Clones uint64 `json:"clones,omitempty"` // how many of Objects only snapshots keep
+	Clones uint64 `json:"clones,omitempty"` // how many of Objects are snapshot clones
 }
 
 // PGMap shows the PG and OSDs that an object maps to.

@@ -35,8 +35,9 @@ type PoolUse struct {
 	K         uint32 `json:"k,omitempty"`          // number of data shards; 0 in a replicated pool
 
 	Snapshots int    `json:"snapshots,omitempty"` // number of snapshots
-	Clones    uint64 `json:"clones,omitempty"`    // the part of Objects that only snapshots keep
-	// SnapBytes is the part of StoredBytes that belongs to clones. It includes blocks that they share with objects.
+	Clones    uint64 `json:"clones,omitempty"`    // how many of Objects are snapshot clones
+	// SnapBytes is the part of StoredBytes that belongs to clones, including blocks that clones share with live
+	// objects.
 	SnapBytes uint64 `json:"snapshot_bytes,omitempty"`
 }
 

@@ -18,7 +18,7 @@ type Snaps struct {
 // SnapPending is the reply to "snap pending".
 type SnapPending struct {
 	Snap
-	// PGs lists the PGs that are not known to be active with the snapshot in their map. Once the list has been empty,
-	// the snapshot contains no later write.
+	// PGs lists the PGs that are not yet known to be active with a map that includes the snapshot. Once the list is
+	// empty, no subsequent write can appear in the snapshot.
 	PGs []string `json:"pgs"`
 }

@@ -1,13 +1,14 @@
 package status
 
-// Top is the reply to "top": the client I/O of about the last second. Each list has the busiest entry first.
+// Top is the reply to "top". It covers roughly the last second of client I/O. Each list is sorted busiest first.
 type Top struct {
 	Total   TopLoad     `json:"total"`
 	Pools   []TopPool   `json:"pools"`
 	PGs     []TopPG     `json:"pgs"`
 	Clients []TopClient `json:"clients"`
 	Objects []TopObject `json:"objects"`
-	// Hidden is the number of entries that are left out of Clients and Objects because of the caller's caps.
+	// Hidden is the number of entries omitted from Clients and Objects because the caller's caps do not allow it to see
+	// them.
 	Hidden int `json:"hidden"`
 	// Missing explains which OSDs are not included, and why. It is empty if every OSD that is up is included.
 	Missing []string `json:"missing"`
@@ -49,6 +50,8 @@ type TopObject struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	PG        string `json:"pg"`
-	Client    string `json:"client"` // the client that sent most of the operations, if any did; otherwise one of them
+	// Client is the client that sent the majority of the operations or, if there is no majority, any client that sent
+	// some.
+	Client string `json:"client"`
 	TopLoad
 }

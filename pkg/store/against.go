@@ -109,8 +109,8 @@ func (j *checker) head(pg osdmap.PGID) Version {
 	return j.state.Head(pg)
 }
 
-// isFollowedBy reports whether a later operation has one of the given kinds. Recording an effect allocates memory, so
-// it is skipped unless such an operation could depend on it.
+// isFollowedBy reports whether a later operation has one of the given kinds. Recording the effect of an operation
+// allocates memory, so the checker only does so if a later operation could depend on that effect.
 func (j *checker) isFollowedBy(kinds ...OpKind) bool {
 	for i := range j.later {
 		if slices.Contains(kinds, j.later[i].Kind) {

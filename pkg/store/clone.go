@@ -2,12 +2,14 @@ package store
 
 import "fmt"
 
-// Clone replaces the object to with a copy of the object from: its data, attributes, Info and the first slice of its
-// omap. The keys must differ only in Key.Clone. The two objects share their data blocks until either overwrites them,
-// so a full store accepts Clone. If from does not exist, to is removed. Corrupt parts are copied as corrupt.
+// Clone replaces the object "to" with a copy of the object "from": its data, attributes, Info and the first slice of
+// its omap. The keys must differ only in Key.Clone. The two objects share their data blocks until either overwrites
+// them, so even a full store accepts Clone. If "from" does not exist, "to" is removed. Parts that are corrupt in the
+// source are also corrupt in the copy.
 //
-// A slice is at most MaxPage entries, and ends as soon as its keys and values total MaxPageBytes. This bounds how long
-// the transaction delays others. If the copy has fewer OmapRows than the source, CloneOmap completes it.
+// An omap slice has at most MaxPage entries, and ends as soon as its keys and values total MaxPageBytes. This bounds
+// how long the transaction delays other transactions. If the copy has fewer OmapRows than the source, use CloneOmap to
+// copy the rest.
 func (t *Txn) Clone(from, to Key) { t.add(Op{Kind: OpClone, Key: to, Source: &from}) }
 
 // CloneOmap continues a Clone: it copies the next slice of from's omap, which starts after the last key in to's omap.

@@ -48,10 +48,10 @@
 //
 // # Kept writes and clones
 //
-// Erasure-coded pools must be able to undo a write that reached too few shards, so Txn.Keep retains what a transaction
-// replaces until Txn.Undo or Txn.Settle. Snapshots preserve an object's old state as a clone; see Txn.Clone. Neither
-// copies data: an object, its clones and their kept writes share the blocks that they have in common. A shared block
-// takes space once, and if it is corrupt, it is corrupt for all of them.
+// Erasure-coded pools must be able to undo a write that reached too few shards, so Txn.Keep retains the state that a
+// transaction overwrites until Txn.Undo or Txn.Settle is applied. Snapshots preserve an object's old state as a clone;
+// see Txn.Clone. Neither copies data: an object, its clones and their kept writes share the blocks that they have in
+// common. A shared block is stored only once, so its corruption affects all of them.
 //
 // # Corruption
 //

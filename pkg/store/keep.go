@@ -22,13 +22,13 @@ func (w KeptWrite) Compare(other KeptWrite) int {
 // Keep makes the transaction undoable: the store retains whatever the transaction replaces in its object (data,
 // attributes, omap, Info and existence) as the kept write v, until Undo or Settle.
 //
-// Keep covers the whole transaction, wherever it appears. The transaction may change only one object outside pool 0,
-// which must belong to pg, and may not contain Undo, SplitPG or a second Keep. If it changes no object, nothing is
-// kept.
+// Keep applies to the whole transaction, regardless of its position in it. Apart from objects in pool 0, the
+// transaction may change only one object, which must belong to pg. It must not contain Undo, SplitPG or a second Keep.
+// If it changes no object, nothing is kept.
 //
-// All kept writes of an object are dropped if a later transaction has an operation on that object but no Keep, or a
-// Keep whose version is not newer than theirs. Kept writes follow their objects in SplitPG, and RemovePG drops them
-// all.
+// All of an object's kept writes are dropped if a later transaction operates on the object either without Keep, or with
+// a Keep whose version is not newer than all of them. Kept writes follow their objects in SplitPG, and RemovePG drops
+// them all.
 //
 // Replaced omap entries are copied, so callers should limit the omap to MaxShardOmap.
 func (t *Txn) Keep(pg osdmap.PGID, v Version) { t.add(Op{Kind: OpKeep, PG: pg, Version: v}) }
@@ -36,8 +36,8 @@ func (t *Txn) Keep(pg osdmap.PGID, v Version) { t.add(Op{Kind: OpKeep, PG: pg, V
 // Undo reverts the PG's kept writes that are newer than a version, newest first, and updates the PG's statistics. It
 // does not change the log.
 //
-// A corrupt kept write leaves the object's record corrupt. A record that was corrupt before the write, or is corrupt
-// now, stays corrupt too, unless the write created the object, in which case the object is removed.
+// Undoing a corrupt kept write leaves the object's record corrupt. So does undoing a write if the record was corrupt
+// before the write or is corrupt now, unless the write created the object, in which case the object is removed.
 func (t *Txn) Undo(pg osdmap.PGID, after Version) { t.add(Op{Kind: OpUndo, PG: pg, Version: after}) }
 
 // Settle drops the PG's kept writes up to and including a version, and frees their space.

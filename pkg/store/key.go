@@ -16,8 +16,8 @@ type Key struct {
 	Namespace string        // empty for the default namespace
 	// never empty for a real object; as a range bound, "" sorts before all objects with this hash
 	Name string
-	// Clone is zero for the object itself, its head. For a clone (see Txn.Clone), it is the version that the clone
-	// preserves. Clones are ordinary objects that sort directly after their head.
+	// Clone is zero for the live object, which is called the head. For a clone (see Txn.Clone), it is the version that
+	// the clone preserves. Clones are ordinary objects that sort directly after their head.
 	Clone Version
 }
 

@@ -8,8 +8,8 @@ type Locator interface {
 	// Locate returns the sections that hold exactly n bytes of an object from offset off, in order. It returns nil if
 	// the caller must use Read instead, for example because the data is not in memory.
 	//
-	// The bytes are not verified. Once the object has changed, the sections may hold any bytes of any object. Their
-	// recipient must therefore verify them against a checksum of its own, and be entitled to read the whole store.
+	// The bytes are not verified. If the object changes, the sections may end up holding data from any object. The
+	// recipient must therefore verify them against its own checksum, and must be authorized to read the whole store.
 	Locate(k Key, off, n uint64) []*io.SectionReader
 }
 

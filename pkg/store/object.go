@@ -61,5 +61,5 @@ type PGStats struct {
 	OmapRows   uint64 // omap entries of all objects
 	LogEntries uint64 // expected number of log entries; if the log has a different number, it is corrupt
 	Clones     uint64 // how many of Objects are clones
-	CloneBytes uint64 // how many of Bytes belong to clones, whether or not they share blocks
+	CloneBytes uint64 // the part of Bytes that belongs to clones, including shared blocks
 }

@@ -51,12 +51,12 @@ const (
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
 	// splits the PG in two; Count is the pool's pg_num before the split, or any pg_num that gives the PG the same span
 	OpSplitPG
-	OpXor       // combines Data with the bytes at Off
-	OpKeep      // makes the transaction undoable, as the PG's kept write Version
+	OpXor       // XORs Data into the bytes at Off
+	OpKeep      // makes the transaction undoable; Version identifies the kept write
 	OpUndo      // reverts the PG's kept writes after Version
 	OpSettle    // drops the PG's kept writes up to and including Version
 	OpClone     // replaces the object with a copy of Source
-	OpCloneOmap // copies the next slice of Source's omap ("removing")
+	OpCloneOmap // copies the next slice of Source's omap; never creates the object
 	opKinds
 )
 

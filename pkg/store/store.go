@@ -107,8 +107,8 @@ type Stats struct {
 	Checkpointing bool          // a checkpoint is running
 	Journal       uint64        // journal bytes that a restart would replay
 
-	// Spare is the free disk space, in bytes, that the index can still use, even if that exceeds Size. It is 0 if the
-	// disk has plenty, and only the disk store reports it.
+	// Spare is the free disk space, in bytes, that the index can still use; it may exceed Size. It is 0 if free space
+	// is plentiful. Only the disk store reports it.
 	Spare uint64
 }
 

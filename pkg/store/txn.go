@@ -61,8 +61,8 @@ func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified})
 }
 
-// SetShardVersion is SetVersion for an object in an erasure-coded pool. It also records which shard the object's data
-// is, counting from 1. The holes of a shard take no space.
+// SetShardVersion is like SetVersion, but for an object in an erasure-coded pool. It also records the object's shard
+// number, which starts at 1. Holes in a shard take no space.
 func (t *Txn) SetShardVersion(k Key, v Version, modified osdmap.UnixMilli, shard uint8) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified, Shard: shard})
 }

@@ -48,10 +48,12 @@ type Frame struct {
 	DegradedRead *DegradedRead `json:"degraded_read,omitempty"`
 }
 
-// DegradedRead is a read in an erasure pool for which the primary had to compute data shards from other shards.
+// DegradedRead is a read in an erasure pool for which the primary had to reconstruct data shards from other shards.
 type DegradedRead struct {
-	Decoded  []int     `json:"decoded"`  // the data shards that the primary computed
-	Sources  []int     `json:"sources"`  // the shards that it used; fewer than k if the others have no bytes there
+	Decoded []int `json:"decoded"` // the data shards that the primary computed
+	// Sources lists the shards that the primary read. There are fewer than k if the other shards have no data in that
+	// range.
+	Sources  []int     `json:"sources"`
 	Messages []Message `json:"messages"` // from the client's request to the reply
 }
 

@@ -251,13 +251,13 @@ func lastCopy(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Warn, Text: "Only one copy left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data will be lost"}
 }
 
-// noParity returns the data safety answer when n PGs of erasure pools are down to k shards.
+// noParity returns the data safety verdict for the case where n erasure-coded PGs have only k shards left.
 func noParity(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Warn, Text: "No spare shard left in " + pgsText(n, p),
 		Detail: "if one more disk fails before a shard is rebuilt, data will be lost"}
 }
 
-// tooFewShards returns the data safety answer when n PGs of erasure pools have fewer than k shards.
+// tooFewShards returns the data safety verdict for the case where n erasure-coded PGs have fewer than k shards.
 func tooFewShards(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Bad, Text: "Unavailable in " + pgsText(n, p),
 		Detail: "the running OSDs have fewer shards than reads need"}

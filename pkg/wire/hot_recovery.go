@@ -2,7 +2,7 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Recovery exchanges two of the messages in this file for each object, so they are encoded without reflection.
+// Recovery exchanges two messages per object, so the messages in this file are encoded without reflection, for speed.
 
 func (m *mapAppender) pgHead(h *PGHead) {
 	m.pg(1, h.PG)

@@ -247,7 +247,7 @@ type PGStat struct {
 	// Shards holds the shard number of each OSD in Acting, from 1 to k+m; 0: not assigned yet. It is empty in a
 	// replicated pool.
 	Shards []uint32 `cbor:"32,keyasint,omitempty"`
-	// InDoubt is the number of objects whose last write is on too few shards for an erasure-coded PG to serve.
+	// InDoubt is the number of objects in an erasure-coded PG whose last write reached too few shards to be served.
 	InDoubt    uint64 `cbor:"33,keyasint,omitzero"`
 	Clones     uint64 `cbor:"34,keyasint,omitzero"` // how many of Objects are clones, which snapshots keep
 	CloneBytes uint64 `cbor:"35,keyasint,omitzero"` // how many of Bytes belong to clones

@@ -130,6 +130,7 @@ type PGMissing struct {
 	Need   PGVersion `cbor:"2,keyasint"`           // version that the replica should have
 	Delete bool      `cbor:"3,keyasint,omitzero"`  // the object should not exist
 	Have   PGVersion `cbor:"4,keyasint,omitempty"` // version that the replica has, for display
-	// The store may already be right, because a write to this shard was undone. The flag is persisted but never sent.
+	// The stored object may already be correct, because a write to this shard was undone. This flag is persisted but
+	// never sent.
 	Unchecked bool `cbor:"5,keyasint,omitzero"`
 }

@@ -103,7 +103,7 @@ type PGHistory struct {
 	DeepScrubbed uint64 `cbor:"9,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
 	Inconsistent uint64 `cbor:"10,keyasint,omitzero"` // number of inconsistent objects
 
-	Settled PGVersion `cbor:"11,keyasint,omitzero"` // as in SubWrite, for when no write follows
+	Settled PGVersion `cbor:"11,keyasint,omitzero"` // as in SubWrite; used when no later write carries it
 }
 
 // PGHistoryAck acknowledges that a replica has stored a PGHistory.

@@ -194,7 +194,7 @@ func (s *scanner) bool() bool {
 	return s.b[s.at-1] == cborTrue
 }
 
-// content decodes a text or byte string, and returns it as a part of the input.
+// content decodes a text or byte string. The result aliases the input.
 func (s *scanner) content(major byte) []byte {
 	n := s.head(major)
 	if n > uint64(s.left()) {

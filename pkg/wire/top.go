@@ -48,9 +48,11 @@ type TopObject struct {
 	PG        PG     `cbor:"1,keyasint"`
 	Namespace string `cbor:"2,keyasint,omitempty"`
 	Name      string `cbor:"3,keyasint"`
-	Client    string `cbor:"4,keyasint"` // the client that sent most of the operations, if any did; else one of them
-	Load      Load   `cbor:"5,keyasint"`
-	Chunk     bool   `cbor:"6,keyasint,omitzero"` // PG holds one of the object's chunks, and maybe not the object
+	// the client that sent the majority of the operations or, failing that, any that sent some
+	Client string `cbor:"4,keyasint"`
+	Load   Load   `cbor:"5,keyasint"`
+	// PG holds one of the object's chunks, but not necessarily the object itself
+	Chunk bool `cbor:"6,keyasint,omitzero"`
 }
 
 // ReportTo tells an OSD where to push its reports.
@@ -60,8 +62,9 @@ type ReportTo struct {
 	Clock uint64 `cbor:"3,keyasint"` // the leader's monotonic clock, in milliseconds
 }
 
-// Reporting is what an OSD says about its reports, so that the leader can tell an idle OSD from lost reports.
+// Reporting describes the state of an OSD's reporting, so that the leader can tell an idle OSD from one whose reports
+// are being lost.
 type Reporting struct {
 	Enabled bool `cbor:"1,keyasint,omitzero"` // the OSD has learned where to push reports
-	Active  bool `cbor:"2,keyasint,omitzero"` // it pushed a report for the latest interval
+	Active  bool `cbor:"2,keyasint,omitzero"` // the OSD pushed a report for the latest interval
 }

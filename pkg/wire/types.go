@@ -43,7 +43,7 @@ const (
 	TypeTop      Type = 42 // pushed as a report: an OSD's client operations in the last second
 )
 
-// The message types of watch and notify.
+// Message types for watch and notify.
 const (
 	TypeWatch    Type = 45 // registers, renews or removes a watch on an object
 	TypeNotify   Type = 46 // sends a payload to the watchers of an object

@@ -2,7 +2,7 @@ package wire
 
 import "time"
 
-// Limits of watch and notify.
+// Limits for watch and notify.
 const (
 	MaxNotifyPayload = 64 << 10 // payload of a notify, in bytes
 	MaxNotifyReply   = 4 << 10  // a watcher's reply to a notify, in bytes
@@ -10,25 +10,25 @@ const (
 	MaxOSDWatchers   = 10_000   // watchers on one OSD
 )
 
-// WatchLease is how long a watch stays valid without renewal. It is a constant because a new primary must know what its
-// predecessors have granted.
+// WatchLease is how long a watch stays valid without renewal. It is not configurable, because a new primary must know
+// how long the leases granted by its predecessors last.
 const WatchLease = 5 * time.Second
 
-// Watch registers or renews a watch on an object. The primary replies as soon as it has a notify or another version to
-// report, and otherwise within a second. The bulk data is the watcher's reply to the notify that Ack names.
+// Watch registers or renews a watch on an object. The primary replies as soon as it has a notify or a changed version
+// to report, and otherwise within a second. The bulk data is the watcher's reply to the notify identified by Ack.
 type Watch struct {
 	Target
 	Timeout Millis    `cbor:"5,keyasint,omitzero"` // how long the request may wait; 0: the OSD's default
 	Cookie  uint64    `cbor:"6,keyasint"`          // distinguishes the watches of one gid
 	Version PGVersion `cbor:"7,keyasint,omitzero"` // the version that the watcher saw last; zero: no object
-	// The watcher holds no lease and has seen no version, so the reply must have the current one.
+	// The watcher holds no lease and has not seen any version, so the reply must include the current version.
 	Start bool  `cbor:"8,keyasint,omitzero"`
 	Ack   Asker `cbor:"9,keyasint,omitzero"`  // the notify that the watcher acknowledges; zero: none
 	Close bool  `cbor:"10,keyasint,omitzero"` // removes the watch instead of renewing it
 }
 
-// WatchReply grants a watch's lease, which counts from when the request was sent. It repeats a notify until the watcher
-// acknowledges it. The bulk data is the notify's payload.
+// WatchReply grants a lease on a watch, measured from when the request was sent. Every reply repeats a pending notify
+// until the watcher acknowledges it. The bulk data is the notify's payload.
 type WatchReply struct {
 	Version PGVersion `cbor:"1,keyasint,omitzero"` // the object's version; zero: it does not exist
 	Notify  Asker     `cbor:"2,keyasint,omitzero"` // identifies the notify; zero: there is none

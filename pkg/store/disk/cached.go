@@ -26,8 +26,9 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 	return len(b), nil
 }
 
-// cachedRead is the working memory of one read. It is pooled, because it would be most of the garbage of a small read.
-// It also remembers its object, because a client's read asks first for an object's attributes and then for its data.
+// cachedRead is the scratch memory for one read. It is pooled, because it would otherwise account for most of a small
+// read's allocations. It also caches the last object loaded, because a client read fetches an object's attributes first
+// and then its data.
 type cachedRead struct {
 	source *view // the snapshot from which object was loaded; nil if there is no object
 	reader reader

@@ -55,7 +55,7 @@ type Config struct {
 	closePurge time.Duration
 	// for tests: bytes of rows that a transaction deletes individually before it uses a range tombstone; default 32 KiB
 	eagerBytes int
-	longRun    uint64 // for tests: adjacent new blocks that bypass the journal; default 80
+	longRun    uint64 // for tests: minimum run of adjacent new blocks that bypasses the journal; default 80
 	mostPurged int    // for tests: maximum bytes of rows purged per batch; default 4 MiB
 	// For tests: how often the store looks for unused space to return to the file system; default 1 s.
 	reviewEvery time.Duration

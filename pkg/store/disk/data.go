@@ -87,7 +87,7 @@ func (b *batch) unlink(o *object, g *blockGroup, first, end uint64) error {
 func (b *batch) prepareChange(o *object, g *blockGroup, block uint64) ([]member, error) {
 	n := uint32(block / groupBlocks)
 	b.keeper.saveGroup(o, n, g)
-	if int(block%groupBlocks) >= g.n { // only holes follow
+	if int(block%groupBlocks) >= g.n { // the rest of the group is unallocated, so nothing is shared
 		return nil, nil
 	}
 	return b.families.sharers(o, n)
@@ -160,8 +160,8 @@ func (b *batch) xor(o *object, off uint64, data []byte) error {
 	return nil
 }
 
-// setBlock journals the new content of a block in the group g. The block keeps its address unless something else uses
-// it.
+// setBlock journals the new content of a block in the group g. The block keeps its address unless it is shared with
+// another object or a kept write.
 func (b *batch) setBlock(o *object, g *blockGroup, block uint64, content []byte, damaged bool) error {
 	sharers, err := b.prepareChange(o, g, block)
 	if err != nil {
@@ -214,7 +214,7 @@ func (b *batch) dropBlocks(o *object, first, end uint64) error {
 		if err != nil {
 			return err
 		}
-		if int(first%groupBlocks) >= g.n { // only holes follow
+		if int(first%groupBlocks) >= g.n { // the rest of the group is already a hole
 			continue
 		}
 		last := min(end, groupEnd(first))

@@ -31,7 +31,7 @@
 //
 // # Parts
 //
-// A Store consists of parts that own their state. Each uses only those above it.
+// A Store is made up of the parts below, each of which owns its state and uses only the parts listed above it.
 //
 //	env          configuration, data blocks, counters, and whether the store is alive    env.go
 //	views        the state that readers see, and the rows changed since a checkpoint     views.go

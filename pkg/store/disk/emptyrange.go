@@ -5,7 +5,8 @@ import "bytes"
 // emptyRange is a range of keys [from, to) that is known to have no live rows. The zero value covers no keys.
 //
 // A PG trims its log and its request results by deleting a range that always starts at the same key. Deleted rows stay
-// in the table until the next checkpoint, so without this hint each trim would step over the rows of all earlier ones.
+// in the table until the next checkpoint, so without this hint each trim would have to scan past the rows that earlier
+// trims deleted.
 type emptyRange struct{ from, to []byte }
 
 func (e *emptyRange) has(key []byte) bool {

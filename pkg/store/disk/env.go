@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// env is what all parts of a store share: its configuration, its data blocks, its counters, and whether it is running.
+// env holds the state that all parts of a store share: the configuration, the data blocks, the counters, and whether
+// the store is running.
 type env struct {
 	id     Identity
 	cfg    Config
@@ -18,7 +19,7 @@ type env struct {
 
 	meter     meter
 	damaged   atomic.Uint64 // see store.Stats
-	migrating atomic.Bool   // format 1 objects are left
+	migrating atomic.Bool   // some format 1 objects have not been migrated yet
 
 	start time.Time
 	since atomic.Int64 // when the current write last made progress, in ns since start; 0 if idle

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// Store formats. A store is raised to shardFormat or cloneFormat only when it first needs to be, so that older releases
-// can open it until then. Each format includes the lower ones.
+// Store formats. A store is upgraded to shardFormat or cloneFormat only when it first uses the corresponding feature,
+// so that older releases can open it until then. Each format is a superset of the lower ones.
 const (
 	oldFormat   = 1 // upgraded when it is opened
 	format      = 2 // the format of a new store
@@ -30,7 +30,7 @@ func formatFor(op *store.Op) int {
 	return format
 }
 
-// superFile is the super file of an open store.
+// superFile represents the file named "super" of an open store, which records the store's identity and format.
 type superFile struct {
 	dir    string
 	id     Identity
@@ -38,8 +38,8 @@ type superFile struct {
 }
 
 // raise upgrades the store to at least the given format. The change is durable when raise returns, so it precedes any
-// batch that an older release would misread. If the disk is too full even to overwrite the file, the refused result
-// wraps store.ErrFull.
+// batch that an older release would misread. If the disk is too full even to overwrite the super file, the first return
+// value (refused) wraps store.ErrFull.
 func (f *superFile) raise(to int, cfg *Config) (refused, err error) {
 	if to <= f.format {
 		return nil, nil

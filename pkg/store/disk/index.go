@@ -34,7 +34,7 @@ type indexDB struct {
 
 	// Space reserved for the index; see indexspace.go.
 	wantedReserve func() uint64 // returns how many bytes should be allocated past the last page
-	owned         int64         // offset at which the file's allocated space ends
+	owned         int64         // file offset at which the allocated space ends
 	spare         atomic.Uint64 // bytes allocated past the last page
 	low           atomic.Bool   // the reserve is low and the disk is too full to replenish it
 	full          atomic.Bool   // a checkpoint is waiting for space

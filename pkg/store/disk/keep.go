@@ -17,10 +17,10 @@ type keeper struct {
 	b     *batch
 	index *keptIndex
 	open  *keptWrite      // the kept write of the current transaction, or nil
-	saved map[string]bool // omap keys already saved in the open kept write
+	saved map[string]bool // omap keys already saved in the current kept write
 }
 
-// begin saves the record of an object before the transaction that creates the kept write id.
+// begin opens the kept write with the given id, and saves the object's record before the transaction changes it.
 func (k *keeper) begin(pg osdmap.PGID, id store.KeptWrite) error {
 	if slices.ContainsFunc(k.index.of(id.Key), func(w *keptWrite) bool { return w.Compare(id) >= 0 }) {
 		if err := k.dropAll(id.Key); err != nil {
@@ -50,7 +50,7 @@ func (k *keeper) end() {
 	}
 }
 
-// saves reports whether an object's old content must be saved before it changes. That is unnecessary if Undo would
+// saves reports whether an object's old content must be saved before it changes. Saving is unnecessary if Undo would
 // remove the object or leave it corrupt.
 func (k *keeper) saves(o *object) bool {
 	return k.open != nil && k.open.record != nil && k.open.Key == o.key

@@ -12,9 +12,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// keptPrefix starts the keys of kept writes, which sort after the rows of every PG in bucketRows. Reusing that bucket
-// means that raising the store's format does not have to change the index. The keys contain no PG id, so kept writes
-// follow their objects in a split.
+// keptPrefix is the prefix of the keys of kept writes, which sort after the rows of every PG in bucketRows. Because
+// they reuse that bucket, upgrading the store's format does not have to change the index. The keys contain no PG id, so
+// kept writes follow their objects in a split.
 //
 //	prefix · object · version        → see keptWrite.encode
 //	prefix · object · version · key  → the stored value of a replaced omap entry; empty if the key was new
@@ -32,7 +32,8 @@ type keptWrite struct {
 	groups  map[uint32]*blockGroup
 	entries uint64 // number of saved omap entries
 
-	// The state in which the write left the object. If Undo finds a different state, a newer kept write was lost.
+	// exists and version describe the object just after the write. If Undo finds a different state, a newer kept write
+	// was lost.
 	exists  bool
 	version store.Version
 }
@@ -214,7 +215,7 @@ func (x *keptIndex) of(k store.Key) (kept []*keptWrite) {
 	return kept
 }
 
-// split hands the kept writes in a child's span over to the child.
+// split moves the kept writes in a child PG's span from the parent to the child.
 func (x *keptIndex) split(parent osdmap.PGID, child store.Span) {
 	for _, w := range slices.Clone(x.byPG[parent]) {
 		if child.Has(w.Key) {

@@ -6,7 +6,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// minSection is the smallest average size, in bytes, at which sending sections is faster than copying their data.
+// minSection is the minimum average section size, in bytes, at which sending data straight from the block file is
+// faster than copying it.
 const minSection = 32 << 10
 
 // Locate implements store.Locator for data that is entirely in the page cache, has no holes and is not fragmented.
@@ -24,8 +25,8 @@ func (c cachedReader) Locate(k store.Key, off, n uint64) (sections []*io.Section
 // byteRun is a range of the block file, in bytes.
 type byteRun struct{ at, n uint64 }
 
-// runs appends the parts of the block file that hold an object's bytes in [off, end) to an empty slice. It returns nil
-// if the data has holes or is fragmented.
+// runs finds the ranges of the block file that hold an object's bytes in [off, end), and appends them to runs, which
+// must be empty. It returns nil if the data has holes or is fragmented.
 func (r *reader) runs(runs []byteRun, o *object, off, end uint64) []byteRun {
 	limit := int((end - off) / minSection)
 	for off < end && len(runs) <= limit {
@@ -49,8 +50,8 @@ func (r *reader) runs(runs []byteRun, o *object, off, end uint64) []byteRun {
 	return runs
 }
 
-// readDirectly reads an object's whole blocks from off with few requests, bypassing the page cache. It does not verify
-// them, and reports false if the caller must read them in the usual way.
+// readDirectly reads whole blocks of an object, starting at off, in a few large requests that bypass the page cache. It
+// does not verify the blocks. It returns false if the caller must fall back to a normal read.
 func (r *reader) readDirectly(into []byte, o *object, off uint64) bool {
 	if len(into) < longRead || r.blocks.readOnly || r.blocks.held.any.Load() {
 		return false

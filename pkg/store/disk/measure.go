@@ -75,7 +75,7 @@ func (c *capacity) measure() {
 
 // spareOf returns store.Stats.Spare, given the free disk space and the amount that the block file must leave free.
 func (c *capacity) spareOf(free, keep uint64) uint64 {
-	const plenty, step = 4, 1 << 20 // rounding to a step keeps small changes from being reported to peers
+	const plenty, step = 4, 1 << 20 // Round to a multiple of step, so that small changes are not reported to peers.
 	pending := c.views.working.size
 	if frozen := c.views.current().frozen; frozen != nil {
 		pending += frozen.size

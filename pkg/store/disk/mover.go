@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// migration converts the objects of format 1 in the background.
+// migration converts format 1 objects to the current format in the background.
 type migration struct {
 	*env
 	views *views

@@ -7,12 +7,12 @@ import (
 	"zeph/pkg/store"
 )
 
-// The journal protects blocks from torn overwrites, which a newly allocated block does not need. A batch that creates
-// many small objects, as recovery does, therefore treats their blocks like one large payload: it writes them once, and
-// syncs them before the journal.
+// The journal protects blocks from torn overwrites, but a newly allocated block has no old content to protect. A batch
+// that creates many small objects, as recovery does, therefore treats their blocks like one large payload: it writes
+// them only to the block file, and syncs that file before the journal.
 
-// defaultLongRun is the number of adjacent new blocks (320 KiB) from which they are written only once. Shorter runs
-// would gain too, but such blocks bypass the page cache, and clients often read their new objects soon.
+// defaultLongRun is the minimum number of adjacent new blocks (320 KiB) that bypass the journal. Shorter runs would
+// also benefit, but these writes bypass the page cache too, and clients often read an object soon after creating it.
 const defaultLongRun = 80
 
 // noteNew records that the batch has allocated a block for a small write.
@@ -38,10 +38,10 @@ func (b *batch) placeNew() error {
 			blocks[i] = b.small[run.start+uint64(i)]
 		}
 		if slices.ContainsFunc(blocks, func(content []byte) bool { return content == nil }) {
-			continue // the batch has freed a block again
+			continue // the batch has since freed one of these blocks
 		}
 		if err := b.c.blocks.WriteGathered(blocks, int64(run.start*store.BlockSize)); diskspace.IsFull(err) {
-			return nil // the journal is preallocated
+			return nil // fall back to the journal, whose space is preallocated
 		} else if err != nil {
 			return err
 		}

@@ -178,7 +178,8 @@ func (b *batch) markCorrupt(o *object) error {
 	if err := b.applyObject(&store.Op{Kind: store.OpRemove, Key: o.key}, nil); err != nil {
 		return err
 	}
-	err := b.edit(o, func() error { return nil }) // counts it as an empty object, as recountFrom would
+	// Count the object as empty in its PG's statistics, as recountFrom would.
+	err := b.edit(o, func() error { return nil })
 	o.broken = true
 	return err
 }

@@ -2,9 +2,9 @@ package disk
 
 import "zeph/pkg/store"
 
-// Only a shard's record stores the size of its omap, because other records must stay compatible with release 0.2.
-// Instead, a large omap is measured on the first request after the store opens, and batches then keep the cached size
-// up to date.
+// Only a shard's record stores the size of its omap, because other records must stay compatible with release 0.2. For
+// other objects, a large omap is measured the first time its size is requested after the store opens, and batches then
+// keep the cached size up to date.
 
 // smallOmap is the largest number of entries for which an omap's size is not cached but measured on every request.
 const smallOmap = 64

@@ -92,7 +92,7 @@ func (p *packer) commit(from []byte) (next []byte, err error) {
 	return next, p.persist(b)
 }
 
-// moveKept relocates the blocks of a kept write that lie past the new end of the file, in a batch of its own.
+// moveKept relocates those blocks of a kept write that lie past the new end of the file. It uses a separate batch.
 func (p *packer) moveKept(w *keptWrite) error {
 	b := p.s.committer.newBatch()
 	defer b.recycle()
@@ -197,7 +197,7 @@ func (p *packer) moveRun(b *batch, g *blockGroup, i int, members []member) error
 	return nil
 }
 
-// noteMoved records that the batch must store the new addresses of a member.
+// noteMoved records that a family member's blocks have moved, so the batch must store their new addresses.
 func (p *packer) noteMoved(b *batch, m member) {
 	b.placed = true
 	if m.kept != nil {

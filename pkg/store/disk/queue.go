@@ -90,7 +90,8 @@ func (q *queue) takeBatch(buffer []pending) (batch []pending, last bool) {
 	defer q.mu.Unlock()
 	n, bytes := 0, uint64(0)
 	for n < len(q.waiting) && n < batchTxns && bytes < batchBytes && q.waiting[n].staged.isReady() {
-		bytes += q.waiting[n].bytes - q.waiting[n].staged.size() // staged data does not delay the batch
+		// Staged data is already written, so it does not count toward the batch's size limit.
+		bytes += q.waiting[n].bytes - q.waiting[n].staged.size()
 		n++
 	}
 	batch = append(buffer, q.waiting[:n]...)

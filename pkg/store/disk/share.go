@@ -11,7 +11,8 @@ import (
 // the same offset. The store can therefore tell whether a block is still in use by checking the family, and needs no
 // reference counts.
 
-// sharing is what a store keeps in memory about families. Only the committer uses it. The zero value is empty.
+// sharing holds a store's in-memory state about families (objects with their clones and kept writes). Only the
+// committer uses it. The zero value is empty.
 type sharing struct {
 	kept   keptIndex
 	cloned map[osdmap.PoolID]bool // pools that may have clones; other pools skip the search for clones
@@ -27,13 +28,14 @@ func (s *sharing) note(k store.Key) {
 	}
 }
 
-// families finds the users of blocks within one batch.
+// families determines, within one batch, which members of an object's family use a block.
 type families struct {
 	b *batch
 	*sharing
-	clones   map[store.Key][]*object // by head: the clones in batch.objects, which may not have been stored yet
-	searched map[store.Key]bool      // heads whose stored clones have all been loaded
-	found    []member                // buffer for the result of members
+	// clones holds the clones in batch.objects, keyed by head. They may not have been stored yet.
+	clones   map[store.Key][]*object
+	searched map[store.Key]bool // heads whose stored clones have all been loaded
+	found    []member           // buffer for the result of members
 }
 
 // member is a block group of one member of a family. Either object or kept is set.
@@ -91,7 +93,9 @@ func (f *families) members(k store.Key, n uint32) ([]member, error) {
 		f.found = append(f.found, member{object: o})
 	}
 	for i, m := range f.found {
-		if m.object.broken { // its size is unknown, but the groups that are stored separately still list their blocks
+		// A corrupt record's size is unknown, so assume the maximum: the groups stored outside the record still list
+		// their blocks.
+		if m.object.broken {
 			m.object.longest = store.MaxObject
 		}
 		if f.found[i].group, err = m.object.group(f.b.view, n); err != nil {
@@ -106,7 +110,7 @@ func (f *families) members(k store.Key, n uint32) ([]member, error) {
 	return f.found, nil
 }
 
-// sharers is like members, but returns nothing in the common case that the object is its family's only member.
+// sharers is like members, but returns nil in the common case where the object has no clones or kept writes.
 func (f *families) sharers(o *object, n uint32) ([]member, error) {
 	if !f.cloned[o.key.Pool] && f.kept.byHead[o.key] == nil {
 		return nil, nil
@@ -115,7 +119,7 @@ func (f *families) sharers(o *object, n uint32) ([]member, error) {
 }
 
 // isUsed reports whether anything other than the group g uses g's ith block, in which case the block must be neither
-// overwritten nor freed. members are the groups at g's offset in its family.
+// overwritten nor freed. members holds the block groups of g's family that cover the same offsets as g.
 func (f *families) isUsed(members []member, g *blockGroup, i int) bool {
 	isUser := func(m member) bool { return m.group != g && m.group.at[i] == g.at[i] }
 	return f.b.c.blocks.isShared(g.at[i]) || slices.ContainsFunc(members, isUser)
@@ -151,7 +155,8 @@ type claims struct {
 	groups  map[uint32][]*blockGroup // the groups of the current family, by number
 }
 
-// first returns the nth group of an object, without the blocks that an earlier member of its family has claimed.
+// first returns a copy of g, the nth group of the object k, with only the blocks that no earlier member of its family
+// has claimed.
 func (c *claims) first(k store.Key, n uint32, g *blockGroup) *blockGroup {
 	if c.groups == nil || c.head != k.Head() {
 		c.head, c.groups = k.Head(), make(map[uint32][]*blockGroup)

@@ -22,7 +22,7 @@ const (
 )
 
 // stager writes large payloads in the background. Transactions that arrive during a write form the next group, whose
-// payloads are written together, because a disk takes much longer for many small requests than for one large one.
+// payloads are written together, because many small disk requests take much longer than one large one.
 type stager struct {
 	blocks *blockFile
 	done   func() // called after each group

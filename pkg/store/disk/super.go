@@ -46,7 +46,7 @@ const (
 // The hash covers everything before its line.
 func (id Identity) text() string { return id.textIn(format) }
 
-// textIn is text for a store in the given format.
+// textIn is like text, but for a store in the given format.
 func (id Identity) textIn(format int) string {
 	s := fmt.Sprintf("zeph-store\nformat %d\nfsid %v\nosd %d\nuuid %v\n", format, id.FSID, int32(id.OSD), id.Store)
 	return s + superHash(s)

@@ -41,7 +41,8 @@ type table struct {
 }
 
 const (
-	skipLevels = 10      // each level has a quarter of the nodes of the one below, so this suits a million rows
+	// skipLevels is enough for a million rows, since each level has a quarter as many nodes as the level below.
+	skipLevels = 10
 	hashChains = 1 << 14 // a full table has a few rows per chain
 	pathSlots  = 256     // remembered insertion points; an OSD has about 100 PGs
 )
@@ -59,7 +60,8 @@ type skipList struct {
 	revisions slab[revision]
 }
 
-// slab allocates values in bulk. That wastes no memory in a table, whose contents all become garbage together.
+// slab allocates values in bulk. This wastes no memory in a table, because all of a table's contents become garbage at
+// the same time.
 type slab[T any] []T
 
 // slabBytes is the size of a slab's allocations.
@@ -89,7 +91,7 @@ type node struct {
 	chain  *node                  // next node in the same hash chain
 	next   []atomic.Pointer[node] // next node on each level
 
-	// These fields keep the most used link and the usual value next to the node in memory.
+	// These fields store the level 0 link and the row's first value inline, for cache locality.
 	low   [1]atomic.Pointer[node] // backs next if the node has one level
 	first revision
 }
@@ -116,7 +118,7 @@ func (t *table) isEmpty() bool { return t.size == 0 }
 
 var tableSeed = maphash.MakeSeed()
 
-// find returns the node of a key, or nil, and the key's hash.
+// find returns the node for a key (nil if there is none) and the key's hash.
 func (l *skipList) find(bucket byte, key []byte) (n *node, hash uint64) {
 	hash = maphash.Bytes(tableSeed, key)
 	n = l.chains[hash%hashChains].Load()
@@ -126,7 +128,7 @@ func (l *skipList) find(bucket byte, key []byte) (n *node, hash uint64) {
 	return n, hash
 }
 
-// path holds the last node before a row on each level. That is the head if there is no such node.
+// path holds, for each level, the last node that precedes a row, or the list's head if no node does.
 type path [skipLevels]*node
 
 // before searches for the path to a row.
@@ -142,8 +144,8 @@ func (l *skipList) before(r row) (p path) {
 	return p
 }
 
-// prefix is the start of a key, padded with zeros. It includes an object's hash, so comparing prefixes usually saves
-// the cache miss of reading a node's key.
+// prefix is the start of a key, padded with zeros. It includes the object's hash, so comparing prefixes usually avoids
+// the cache miss of reading a node's full key.
 type prefix [2]uint64
 
 func prefixOf(key []byte) prefix {
@@ -160,8 +162,8 @@ func (n *node) isBefore(r row, start prefix) bool {
 	return isBefore(row{bucket: n.bucket, key: n.key}, r)
 }
 
-// pathTo returns a path to a new row that is valid for the given number of levels. A PG appends to its log and to its
-// other rows in key order, so the path of its previous insertion usually saves the search.
+// pathTo returns the insertion path for a new row, valid for the given number of levels. A PG appends to its log and to
+// its other rows in key order, so the path of its previous insertion can usually be reused without a search.
 func (l *skipList) pathTo(r row, levels int) *path {
 	p := &l.paths[0]
 	if (r.bucket == bucketLog[0] || r.bucket == bucketRows[0]) && len(r.key) >= pgKeyBytes {
@@ -234,7 +236,7 @@ type tableCursor struct {
 // seek returns a cursor at the first row at or after r.
 func (t *table) seek(r row) tableCursor {
 	c := tableCursor{table: t, at: t.before(r)[0]}
-	c.next() // any node that was inserted since the search is invisible, so the cursor cannot end up before r
+	c.next() // Nodes inserted since the search are invisible to this snapshot, so the cursor cannot land before r.
 	return c
 }
 

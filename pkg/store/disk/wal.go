@@ -21,7 +21,7 @@ type wal struct {
 	warnings     []string // problems that Open recovered from; see Store.Warnings
 }
 
-// open calls replay for each batch that the index does not have yet.
+// open opens the journal, and calls replay for each batch that has not been checkpointed to the index yet.
 func (w *wal) open(readOnly bool, replay func(body []byte) error) error {
 	id, err := w.views.shown.number(journalKey)
 	if err != nil {

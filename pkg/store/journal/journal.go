@@ -135,7 +135,8 @@ func (j *Journal) Append(b []byte) error {
 	return nil
 }
 
-// SetBusy tells Append whether other goroutines are likely to have work while it waits; see blockio.File.SetBusy.
+// SetBusy tells Append whether other goroutines are likely to have work to do while Append waits for the disk; see
+// blockio.File.SetBusy.
 func (j *Journal) SetBusy(busy bool) { j.busy = busy }
 
 // longestBuffer is the size in bytes of the largest buffer that is kept for reuse.

@@ -35,7 +35,7 @@ func (s *Store) apply(op *store.Op) {
 	case store.OpDeleteRows:
 		p.rows = deleteRows(p.rows, op.From, op.To)
 		p.damagedRows.healRange(op.From, op.To)
-	case store.OpKeep: // carryOut has saved the object before the first operation
+	case store.OpKeep: // nothing to do: carryOut saved the object before the first operation
 	case store.OpUndo:
 		s.undo(p, op.Version)
 	case store.OpSettle:

@@ -24,7 +24,7 @@ type Store struct {
 	delivering bool        // Commit is running done callbacks, so Submit only queues new transactions
 
 	used    uint64 // total space used by all objects and kept writes, in bytes; see spaceOf
-	writes  uint64 // object operations applied so far; the source of block ids
+	writes  uint64 // number of object operations applied so far; used to generate block ids
 	queued  uint64 // bytes of all waiting transactions, see Txn.Bytes
 	growth  uint64 // upper bound on the bytes that the waiting transactions add; see Txn.Growth
 	txns    uint64 // transactions that became durable

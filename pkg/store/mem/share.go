@@ -9,8 +9,8 @@ import (
 // Kept writes and clones hold their own copy of an object's bytes, but behave as if they shared unchanged blocks, as
 // they do on disk: a shared block takes space once, and its corruption affects everything that uses it.
 
-// sharers returns every state that may share blocks with the object k: the head and its clones, including k itself, and
-// the states that their kept writes have saved.
+// sharers returns every object state that may share blocks with k: the head, its clones (k is one of these), and the
+// states saved by their kept writes.
 func (s *Store) sharers(k store.Key) []*object {
 	head := k.Head()
 	lo, _ := s.find(head)
@@ -27,8 +27,8 @@ func (s *Store) sharers(k store.Key) []*object {
 	return all
 }
 
-// account measures the space used by an object with its clones and kept writes. The function that it returns measures
-// again, and updates the store's usage.
+// account measures the space used by an object, its clones and their kept writes. The returned function measures it
+// again and applies the difference to the store's usage.
 func (s *Store) account(k store.Key) (done func()) {
 	before := spaceOf(s.sharers(k))
 	return func() { s.used += spaceOf(s.sharers(k)) - before }
@@ -38,7 +38,7 @@ func (s *Store) account(k store.Key) (done func()) {
 func spaceOf(sharers []*object) (sum uint64) {
 	for i, o := range sharers {
 		sum += o.metadataBytes()
-		if i == 0 && o.info.Shard == 0 { // only shards are sparse
+		if i == 0 && o.info.Shard == 0 { // only shards are sparse, so count the full size of any other object
 			sum += o.size()
 			continue
 		}

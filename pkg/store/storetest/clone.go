@@ -44,14 +44,14 @@ func testCloneRemoved(f *fixture) {
 	})
 	f.do(func(t *store.Txn) { t.Remove(k) })
 	f.do(func(t *store.Txn) { t.Remove(cloneOf(k, 2)) })
-	for range 6 { // writes more than the store's size, so that any freed block is reused
+	for range 6 { // write more than the store's capacity, so that any freed block is reused
 		f.churn()
 	}
 	f.wantData(cloneOf(k, 1), data)
 	f.fsck()
 }
 
-// testCloneSlices clones an omap whose slices are limited first by their bytes, and then by their number of entries.
+// testCloneSlices clones an omap in several slices, limited first by the byte limit and then by the entry limit.
 func testCloneSlices(f *fixture) {
 	f.withPool()
 	k, clone := key("a"), cloneOf(key("a"), 1)

@@ -27,7 +27,7 @@ var sharingCases = []testCase{
 	{"corrupt clone source", Options{}, testCloneCorrupt},
 }
 
-// keep applies a write to an object of pgOne, as shard 2 and as the kept write 1'seq.
+// keep writes to an object in pgOne, marks the object as shard 2, and keeps the write under version 1'seq.
 func (f *fixture) keep(seq int, k store.Key, build func(t *store.Txn)) {
 	f.Helper()
 	f.do(func(t *store.Txn) {
@@ -197,7 +197,8 @@ func testKeptSplit(f *fixture) {
 	f.fsck()
 }
 
-// testKeptFull checks that a full store accepts a kept removal, Undo and Settle, and that only Settle frees the space.
+// testKeptFull checks that a full store accepts a removal with Keep, as well as Undo and Settle, and that only Settle
+// frees the space.
 func testKeptFull(f *fixture) {
 	f.withPool()
 	k, data := key("a"), pattern(1, 2<<20)

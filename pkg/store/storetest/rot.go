@@ -76,7 +76,7 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 	}
 }
 
-// rot is the state of a bit rot test. It holds the keys of the objects that write never modifies.
+// rot is the state of a bit rot test. It holds the keys of the objects that rot.write never modifies.
 type rot struct{ keys []store.Key }
 
 const (
@@ -147,7 +147,8 @@ func (r *rot) share(f *fixture) {
 	}
 }
 
-// undo undoes all kept writes. It returns an error if a shard then reports its old version, but has other content.
+// undo reverts all kept writes. It returns an error if a shard then reports its old version but does not have its old
+// content.
 func (r *rot) undo(f *fixture) error {
 	if !f.canShare() {
 		return nil

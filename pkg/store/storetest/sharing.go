@@ -15,7 +15,8 @@ type modelKept struct {
 	existed bool
 }
 
-// keep saves the object of a transaction that contains Keep, and reports whether it did.
+// keep saves the object that a transaction changes if the transaction contains Keep. It reports whether it saved the
+// object.
 func (m *model) keep(t *store.Txn) bool {
 	at := slices.IndexFunc(t.Ops, func(op store.Op) bool { return op.Kind == store.OpKeep })
 	first := slices.IndexFunc(t.Ops, func(op store.Op) bool { return op.Kind.OnObject() })
@@ -91,7 +92,7 @@ func (w *walk) sharingTxn() *store.Txn {
 		if w.chance(2) {
 			return t
 		}
-	case w.chance(25): // a version that is not newer than all kept writes
+	case w.chance(25): // use an old version, which may not be newer than the existing kept writes
 		t.Keep(pg, version(1, max(1, w.seq-5)))
 	case !w.chance(6):
 		t.Keep(pg, version(1, w.seq))
