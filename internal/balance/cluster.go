@@ -69,8 +69,8 @@ type pg struct {
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
 
-// holds reports whether mapping contains the given OSD at the given position. The position matters only for
-// Ceph's erasure-coded shards; in other pools, the OSD may be anywhere in the mapping.
+// holds reports whether mapping contains the given OSD at the given position. The position matters only in pools where
+// it determines the shard, as in Ceph's erasure-coded pools; in other pools, the OSD may be anywhere in the mapping.
 func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
 	if !p.pool.ShardsByPosition() {
 		return slices.Contains(mapping, id)

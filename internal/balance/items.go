@@ -66,7 +66,7 @@ func (c *cluster) moved(p *pg, at int, to osdmap.OSDID) []osdmap.OSDID {
 }
 
 // settle reorders a mapping so that each OSD that CRUSH chose is in its original position, where it needs no upmap
-// item. It does nothing if positions determine shards.
+// item. It does nothing in pools where an OSD's position determines which shard it stores.
 func (p *pg) settle(mapping []osdmap.OSDID) {
 	if p.pool.ShardsByPosition() {
 		return

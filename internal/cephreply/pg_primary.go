@@ -40,8 +40,9 @@ func pgQuery(q *request) Reply {
 // head is the snapshot id of an object's current version.
 const head = -2
 
-// snapOf returns the value that identifies a clone in Ceph's replies, or the argument otherwise if the object is not a
-// clone. Ceph uses a snapshot id, but only the version that the clone preserves is known here.
+// snapOf returns the value that identifies a clone in Ceph's replies. If the object is not a clone, it returns its
+// second argument. Ceph identifies a clone by snapshot id, but that id is not available here, so the object version
+// that the clone preserves is used instead.
 func snapOf(clone string, otherwise any) any {
 	if clone == "" {
 		return otherwise

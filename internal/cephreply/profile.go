@@ -21,8 +21,8 @@ func profileGet(q *request) Reply {
 	})}
 }
 
-// profileValues returns a profile with Ceph's keys. Ceph lists a plugin's own parameters too, but omits the CRUSH keys
-// of a default profile that has never been set.
+// profileValues returns an erasure-code profile as key-value pairs, using Ceph's key names. Like Ceph, it includes the
+// plugin's own parameters, and omits the CRUSH keys for an unmodified default profile.
 func profileValues(p status.ErasureProfile) map[string]string {
 	values := map[string]string{"k": fmt.Sprint(p.K), "m": fmt.Sprint(p.M), "plugin": p.Plugin, "technique": p.Technique}
 	if p.Name == "default" && p.Root == "default" && p.FailureDomain == "host" && p.DeviceClass == "" {

@@ -133,7 +133,7 @@ func osdSet(osds []osdmap.OSDID) string {
 	})) + "]"
 }
 
-// withHoles returns an up or acting set with Ceph's value for a position that has no OSD.
+// withHoles returns an up or acting set in which each position without an OSD holds Ceph's placeholder value.
 func withHoles(osds []osdmap.OSDID) []osdmap.OSDID {
 	return each(osds, func(id osdmap.OSDID) osdmap.OSDID {
 		if id < 0 {

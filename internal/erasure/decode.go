@@ -10,7 +10,7 @@ type Piece struct {
 	Corrupt []Range // columns whose bytes are unknown
 }
 
-// intactUntil returns the end of the intact columns that start at the given one, or 0 if that column is not intact.
+// intactUntil returns the end of the range of intact columns that starts at column, or 0 if column is not intact.
 func (p *Piece) intactUntil(column uint64) uint64 {
 	if column < p.From || column >= p.To {
 		return 0
@@ -27,7 +27,7 @@ func (p *Piece) intactUntil(column uint64) uint64 {
 	return end
 }
 
-// Object is what is known about one version of an object.
+// Object holds the available shard data of one version of an object, from which it can be read or reconstructed.
 type Object struct {
 	Code
 	Size   uint64
@@ -37,8 +37,10 @@ type Object struct {
 // run is a range of a shard's columns that can be computed from the same sources.
 type run struct {
 	Range
-	shards []int    // the shard itself, or k others
-	pieces []*Piece // for each of shards; nil if the columns are past the end of that shard, and so are zeros
+	shards []int // source shards: the shard itself, or k others to decode it from
+	// The piece to read for each entry of shards. It is nil if the columns are past the end of that shard and therefore
+	// read as zeros.
+	pieces []*Piece
 }
 
 // runs divides a shard's columns into runs. It returns false if some columns cannot be computed.
@@ -80,7 +82,7 @@ func (o *Object) firstRun(shard int, columns Range) (run, bool) {
 	return r, len(r.shards) == o.K
 }
 
-// CanRead reports whether the pieces determine the given columns of a shard.
+// CanRead reports whether the available pieces are sufficient to read or reconstruct the given columns of a shard.
 func (o *Object) CanRead(shard int, columns Range) bool {
 	_, ok := o.runs(shard, columns)
 	return ok

@@ -1,7 +1,8 @@
 // Package erasure defines how an erasure-coded pool divides an object into shards. It does no I/O.
 //
-// Blocks of store.BlockSize are dealt to the k data shards in turn. The blocks at the same offset of all shards form a
-// stripe, whose m parity blocks are computed with a Reed-Solomon code. An object of 6.5 blocks in a 4+2 pool:
+// Blocks of store.BlockSize are distributed round-robin over the k data shards. The blocks at the same offset in every
+// shard form a stripe, whose m parity blocks are computed with a Reed-Solomon code. An object of 6.5 blocks in a 4+2
+// pool:
 //
 //	shard      1     2     3     4     5     6
 //	stripe 0   b0    b1    b2    b3    p     q

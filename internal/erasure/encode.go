@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The steps in this file are the changes of a write that the primary has already planned: they contain no comparisons
-// and no appends, and they cannot fail.
+// The functions in this file take the steps of a write that the primary has already planned. Such steps contain no
+// comparisons or appends, and cannot fail.
 
 // Write is what one shard applies for a client's write.
 type Write struct {
@@ -15,8 +15,9 @@ type Write struct {
 	Bulk  []byte
 }
 
-// Replaced returns the ranges of the stored object that Encode needs, in the order in which it needs them. These are
-// the bytes that the steps replace in partly changed stripes. size is the object's size before the write.
+// Replaced returns the ranges of the stored object that the caller must read for Encode, in the order in which Encode
+// consumes them. These are the old bytes that the steps overwrite in partially modified stripes. size is the object's
+// size before the write.
 func (c Code) Replaced(size uint64, steps []wire.Step, bulk []byte) []Range {
 	return c.measure(size, steps, bulk).replaced
 }
@@ -24,8 +25,8 @@ func (c Code) Replaced(size uint64, steps []wire.Step, bulk []byte) []Range {
 // Encode translates a write into one write for each shard, starting with shard 1. replaced holds the bytes of the
 // ranges that Replaced returns. buffer allocates the payloads, and need not clear them.
 //
-// Unless the write removes the object, each shard's last step sets the size of the whole object. The bytes past the end
-// of a shard are therefore a hole.
+// Unless the write removes the object, the last step for each shard truncates it to the size of the whole object. The
+// range between the end of the shard's data and that size is therefore a hole.
 func (c Code) Encode(size uint64, steps []wire.Step, bulk []byte, replaced [][]byte, buffer func(int) []byte) []Write {
 	e := &encoder{Code: c, size: size, intact: size, stored: replaced, writes: make([]Write, c.Shards())}
 	for i, n := range c.measure(size, steps, bulk).lengths {
@@ -137,7 +138,8 @@ func (e *encoder) split(r Range) (head, whole, tail Range) {
 	return Range{r.From, whole.From}, whole, Range{whole.To, r.To}
 }
 
-// columnsFor returns the columns that a change sets directly in a shard: for parity, only whole stripes.
+// columnsFor returns the columns of a shard that a change overwrites directly. For a parity shard, these cover only the
+// fully overwritten stripes; adjustParity handles the partial ones.
 func (e *encoder) columnsFor(shard int, changed, whole Range) Range {
 	if shard > e.K {
 		return e.Columns(1, whole)

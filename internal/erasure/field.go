@@ -34,7 +34,7 @@ func (c Code) coefficient(shard, data int) byte {
 	return inverse(byte((shard - 1) ^ (data - 1)))
 }
 
-// solve returns the factors with which k distinct source shards add up to the target shard.
+// solve returns the coefficients that express the target shard as a linear combination of k distinct source shards.
 func (c Code) solve(target int, sources []int) []byte {
 	// Gauss-Jordan elimination, with one equation for each data shard.
 	rows := make([][]byte, c.K)

@@ -20,9 +20,9 @@ func Fold(fold []byte, column uint64, data []byte) {
 	}
 }
 
-// CheckFolds checks the folds of an object's shards, starting with shard 1, where nil stands for an unavailable shard.
-// If the folds do not form a valid stripe, it returns false and the number of the wrong shard. Identifying that shard
-// requires k+1 other shards that agree; without them, the number is 0.
+// CheckFolds verifies the parity of an object from the folds of its shards. folds[0] belongs to shard 1, and a nil
+// entry means that the shard is unavailable. If the folds do not form a valid stripe, it returns false and the number
+// of the corrupt shard. Identifying that shard requires k+1 other shards that agree; without them, the number is 0.
 func (c Code) CheckFolds(folds [][]byte) (wrong int, ok bool) {
 	var pieces []Piece
 	for i, fold := range folds {
@@ -41,7 +41,7 @@ func (c Code) CheckFolds(folds [][]byte) (wrong int, ok bool) {
 	return 0, false
 }
 
-// isStripe reports whether the pieces beyond the first k match what those k predict.
+// isStripe reports whether the pieces form a valid stripe, by recomputing the remaining pieces from the first k.
 func (c Code) isStripe(pieces []Piece) bool {
 	n := min(c.K, len(pieces))
 	first, want := Object{Code: c, Size: c.stripe(), Pieces: pieces[:n]}, make([]byte, FoldSize)

@@ -29,7 +29,7 @@ func (r Range) Intersect(other Range) Range {
 // Covers reports whether r contains every byte of other.
 func (r Range) Covers(other Range) bool { return r.Intersect(other).Len() == other.Len() }
 
-// stripe returns the number of an object's bytes in one stripe.
+// stripe returns the number of data bytes in one stripe, excluding parity.
 func (c Code) stripe() uint64 { return uint64(c.K) * block }
 
 // Length returns the length of a shard of an object with the given size.

@@ -1,7 +1,7 @@
 package erasure
 
-// Package reedsolomon has no vector code for WebAssembly, and its portable code builds a table of 32 MiB on first use.
-// These loops give the same bytes, and keep the library out of the browser's download.
+// Package reedsolomon has no vector code for WebAssembly, and its portable code builds a 32 MiB table on first use. The
+// loops below produce the same results, and keep the library out of the binary that the browser downloads.
 
 // multiply sets out to factor × in.
 func multiply(factor byte, in, out []byte) {

@@ -13,15 +13,15 @@ const minBuffer = Size / 4
 
 var enabled atomic.Bool
 
-// Enable turns Back on for this process. Each buffer may then keep up to two huge pages' worth of free heap resident,
-// which the Go runtime does not count toward its memory limit.
+// Enable activates [Back] for this process. Each buffer may then keep up to two huge pages' worth of free heap
+// resident, which the Go runtime does not count toward its memory limit.
 func Enable() { enabled.Store(OnRequest()) }
 
-// Backs reports whether Back acts on buffers of n bytes.
+// Backs reports whether [Back] would try to move a buffer of n bytes to huge pages.
 func Backs(n int) bool { return n >= minBuffer && enabled.Load() }
 
-// Back moves a newly allocated buffer, which must still be all zeros, to huge pages. The first lasting failure turns
-// Back off, because the kernel may spend a long time compacting memory in each attempt.
+// Back moves a newly allocated buffer, which must still be all zeros, to huge pages. The first non-transient failure
+// disables all further attempts, because the kernel may spend a long time compacting memory in each one.
 func Back(b []byte) {
 	if Backs(len(b)) && !collapse(b) {
 		enabled.Store(false)

@@ -9,8 +9,8 @@ import (
 	"unsafe"
 )
 
-// OnRequest reports whether the kernel provides huge pages, but only for memory that asks for them. In its other modes,
-// asking is either unnecessary or unwanted.
+// OnRequest reports whether transparent huge pages are in madvise mode, in which a process must request them.
+// Requesting them is unnecessary in "always" mode, and contrary to the administrator's choice in "never" mode.
 func OnRequest() bool { return onRequest() }
 
 var onRequest = sync.OnceValue(func() bool {
@@ -19,11 +19,11 @@ var onRequest = sync.OnceValue(func() bool {
 })
 
 // collapse merges the pages of b, and those around it, into huge pages without changing their contents. Unlike
-// MADV_HUGEPAGE, this leaves no mark on the heap, so memory that the runtime later releases stays released. It returns
-// false if further attempts are pointless.
+// MADV_HUGEPAGE, this sets no persistent flag on the mapping, so memory that the runtime later releases stays released.
+// It returns false if further attempts are pointless.
 func collapse(b []byte) bool {
 	const madvCollapse = 25 // since Linux 6.1
-	// The kernel skips a huge page of which no part is resident.
+	// Touch each huge-page range first, because the kernel skips ranges that have no resident pages.
 	for i := 0; i < len(b); i += Size {
 		b[i] = 0
 	}

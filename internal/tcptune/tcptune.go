@@ -3,9 +3,9 @@ package tcptune
 
 import "net"
 
-// Unpace turns off pacing if both ends of a connection are on this host. Where BBR is the default congestion control,
-// it spaces out packets with timers even on the loopback interface, which has no queue to protect. Reno does not, and
-// is available to every process. Other connections keep the system's choice.
+// Unpace disables TCP pacing if both ends of a connection are on this host. BBR, if it is the default congestion
+// control, paces packets with timers even on the loopback interface, which has no queue to protect. Unpace therefore
+// switches to Reno, which does not pace and is available to every process. Remote connections keep the system default.
 func Unpace(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok && isLocal(c.LocalAddr(), c.RemoteAddr()) {
 		useReno(tcp)
@@ -18,11 +18,11 @@ func isLocal(local, remote net.Addr) bool {
 	return from != nil && to != nil && (to.IP.IsLoopback() || to.IP.Equal(from.IP))
 }
 
-// maxUnsent is small enough for the bytes to stay in the CPU caches until they are sent.
+// maxUnsent limits the unsent bytes queued in a socket, so that they stay in the CPU caches until they are sent.
 const maxUnsent = 128 << 10
 
-// Listener tunes the connections that it accepts for sending large responses. It calls Unpace, and limits how far a
-// writer may run ahead of the network. Unlike a small send buffer, that does not limit the bytes in flight.
+// Listener tunes accepted connections for sending large responses. It calls Unpace, and limits the unsent data queued
+// in the socket. Unlike a small send buffer, this limit does not restrict the bytes in flight.
 type Listener struct{ net.Listener }
 
 // Accept implements net.Listener.

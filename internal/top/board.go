@@ -35,7 +35,7 @@ type source struct {
 
 	enabled bool          // the OSD's latest beacon says that it pushes reports
 	ignored int           // consecutive beacons with reporting disabled, although the leader offered its endpoint
-	awaited bool          // beacons have announced reports since the last one arrived
+	awaited bool          // a beacon has announced a report that has not arrived yet
 	since   time.Duration // when awaited was set
 }
 
@@ -67,7 +67,7 @@ func withinLimits(t *wire.Top) bool {
 		})
 }
 
-// Beacon records what an OSD that is up says about its reports.
+// Beacon records the reporting state from the beacon of an OSD that is up.
 func (b *Board) Beacon(now time.Duration, id osdmap.OSDID, gid wire.GID, r wire.Reporting) {
 	s := b.source(id, gid)
 	if s.enabled = r.Enabled; s.enabled {
@@ -95,7 +95,8 @@ func (b *Board) missing(now time.Duration, m *osdmap.Map, addr string) []string 
 	for id, o := range m.OSDs() {
 		switch s := b.current(id, &o); {
 		case !o.Up:
-		case s != nil && s.ignored > 2: // the reply to the first beacon carries the endpoint, but may be lost
+		// allow two beacons, because the reply that tells the OSD the endpoint may be lost
+		case s != nil && s.ignored > 2:
 			old = append(old, id.String())
 		case s == nil || !s.enabled && s.report == nil:
 			unheard = append(unheard, id.String())

@@ -40,7 +40,7 @@ func (b *Board) Top(now time.Duration, q *Query) *status.Top {
 	return t
 }
 
-// merged sums the reports of several OSDs. Its loads are rates; see rate.
+// merged sums the reports of several OSDs. Its loads are normalized to a common period by the function rate.
 type merged struct {
 	*Query
 	names map[osdmap.PoolID]string // the selected pools; entries for other pools, such as deleted ones, are skipped
@@ -158,7 +158,8 @@ func (m *merged) maySeeObject(k objectKey) bool {
 	return m.Caps.AllowsOSD(caps.Read, &caps.Scope{Pool: m.names[k.pool], Namespace: k.namespace, Everything: true})
 }
 
-// maySeeClient reports whether the entry is the caller's own, or belongs to a pool that the caller may list entirely.
+// maySeeClient reports whether the caller may see a client's entry. It may if it is that client, or if it can read the
+// whole pool that the entry belongs to.
 func (m *merged) maySeeClient(c namedClient) bool {
 	return c.name == m.Caller || m.Caps.AllowsPool(caps.Read, m.names[c.pool])
 }

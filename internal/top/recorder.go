@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Limits on the lists in a report. With the longest names and the largest numbers, a report still fits into
-// wire.MaxHintFrame.
+// Limits on the lengths of the lists in a report. They ensure that a report fits in wire.MaxHintFrame even with the
+// longest names and the largest numbers.
 const (
 	maxPools   = 128
 	maxPGs     = 256
@@ -27,11 +27,12 @@ const (
 // counter for each PG that the OSD has served in the interval.
 type Recorder struct {
 	batch []operation // operations that are not counted yet
-	names []byte      // the names of their objects
+	names []byte      // concatenated namespaces and object names of the operations in batch
 
 	pgs     []wire.TopPG
 	pgIndex map[wire.PG]int // positions in pgs
-	recent  [1024]int32     // caches pgIndex, which is too slow for every operation; entries may be stale
+	// Direct-mapped cache of pgIndex, because a map lookup for every operation is too slow. Entries may be stale.
+	recent  [1024]int32
 	clients sketch[clientEntry]
 	objects sketch[objectEntry]
 }
@@ -60,8 +61,8 @@ type objectEntry struct {
 	text  []byte
 }
 
-// batchSize is how many operations are counted together. The counters drop out of the CPU's caches between two
-// operations, so counting each one at once would mostly wait for memory.
+// batchSize is how many operations are counted together. The counters are evicted from the CPU caches between
+// operations, so counting each operation immediately would spend most of its time on cache misses.
 const batchSize = 256
 
 // operation is a completed operation that has not been counted yet.
@@ -74,8 +75,8 @@ type operation struct {
 	chunk           bool // the operation was on a chunk of that object
 }
 
-// Record counts a completed operation. on is nil if the operation has no object. Record allocates only when the number
-// of active PGs or the length of names reaches a new high.
+// Record counts a completed operation. The target, on, is nil if the operation has no object. Record allocates only
+// when the number of active PGs or the total length of the buffered names exceeds its previous maximum.
 func (r *Recorder) Record(pg wire.PG, client *wire.Entity, on *wire.Target, load *wire.Load) {
 	r.batch = append(r.batch, operation{pg: pg, client: *client, load: *load})
 	if op := &r.batch[len(r.batch)-1]; on != nil {
@@ -132,7 +133,7 @@ func (r *Recorder) loadOf(pg wire.PG) *wire.Load {
 	return &r.pgs[*recent].Load
 }
 
-// hashClient mixes the words of a client's name, which is much faster than xxhash for a key of this fixed size.
+// hashClient hashes a client's name eight bytes at a time, which is much faster than xxhash for this fixed-size key.
 func hashClient(client *wire.Entity, pool osdmap.PoolID) uint64 {
 	hash := uint64(pool)
 	for i := 0; i < len(client); i += 8 {

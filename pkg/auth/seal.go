@@ -18,7 +18,7 @@ type Sealer struct {
 	part   part
 	rekeys uint64 // number of times the key has been replaced
 
-	reportKey [32]byte // see Reports; never replaced
+	reportKey [32]byte // key for reports (see Reports); unchanged by rekeying
 }
 
 // rekeyEvery is the number of frames after which both ends replace the key, so that no key encrypts more than about

@@ -32,7 +32,8 @@ func diskCall(yield bool, trap, a1, a2, a3, a4, a5, a6 uintptr) (n uintptr, e sy
 	return n, e
 }
 
-// yieldingCall must not grow the stack or call the race detector while it has no processor.
+// yieldingCall makes a system call with the goroutine's processor (P) released. Until it reacquires the processor, it
+// must not grow the stack or call the race detector.
 //
 //go:nosplit
 //go:norace

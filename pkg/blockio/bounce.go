@@ -13,14 +13,14 @@ const (
 // bounce is a bounce buffer. Its memory is valid only while the bounce is reachable.
 type bounce struct{ memory []byte }
 
-// bounces holds idle bounce buffers. Its capacity covers the number that one store uses concurrently.
+// bounces holds idle bounce buffers. It has room for as many as one store uses concurrently.
 var bounces = make(chan *bounce, 6)
 
 // gainsFromBounce reports whether a write of n bytes should use a bounce buffer even if its memory is aligned.
 func gainsFromBounce(n int) bool { return n >= leastCopied && hugepage.OnRequest() }
 
-// isWrittenInPlace reports whether a part of a gathered write bypasses the bounce buffer. A large part is assumed to come
-// from Buffer or from package buffers, and so to be in huge pages already if the process has enabled them.
+// isWrittenInPlace reports whether a part of a gathered write bypasses the bounce buffer. Large parts are assumed to
+// come from Buffer or from package buffers, which already use huge pages if the process has enabled them.
 func isWrittenInPlace(part []byte, alone bool) bool {
 	return isAligned(part) && len(part)%Align == 0 && (hugepage.Backs(len(part)) || alone && !gainsFromBounce(len(part)))
 }

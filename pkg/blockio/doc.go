@@ -8,9 +8,10 @@
 //	WriteGathered       like WriteDirect, for several buffers that are adjacent in the file
 //	Sync                makes the content durable, but not the file's timestamps
 //
-// WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too; other
-// memory is copied first, and so are large writes if only the copy would be in a huge page. On macOS, and on file
-// systems without direct I/O, everything goes through the page cache.
+// WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too, whereas
+// unaligned memory is first copied to a bounce buffer. Large writes are also copied if the bounce buffer is in a huge
+// page and their own memory is not. On macOS, and on file systems without direct I/O, everything goes through the page
+// cache.
 //
 // A Recorder observes every change to a file, so that a test can reconstruct the file's state after a power failure.
 package blockio

@@ -129,7 +129,8 @@ func (f *File) WriteAt(b []byte, off int64) (int, error) {
 // WriteDirect writes to the disk, bypassing the page cache. Offset and length must be aligned.
 func (f *File) WriteDirect(b []byte, off int64) error { return f.WriteGathered([][]byte{b}, off) }
 
-// WriteGathered is like WriteDirect for the concatenation of several parts, which it writes with few requests.
+// WriteGathered is like WriteDirect, but writes the concatenation of several parts, combining them to reduce the number
+// of I/O requests.
 func (f *File) WriteGathered(parts [][]byte, off int64) error {
 	if err := f.poisoned(); err != nil {
 		return err

@@ -198,7 +198,7 @@ func (r *Reader) read(at position, buffer *[]byte) (node, error) {
 
 var fingerprintSeed = maphash.MakeSeed()
 
-// validate parses a node and checks it against its position.
+// validate parses a node and checks that it is consistent with its position in the tree.
 func (c *commit) validate(body []byte, at position) (node, error) {
 	var fingerprint uint64
 	for _, part := range [...][]byte{body, at.bucket, at.first, at.end} {

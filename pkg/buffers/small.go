@@ -5,13 +5,15 @@ import (
 	"unsafe"
 )
 
-// Payloads of one to seven pages are pooled too, because allocating them accounts for most of the garbage of a small
-// read or write. Their capacity is a whole number of pages plus smallSlack, which is how Put recognizes them.
+// Payloads of one to seven pages are also pooled, because they would otherwise account for most of the garbage that a
+// small read or write generates. The capacity of their buffers is a whole number of pages plus smallSlack, which is how
+// Put recognizes them.
 
 // smallSlack is the room in bytes for the attributes that accompany a payload of whole pages.
 const smallSlack = 512
 
-// small holds one pool for each number of pages. A pool stores pointers to first bytes, which need no allocation.
+// small holds one pool for each buffer size in pages. The pools store a pointer to the buffer's first byte, because
+// storing a slice would allocate.
 var small [Shortest / pageSize]sync.Pool
 
 func getSmall(n int) []byte {

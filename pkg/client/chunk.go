@@ -6,9 +6,9 @@ import (
 	"io"
 )
 
-// ReadChunk reads up to n bytes at an offset, and returns them in the buffer that they were received in, which saves
-// the copy that ReadAt makes. It returns at most PieceSize bytes and stops at the end of a striped object's chunk. If
-// the offset is at or past the end of the object, it returns io.EOF.
+// ReadChunk reads up to n bytes at an offset. It returns the receive buffer itself, which avoids the copy that ReadAt
+// makes. It returns at most PieceSize bytes, and never reads across a chunk boundary of a striped object. If the offset
+// is at or past the end of the object, it returns io.EOF.
 //
 // If the error is nil, the caller may call release once, when it no longer needs the data, so that the buffer is
 // reused.

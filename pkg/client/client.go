@@ -41,8 +41,9 @@ type Config struct {
 	// wait for space until they time out, as they do when the cluster is full.
 	RefuseQuota bool
 
-	// Unreachable, if positive, makes an operation fail with ErrTimeout after this long if its OSD is down or does not
-	// respond to pings, and sooner while such failures continue. Operations on a slow OSD still get the full Timeout.
+	// Unreachable, if positive, is a shorter timeout for operations whose OSD is down or does not respond to pings.
+	// They fail with ErrTimeout after this long, or sooner if other operations have just failed for the same reason.
+	// Operations on an OSD that is merely slow still get the full Timeout.
 	Unreachable time.Duration
 
 	// OnWaiting is called when an operation has been blocked for a second, with a reason such as "the cluster is

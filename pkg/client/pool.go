@@ -19,7 +19,7 @@ import (
 )
 
 func sortedKeys[V any](m map[string]V) []string {
-	if len(m) == 0 { // the usual case in a put, for which the iterator would still allocate
+	if len(m) == 0 { // fast path for most puts; the iterator would allocate even for an empty map
 		return nil
 	}
 	return slices.Sorted(maps.Keys(m))
@@ -36,7 +36,7 @@ type Pool struct {
 	name string
 	ns   string
 
-	verifies bool         // reads may return unverified data; see verify.go
+	verifies bool         // the client verifies checksums, so the OSD may skip verification; see verify.go
 	snap     osdmap.Epoch // id of the snapshot that reads use; 0 for the current objects
 }
 
@@ -48,7 +48,7 @@ func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
 	}
 	d, err := c.do(ctx, lookUp)
 	if errors.Is(err, ErrNoPool) && c.leaderHasPool(ctx, name) {
-		d, err = c.do(ctx, lookUp) // waits for the map of the leader's reply
+		d, err = c.do(ctx, lookUp) // this lookup waits for the map epoch that the leader replied with
 	}
 	if errors.Is(err, ErrNoPool) {
 		return Pool{}, err // already includes the pool's name
@@ -60,7 +60,7 @@ func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
 	return Pool{c: c, id: found.ID, name: found.Name}, nil
 }
 
-// leaderHasPool asks the leading monitor whether a pool exists, because the follower that supplied the client's map may
+// leaderHasPool asks the leader monitor whether a pool exists, because the follower that supplied the client's map may
 // not have applied the pool's creation yet. Without a quorum, it gives up quickly and returns false.
 func (c *Client) leaderHasPool(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)

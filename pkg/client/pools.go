@@ -23,14 +23,14 @@ type PoolOptions struct {
 // ErasureProfile is a template for erasure pools. Zero values select the defaults.
 type ErasureProfile struct {
 	K             int    // number of data shards; default 2
-	M             int    // number of parity shards, and of OSDs whose loss a clean pool survives; default 2
+	M             int    // number of parity shards, i.e. OSD failures that a clean pool survives; default 2
 	FailureDomain string // bucket type that holds at most one shard of an object; default "host"
 	Root          string // bucket that contains the OSDs; default "default"
 	DeviceClass   string // use only OSDs of this device class
 }
 
 // SetErasureProfile defines a profile for PoolOptions.ErasureProfile. It returns ErrDenied if a profile with that name
-// has other values.
+// already exists with different values.
 func (c *Client) SetErasureProfile(ctx context.Context, name string, p ErasureProfile) error {
 	values := fmt.Sprintf("k=%d m=%d crush-failure-domain=%s crush-root=%s crush-device-class=%s",
 		cmp.Or(p.K, 2), cmp.Or(p.M, 2), cmp.Or(p.FailureDomain, "host"), cmp.Or(p.Root, "default"), p.DeviceClass)

@@ -16,7 +16,7 @@ import (
 
 // Snap describes a snapshot of a pool.
 type Snap struct {
-	ID      osdmap.Epoch // the epoch that created the snapshot
+	ID      osdmap.Epoch // the osdmap epoch in which the snapshot was created
 	Name    string
 	Created time.Time
 }
@@ -25,12 +25,14 @@ func snapOf(s *status.Snap) Snap { return Snap{s.ID, s.Name, time.UnixMilli(int6
 
 // SnapOptions configures CreateSnap.
 type SnapOptions struct {
-	// Yes confirms creating the cluster's first snapshot even if clients of release 0.1 or 0.2 were seen recently,
-	// which the snapshot locks out permanently. Without Yes, CreateSnap returns ErrDenied in that case.
+	// Yes confirms creating the cluster's first snapshot even though clients from release 0.1 or 0.2 have connected
+	// recently. The snapshot locks such clients out permanently, so without Yes, CreateSnap returns ErrDenied in that
+	// case.
 	Yes bool
 }
 
-// snapCommand sends the monitors a command about the pool, under its current name, and decodes the reply.
+// snapCommand sends a snapshot command to the monitors and decodes the reply. It looks up the pool's current name
+// first, because the pool may have been renamed.
 func (p Pool) snapCommand(ctx context.Context, command string, args Args, reply any) error {
 	m, err := p.c.Map(ctx, MapOptions{Fresh: true})
 	if err != nil {
@@ -51,8 +53,9 @@ func (p Pool) snapCommand(ctx context.Context, command string, args Args, reply 
 // CreateSnap creates a snapshot of the whole pool, with all of its namespaces, and waits for it as AwaitSnap does. It
 // copies no data. It returns ErrExists if the name is taken, and ErrDenied for an erasure-coded pool.
 //
-// The snapshot is a consistent cut. It contains every write that returned before the call, and none that starts after
-// it. If it contains a write, it also contains everything that the same Client had written or read before.
+// The snapshot is a consistent cut. It contains every write that completed before CreateSnap was called, and no write
+// that starts after CreateSnap returns. If it contains a write, it also contains everything that the same Client wrote
+// or read before that write.
 func (p Pool) CreateSnap(ctx context.Context, name string, opt SnapOptions) (Snap, error) {
 	var s status.Snap
 	if err := p.snapCommand(ctx, "snap create", Args{"snap": name, "yes": strconv.FormatBool(opt.Yes)}, &s); err != nil {
@@ -64,9 +67,9 @@ func (p Pool) CreateSnap(ctx context.Context, name string, opt SnapOptions) (Sna
 // snapPoll is the interval at which AwaitSnap polls for PGs that have not yet taken the snapshot.
 const snapPoll = 50 * time.Millisecond
 
-// AwaitSnap waits until every PG of the pool has taken a snapshot, so that it contains no later write. If a PG stays
-// inactive for Config.Timeout, AwaitSnap returns ErrTimeout. The snapshot exists nonetheless, and AwaitSnap can be
-// called again.
+// AwaitSnap waits until every PG of the pool has taken the named snapshot, after which no further write can become part
+// of it. If a PG stays inactive for Config.Timeout, AwaitSnap returns ErrTimeout. The snapshot still exists in that
+// case, and AwaitSnap can be called again.
 func (p Pool) AwaitSnap(ctx context.Context, name string) error {
 	for began := time.Now(); ; {
 		var pending status.SnapPending
@@ -136,9 +139,10 @@ func (p Pool) At(ctx context.Context, s Snap) (Pool, error) {
 	return p, nil
 }
 
-// Rollback restores an object's data, attributes and omap from a snapshot, which is a handle that Snap or At returned.
-// If the snapshot does not contain the object, Rollback removes it and returns a zero Info. It returns ErrNotFound if
-// the object exists in neither. The object is replaced as atomically as by Copy, and gets a new version.
+// Rollback restores an object's data, attributes and omap from snap, which must be a handle returned by Snap or At. If
+// the snapshot does not contain the object, Rollback removes the object and returns a zero Info. It returns ErrNotFound
+// if the object is in neither the pool nor the snapshot. The replacement has the same atomicity as Copy, and gives the
+// object a new version.
 func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptions) (Info, error) {
 	if snap.snap == 0 || snap.id != p.id || p.snap != 0 {
 		return Info{}, p.wrap("roll back", name, wire.Denied.Errorf("expected a pool and one of its snapshots"))
@@ -179,7 +183,8 @@ func (p Pool) Rollback(ctx context.Context, name string, snap Pool, opt PutOptio
 	return info, err
 }
 
-// dropXattrs returns steps that remove attributes. Each is set first, so that the steps also succeed if it is absent.
+// dropXattrs returns steps that remove attributes. Each attribute is set before it is removed, so that the removal
+// cannot fail because the attribute is missing.
 func dropXattrs(names []string) steps {
 	var list []steps
 	for _, name := range names {

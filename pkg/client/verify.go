@@ -7,10 +7,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A client that reads a whole object or chunk can verify it against the stored checksum. It tells the OSD so, and the
-// OSD may then send the data straight from its page cache, without copying or verifying it. If the checksum differs,
-// the client repeats the read in the ordinary way, in which the OSD detects and repairs corrupt blocks. Unverified data
-// never reaches the caller.
+// A client that reads a whole object or chunk can verify it against the stored checksum. It flags this in the request,
+// and the OSD may then send the data straight from its page cache, without copying or verifying it. On a checksum
+// mismatch, the client repeats the read without the flag, so that the OSD detects and repairs corrupt blocks.
+// Unverified data never reaches the caller.
 
 // errUnverified means that data which the OSD has not verified does not match its checksum.
 var errUnverified = errors.New("the data must be read again, verified by the OSD")
@@ -21,7 +21,7 @@ func (p Pool) verifying(accept bool) Pool {
 	return p
 }
 
-// readHeadAndRange reads an object's record together with up to n bytes at an offset.
+// readHeadAndRange reads an object's metadata and up to n bytes at an offset in a single request.
 func (p Pool) readHeadAndRange(ctx context.Context, name string, off, n uint64) (*head, answer, error) {
 	// The OSD skips verification only for reads that reach the end of the object, so an unverified read from offset 0
 	// returns the whole object, which can be compared with its checksum.
@@ -33,8 +33,8 @@ func (p Pool) readHeadAndRange(ctx context.Context, name string, off, n uint64) 
 	return h, a, err
 }
 
-// readWholePiece reads the checksum and the data of a chunk. It reports whether it has compared the two; if not, the
-// OSD has verified the data's blocks.
+// readWholePiece reads a chunk's checksum and data. It reports whether it has verified the data against the checksum;
+// if not, the OSD has verified the data block by block.
 func (p Pool) readWholePiece(ctx context.Context, name string, m *manifest, i uint64) (answer, bool, error) {
 	name = wire.PieceName(m.Generation, i, name)
 	s := all(withName(wire.StepGetXattr, attrSum, nil), readRange(0, m.PieceSize))

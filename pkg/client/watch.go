@@ -17,7 +17,7 @@ type EventKind = objecter.WatchEventKind
 // The kinds of events that Watch yields.
 const (
 	// Started means that the watch is in effect. It is the first event, and follows each Lapsed once the client has
-	// reconnected. This is the time to read the state that the watch protects.
+	// reconnected. On this event, the caller should read or reread any state that it tracks through the watch.
 	Started = objecter.WatchStarted
 	// Notified delivers the payload of a Notify.
 	Notified = objecter.WatchNotified
@@ -39,8 +39,8 @@ type Event struct {
 	reply []byte
 }
 
-// Reply sets the data that the notifier receives with the acknowledgement. It must be called in the loop body that
-// received the event. It returns ErrTooLarge for more than 4 KiB, and ErrDenied unless the event is Notified.
+// Reply sets the data that the notifier receives with the acknowledgement. It must be called in the loop iteration that
+// received the event. It returns ErrTooLarge if data exceeds 4 KiB, and ErrDenied if the event's kind is not Notified.
 func (e *Event) Reply(data []byte) error {
 	if e.Kind != Notified {
 		return wire.Denied.Errorf("only a notify can be replied to, and this event is %q", e.Kind)
@@ -55,14 +55,15 @@ func (e *Event) Reply(data []byte) error {
 // Watcher identifies a watch. In the result of Notify, it also says how the watcher responded.
 type Watcher = wire.Watcher
 
-// unwatchTimeout limits the wait for the removal of a watch, which would otherwise expire by itself.
+// unwatchTimeout limits how long the client waits to unregister a watch. Giving up is safe, because the watch expires
+// anyway.
 const unwatchTimeout = time.Second
 
 // Watch yields the events of an object, which need not exist, until the loop exits or an error occurs. If ctx is done,
 // its error is yielded last. Once started, the watch survives outages of any length.
 //
-// A notify is yielded at most once, and is acknowledged when the loop body finishes. The loop also renews the watch, so
-// a body that takes more than 3 s may be followed by Lapsed.
+// Each notify is yielded at most once, and is acknowledged when the loop body finishes. The watch is renewed only
+// between iterations, so an iteration that takes more than 3 s may cause a Lapsed event.
 func (p Pool) Watch(ctx context.Context, name string) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
 		err := checkName(name)
@@ -111,12 +112,12 @@ func (p Pool) watch(ctx context.Context, name string, yield func(*Event, error) 
 	}
 }
 
-// Notify sends up to 64 KiB to the watchers of an object, and waits for them. If it returns no error, each watcher has
-// either acknowledged the payload or knows that its watch has lapsed. After a timeout, the error wraps ErrUnknown and
-// the result marks the watchers that were late.
+// Notify sends a payload of up to 64 KiB to the watchers of an object, and waits for their acknowledgements. If it
+// returns no error, each watcher has either acknowledged the payload or knows that its watch has lapsed. After a
+// timeout, the error wraps ErrUnknown and the result marks the watchers that did not respond in time.
 //
-// For 5 s after the object's PG has peered, Notify delivers the payload but does not return, because more watchers may
-// still reconnect.
+// During the first 5 s after the object's PG has peered, Notify delivers the payload but waits out that period before
+// returning, because more watchers may still reconnect.
 func (p Pool) Notify(ctx context.Context, name string, payload []byte) ([]Watcher, error) {
 	if err := checkName(name); err != nil {
 		return nil, p.wrap("notify", name, err)

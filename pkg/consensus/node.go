@@ -198,9 +198,10 @@ func (n *Node) startRaft(ctx context.Context) error {
 	}
 }
 
-// electEarly starts an election now if there is no leader to wait for: this is the only member, or the first member
-// of a cluster that has never had an election. Raft has no call for that, but a follower rechecks its heartbeat timer
-// whenever the timeout is lowered.
+// electEarly starts an election immediately if no other node can be the leader, because this node is the only member,
+// or is the first member of a cluster that has never held an election. The Raft library has no API to start an
+// election, but a follower rechecks its heartbeat timer whenever the timeout is lowered, so electEarly raises the
+// timeout and then restores it.
 func (n *Node) electEarly() {
 	members := n.raft.GetConfiguration().Configuration().Servers
 	if len(members) == 0 || string(members[0].ID) != n.cfg.id() || len(members) > 1 && n.raft.CurrentTerm() > 1 {

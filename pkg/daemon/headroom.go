@@ -20,8 +20,8 @@ const heapHeadroom = 16 << 20
 var untouched []byte
 
 // AddHeapHeadroom makes the garbage collector run less often in this process, at the cost of 16 MiB of memory. A
-// process that handles many small operations has a live heap of a few MiB, which Go by default collects many times
-// a second. It also lets large payload buffers use huge pages, which cost a little memory too. AddHeapHeadroom does
+// process that handles many small operations has a live heap of only a few MiB, so by default Go collects many times a
+// second. AddHeapHeadroom also enables huge pages for large payload buffers, which costs a little more memory. It does
 // nothing if GOGC is set, or if the process is limited to less than 512 MiB.
 func AddHeapHeadroom() { addHeapHeadroom() }
 
@@ -32,12 +32,13 @@ var addHeapHeadroom = sync.OnceFunc(func() {
 	}
 })
 
-// minHeapGrowth is how many bytes of growth LimitHeapGrowth always allows, unless Go's default is less.
+// minHeapGrowth is the minimum heap growth, in bytes, that LimitHeapGrowth allows between collections, unless Go's
+// default would allow less.
 const minHeapGrowth = 40 << 20
 
-// LimitHeapGrowth lowers this process's peak memory. By default, the heap grows by its live size between collections.
-// Payload buffers are much of an OSD's heap but cost the collector nothing, so LimitHeapGrowth counts only the memory
-// that has to be scanned. It does nothing if GOGC is set.
+// LimitHeapGrowth lowers this process's peak memory. By default, Go lets the heap double between collections. Payload
+// buffers make up much of an OSD's heap but need no scanning, so LimitHeapGrowth bases the allowed growth only on the
+// memory that the collector has to scan. It does nothing if GOGC is set.
 func LimitHeapGrowth() { limitHeapGrowth() }
 
 var limitHeapGrowth = sync.OnceFunc(func() {
@@ -46,13 +47,13 @@ var limitHeapGrowth = sync.OnceFunc(func() {
 	}
 })
 
-// adjustGCPercent replaces the given GC percentage if the last collection calls for another, and runs again after the
-// next collection.
+// adjustGCPercent recomputes the GC percentage from the last collection's statistics, and applies it if it differs from
+// current. It schedules itself to run again after the next collection.
 func adjustGCPercent(current int) {
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
 	metrics.Read(heap)
 	percent := gcPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64())
-	if percent != current { // setting it stops the world
+	if percent != current { // avoid needless calls, because SetGCPercent stops the world
 		debug.SetGCPercent(percent)
 	}
 	runtime.AddCleanup(new(*byte), adjustGCPercent, percent)

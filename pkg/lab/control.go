@@ -100,7 +100,7 @@ func (l *Lab) Start(ctx context.Context, name string) error {
 		if len(s.Cuts) == 0 {
 			return nil
 		}
-		return l.applyCuts(s) // the monitor's reports port is known only now
+		return l.applyCuts(s) // reapply the partitions, now that the monitor's reports port is known
 	})
 }
 

@@ -68,8 +68,8 @@ type Address struct {
 	Addr string `json:"addr"` // such as tcp://127.0.0.1:41001
 }
 
-// allAddresses returns d.Addresses and the reports listener of a running monitor. The monitor opens that listener
-// itself, because releases 0.1 and 0.2 reject a flag for it.
+// allAddresses returns d.Addresses plus, for a running monitor, the address of its reports listener. The lab does not
+// configure that listener, because releases 0.1 and 0.2 would reject the flag; the monitor opens it on its own.
 func (d *Daemon) allAddresses() []Address {
 	if d.Kind != Mon || d.Pid == 0 {
 		return d.Addresses

@@ -14,7 +14,7 @@ const poolFile = "pool.yaml"
 // must stay free as a spare.
 const cheapestK, cheapestSize = 5, 7
 
-// poolFailure is a failure that the pool of lab 7 must survive.
+// poolFailure is a failure that the student's pool must survive in lab 7.
 type poolFailure struct {
 	claim string
 	steps string // a YAML list
@@ -105,7 +105,7 @@ func (f *poolFailure) judge(s *scenario.Scenario, runs []*sim.Report) Claim {
 	return c
 }
 
-// judgeCost checks that no safe pool takes less space.
+// judgeCost checks that the student's pool uses the least space of all pools that survive the failures.
 func judgeCost(s *scenario.Scenario) Claim {
 	k := max(1, s.K)
 	c := Claim{File: poolFile, Text: "no safe pool takes less space", Result: Holds,

@@ -19,7 +19,7 @@ type batch struct {
 	freed      int           // number of entries in frees that have been called
 	plain      []plainBulk   // parts that must be encrypted before they are written, in order
 	sealed     int           // number of entries in plain that have been encrypted
-	files      []filePart    // parts that are in files, in order
+	files      []filePart    // parts of the batch whose bytes are sent from files, in order
 	filesDone  int           // number of entries in files that are known to be written
 	partStart  int           // offset within the last chunk at which the last part starts
 	used       int           // bytes of the last chunk that are in use
@@ -32,7 +32,8 @@ type pendingFree struct {
 	free func()
 }
 
-// zeros pads messages, and stands in for parts of files. It is never written, so it needs no physical memory.
+// zeros supplies message padding, and placeholders for data that is sent from files. It is never modified, so it needs
+// no physical memory.
 var zeros [1 * mib]byte
 
 // chunkSize is the minimum size in bytes of all chunks except the first.

@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// calls is the part of a session that tracks outstanding requests and their deadlines. Its methods require the
-// session's mu. A call completes only once, because only the goroutine that takes it from here may complete it.
+// calls is the part of a session that tracks outstanding requests and their deadlines. Callers of its methods must hold
+// the session's mu. Each call completes exactly once, because only the goroutine that removes it from the table may
+// complete it.
 type calls struct {
 	pending callTable
 	lastID  uint64
@@ -53,7 +54,7 @@ const ownIDBit = 1 << 63
 // be too expensive.
 const timedEvery = 16
 
-// open adopts the peer's limit.
+// open records the reply limit that the peer announced in the handshake.
 func (cs *calls) open(t *terms) { cs.replyLimit = t.replies }
 
 func (cs *calls) len() int { return cs.pending.len() }

@@ -7,9 +7,9 @@ import (
 )
 
 // In its hello, each side advertises a window: the number of bytes it is willing to buffer. Later it reports how many
-// bytes it has processed. The sender never has more unprocessed bytes in flight than the window allows.
+// bytes it has processed. The sender keeps the number of unprocessed bytes in flight within the peer's window.
 
-// credit is the sender's account of the peer's window.
+// credit tracks, on the sending side, how much of the peer's flow-control window is in use.
 type credit struct {
 	window uint64 // bytes the peer is willing to buffer from this side
 	sent   uint64 // bytes sent so far

@@ -13,7 +13,7 @@ import (
 )
 
 // handshake is the part of a session that exchanges the hellos, authenticates the peer (see prove.go) and negotiates
-// the terms. It exists only until the session is open, and has the connection to itself until then.
+// the session's parameters. It has exclusive use of the connection, and is discarded once the session is open.
 type handshake struct {
 	*sessionBase
 	in    *receiver

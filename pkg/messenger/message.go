@@ -25,8 +25,9 @@ type Message struct {
 	Body []byte // one CBOR map
 	Bulk []byte // raw bytes after the body; large payloads are not copied
 
-	// Sections are parts of files that a reply on an unencrypted session sends after Bulk. The peer receives them as
-	// more bulk data. They are read when they are written, and any bytes that cannot be read then are sent as zeros.
+	// Sections are file ranges that are sent after Bulk; the peer receives them as further bulk data. They are allowed
+	// only in replies on unencrypted sessions. The files are read only when the message is written to the connection,
+	// and any bytes that cannot be read at that point are sent as zeros.
 	Sections []*io.SectionReader
 
 	// Expect is the maximum size, in bytes, of the reply's bulk data. It applies only to requests.

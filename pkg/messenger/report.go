@@ -162,7 +162,7 @@ func (r *reporter) serve() error {
 	defer r.m.watchdog.remove(r)
 	ended := make(chan error, 1)
 	r.m.spawn(func() { ended <- r.listen(conn) })
-	r.wake() // awaitReport has consumed the signal for the queued reports
+	r.wake() // signal again, because awaitReport consumed the signal but the reports are still queued
 	for {
 		select {
 		case <-r.queueFilled:

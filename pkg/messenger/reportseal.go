@@ -62,7 +62,8 @@ func (s *Session) acceptReport(h *wire.Header, frame []byte) ([]byte, bool) {
 			return nil, false
 		}
 	}
-	r.counter = h.Counter // only after the tag is verified, or a forged counter could block all later reports
+	// Update the counter only after verifying the tag; otherwise a forged counter could block all later reports.
+	r.counter = h.Counter
 	return frame, true
 }
 

@@ -46,7 +46,7 @@ func (b *batch) addSection(section *io.SectionReader) {
 	}
 }
 
-// writeTo writes a prefix of the unwritten parts, like Conn.Writev, but no more than one part from a file.
+// writeTo writes a prefix of the unwritten parts, like Conn.Writev. Each call sends at most one file-backed part.
 func (b *batch) writeTo(c Conn, wait bool) (int, error) {
 	for b.filesDone < len(b.files) && b.files[b.filesDone].part < b.next {
 		b.filesDone++

@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// writer is the part of a session that writes encoded frames to the connection. They collect in the ready batch. The
-// goroutine that holds the write token takes the whole batch and writes it in one go.
+// writer is the part of a session that writes encoded frames to the connection. Frames accumulate in the ready batch,
+// and the goroutine that holds the write token writes the whole batch together.
 type writer struct {
 	*sessionBase
 

@@ -210,7 +210,7 @@ func ruleCreate(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}, d.addRule(m, replicatedRule(0, name, top, typ))
 }
 
-// newRuleName returns the "name" argument. It fails if a rule has that name.
+// newRuleName returns the "name" argument. It fails if a rule with that name already exists.
 func (a args) newRuleName(m *crush.Map) (string, error) {
 	name, err := a.required("name")
 	if r, ok := m.RuleNamed(name); ok && err == nil {
@@ -219,8 +219,8 @@ func (a args) newRuleName(m *crush.Map) (string, error) {
 	return name, err
 }
 
-// ruleScope looks up a new rule's root bucket and failure domain. If a device class is given, the root is a shadow
-// bucket, and the returned map contains it.
+// ruleScope looks up a new rule's root bucket and failure domain. If a device class is given, the root is the shadow
+// bucket for that class, and the returned map is a version of m that includes the shadow buckets.
 func ruleScope(m *crush.Map, root, kind, class string) (*crush.Map, crush.ItemID, crush.TypeID, error) {
 	top, ok := m.ItemNamed(root)
 	if !ok || !top.IsBucket() {

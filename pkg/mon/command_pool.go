@@ -272,8 +272,8 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}.withPool(d, p)
 }
 
-// setPool sets one property of a pool. A read lease that is too long for the heartbeat grace period, or an erasure
-// pool's min_size of k, is rejected unless confirmed is true.
+// setPool sets one property of a pool. Unless confirmed is true, it rejects a read lease that is too long for the
+// heartbeat grace period, and rejects lowering an erasure pool's min_size to k.
 func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error {
 	number := func() (uint32, error) {
 		n, err := strconv.ParseUint(value, 10, 32)

@@ -72,7 +72,7 @@ func setErasureMinSize(p *osdmap.Pool, n uint32, confirmed bool) error {
 	return nil
 }
 
-// checkErasureOption accepts Ceph's options for features that erasure pools here always have.
+// checkErasureOption validates the Ceph pool options that enable features which Zeph's erasure pools always have.
 func checkErasureOption(p *osdmap.Pool, key, value string) error {
 	switch {
 	case p.K == 0:
@@ -83,8 +83,8 @@ func checkErasureOption(p *osdmap.Pool, key, value string) error {
 	return nil
 }
 
-// erasureRule returns the rule that Ceph creates for a profile, without a name and an id, and the CRUSH map that it
-// must be added to.
+// erasureRule returns the rule that Ceph would create for a profile, with its name and id unset. It also returns the
+// CRUSH map to which the rule must be added.
 func erasureRule(m *crush.Map, p *status.ErasureProfile) (crush.Rule, *crush.Map, error) {
 	m, root, domain, err := ruleScope(m, p.Root, p.FailureDomain, p.DeviceClass)
 	op := crush.OpChooseleafIndep

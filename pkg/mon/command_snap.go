@@ -59,8 +59,8 @@ func snapList(v *view, a args) (any, error) {
 	return list, nil
 }
 
-// snapPending lists the PGs that may still add writes to a snapshot (protocol 25.8). Having the snapshot's map is not
-// enough for a PG that is peering, because its previous primary may still be serving with an older map.
+// snapPending lists the PGs that may still add writes to a snapshot (protocol 25.8). A peering PG is listed even if it
+// has the map that created the snapshot, because its previous primary may still be serving writes with an older map.
 func snapPending(v *view, a args) (any, error) {
 	p, s, err := a.snap(v.Map)
 	if err != nil {

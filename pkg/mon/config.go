@@ -30,7 +30,7 @@ type Config struct {
 	Joins bool
 
 	// Reports is the address at which OSDs reach this monitor's reports endpoint. If it is empty, the "top" command
-	// fails while this monitor leads.
+	// fails while this monitor is the leader.
 	Reports string
 }
 

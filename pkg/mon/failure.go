@@ -33,7 +33,9 @@ func (l *leader) markReportedDown(v *soft.View) {
 	}
 	j := reportCheck{View: v}
 	j.findUnreachable()
-	queued := make(map[osdmap.OSDID]bool) // skipping these saves describing them again for every report that arrives
+	// OSDs that are already queued to be marked down. Skipping them avoids formatting the reason again on every failure
+	// report.
+	queued := make(map[osdmap.OSDID]bool)
 	for _, in := range l.queue {
 		if w, ok := in.(*markDown); ok {
 			queued[w.osd] = true

@@ -19,7 +19,8 @@ type liveStats struct {
 	addr  string // see Config.Reports
 }
 
-// reportTo returns where OSDs should push their reports, or zero if this monitor accepts none.
+// reportTo returns the endpoint to which OSDs should push their reports, or the zero value if this monitor has no
+// reports endpoint.
 func (c *Core) reportTo() wire.ReportTo {
 	if c.cfg.Reports == "" {
 		return wire.ReportTo{}
@@ -27,8 +28,9 @@ func (c *Core) reportTo() wire.ReportTo {
 	return wire.ReportTo{Mon: c.entity.String(), Addr: c.cfg.Reports, Clock: uint64(c.now.Mono.Milliseconds())}
 }
 
-// topReport stores an OSD's report if its sender could also send that OSD's beacons (protocol 26.3). Other reports are
-// dropped, as are those that reach a follower, because the OSD learns of a new leader from its next beacon.
+// topReport stores an OSD's report if the sender is authorized to send that OSD's beacons (protocol 26.3), and drops it
+// otherwise. A follower drops all reports, because the OSD will learn of the new leader from the reply to its next
+// beacon.
 func (c *Core) topReport(a asker, t *wire.Top) {
 	n, isOSD := a.entity.Number(wire.OSD)
 	id := osdmap.OSDID(n)
@@ -53,7 +55,8 @@ func topQuery(v *view, a args) (any, error) {
 		return nil, fmt.Errorf("limit %d: expected 1 to %d", limit, maxTopLimit)
 	}
 	q := &top.Query{Map: v.Map, Limit: int(limit), Caller: a.from.name(), Caps: caps.Admin(), Addr: v.live.addr}
-	// A caller without a key gets this far only if the cluster lets it list every object.
+	// An unauthenticated caller keeps the admin caps, because it reaches this point only if the cluster lets it list
+	// every object.
 	if id := v.st.identify(a.from.entity, a.from.who); id.proof != proofNone {
 		q.Caps = id.osd
 	}

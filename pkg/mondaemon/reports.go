@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// defaultReports returns the endpoint at which the monitor collects reports if no --listen flag names one, or "" if it
-// cannot listen there. control is the endpoint that the monitor listens on, and listed is its control address in the
-// cluster file. The monitor can run without reports, so a failure is only logged.
+// defaultReports returns the endpoint on which the monitor collects reports when no --listen flag names one. control is
+// the monitor's control endpoint, and listed is its control address in the cluster file. If the endpoint is
+// unavailable, defaultReports logs the failure and returns "", because the monitor can run without reports.
 func (s *settings) defaultReports(control, listed string, log *slog.Logger) string {
 	if strings.HasPrefix(control, daemon.Inherited) {
 		control = listed

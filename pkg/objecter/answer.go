@@ -63,8 +63,9 @@ func (o *Objecter) noteVersion(op *op, body any) {
 	}
 }
 
-// noteSnap makes later operations wait for the map of the newest snapshot that an OSD has reported. They then carry
-// that epoch, so no snapshot contains a write without the writes that this client had seen before it (protocol 25.7).
+// noteSnap makes later operations wait for the osdmap of the newest snapshot that an OSD has reported, and carry that
+// epoch. This ensures that a snapshot that contains a write also contains every write that this client had seen before
+// it (protocol 25.7).
 func (o *Objecter) noteSnap(body any) {
 	switch body := body.(type) {
 	case *wire.WriteReply:

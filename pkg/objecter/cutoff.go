@@ -29,7 +29,8 @@ type paths struct {
 type path struct {
 	pinging   bool          // a ping is in flight
 	lostSince time.Duration // when the first lost ping was sent; 0 if none was lost
-	// when the first ping that showed no progress was sent; 0 if none, or if the OSD has since replied to an operation
+	// Send time of the first ping that timed out with no progress on the connection. It is 0 if there was no such ping,
+	// or if the OSD has since replied to an operation.
 	silentSince time.Duration
 	reportedAt  time.Duration // when the monitors were last sent a report; 0 if never
 }
@@ -103,7 +104,7 @@ func (o *Objecter) pingPath(to core.Dest) {
 			p.silentSince = cmp.Or(p.silentSince, sent)
 		}
 		switch {
-		case errors.Is(ev.Err, core.ErrStill): // the OSD hangs, but is not partitioned
+		case errors.Is(ev.Err, core.ErrStill): // the OSD is hung (not reading), rather than partitioned
 			p.lostSince, p.reportedAt = 0, 0
 		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // inconclusive
 		case !errors.Is(ev.Err, core.ErrTimeout) && !errors.Is(ev.Err, core.ErrDown):

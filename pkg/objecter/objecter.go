@@ -22,8 +22,8 @@ type Config struct {
 	Silence time.Duration // how long to wait for a reply before resending; default 5 s
 	Poll    time.Duration // interval between map polls while an operation is pending; default 1 s
 
-	// Unreachable, if positive, fails an operation with ErrTimeout once it is this old and its OSD is down or does not
-	// respond to pings. An operation on an OSD that is merely slow still has the full Timeout.
+	// Unreachable, if positive, makes an operation fail with ErrTimeout after this long if its OSD is down or does not
+	// respond to pings. An operation on an OSD that is merely slow still gets the full Timeout.
 	Unreachable time.Duration
 
 	// RefuseQuota makes a write that has not been sent yet fail with wire.Full if its pool has reached its quota. By
@@ -78,10 +78,10 @@ type Objecter struct {
 	paths    paths
 	notifies []uint64 // request ids of the pending notifies, ascending
 
-	// madeEpoch is the newest osdmap epoch of this client's commands and of the snapshots that OSDs have reported.
-	// Later operations use that map or a newer one, because in an older map a pool name may still refer to a different
-	// pool, and a write could enter the snapshot. (Ceph instead delays a command's completion until the map arrives; see
-	// Objecter::handle_pool_op_reply.)
+	// madeEpoch is the newest osdmap epoch produced by one of this client's commands, or by a snapshot that an OSD has
+	// reported. Later operations use that map or a newer one. With an older map, a pool name could still refer to a
+	// different pool, or a later write could end up in the snapshot. (Ceph instead delays a command's completion until
+	// the map arrives; see Objecter::handle_pool_op_reply.)
 	madeEpoch osdmap.Epoch
 
 	// newestVersions holds the newest version seen in a reply from each PG. It determines a write's floor, which is the

@@ -35,7 +35,7 @@ type op struct {
 	byPosition bool         // for ListPool: route the request to the PG that contains the cursor
 
 	watch       *WatchState   // set for a Watch
-	repliedSend time.Duration // when the attempt that ended most recently was sent
+	repliedSend time.Duration // send time of the most recently completed attempt
 
 	begun     time.Duration
 	deadline  time.Duration

@@ -23,8 +23,8 @@ func (o *Objecter) failUnreachable() {
 	}
 }
 
-// unreachable reports whether an operation's PG has no OSD that is up, or its primary has been silent for a
-// while. A primary that is still transferring data does not count as silent.
+// unreachable reports whether all OSDs of an operation's PG are down, or the PG's primary has stopped responding. A
+// primary that is still transferring data counts as responding.
 func (o *Objecter) unreachable(op *op) bool {
 	if op.why != "" {
 		return op.noOSD
@@ -33,7 +33,7 @@ func (o *Objecter) unreachable(op *op) bool {
 	return p != nil && p.silentSince != 0 && o.now.Mono-p.silentSince >= reportAfter
 }
 
-// heardFrom records that an OSD has replied to an operation, so it is at worst slow.
+// heardFrom records that an OSD has replied to an operation, which shows that it is reachable, even if slow.
 func (o *Objecter) heardFrom(osd core.Peer) {
 	p := o.paths.to[osd]
 	if p == nil {

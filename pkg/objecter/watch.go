@@ -11,8 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Watch waits for the next events of a watch, and renews its lease (protocol 24). The Body of Done is a []WatchEvent,
-// which is empty after a mere renewal. The caller handles the events and then sends the next Watch. An error is final.
+// Watch waits for the next events of a watch, and renews its lease (protocol 24). Done.Body is a []WatchEvent, which is
+// empty if the lease was renewed without any events. The caller handles the events and then sends the next Watch. An
+// error ends the watch.
 type Watch struct {
 	Token   core.Token
 	Object  Object
@@ -21,8 +22,8 @@ type Watch struct {
 	Timeout time.Duration // ignored for a renewal, which waits until the lease expires
 }
 
-// Notify sends a payload to the watchers of an object. The Body of Done is a *wire.NotifyReply, which is also set if
-// the notify timed out while it was waiting for them.
+// Notify sends a payload to the watchers of an object. Done.Body is a *wire.NotifyReply, which is set even if the
+// notify timed out while waiting for the watchers.
 type Notify struct {
 	Token   core.Token
 	Object  Object
@@ -30,7 +31,7 @@ type Notify struct {
 	Timeout time.Duration
 }
 
-// ListWatchers lists the watchers of an object. The Body of Done is a *wire.WatchersReply.
+// ListWatchers lists the watchers of an object. Done.Body is a *wire.WatchersReply.
 type ListWatchers struct {
 	Token   core.Token
 	Object  Object
@@ -84,7 +85,7 @@ type notifier struct {
 }
 
 const (
-	// watchLease is the lease on the client's clock, which may run up to 1 % slow.
+	// watchLease is the lease duration as measured by the client, shortened by 1% in case its clock runs slow.
 	watchLease = wire.WatchLease - wire.WatchLease/100
 
 	// rememberNotifier is how long a notifier is remembered after its notify has timed out, in case a resend is delayed.
@@ -123,8 +124,8 @@ func newWatchOp(ev core.Event) (*op, time.Duration) {
 	return on(list.Token, listWatchers, "list watchers", list.Object), list.Timeout
 }
 
-// isAboutWatchers reports whether an operation of this kind waits for other clients. Such operations are exempt from
-// the budget, because they could otherwise block the operations that they are waiting for.
+// isAboutWatchers reports whether k is a watch, a notify or a listing of watchers. These operations are exempt from the
+// in-flight budget: watches and notifies wait for other operations, which they could otherwise block.
 func (k kind) isAboutWatchers() bool { return k == watch || k == notify || k == listWatchers }
 
 // beginWatchOp prepares an operation that has just been assigned its id and deadline.
@@ -172,7 +173,8 @@ func (o *Objecter) finishWatchOp(op *op, d Done) Done {
 		}
 	case op.kind == watch && !op.body.(*wire.Watch).Close:
 		if op.loggedOut && op.watch.started && o.now.After(op.deadline) {
-			d.Err = ErrTimeout // the monitors may yet issue a new ticket
+			// report a timeout, which is not fatal, because the monitors may still issue a new ticket
+			d.Err = ErrTimeout
 		}
 		events, err := op.watch.conclude(o.now, op.repliedSend, &d)
 		return Done{Body: events, Err: err}
@@ -198,8 +200,8 @@ func (s *WatchState) conclude(now core.Time, sent time.Duration, d *Done) ([]Wat
 	} else if reply.Version != s.version {
 		events = append(events, WatchEvent{Kind: WatchChanged, Version: reply.Version})
 	}
-	// The lease starts when the request was sent, because the primary may have replied at any time since then (protocol
-	// 24.3).
+	// Count the lease from when the request was sent, because the primary may have replied at any time since then
+	// (protocol 24.3).
 	s.started, s.until, s.version = true, sent+watchLease, reply.Version
 	s.ack, s.reply = wire.Asker{}, nil
 	if reply.Notify == (wire.Asker{}) {

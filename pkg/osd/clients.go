@@ -25,7 +25,8 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 	c.give(c.pgs.get(id), m)
 }
 
-// admitClient reports whether a client's request is permitted and was sent to the right OSD. If not, it rejects it.
+// admitClient reports whether a client's request is permitted and was sent to the right OSD. If not, it rejects the
+// request.
 func (c *Core) admitClient(m *core.Received, id osdmap.PGID, on *wire.Target) bool {
 	if m.Request == 0 {
 		return false // a one-way message cannot be answered, so ignore the operation
@@ -74,7 +75,7 @@ func (c *Core) pgSettings() pg.Settings {
 	s := c.set.PG
 	s.Busy = c.ops.busy
 	if c.set.RecoveryBytes < defaultRecoveryBytes || c.set.RecoveryOps < defaultRecoveryOps {
-		s.IdleDepth = 0 // the operator wants recovery to be slow
+		s.IdleDepth = 0 // the operator has throttled recovery, so do not speed it up when clients are idle
 	}
 	return s
 }

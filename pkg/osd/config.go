@@ -43,7 +43,8 @@ type Config struct {
 
 	Started []ShownSetting // the process's startup settings, shown to operators
 
-	// ShardBytes limits the shards that the OSD holds for reads and writes in erasure-coded pools; default 64 MiB.
+	// ShardBytes limits the memory, in bytes, that holds shard data for reads and writes in erasure-coded pools;
+	// default 64 MiB.
 	ShardBytes uint64
 	// Buffer returns n bytes with undefined contents, which the OSD releases with core.Recycle. It may be nil.
 	Buffer func(n int) []byte

@@ -159,7 +159,7 @@ func (c *Core) answered(ev core.Answered) {
 	}
 }
 
-// durable handles a transaction of the OSD itself that has become durable, or has failed.
+// durable handles the commit or failure of a transaction that belongs to the OSD itself rather than to a PG.
 func (c *Core) durable(ev core.Durable) {
 	if then := takeOut(c.durables, ev.Token); then != nil {
 		then(ev.Err)

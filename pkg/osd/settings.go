@@ -30,8 +30,8 @@ type Settings struct {
 	MaxBackfills uint64 // PGs that recover concurrently; default 2
 	MaxScrubs    uint64 // PGs that scrub concurrently; default 1
 
-	// Recovery rate limits for all of this OSD's PGs combined. They apply while clients are active. A limit that is
-	// below its default also slows down recovery while they are idle.
+	// Recovery rate limits for all of this OSD's PGs combined. They apply while clients are active. Setting a limit
+	// below its default also slows down recovery while clients are idle.
 	RecoveryBytes uint64 // bytes pushed per second; default 64 MiB
 	RecoveryOps   uint64 // pushes per second; default 500
 

@@ -15,7 +15,7 @@ type topReports struct {
 	mons *monitors
 
 	to       wire.ReportTo
-	learned  time.Duration // when the endpoint was received
+	learned  time.Duration // when the OSD received the leader's reports endpoint
 	recorder *top.Recorder // nil while there is no endpoint
 
 	began, next time.Duration // start and planned end of the current interval

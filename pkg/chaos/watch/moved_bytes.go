@@ -159,8 +159,8 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 }
 
 // least returns the minimum number of bytes that had to be copied: the writes that OSDs missed, plus the objects that a
-// fault corrupted. It uses the current map to find each object's PG. In an erasure pool, an OSD needs only a kth of
-// each object.
+// fault corrupted. It uses the current map to find each object's PG. In an erasure pool, an OSD needs only 1/k of each
+// object.
 func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, ops []record.Op, marks []record.Mark) uint64 {
 	n := uint64(0)
 	groups := map[string]string{}

@@ -37,7 +37,7 @@ var radosSnaps = &cephAnswer{run: func(ctx context.Context, a *app.App, given ar
 
 // cephClone is a clone or the head in the output of "rados listsnaps".
 type cephClone struct {
-	ID       any        `json:"id"` // the newest snapshot that the clone serves, or "head"
+	ID       any        `json:"id"` // id of the newest snapshot that uses the clone, or "head"
 	Snaps    []cephSnap `json:"snapshots"`
 	Size     uint64     `json:"size"`
 	Overlaps []object   `json:"overlaps,omitzero"` // empty, because OSDs do not report shared blocks; nil for the head

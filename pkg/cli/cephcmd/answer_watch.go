@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// radosWatch prints notifies until a line or the end of stdin arrives. Like rados, it replies with the payload itself.
+// radosWatch prints notifications until it reads a line or EOF from stdin. Like rados, it acknowledges each
+// notification by echoing its payload.
 var radosWatch = reading(func(ctx context.Context, r *objectRead) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -59,7 +60,8 @@ var radosNotify = reading(func(ctx context.Context, r *objectRead) error {
 	return err
 })
 
-// radosWatchers shows each client's name where rados shows its address, because clients do not listen on one.
+// radosWatchers lists an object's watchers. It shows each client's name in place of the address that rados shows,
+// because Zeph clients have no listening address.
 var radosWatchers = reading(func(ctx context.Context, r *objectRead) error {
 	watchers, err := r.pool.Watchers(ctx, r.name)
 	for _, w := range watchers {

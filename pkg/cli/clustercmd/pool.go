@@ -44,7 +44,8 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 			"pg_autoscale_mode": args.autoscale, "yes": app.BoolArg(yes && (args.autoscale != "" || isErasure)),
 			"type": map[bool]string{true: "erasure"}[isErasure], "profile": cmdline.Optional(given, 2),
 		})
-		// Monitors of releases 0.1 and 0.2 have no erasure pools, and return this error.
+		// Monitors from releases 0.1 and 0.2 do not support erasure pools, and reject the request with "unknown
+		// argument".
 		if isErasure && err != nil && strings.Contains(err.Error(), "unknown argument") {
 			return oldLeaderError(a, cmd)
 		}

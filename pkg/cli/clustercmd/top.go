@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// maxTopLimit is the longest list that the monitors return.
+// maxTopLimit is the maximum number of entries that the monitors return in each list.
 const maxTopLimit = 1000
 
 func topCommand(a *app.App) *cobra.Command {
@@ -77,7 +77,7 @@ type topResult struct {
 	top status.Top
 }
 
-// Shrink removes the last entry of the longest list. Among equally long lists, objects are the last to go.
+// Shrink removes the last entry of the longest list. In a tie, the list of objects is shortened last.
 func (r *topResult) Shrink() bool {
 	t := &r.top
 	switch longest := max(len(t.Pools), len(t.PGs), len(t.Clients), len(t.Objects)); longest {

@@ -30,7 +30,7 @@ func EffectOf(cmd *cobra.Command) Effect {
 	switch path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" "); {
 	case cmd.HasSubCommands(), cmd.Flags().Lookup("watch") != nil, slices.Contains(Looking, path):
 		return Looks
-	// For pool create and snap create, --yes confirms a feature or a setting, not destroying data.
+	// For pool create and snap create, --yes confirms a feature or a setting, so it does not mark them as destructive.
 	case cmd.Flags().Lookup("yes") != nil && path != "pool create" && path != "snap create":
 		return Destroys
 	}

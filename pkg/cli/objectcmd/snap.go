@@ -182,7 +182,7 @@ with all of its namespaces unless --namespace selects one. If that is interrupte
 	return cmdline.AddYes(cmd, &yes)
 }
 
-// rollback is the state and the result of one snap rollback.
+// rollback holds the state and the result of one "snap rollback" command.
 type rollback struct {
 	o             *objects
 	pool, snap    client.Pool
@@ -190,7 +190,7 @@ type rollback struct {
 
 	Target   string `json:"target"`
 	Snap     string `json:"snapshot"`
-	Restored int64  `json:"restored"` // number of objects that have the snapshot's content now
+	Restored int64  `json:"restored"` // number of objects restored to their content in the snapshot
 	Removed  int64  `json:"removed"`  // number of objects that were removed because the snapshot does not contain them
 }
 

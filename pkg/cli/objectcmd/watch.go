@@ -136,7 +136,7 @@ If the command succeeds, each watcher has acknowledged the message or knows that
 	return cmd
 }
 
-// slowNotify is how long zeph notify waits before it explains the delay.
+// slowNotify is how long "zeph notify" waits for the result before it prints an explanation of the delay.
 const slowNotify = 2 * time.Second
 
 func watchersCommand(a *app.App) *cobra.Command {
@@ -166,7 +166,7 @@ type watcherRow struct {
 	quotedReply string
 }
 
-// newWatcherList converts watchers for output, including how each has responded if notified is set.
+// newWatcherList converts watchers for output. If notified is set, it includes each watcher's response to the notify.
 func newWatcherList(watchers []client.Watcher, notified bool) watcherList {
 	list := watcherList{Watchers: []watcherRow{}}
 	for _, w := range watchers {

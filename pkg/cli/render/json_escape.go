@@ -8,11 +8,12 @@ import (
 	"unicode"
 )
 
-// NewJSONEncoder returns an encoder whose output is safe to show on a terminal. It also escapes the control characters
-// that encoding/json passes through: DEL, the C1 range, and those that change the direction of text.
+// NewJSONEncoder returns an encoder whose output is safe to show on a terminal. It escapes the control characters that
+// encoding/json leaves unescaped: DEL, the C1 range, and the bidirectional text controls.
 func NewJSONEncoder(w io.Writer) *json.Encoder { return json.NewEncoder(controlEscaper{w}) }
 
-// controlEscaper rewrites JSON text. It relies on the encoder to write whole values, so that no character is split.
+// controlEscaper escapes control characters in JSON text. It relies on the encoder to write whole values, so that no
+// UTF-8 sequence is split across writes.
 type controlEscaper struct{ w io.Writer }
 
 func (e controlEscaper) Write(text []byte) (int, error) {

@@ -10,7 +10,8 @@ import (
 	"unsafe"
 )
 
-// fileSendBuffer is the size in bytes of the send buffer for large parts of files; see Settings.SendBuffer.
+// fileSendBuffer is the size in bytes of the socket send buffer on a connection that sends large file ranges; see
+// Settings.SendBuffer.
 const fileSendBuffer = 2 << 20
 
 // SendFile implements messenger.FileSender with sendfile(2).
@@ -37,7 +38,7 @@ func (c *conn) SendFile(bufs [][]byte, file io.ReaderAt, off int64, n int, wait 
 	return t.written, errors.Join(closed, err, t.err)
 }
 
-// transfer is one call to SendFile.
+// transfer holds the state of one SendFile call.
 type transfer struct {
 	front *batch
 	bufs  [][]byte

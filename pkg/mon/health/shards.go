@@ -14,7 +14,7 @@ func shardsText(pool *osdmap.Pool, mapping *placement.Mapping) string {
 		len(mapping.ActingMembers()), pool.Size, pool.K, pool.MinSize)
 }
 
-// isShortOfShards reports whether a PG of an erasure pool has fewer members than shards.
+// isShortOfShards reports whether an erasure-coded PG has fewer than k+m OSDs in its acting set.
 func isShortOfShards(pool *osdmap.Pool, mapping *placement.Mapping) bool {
 	return pool.K > 0 && len(mapping.ActingMembers()) < int(pool.Size)
 }
@@ -22,7 +22,7 @@ func isShortOfShards(pool *osdmap.Pool, mapping *placement.Mapping) bool {
 // fewestShards tracks the PG that has the least redundancy left.
 type fewestShards struct {
 	text  string // describes that PG; empty if no PG is short of shards
-	spare int    // its number of shards minus k
+	spare int    // that PG's number of shards minus k
 }
 
 func (f *fewestShards) add(pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) {

@@ -48,7 +48,7 @@ func DF(v *soft.View) *status.DF {
 }
 
 // maxAvail returns how many more bytes a pool can store before one of its OSDs is full. An OSD that holds n of the
-// pool's PG replicas receives n/pg_num of the data written, or a kth of that in an erasure pool.
+// pool's PG replicas receives n/pg_num of the data written, divided by k in an erasure pool.
 func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
 	copies := make(map[osdmap.OSDID]uint64)
 	for _, mapping := range v.Mappings.Table.Pool(pool.ID) {

@@ -2,7 +2,8 @@ package soft
 
 import "zeph/pkg/osdmap"
 
-// QuotaUse is like PoolUse, but excludes clones, so that a snapshot never takes a pool to its quota (protocol 7.9).
+// QuotaUse is like PoolUse, but excludes clones, so that snapshots never cause a pool to reach its quota (protocol
+// 7.9).
 func (v *View) QuotaUse(pool *osdmap.Pool) Use {
 	u := v.PoolUse(pool)
 	u.Objects -= min(u.Objects, u.Clones)

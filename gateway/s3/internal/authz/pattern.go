@@ -7,7 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// glob is a wildcard pattern. Its wildcards are negative, so that it can also hold a literal * or ?.
+// glob is a wildcard pattern. Wildcards are encoded as negative runes, so that the pattern can also contain a literal *
+// or ?.
 type glob []rune
 
 const (
@@ -55,7 +56,7 @@ func (g glob) matches(s string) bool {
 	return i == len(g)
 }
 
-// String returns the pattern as text, for operators that have no wildcards.
+// String returns the pattern as plain text, for condition operators that do not support wildcards.
 func (g glob) String() string {
 	var b strings.Builder
 	for _, r := range g {

@@ -40,7 +40,7 @@ type actionSet struct {
 // resource is a pattern for BUCKET or BUCKET/KEY.
 type resource struct {
 	template
-	objects, bucket bool // what the pattern can match
+	objects, bucket bool // whether the pattern can match objects, and the bucket itself
 }
 
 // has reports whether a Deny statement (if deny is set) or an Allow statement matches the request. p may be nil.
@@ -73,7 +73,8 @@ func (p *Policy) conditionsHold(s *statement, r *Request) bool {
 	for i := range s.conditions {
 		c := &s.conditions[i]
 		if r.Stage == Continuing && !p.legacy && slices.Contains(creationKeys, c.key.Name) {
-			// The request that started the upload has already passed this condition.
+			// The request that created the multipart upload has already passed this condition, so treat it as true in
+			// an Allow statement and as false in a Deny statement.
 			if s.deny {
 				return false
 			}
