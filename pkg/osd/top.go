@@ -22,7 +22,8 @@ type topReports struct {
 	active      bool          // the previous interval was reported
 }
 
-// learn records the endpoint from a beacon reply. It is zero if the leader accepts no reports.
+// learn records where to send top reports, as announced in a beacon reply. to is zero if the monitor leader accepts no
+// reports.
 func (t *topReports) learn(to wire.ReportTo) {
 	t.to, t.learned = to, t.now.Mono
 	if to.Addr == "" {
@@ -37,7 +38,8 @@ func (t *topReports) state() wire.Reporting {
 	return wire.Reporting{Enabled: t.recorder != nil, Active: t.active}
 }
 
-// record counts an operation whose reply had the given number of data bytes.
+// record adds a completed client operation to the current interval's statistics. read is the number of data bytes in
+// its reply.
 func (t *topReports) record(op *op, read uint64) {
 	if t.recorder == nil || !op.client {
 		return

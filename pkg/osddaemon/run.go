@@ -156,8 +156,8 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	return s.Serve(ctx, w, machine)
 }
 
-// idleRecoveryDepth is the number of small objects that a PG recovers at once while clients are idle. At this depth, a
-// disk spends more time writing them than syncing.
+// idleRecoveryDepth is the number of small objects that a PG recovers concurrently while clients are idle. At this
+// depth, a disk spends more time writing the objects than syncing.
 const idleRecoveryDepth = 128
 
 // core builds the OSD's core.

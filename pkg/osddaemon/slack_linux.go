@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// timerSlack is how much the kernel may delay the timeouts of a process with one processor. Go's timers are not more
+// timerSlack is how long the kernel may delay the process's timers when GOMAXPROCS is 1. Go's timers are no more
 // precise than this anyway.
 const timerSlack = time.Millisecond
 
@@ -15,7 +15,8 @@ const timerSlack = time.Millisecond
 // several processors, because the scheduler then relies on short sleeps to steal work.
 func relaxTimers() {
 	if runtime.GOMAXPROCS(0) == 1 {
-		// This fails in binaries that use cgo, which only costs CPU time.
+		// The call fails in binaries that use cgo. The error is ignored because the only consequence is higher CPU
+		// usage.
 		_, _, _ = syscall.AllThreadsSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, uintptr(timerSlack), 0)
 	}
 }

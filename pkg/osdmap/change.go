@@ -33,7 +33,7 @@ type Change struct {
 
 	Require Features // client features to add to Map.Requires
 
-	NewSnaps     []Snap // at most one per pool, with the new epoch as its id; they need FeatureSnapshots
+	NewSnaps     []Snap // At most one per pool. Each has the new epoch as its id. Requires FeatureSnapshots.
 	RemovedSnaps []Snap
 }
 

@@ -16,10 +16,11 @@ const (
 	StripeUnit = 4096
 )
 
-// ReadsNeed returns the number of OSDs needed to read an object: k in an erasure pool, and 1 in a replicated pool.
+// ReadsNeed returns the number of OSDs needed to read an object: k in an erasure-coded pool, and 1 in a replicated
+// pool.
 func (p *Pool) ReadsNeed() uint32 { return max(p.K, 1) }
 
-// RawBytes returns the space that n bytes of object data take on all of the pool's OSDs together.
+// RawBytes returns the total raw space that n bytes of object data occupy across the pool's OSDs.
 func (p *Pool) RawBytes(n uint64) uint64 { return n * uint64(p.Size) / uint64(p.ReadsNeed()) }
 
 // ShardsByPosition reports whether an OSD's position in a mapping determines its shard, as in an erasure pool imported
@@ -48,8 +49,9 @@ func (p *Pool) checkCode() error {
 	return nil
 }
 
-// packed returns the pool as it is encoded. Released clients reject a map with an unknown field, which would cut them
-// off from all pools, so K and Profile are stored as a prefix of the application: "k=4 profile=ec42;rgw".
+// packed returns the pool in the form in which it is encoded. Clients from earlier releases reject a map with an
+// unknown field and would lose access to all pools, so K and Profile are stored as a prefix of Application: "k=4
+// profile=ec42;rgw".
 func (p Pool) packed() Pool {
 	if p.K != 0 {
 		p.Application = fmt.Sprintf("k=%d profile=%s;%s", p.K, p.Profile, p.Application)
@@ -58,7 +60,7 @@ func (p Pool) packed() Pool {
 	return p
 }
 
-// unpacked is the inverse of packed. It returns a pool without a valid prefix unchanged.
+// unpacked is the inverse of packed. If Application has no valid prefix, the pool is returned unchanged.
 func (p Pool) unpacked() Pool {
 	if p.Type != Erasure {
 		return p

@@ -61,7 +61,7 @@ func (m *Map) setSnaps(snaps []Snap) {
 	}
 }
 
-// applySnaps removes and adds snapshots. A removed pool takes its snapshots with it.
+// applySnaps applies a Change's snapshot removals and additions. Removing a pool also removes its snapshots.
 func (m *Map) applySnaps(c *Change) error {
 	if len(c.NewSnaps)+len(c.RemovedSnaps)+len(c.RemovedPools) == 0 {
 		return nil

@@ -149,7 +149,8 @@ func (p *peering) awaitActivation() {
 	}
 	p.why = ""
 	p.setPhase(active)
-	if !p.iv.isBelowMinSize() && p.own.info.HistoryLES < p.iv.First && !p.group.inDoubt { // see settler
+	// While writes are in doubt, the settler raises history.les instead, once it has recovered their objects.
+	if !p.iv.isBelowMinSize() && p.own.info.HistoryLES < p.iv.First && !p.group.inDoubt {
 		p.own.info.HistoryLES = p.iv.First
 		var t store.Txn
 		p.own.putInfo(&t)

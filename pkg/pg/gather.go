@@ -14,8 +14,8 @@ import (
 // (23.13, 23.14). It first asks only the shards that hold the wanted bytes. If one of them is unavailable, corrupt or
 // slow, it collects the same columns from any k shards, from which the bytes can be decoded.
 //
-// A reply counts only with the right version, and with the shard number that is stored with the object. Every replica
-// is therefore a safe source, including strays and replicas that list the object as missing.
+// A reply is accepted only if it has the requested version, and its shard number is the one stored with the object. Any
+// replica is therefore a safe source, including strays and replicas that list the object as missing.
 type gatherer struct {
 	*host
 	own      *localCopy
@@ -43,16 +43,16 @@ type gathering struct {
 	started   bool
 	corrupt   bool            // a source has reported corruption
 	reported  shardSet        // the members' shards that have been reported as bad
-	then      func(*gathered) // nil once the job has finished
+	then      func(*gathered) // shard numbers already reported as corrupt or absent
 }
 
-// stretch tracks the requests and the received pieces for one of a job's ranges.
+// stretch tracks the shard requests and the received shard data for one of the byte ranges that a job reads.
 type stretch struct {
 	erasure.Object                 // the pieces received so far
-	wanted         []erasure.Range // the wanted columns of each shard, starting with shard 1
-	hull           erasure.Range   // covers all wanted columns
-	decoding       bool            // the wanted shards alone are not enough
-	complete       bool            // the pieces determine all wanted columns
+	wanted         []erasure.Range // offset range wanted from each shard; index 0 is shard 1
+	hull           erasure.Range   // smallest range that covers all ranges in wanted
+	decoding       bool            // the wanted shards cannot all be read directly
+	complete       bool            // enough data has arrived to read or decode all of wanted
 	requests       []*shardRequest
 }
 
@@ -91,7 +91,7 @@ func (ga *gatherer) readRanges(o shardedObject, ranges []erasure.Range, then fun
 	ga.add(job)
 }
 
-// readShard collects what recovery needs to rebuild some columns of a shard.
+// readShard collects the data that recovery needs to rebuild a range of columns (offsets) of a shard.
 func (ga *gatherer) readShard(o shardedObject, shard uint8, columns erasure.Range, then func(*gathered)) {
 	s := &stretch{wanted: append(make([]erasure.Range, shard-1, shard), columns), hull: columns}
 	ga.add(&gathering{shardedObject: o, class: wire.Bulk, stretches: []*stretch{s}, then: then})
@@ -131,8 +131,8 @@ func (ga *gatherer) tick() {
 	}
 }
 
-// advance sends the requests that the given stretches of a job need next, or finishes the job. A reply advances only
-// its own stretch, because a job may have thousands.
+// advance sends the next shard requests for the given stretches (byte ranges) of a job, or finishes the job. A reply
+// advances only the stretch that it belongs to, because a job may have thousands of stretches.
 func (ga *gatherer) advance(job *gathering, stretches ...*stretch) {
 	if job.then == nil {
 		return
@@ -157,8 +157,8 @@ func (ga *gatherer) advance(job *gathering, stretches ...*stretch) {
 	}
 }
 
-// isNewest reports whether the log agrees with an object's version. No other version may be requested, because a stray
-// would undo newer writes to provide it.
+// isNewest reports whether o's version is the object's newest according to the PG log. Only that version may be
+// requested, because a stray would roll back newer writes in order to serve an older one.
 func (ga *gatherer) isNewest(o shardedObject) bool {
 	e := ga.own.lastLogged(o.key)
 	return e == nil || versionAfter(e) == o.version

@@ -17,11 +17,11 @@ type source struct {
 	trusted bool  // the replica is a member that is supposed to have the object
 }
 
-// shardRequest is a request for columns from one source.
+// shardRequest is a request to one source for a range of its shard.
 type shardRequest struct {
 	source
 	columns erasure.Range
-	slowAt  time.Duration // when the source starts to count as slow
+	slowAt  time.Duration // time after which the source is considered slow
 	state   requestState
 	useless bool // the source has replied that it has no shard of this version
 }
@@ -90,8 +90,8 @@ func (s *stretch) wants(shard uint8) bool {
 	return shard != 0 && int(shard) <= len(s.wanted) && s.wanted[shard-1].Len() > 0
 }
 
-// requestWanted requests the wanted columns from the replicas that hold them. It returns false if a shard has no such
-// replica, or if the replica has not delivered.
+// requestWanted requests the wanted ranges directly from the replicas that hold those shards. It returns false if no
+// replica holds one of the shards, or if an earlier request has failed, is overdue or returned unusable data.
 func (ga *gatherer) requestWanted(job *gathering, s *stretch) bool {
 	if len(s.requests) > 0 {
 		for i, columns := range s.wanted {
@@ -128,8 +128,8 @@ func (ga *gatherer) isPrompt(r *shardRequest) bool {
 	return r.state == requestPending && ga.now.Mono < r.slowAt
 }
 
-// expectedShards returns the shards whose whole hull has arrived intact, is about to arrive, or is known to be zeros
-// because it lies past the shard's end.
+// expectedShards returns the shards for which the whole range s.hull has arrived intact, is about to arrive, or is
+// known to be zeros because it lies past the end of the shard.
 func (ga *gatherer) expectedShards(s *stretch) (set shardSet) {
 	add := func(shard int, columns erasure.Range) {
 		if shard != 0 && columns.Covers(s.Clip(s.hull, shard, s.Size)) {
@@ -152,7 +152,8 @@ func (ga *gatherer) expectedShards(s *stretch) (set shardSet) {
 	return set
 }
 
-// request asks a source for columns. It returns false, and does nothing, if an earlier request makes that pointless.
+// request asks a source for a range of its shard. It sends nothing and returns false if an earlier request to that
+// source already covers the range, has failed or is overdue, or showed that the source has no usable shard.
 func (ga *gatherer) request(job *gathering, s *stretch, from source, columns erasure.Range) bool {
 	if slices.ContainsFunc(s.requests, func(r *shardRequest) bool {
 		isStuck := r.state != requestAnswered && !ga.isPrompt(r)
@@ -168,7 +169,7 @@ func (ga *gatherer) request(job *gathering, s *stretch, from source, columns era
 		})
 		return true
 	}
-	to, _ := ga.dest(from.peer.id) // a peer is always up
+	to, _ := ga.dest(from.peer.id) // cannot fail, because only OSDs that are up are peers
 	body := &wire.SubRead{
 		PGHead: wire.PGHead{PG: wire.PG(ga.cfg.PG), Interval: ga.iv.First, Round: ga.group.round, To: to.GID},
 		Object: objectOf(job.key), Version: job.version, Offset: columns.From, Length: columns.Len(),
@@ -196,7 +197,7 @@ func (ga *gatherer) handleReply(job *gathering, s *stretch, r *shardRequest, rep
 		return
 	}
 	if !isValidDamage(reply.Damage, r.columns) {
-		reply = &wire.SubReadReply{} // a malformed reply counts as one without a shard
+		reply = &wire.SubReadReply{} // treat a malformed reply as if the source had no shard
 	}
 	r.state = requestAnswered
 	job.corrupt = job.corrupt || len(reply.Damage) > 0
@@ -226,7 +227,7 @@ func (ga *gatherer) noteBadShard(k store.Key, q *peer, corrupt bool) {
 		id, unsure = q.id, q.info.Unsure
 	}
 	switch {
-	case q != nil && q.target: // scrubs compare only the acting set
+	case q != nil && q.target: // Ignore backfill targets, because scrubs compare only the acting set.
 	case corrupt:
 		ga.counts.damaged++
 		ga.logWarn("pg found a corrupt shard", "object", k.String(), "copy", id)

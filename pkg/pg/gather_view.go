@@ -34,7 +34,8 @@ func (ga *gatherer) readThroughView(k store.Key, read core.Read, then func(any))
 	}
 	through(objectView{}, func(first *objectView) {
 		o := shardedObject{k, wire.PGVersion(first.info.Version), first.info.Size}
-		if len(first.ranges) == 0 || !ga.isNewest(o) { // the caller detects a version that contradicts the log
+		// If the stored version contradicts the PG log, return the result as is: the caller checks for that.
+		if len(first.ranges) == 0 || !ga.isNewest(o) {
 			then(first.result)
 			return
 		}
@@ -55,8 +56,9 @@ func (ga *gatherer) readThroughView(k store.Key, read core.Read, then func(any))
 	})
 }
 
-// objectView is a store.Reader whose Read returns an object's data rather than the local shard. Without objects, it
-// only records the ranges that are read. It deliberately does not forward store.Locator, which would expose the shard.
+// objectView is a store.Reader whose Read returns an object's data rather than the local shard. While the objects field
+// is nil, Read only records the requested ranges. It deliberately does not implement store.Locator, which would expose
+// the raw shard.
 type objectView struct {
 	store.Reader
 	info    store.Info        // the object as the first run saw it
@@ -67,7 +69,8 @@ type objectView struct {
 	result  any
 }
 
-// errChanged ends a second run whose reads differ from the first run's.
+// errChanged aborts the second pass of an erasure-coded read if the object's version or the requested ranges differ
+// from the first pass.
 var errChanged = errors.New("the object changed during the read")
 
 // Read implements store.Reader.
@@ -78,7 +81,8 @@ func (v *objectView) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store
 		return dst, info, err
 	}
 	if v.objects == nil {
-		if v.wanted <= store.MaxWrite { // a read that has exceeded this limit fails before it needs more
+		// Stop recording ranges once their total exceeds the limit, because the read will then fail anyway.
+		if v.wanted <= store.MaxWrite {
 			v.info, v.ranges, v.wanted = info, append(v.ranges, r), v.wanted+r.Len()
 		}
 		return dst, info, nil
@@ -94,8 +98,8 @@ func (v *objectView) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store
 	return dst, info, err
 }
 
-// extend lengthens dst by n bytes with undefined contents. A daemon's reader takes them from its memory budget, just as
-// it does for data from the store.
+// extend grows dst by n bytes with undefined contents. If r is a core.Extender, the bytes are charged to the daemon's
+// memory budget, like data read from the store.
 func extend(r store.Reader, dst []byte, n int) ([]byte, error) {
 	if metered, ok := r.(core.Extender); ok {
 		return metered.Extend(dst, n)

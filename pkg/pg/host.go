@@ -151,8 +151,8 @@ func (h *host) transactionDurable(d core.Durable) {
 	}
 }
 
-// dropFirst removes the first n elements of a queue. A queue that becomes empty keeps its storage, so that a PG with
-// one operation at a time does not allocate for each.
+// dropFirst removes the first n elements of a queue. A queue that becomes empty keeps its backing array, so that a PG
+// that handles one operation at a time does not allocate for every operation.
 func dropFirst[T any](queue []T, n int) []T {
 	clear(queue[:n])
 	if n == len(queue) {

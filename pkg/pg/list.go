@@ -72,7 +72,8 @@ func (li *lister) endListing(l *listing, res any) {
 		li.fail(l.request, wire.Internal.Errorf("pg %v: list: %v", li.cfg.PG, err))
 		return
 	}
-	if err := li.checkSnap(l.list.Snap); err != nil { // checked last: trimming may have started during the read
+	// Check the snapshot after the read, because it may have been removed and its clones trimmed in the meantime.
+	if err := li.checkSnap(l.list.Snap); err != nil {
 		li.dropListing(l)
 		li.fail(l.request, err)
 		return

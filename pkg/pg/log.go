@@ -193,8 +193,8 @@ func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
 	return true
 }
 
-// trimFront returns s without its first n elements. It copies the rest only if that frees most of the memory, because a
-// busy PG trims a few elements at a time, and append releases them when it next grows the slice.
+// trimFront returns s without its first n elements. It copies the remainder only if that frees most of the memory. A
+// busy PG trims just a few elements at a time, and their memory is freed anyway when append next reallocates the slice.
 func trimFront[T any](s []T, n int) []T {
 	if n > len(s)/2 {
 		return slices.Clone(s[n:])

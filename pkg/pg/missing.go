@@ -64,7 +64,8 @@ func (s *missing) remove(k store.Key) {
 	}
 }
 
-// findLow recomputes the lowest needed version. Doing this for every recovered object would take quadratic time.
+// findLow recomputes the lowest needed version. It scans the whole set, so calling it for every recovered object would
+// take quadratic time.
 func (s *missing) findLow() {
 	for i, k := range s.keys {
 		if v := s.need[k].Need; i == 0 || v.Compare(s.low) < 0 {

@@ -12,7 +12,8 @@ type pace struct {
 	ops    uint64        // client operation count at the last refill
 	began  bool          // the budget has been initialized
 	busy   bool          // clients were active at the last refill
-	streak int           // number of consecutive objects smaller than longSize, limited by idleBytes
+	// Number of consecutive objects smaller than longSize, capped so that this many objects fit in idleBytes.
+	streak int
 	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
 }
 
@@ -46,8 +47,8 @@ func (p *pace) transfersAtOnce() int {
 	return p.settings.RecoveryOps
 }
 
-// waitsForGroup reports whether recovery should let more transfers finish before it starts new ones. At full speed, it
-// starts them in groups, which share system calls and a search for the next objects.
+// waitsForGroup reports whether recovery should let more transfers finish before it starts new ones. At full speed,
+// transfers start in groups, to amortize the system calls and the search for the next objects to recover.
 func (p *pace) waitsForGroup(active int) bool {
 	atOnce := p.transfersAtOnce()
 	return atOnce > p.settings.RecoveryOps && active > atOnce*3/4

@@ -263,7 +263,8 @@ func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 // handleNotify handles a replica's info, which is either a reply to a query or a stray's unsolicited announcement.
 func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	q := p.group.addPeer(id)
-	if q == nil || uint32(n.K) != p.pool.K { // an older release would take an erasure-coded PG for a replicated one
+	// Ignore a sender with a different K: it runs an older release, which treats an erasure-coded PG as replicated.
+	if q == nil || uint32(n.K) != p.pool.K {
 		return
 	}
 	p.bounds.merge(n.Bounds)

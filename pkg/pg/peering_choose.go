@@ -118,7 +118,7 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	if slices.ContainsFunc(up, func(id osdmap.OSDID) bool { return !slices.Contains(able, id) || p.cost(id, auth) > 0 }) {
 		preferred = acting
 	}
-	if len(p.withoutDuplicates(up)) < len(up) { // a member of the up set still has a duplicate shard number
+	if len(p.withoutDuplicates(up)) < len(up) { // two members of the up set still have the same shard number
 		preferred = acting
 	}
 	tieBreak := func(id osdmap.OSDID) int {

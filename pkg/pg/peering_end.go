@@ -10,14 +10,14 @@ import (
 // In an erasure-coded pool the longest log cannot simply win, because its last writes may be on too few shards to be
 // decoded. Peering instead decides where the log ends, and the members undo the writes after that (23.7, 23.8).
 
-// isCandidate reports whether a shard's log is guaranteed to have every write that a client has seen. The logs of all
-// candidates are prefixes of one history, because no write is accepted before history.les is raised.
+// isCandidate reports whether a shard's log is guaranteed to contain every write that a client has seen. The logs of
+// such candidates never diverge from each other, because no write is accepted before history.les is raised.
 func isCandidate(info *wire.PGInfo, historyLES osdmap.Epoch) bool {
 	return !info.Incomplete && info.LES >= historyLES
 }
 
-// authoritativeShard is the counterpart of the authoritative method for erasure-coded pools. In the returned info,
-// LastUpdate is where the log must end, and Settled is the newest version that is known to be settled.
+// authoritativeShard is like the authoritative method, but for erasure-coded pools. In the returned info, LastUpdate is
+// where the log must end, and Settled is the newest version that is known to be settled.
 func (p *peering) authoritativeShard() (best candidate, ok bool) {
 	var candidates []candidate
 	var settled wire.PGVersion
@@ -61,7 +61,8 @@ func (p *peering) chooseEnd(candidates []candidate, settled wire.PGVersion) wire
 		}
 	}
 	slices.SortFunc(suspect, wire.PGVersion.Compare)
-	// As in 5.12, only one disk is assumed to be faulty, so it takes two suspect logs to prove anything (23.18).
+	// As in 5.12, at most one disk is assumed to be faulty, so a write must be absent from two suspect logs to prove
+	// that it was never acknowledged (23.18).
 	if len(suspect) > 1 {
 		end = earlier(end, suspect[1])
 	}
@@ -100,8 +101,8 @@ func (p *peering) unheard() []osdmap.OSDID {
 	return ids
 }
 
-// askUnheard queries the unheard OSDs that have come up since peering. Those without a replica would not announce
-// themselves.
+// askUnheard queries the OSDs returned by unheard that have come up since peering. The primary has to ask, because an
+// OSD without a replica of the PG does not contact it unprompted.
 func (p *peering) askUnheard() {
 	for _, id := range p.unheard() {
 		p.group.addPeer(id)
@@ -122,7 +123,9 @@ func (l *pglog) before(v wire.PGVersion) wire.PGVersion {
 	if older := (pglog{l.tail, l.entries[:l.after(previous)]}); older.head().Seq == previous.Seq {
 		return older.head()
 	}
-	return previous // a split removed its entry, so it was not the last of an older epoch (21.3)
+	// A PG split removed the preceding entry. That entry must be from v's epoch, because a split keeps the last entry
+	// of each epoch (21.3).
+	return previous
 }
 
 // upTo returns the log without its entries after version v.
@@ -146,8 +149,8 @@ func (pg *PG) peerAgain() {
 	pg.pri.peering.advance()
 }
 
-// enterRound makes a shard that is not the primary follow the primary into a new round of peering, in which it is
-// activated again. It returns false for a message from an earlier round.
+// enterRound moves a non-primary replica to the primary's new peering round, in which it will be activated again. It
+// returns false if the given round is stale.
 func (pg *PG) enterRound(round uint64) bool {
 	if !pg.isErasure() {
 		return true

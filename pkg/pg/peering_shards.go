@@ -74,7 +74,7 @@ func (p *peering) isComplete(id osdmap.OSDID) bool {
 	return q != nil && q.info != nil && !q.info.Incomplete
 }
 
-// numberActing gives each acting OSD that has no shard number an unused one.
+// numberActing assigns an unused shard number to each acting OSD that has none.
 func (p *peering) numberActing() {
 	if !p.isErasure() {
 		return
@@ -91,8 +91,9 @@ func (p *peering) numberActing() {
 	}
 }
 
-// numberTarget gives a backfill target a number that no other member of the up set has. It returns false if that would
-// discard a complete replica, which may have shards that the acting set is missing; see renumberDuplicates.
+// numberTarget assigns a backfill target a shard number that no other member of the up set has. It returns false if
+// renumbering would discard a complete replica, which may hold shards that the acting set is missing; see
+// renumberDuplicates.
 func (p *peering) numberTarget(q *peer) bool {
 	if !p.isErasure() {
 		return true
@@ -112,9 +113,9 @@ func (p *peering) numberTarget(q *peer) bool {
 	return true
 }
 
-// renumberDuplicates activates the members of the up set that numberTarget held back, once the acting set no longer
-// needs their shards. They get new numbers and are backfilled from scratch. This does not wait for the PG to serve,
-// because it may need them to reach min_size.
+// renumberDuplicates activates the up set members that numberTarget skipped because of a duplicate shard number, once
+// the acting set no longer needs their shards. They get new numbers and are backfilled from scratch. It does not wait
+// for the PG to serve clients, because the PG may need these members to reach min_size.
 func (p *peering) renumberDuplicates() {
 	if !p.isErasure() {
 		return

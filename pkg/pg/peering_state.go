@@ -71,7 +71,7 @@ func (p *peering) state() states {
 		return sPeering
 	case p.iv.isBelowMinSize() || len(p.group.doubts) > 0:
 		return sPeered
-	case p.group.inDoubt: // the members only have to store history.les
+	case p.group.inDoubt: // the objects are recovered, but history.les is not yet stored on all members
 		return sActivating
 	}
 	return sActive

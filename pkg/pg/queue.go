@@ -56,7 +56,7 @@ type object struct {
 	known   bool         // proj holds the object's current projected state
 	loading bool         // the object's state is being read from the store into proj
 	proj    projected    // projected state once all in-flight writes are applied
-	clone   *cloneState  // set only while loadClone retries the queue
+	clone   *cloneState  // clone state read by loadClone; nil except while it reruns the queue
 }
 
 // operation is a client read or write.
@@ -80,8 +80,8 @@ type operation struct {
 	sections []*io.SectionReader    // the rest of the reply's bulk data; see core.Reply
 	encoding *encoding              // nil unless this is a write to an erasure-coded pool
 
-	clonedRows uint64 // omap entries that the clone must have if the last slice made progress; see preserve
-	recloned   bool   // the clone was started over because a slice made no progress
+	clonedRows uint64 // Minimum number of omap entries in the clone if the last copy step made progress; see preserve.
+	recloned   bool   // cloning was restarted because a copy step made no progress
 }
 
 // handleWrite adds a client write to its object's queue.
@@ -250,7 +250,7 @@ func (qu *queue) load(o *object) {
 			got.err = qu.group.checkAgainstLog(k, got.p.version)
 		}
 		switch {
-		case !ok: // the shards that the write compares could not be read
+		case !ok: // the shards needed for the write's comparison steps could not be read
 		case got.err == nil:
 			o.proj, o.known = got.p, true
 			if got.resolved != nil {

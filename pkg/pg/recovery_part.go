@@ -110,7 +110,8 @@ func wholeBlocks(off uint64, max int) uint64 {
 	return end - off
 }
 
-// readData reads data up to the first corrupt block. If the data is sent in a message, the runtime may then reuse it.
+// readData reads object data up to the first corrupt block. If the returned buffer is sent in a message, the runtime
+// may recycle it afterwards.
 func readData(r store.Reader, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	data, info, err := store.ReadOnce(r, nil, k, off, n)
 	var damage *store.CorruptError

@@ -117,7 +117,8 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		return
 	}
 	t := rec.cfg.Txns.get()
-	if id != rec.cfg.OSD || rec.isErasure() { // a shard's data may have been decoded from other OSDs
+	// Check for space if the data may come from other OSDs, which is always possible for a decoded shard.
+	if id != rec.cfg.OSD || rec.isErasure() {
 		if growth := rec.partGrowth(k, p, bulk); rec.isTooFullFor(growth, tr.client) {
 			rec.endTransfer(tr) // a later transfer will overwrite the parts stored so far
 			rec.rejectedPart, rec.tooFullUntil = max(growth, 1), rec.now.Mono+rec.settings.RetryFull

@@ -115,7 +115,8 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		rec.endTransfer(tr)
 		rec.reservations.backOff(q, tr.growth)
 		q.missing.interrupted = false // the objects will not be recovered soon, so they count as degraded (10.7)
-		if rec.group.inDoubt {        // the settler demands the object again after every event
+		// Back off, because the settler would otherwise request this push again after every event.
+		if rec.group.inDoubt {
 			rec.delayPush(k)
 		}
 		if tr.batch != 0 {

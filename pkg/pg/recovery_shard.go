@@ -41,12 +41,12 @@ func readMetadata(r store.Reader, k store.Key, need wire.PGVersion, at part) *pa
 	return got
 }
 
-// doubtfulPartBytes is the size of a part for an object in doubt. It is as large as a message allows, because only a
-// push that consists of one part can be undone (23.19).
+// doubtfulPartBytes is the part size for pushing an object whose last write may still be undone. It is as large as a
+// message allows, because only a single-part push can be undone (23.19).
 const doubtfulPartBytes = store.MaxWrite - 2*store.MaxPageBytes
 
-// withData fetches the data for the part whose metadata is in p, and calls then with it. In a replicated pool, the data
-// is already in bulk.
+// withData fetches the data for the part whose metadata is in p, and passes it to the callback. In a replicated pool,
+// the data is already in bulk.
 func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then func(data []byte)) {
 	if !rec.isErasure() || p.Absent || p.Damaged {
 		then(bulk)
@@ -68,7 +68,7 @@ func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then fu
 	rec.gather.readShard(shardedObject{tr.key, tr.need, p.Size}, shard, columns, func(got *gathered) {
 		defer got.release()
 		switch {
-		case !slices.Contains(rec.active, tr): // its backfill batch was abandoned
+		case !slices.Contains(rec.active, tr): // the transfer's backfill batch was abandoned in the meantime
 		case got.outcome == gatherComplete:
 			data := make([]byte, columns.Len())
 			got.objects[0].ReadShard(data, int(shard), columns)
@@ -85,9 +85,10 @@ func (rec *recovery) withData(tr *transfer, p *wire.PGPush, bulk []byte, then fu
 	})
 }
 
-// isRecovered reports whether nothing more can be done for a replica's missing objects. In an erasure-coded pool that
-// includes unfound objects, once no OSD that might have their shards is awaited. A PG that has lost more than m shards
-// can thus be backfilled to min_size, and an operator can then delete those objects (23.16).
+// isRecovered reports whether recovery has done all it can for a replica's missing objects. In an erasure-coded pool,
+// unfound objects are ignored once the primary is no longer waiting for any OSD that might have their shards. A PG that
+// has lost more than m shards can thus be backfilled to min_size, and an operator can then delete those objects
+// (23.16).
 func (rec *recovery) isRecovered(m *missing) bool {
 	if !rec.isErasure() || len(rec.unfound) == 0 {
 		return m.len() == 0

@@ -140,7 +140,8 @@ func (rep *replica) sendNotify(round uint64) {
 // durable. Without that wait, a partitioned former primary could still receive acknowledgements for writes that the new
 // primary does not know about (5.2).
 func (rep *replica) handleQuery(q *wire.PGQuery) {
-	if uint32(q.K) != rep.pool.K { // the primary runs an older release, and takes the PG for a replicated one
+	// A different K means that the primary runs an older release, which treats an erasure-coded PG as replicated.
+	if uint32(q.K) != rep.pool.K {
 		return
 	}
 	rep.afterDurable(func() {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The shards of an object have different data, so a deep scrub cannot compare their digests. It checks instead that
-// their folds form a valid stripe (23.17).
+// Each shard of an object holds different data, so a deep scrub cannot compare their digests. Instead, it reduces each
+// shard to a short summary, called a fold, and checks that the folds form a valid stripe (23.17).
 
 // foldShard replaces the digest of a shard's data with its fold. The fold includes the hole after the shard's end,
 // which a later write may turn into data. foldShard does I/O, so it runs outside the state machine.

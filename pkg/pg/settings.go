@@ -53,8 +53,9 @@ type Settings struct {
 	RecoveryOps   int // maximum number of objects recovered concurrently; default 4
 	RecoveryBytes int // recovery limit in bytes per second while clients are active; default 64 MiB
 	RecoveryRate  int // pushes per second while clients are active; default 500
-	// If IdleDepth is set, recovery runs at full speed while no client is active: it has no rate limit, and copies up to
-	// this many small objects at once, so that they share syncs. If it is 0, the rate limits are merely higher then.
+	// If IdleDepth is set, recovery runs at full speed while no client is active: it has no rate limit, and copies up
+	// to this many small objects concurrently, so that they share syncs. If it is 0, recovery stays rate-limited while
+	// clients are idle, but with higher limits.
 	IdleDepth int
 	// Busy is true while clients are using any PG on this OSD. Recovery and scrubs are then throttled on all of the
 	// OSD's PGs.

@@ -15,8 +15,8 @@ import (
 //	recover their objects ─▶ raise history.les ─▶ all acting OSDs store it ─▶ settle, and serve
 //	to min_size members
 //
-// From then on, each sub-write settles the writes that all acting OSDs have stored. The settler only has to do so when
-// writes pause. In a replicated pool it does nothing.
+// Once the PG serves clients, each sub-write also settles the earlier writes that all acting OSDs have stored, so the
+// settler has to act only when writes pause. In a replicated pool it does nothing.
 type settler struct {
 	*host
 	own      *localCopy
@@ -84,7 +84,8 @@ func (s *settler) recoverDoubts() {
 	}
 }
 
-// raise raises history.les. From then on, only the members of this interval are candidates.
+// raise advances history.les to the current interval. From then on, only this interval's members can supply the
+// authoritative log; see isCandidate.
 func (s *settler) raise() {
 	s.raised, s.own.info.HistoryLES = true, s.iv.First
 	s.own.forgetOwnHead()
@@ -106,7 +107,8 @@ func (s *settler) settle(v wire.PGVersion) {
 	s.group.historyChanged()
 }
 
-// tick queries the OSDs that could resolve the doubt, and settles the last writes before a pause.
+// tick queries the OSDs that may have shards of the writes in doubt. If no writes are in doubt and clients have stopped
+// writing, it settles the most recent writes.
 func (s *settler) tick() {
 	switch {
 	case s.group.inDoubt && s.peering.isActive():

@@ -41,7 +41,8 @@ func (c *localCopy) isSettled(v wire.PGVersion) bool { return v.Compare(c.info.S
 // unsettled returns the log entries that may still be undone.
 func (c *localCopy) unsettled() []wire.PGEntry { return c.log.entries[c.log.after(c.info.Settled):] }
 
-// settle drops the kept writes up to a version. The caller must persist the version, in the info or in a log entry.
+// settle makes the writes up to v final by dropping the undo data that the store keeps for them. The caller must
+// persist v, in the info or in a log entry.
 func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
 	// A backfill target may learn that writes are settled before it has received them.
 	if v = earlier(v, c.log.head()); !c.isSettled(v) {
@@ -54,7 +55,8 @@ func (c *localCopy) settle(t *store.Txn, v wire.PGVersion) {
 func (c *localCopy) held() wire.PGVersion {
 	for _, e := range c.unsettled() {
 		m, missing := c.missing.need[c.keyOf(e.Object)]
-		// If only a newer, adopted write to the object is missing, the store still has this one.
+		// If the object is missing only because of a newer entry adopted from the authoritative log, the store still
+		// has the shard that e wrote.
 		isOwn := c.info.Adopted && e.Version.Compare(c.info.OwnHead) <= 0 && m.Need != e.Version
 		if missing && !m.Unchecked && !isOwn {
 			return c.log.before(e.Version)
@@ -83,13 +85,14 @@ func (c *localCopy) activateShard(t *store.Txn, shard uint8, settled, ownHead wi
 	}
 }
 
-// forgetOwnHead is called before the PG can serve, because clients may then see the adopted entries.
+// forgetOwnHead discards the record of where this replica's log ended before it adopted entries from the authoritative
+// log. It must be called before the PG serves, because clients may then see the adopted entries.
 func (c *localCopy) forgetOwnHead() { c.info.Adopted, c.info.OwnHead = false, wire.PGVersion{} }
 
-// undoInsteadOfRemoving adapts a log merge to a shard (23.9). A replica removes the objects of divergent entries and
-// fetches them again, but a shard may be one of only k. So the store undoes those entries instead, and checkUndone
-// finds out later whether that restored the objects. It also performs the unsettled deletions, each of which needs a
-// transaction of its own to be undoable.
+// undoInsteadOfRemoving adapts a log merge to an erasure-coded pool (23.9). A replicated pool removes the objects of
+// divergent entries and fetches them again, but removing a shard could leave fewer than k. The store therefore undoes
+// those entries instead, and checkUndone later verifies that the objects were restored. checkUndone also applies the
+// unsettled deletions, each of which needs its own transaction to be undoable.
 //
 // changed and removed are merge's changes to the missing set and to the store.
 func (c *localCopy) undoInsteadOfRemoving(t *store.Txn, at wire.PGVersion, divergent, fresh []wire.PGEntry,
@@ -123,14 +126,16 @@ func (c *localCopy) undoInsteadOfRemoving(t *store.Txn, at wire.PGVersion, diver
 // undoBeforeReplacing undoes a shard's divergent writes before its log is replaced by auth.
 func (c *localCopy) undoBeforeReplacing(t *store.Txn, auth *pglog) {
 	at, ok := common(&c.log, auth)
-	if !ok || len(c.log.entries) == 0 { // only the writes past the end of auth are known to be divergent
+	// Without a common entry, only the writes past the end of auth are known to be divergent.
+	if !ok || len(c.log.entries) == 0 {
 		at = auth.head()
 	}
 	t.Undo(c.cfg.PG, store.Version(at))
 }
 
-// checkUndone compares the objects that a merge left unchecked with the store, and then calls then. An undo does not
-// restore an object if the store never applied the write, or has dropped what it kept. Such objects stay missing.
+// checkUndone compares the objects that a log merge marked Unchecked with the store, and then runs the callback. An
+// undo does not restore an object if the store never applied the write or has dropped its undo data. Such objects stay
+// missing.
 func (c *localCopy) checkUndone(then func()) {
 	var keys []store.Key
 	if c.isErasure() {
@@ -150,7 +155,7 @@ func (c *localCopy) checkUndone(then func()) {
 			}
 			return stored
 		}, func(res any) {
-			if c.txns == txns { // otherwise the result may be out of date
+			if c.txns == txns { // a transaction submitted during the read may have made the result stale
 				c.resolveUnchecked(keys, res.([]storedShard))
 			}
 			c.afterDurable(func() { c.checkUndone(then) })
@@ -200,8 +205,8 @@ func (s storedShard) is(v wire.PGVersion, shard uint8) bool {
 }
 
 // uncover makes version v of an object readable on a replica that was not activated, by undoing the newer writes that
-// cover it, and then calls then. The primary asks only for an object's newest version, so its request proves that those
-// writes and all later ones are divergent (23.12).
+// replaced it, and then runs the callback. The primary requests only an object's newest version, so its request proves
+// that those writes and all later ones are divergent (23.12).
 func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
 	covers := func(e wire.PGEntry) bool { return e.Object == objectOf(k) && e.Prior == v }
 	if at := slices.IndexFunc(c.unsettled(), covers); at >= 0 {
@@ -215,7 +220,7 @@ func (c *localCopy) uncover(k store.Key, v wire.PGVersion, then func()) {
 	c.afterDurable(func() { c.checkUndone(then) })
 }
 
-// addPart extends the package-level function addPart to handle shards.
+// addPart wraps the package-level addPart with the extra steps that an erasure-coded shard needs.
 func (c *localCopy) addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
 	if !c.isErasure() {
 		addPart(t, k, p, bulk, over)

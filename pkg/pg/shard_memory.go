@@ -66,8 +66,9 @@ func (m *gatherMemory) grant(c *claim) bool {
 	return c.granted
 }
 
-// encodeMemory counts how many bytes encoding has added to the unacknowledged writes. Their payloads are already
-// charged to the budget for messages. No write is encoded while the limit is reached, so only one can exceed it.
+// encodeMemory counts the bytes that erasure encoding has added to unacknowledged writes. The original payloads are
+// already charged to the message budget. Encoding pauses once the limit is reached, so usage exceeds the limit by at
+// most one write.
 //
 // Unlike reads, writes reserve nothing while they wait, because something else may block them once their turn comes.
 type encodeMemory struct {
@@ -114,7 +115,7 @@ func (ws *writer) releaseShards(w *write) {
 	}
 }
 
-// stop releases what the writes in flight are charged for, at the end of the interval.
+// stop releases the memory and disk space charged to in-flight writes when the interval ends.
 func (ws *writer) stop() {
 	ws.clearAllUnacked()
 	for _, w := range ws.inFlight {

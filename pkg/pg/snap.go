@@ -16,8 +16,8 @@ import (
 // snaps returns the pool's snapshots, oldest first.
 func (h *host) snaps() []osdmap.Snap { return h.m.Snaps(h.cfg.PG.Pool) }
 
-// serves reports whether a snapshot contains the object that is stored under k with version v. A clone's own version is
-// the version of its last log entry, when the content that it preserves was still current (25.2).
+// serves reports whether a snapshot contains the object stored under k with version v. For a clone, v is the version of
+// the clone's last log entry, at which point the preserved content was still current (25.2).
 func serves(k store.Key, v store.Version, snap osdmap.Epoch) bool {
 	if !k.IsClone() {
 		return v.Epoch < snap
@@ -25,8 +25,8 @@ func serves(k store.Key, v store.Version, snap osdmap.Epoch) bool {
 	return k.Clone.Epoch < snap && snap <= v.Epoch
 }
 
-// itemServes is like serves, for an item of a listing. A corrupt record has no version, so it serves every snapshot
-// that its key allows.
+// itemServes is like serves, but for a listing item. A corrupt record's version is unknown, so the record is assumed to
+// belong to every snapshot that its key does not rule out.
 func itemServes(it *store.Item, snap osdmap.Epoch) bool {
 	if it.Damaged {
 		return it.Key.Clone.Epoch < snap
@@ -43,7 +43,7 @@ func (h *host) checkSnap(snap osdmap.Epoch) *wire.Error {
 }
 
 // stampSnap adds the id of the cluster's newest snapshot to a reply. The client's later writes wait for that epoch, so
-// a snapshot never contains a write without the writes that its client had seen (25.7).
+// a snapshot that contains a write also contains every write that the same client had seen before (25.7).
 func (h *host) stampSnap(body any) {
 	switch b := body.(type) {
 	case *wire.WriteReply:
@@ -79,7 +79,8 @@ func copiesHead(w *wire.SubWrite) bool {
 	return len(w.Steps) > 0 && (w.Steps[0].Op == wire.StepClone || w.Steps[0].Op == wire.StepCloneOmap)
 }
 
-// readPriors is like readPrior, for every object that a sub-write builds on: a clone also depends on its head (25.4).
+// readPriors is like readPrior, but checks every object that a sub-write depends on: a write that copies to a clone
+// also depends on the head object (25.4).
 func (sw *subWriter) readPriors(k store.Key, w *wire.SubWrite, then func(how extent, newer wire.PGVersion)) {
 	if !copiesHead(w) {
 		sw.readPrior(k, w.Prior, then)

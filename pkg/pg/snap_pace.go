@@ -4,37 +4,40 @@ import "time"
 
 // TrimPace limits how fast all PGs of an OSD together remove clones (25.6). The zero value is ready to use.
 //
-// A removal delays the client operations that share its commit, and a batch of removals delays them little more than a
-// single one does. While clients are active, the OSD therefore trims in one batch per second, which delays too few
-// operations to move their 99th percentile.
+// A removal delays the client operations in the same commit, and a batch of removals delays them barely more than a
+// single removal does. While clients are active, the OSD therefore trims one batch per second, which delays too few
+// operations to affect p99 latency.
 type TrimPace struct {
-	busyUntil     time.Duration // until when this OSD counts as serving clients, as a primary or as a replica
-	peerBusyUntil time.Duration // the same for the replicas that this OSD sends removals to
+	// This OSD is considered busy with clients, as a primary or as a replica, until this time.
+	busyUntil time.Duration
+	// The replicas that this OSD sends removals to are considered busy with clients until this time.
+	peerBusyUntil time.Duration
 	nextTurn      time.Duration // when the budget is refilled
-	budget        int           // removals left in this turn; negative if listings have overdrawn it
+	budget        int           // removals left until the next refill; negative if listings overdrew it
 }
 
 const (
 	busyTrimTurn, busyTrimBatch = time.Second, 50
 	idleTrimTurn, idleTrimBatch = 100 * time.Millisecond, 200
 
-	// busyFor is how long a sign of client activity lasts. It exceeds a turn, because a replica reports its clients only
-	// when it acknowledges a removal.
+	// busyFor is how long an OSD is considered busy after client activity. It is longer than the time between trim
+	// batches, because a replica reports client activity only when it acknowledges a removal.
 	busyFor = 2 * busyTrimTurn
 
 	keysPerRemoval = 100 // listing this many keys costs about as much as one removal
 )
 
-// noteClient records that this OSD is working for a client.
+// noteClient records client activity on this OSD.
 func (p *TrimPace) noteClient(now time.Duration) { p.busyUntil = now + busyFor }
 
-// hasClients reports whether this OSD has recently worked for a client.
+// hasClients reports whether this OSD has recently served a client.
 func (p *TrimPace) hasClients(now time.Duration) bool { return now < p.busyUntil }
 
-// noteBusyPeer records that a replica has recently worked for a client.
+// noteBusyPeer records that a replica has recently served a client.
 func (p *TrimPace) noteBusyPeer(now time.Duration) { p.peerBusyUntil = now + busyFor }
 
-// refill starts the next turn if it is due. Turns are aligned to the clock, like the ticks that use them.
+// refill replenishes the removal budget if a new period has started. Periods are aligned to the clock, like the ticks
+// that spend the budget.
 func (p *TrimPace) refill(now time.Duration) {
 	if now < p.nextTurn {
 		return

@@ -17,8 +17,8 @@ type snapAnswer struct {
 	found store.Item     // what was read, or failed to be read; zero if the snapshot does not contain the object
 }
 
-// mayMissClone reports whether the local store may be missing the clone of an object that serves a snapshot, in which
-// case its absence proves nothing (25.5).
+// mayMissClone reports whether the local store may be missing the clone that holds an object's content for a snapshot.
+// If so, finding no clone does not prove that the snapshot excludes the object (25.5).
 func (qu *queue) mayMissClone(head store.Key, snap osdmap.Epoch) bool {
 	_, missing := qu.own.missing.cloneServing(head, snap)
 	return missing || qu.recovery.isRepairingAny() || qu.group.mayHaveLostObjects()
@@ -100,7 +100,7 @@ func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *sna
 		return a
 	}
 	k := a.found.Key
-	if k == (store.Key{}) { // evaluate the steps against a key that no object has
+	if k == (store.Key{}) { // The object is not in the snapshot, so evaluate the steps against a key that cannot exist.
 		k = head
 		k.Clone = store.LastVersion
 	}
@@ -111,8 +111,9 @@ func readAtSnap(r store.Reader, head store.Key, rd *wire.Read, bulk []byte) *sna
 	return a
 }
 
-// stepsOn adapts a read's conditions to the item that serves it. Clients know a clone by the version that it preserves,
-// but the store has the clone's own version, so the two are swapped.
+// stepsOn translates the version conditions in a read's steps for the item being read. Clients identify a clone by the
+// version that it preserves, but the store records the clone's own version, so the two versions are swapped in the
+// steps.
 func stepsOn(it *store.Item, steps []wire.Step) []wire.Step {
 	shown, own := shownVersion(it), wire.PGVersion(it.Info.Version)
 	steps = slices.Clone(steps)
@@ -131,7 +132,7 @@ func stepsOn(it *store.Item, steps []wire.Step) []wire.Step {
 // findClone returns the clone that serves a snapshot, or a zero Item if there is none. If a corrupt record with the
 // object's hash may be that clone, it returns the record and an error.
 func findClone(r store.Reader, head store.Key, snap osdmap.Epoch) (store.Item, error) {
-	const page = 16 // most objects have few clones, and the listing runs on into other objects
+	const page = 16 // small, because most objects have few clones and the rest of a page is unrelated objects
 	var suspect store.Item
 	from, to := store.Key{Pool: head.Pool, Hash: head.Hash}, store.Key{Pool: head.Pool + 1}
 	for more := true; more; {

@@ -13,10 +13,11 @@ import (
 
 const (
 	omapRowOverhead = 64 // bytes that a store needs for an omap entry, besides its key, value and object name
-	omapExpansion   = 3  // an entry is written to the journal, and then to index pages that are half empty
+	// Space amplification of an omap entry: it is written to the journal, and then to half-empty index pages.
+	omapExpansion = 3
 )
 
-// bytesToCopy returns the approximate size of the omap entries that the clone still needs, as a store keeps them.
+// bytesToCopy returns the approximate store space needed for the omap entries that have yet to be copied to the clone.
 func (c *cloneState) bytesToCopy() uint64 {
 	rows := c.headRows - min(c.headRows, c.rows)
 	return c.headBytes - min(c.headBytes, c.bytes) + rows*uint64(omapRowOverhead+len(c.key.Namespace)+len(c.key.Name))
@@ -28,7 +29,8 @@ func (c *cloneState) fitsOneSlice() bool {
 }
 
 // checkCloneSpace returns an error if the rest of a clone's omap does not fit on a member's disk. Removing an object
-// whose omap fits one slice is always allowed, because that frees the space again immediately.
+// whose omap can be cloned in one log entry is always allowed, because the removal immediately frees the space that the
+// copy takes.
 func (ws *writer) checkCloneSpace(c *cloneState, removes bool) *wire.Error {
 	rest := c.bytesToCopy()
 	if rest == 0 || removes && c.fitsOneSlice() {

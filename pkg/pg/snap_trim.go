@@ -20,15 +20,15 @@ type trimmer struct {
 	known   []osdmap.Snap // the pool's snapshots in that map
 	wanted  bool          // another pass is needed
 	passing bool          // a pass is in progress
-	found   bool          // this pass has found garbage
+	found   bool          // this pass has found clones to remove
 	left    keyRange      // the keys that this pass has yet to list
 	more    bool          // this pass has more keys to list
 	listing bool          // a page is being read
 	garbage []store.Item  // clones from the last page that have yet to be removed
-	cloned  []store.Key   // clones that were written during that read, so the page may have stale versions for them
+	cloned  []store.Key   // Clones written while the page was being read. The page may show stale versions for them.
 }
 
-// maxTrimInFlight is the number of writes in flight in the PG at which no further removal starts.
+// maxTrimInFlight limits trimming: no removal starts while the PG has this many writes in flight.
 const maxTrimInFlight = 64
 
 // afterEvent decides whether the last event calls for another pass.
@@ -50,7 +50,7 @@ func (tr *trimmer) afterEvent() {
 	}
 }
 
-// isStoreComplete reports whether the local store is known to list every clone at its right version.
+// isStoreComplete reports whether the local store is known to have the current version of every clone.
 func (tr *trimmer) isStoreComplete() bool {
 	return tr.own.missing.len() == 0 && !tr.queue.recovery.isRepairingAny() && !tr.group.mayHaveLostObjects()
 }
@@ -78,7 +78,8 @@ func (tr *trimmer) noteCloned(k store.Key) {
 	}
 }
 
-// tick advances the pass. It does not wait for the PG to be clean, because a cluster may be too full to get there.
+// tick advances the trimming pass. It does not wait for the PG to be clean, because a full cluster may be unable to
+// recover until trimming frees space.
 func (tr *trimmer) tick() {
 	if tr.isIdle() || tr.listing || !tr.queue.peering.serving() || !tr.isStoreComplete() {
 		return
@@ -96,12 +97,14 @@ func (tr *trimmer) tick() {
 	case len(tr.garbage) > 0:
 	case !tr.more:
 		tr.passing = false
-	case pace.budget > 0 || tr.left.first: // the first page does not wait, so that the PG's state shows its garbage
+	// The first page is listed regardless of the budget, so that the PG's state shows promptly that there are clones to
+	// trim.
+	case pace.budget > 0 || tr.left.first:
 		tr.listPage()
 	}
 }
 
-// listPage reads the next page of keys, and keeps the clones that are garbage.
+// listPage reads the next page of keys and queues the clones that no snapshot needs for removal.
 func (tr *trimmer) listPage() {
 	tr.listing, tr.cloned = true, nil
 	id := tr.cfg.PG
@@ -137,14 +140,16 @@ func (tr *trimmer) isGarbage(it *store.Item) bool {
 	return it.Key.IsClone() && !slices.ContainsFunc(tr.snaps(), func(s osdmap.Snap) bool { return itemServes(it, s.ID) })
 }
 
-// remove orders the removal of a clone, or its repair. It returns false if it has to wait.
+// remove issues the removal of a clone, or starts its repair if one is needed first. It returns false if the removal
+// has to wait.
 func (tr *trimmer) remove(it *store.Item) bool {
 	qu, k, v := tr.queue, it.Key, wire.PGVersion(it.Info.Version)
 	if o := qu.objects[k.Head()]; o != nil && o.loading || qu.writer.isHeldBack(k) || tr.group.isLackedByMember(k) ||
 		qu.writer.count() >= maxTrimInFlight {
 		return false
 	}
-	// The entry must name the right prior version, in case it is undone (5.6).
+	// Repair a corrupt or outdated clone first, because the removal's log entry must record the correct prior version
+	// in case it is undone (5.6).
 	if (it.Damaged || tr.group.checkAgainstLog(k, v) != nil) && qu.recovery.repairOwn(k) {
 		return true // the repair is followed by another pass
 	}

@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An incomplete clone is hidden only as long as its head has the version that it preserves. When an operator gives up
-// that version, the clone has to go too, or snapshots would show a truncated omap (25.3).
+// A partially copied clone stays hidden only while its head object still has the version that the clone preserves. When
+// an operator marks that version lost, the clone must be deleted too, or snapshots would show a truncated omap (25.3).
 
 // clonesOfUnfound returns the keys that clones of the unfound versions would have.
 func (rec *recovery) clonesOfUnfound() map[store.Key]store.Key {

@@ -13,8 +13,8 @@ type cloneState struct {
 	key              store.Key
 	version          wire.PGVersion // zero if the clone does not exist
 	rows             uint64         // omap entries that the clone has
-	headRows         uint64         // omap entries that it needs
-	bytes, headBytes uint64         // size of those entries' keys and values
+	headRows         uint64         // omap entries in the head, all of which the clone needs
+	bytes, headBytes uint64         // size of the omap keys and values in the clone and in the head
 	err              error
 }
 
@@ -53,8 +53,9 @@ func (ws *writer) preserve(o *object, op *operation, removes bool) bool {
 		ws.queue.endOp(op, nil, nil, err)
 		return false
 	}
-	// If the last slice copied nothing, the head was corrupt. It may have been repaired since, and the other replicas
-	// are ahead, so start over. If that happens again, the head's omap has lost entries, and there is no more to copy.
+	// If the last slice copied nothing, the head object was corrupt. It may have been repaired since, and the other
+	// replicas have copied more, so restart the clone. If copying stalls a second time, the head's omap has lost
+	// entries, and there is nothing more to copy.
 	stalled := c.rows < min(c.headRows, op.clonedRows)
 	switch {
 	case c.version.IsZero(), stalled && !op.recloned:
@@ -65,7 +66,8 @@ func (ws *writer) preserve(o *object, op *operation, removes bool) bool {
 		op.clonedRows = c.rows + 1
 		ws.orderClone(o, c, wire.StepCloneOmap)
 		return false
-	case c.version.Epoch < snaps[len(snaps)-1].ID: // fully copied, but must be bumped to serve the newest snapshot
+	// The clone is complete, but needs a newer version to be part of the newest snapshot.
+	case c.version.Epoch < snaps[len(snaps)-1].ID:
 		ws.orderClone(o, c, wire.StepCloneOmap)
 	}
 	return true
@@ -115,7 +117,7 @@ func (qu *queue) loadClone(o *object, k store.Key) {
 		}
 		switch {
 		case !ok:
-			o.known = false // reloading the head finds out what is wrong with it
+			o.known = false // reload the head, so that the error is detected and handled there
 		case c.err == nil:
 			o.clone = c
 		case !qu.handleReadError(k, c.err): // the clone cannot be repaired, so replace it

@@ -134,7 +134,8 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 	shard := sw.own.info.Shard
 	stat := func(r store.Reader) any {
 		info, err := r.Stat(k)
-		if errors.Is(err, store.ErrNotFound) || err == nil && info.Shard != shard { // another shard is of no use
+		// a shard with a different shard number counts as absent
+		if errors.Is(err, store.ErrNotFound) || err == nil && info.Shard != shard {
 			return storedVersion{}
 		}
 		return storedVersion{wire.PGVersion(info.Version), err}

@@ -24,8 +24,8 @@ func (rec *recovery) markUnfound(tr *transfer) {
 	rec.markUndecodable(tr.key, tr.need, len(tr.damagedAt) > 0)
 }
 
-// markUndecodable marks an object as unfound. In an erasure-coded pool the primary may have its own shard of it
-// (23.16).
+// markUndecodable marks an object as unfound. In an erasure-coded pool, an object can be unfound even though the
+// primary has its own shard (23.16).
 func (rec *recovery) markUndecodable(k store.Key, need wire.PGVersion, corrupt bool) {
 	if rec.unfound == nil {
 		rec.unfound = map[store.Key]lostObject{}
@@ -121,7 +121,7 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 	})
 }
 
-// statAll returns the Info of the objects that the store can read.
+// statAll returns the store.Info for each key, omitting the objects that cannot be read.
 func statAll(r store.Reader, keys []store.Key) map[store.Key]store.Info {
 	infos := map[store.Key]store.Info{}
 	for _, k := range keys {
@@ -193,7 +193,7 @@ func (rec *recovery) deleteLost(k store.Key) {
 	rec.writes.orderWithoutClient(k, sub)
 }
 
-// discardLost deletes an unfound object without an operator's command.
+// discardLost deletes an unfound object automatically, without waiting for an operator.
 func (rec *recovery) discardLost(k store.Key) {
 	rec.deleteLost(k)
 	delete(rec.unfound, k)

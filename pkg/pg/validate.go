@@ -66,7 +66,8 @@ func (h *host) checkShardNumber(shard uint8) error {
 	return nil
 }
 
-// checkSubWrite returns an error unless a primary could have planned the steps and the store would accept them.
+// checkSubWrite returns an error if a sub-write has steps that no correct primary would send, or that the store would
+// reject.
 func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 	if w.EntryOnly { // the steps are not applied
 		return nil
@@ -102,7 +103,7 @@ func (h *host) checkSubWrite(w *wire.SubWrite, bulk []byte) error {
 
 // checkPush returns an error unless a part lies within its object or shard, and the store accepts it.
 func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
-	if pg.pri != nil && (p.Absent || p.Damaged) { // the reply to a pull has no part
+	if pg.pri != nil && (p.Absent || p.Damaged) { // a pull reply for an absent or corrupt object has no data to check
 		return nil
 	}
 	end := uint64(store.MaxObject)
@@ -118,10 +119,10 @@ func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
 	return t.Check()
 }
 
-// isValidDamage reports whether the corrupt ranges in a sub-read's reply lie within the requested columns, and number
-// at most one for each block.
+// isValidDamage reports whether the corrupt ranges in a sub-read reply lie within the requested range of the shard, and
+// there are no more of them than there are blocks.
 func isValidDamage(damage []wire.PGDamage, columns erasure.Range) bool {
-	const partialBlocks = 2 // at the start and the end of the columns
+	const partialBlocks = 2 // the range may start and end in the middle of a block
 	return uint64(len(damage)) <= columns.Len()/store.BlockSize+partialBlocks &&
 		!slices.ContainsFunc(damage, func(d wire.PGDamage) bool {
 			return d.Length > 0 && (d.Offset < columns.From || d.Offset > columns.To || d.Length > columns.To-d.Offset)

@@ -29,7 +29,7 @@ type watchers struct {
 	couldAct bool // result of canAct after the last event
 }
 
-// watched is an object that has watchers, or requests that concern them.
+// watched is the state of an object that has watchers, or pending notify or list-watchers requests.
 type watched struct {
 	key      store.Key
 	version  wire.PGVersion // zero if the object does not exist
@@ -63,8 +63,8 @@ type WatchLoad struct {
 }
 
 const (
-	// renewWatchEvery is how long a renewal is held if there is nothing to report. It is below the one second after
-	// which a waiting client starts to poll the monitors for a newer map.
+	// renewWatchEvery is how long the primary holds a renewal request if there is nothing to report. It is less than
+	// one second, because a client that has waited that long starts polling the monitors for a newer map.
 	renewWatchEvery = 800 * time.Millisecond
 
 	defaultWatchTimeout = 30 * time.Second // for requests that have no timeout of their own
@@ -134,7 +134,8 @@ func (ws *watchers) handleWatch(o *watched, r core.Received, body *wire.Watch) *
 	switch {
 	case r.ID < w.newestID:
 		return superseded()
-	case w.renewal != nil && r.ID == w.newestID: // a reply to the first attempt could be mistaken for the resend's
+	// Drop the first attempt of a resent request, because its reply could be mistaken for the reply to the resend.
+	case w.renewal != nil && r.ID == w.newestID:
 		ws.emit(core.Drop{To: w.request})
 	case w.renewal != nil:
 		ws.fail(w.request, superseded())
@@ -152,8 +153,8 @@ func (ws *watchers) handleWatch(o *watched, r core.Received, body *wire.Watch) *
 
 func isSameWatch(a, b *wire.Watcher) bool { return a.GID == b.GID && a.Cookie == b.Cookie }
 
-// register adds a watch. It also receives the notifies in progress, because it may have been granted by an earlier
-// primary (24.4).
+// register adds a watch. The watch also receives the notifies already in progress, because it may be an existing watch
+// that an earlier primary granted (24.4).
 func (ws *watchers) register(o *watched, who wire.Watcher) *wire.Error {
 	switch {
 	case len(o.watches) >= wire.MaxWatchers:
@@ -188,8 +189,8 @@ func (ws *watchers) noteWrite(k store.Key) {
 	}
 }
 
-// invalidate schedules a read of the object's version. A pending read suffices, because it holds the object's lock and
-// so sees every write that completes before it does.
+// invalidate schedules a read of the object's version, unless one is already pending. A pending read is enough, because
+// it holds the object's lock and therefore sees every write that completes before the read does.
 func (ws *watchers) invalidate(o *watched) {
 	if !o.reading {
 		o.reading, ws.stale = true, append(ws.stale, o)
@@ -216,7 +217,7 @@ func (ws *watchers) versionRead(o *watched, v wire.PGVersion, err *wire.Error) {
 // that there is no newer primary (24.2, 24.4).
 func (ws *watchers) canAct() bool { return ws.peering.serving() && ws.lease.isHeld() }
 
-// proceed replies to the requests about an object that no longer have to wait.
+// proceed replies to those of an object's pending requests that can now be completed.
 func (ws *watchers) proceed(o *watched) {
 	if !ws.canAct() {
 		return
@@ -231,8 +232,9 @@ func (ws *watchers) proceed(o *watched) {
 	}
 }
 
-// grant replies to a renewal if there is something to report, or if it has been held long enough (24.1). Only a
-// starting watch waits for the object's version, so that the recovery of an object does not make its watches lapse.
+// grant replies to a renewal if there is something to report, or if it has been held long enough (24.1). Only a watch's
+// first request waits for the object's version to be read, so that existing watches do not expire while the object is
+// being recovered.
 func (ws *watchers) grant(o *watched, w *watch) {
 	changed := o.known && o.version != w.renewal.Version
 	switch {
@@ -311,7 +313,8 @@ func (ws *watchers) expireWatches(o *watched) {
 	}
 }
 
-// waitsFor returns the reason why this primary cannot act, or the given text if it can.
+// waitsFor describes what prevents this primary from granting watches and completing notifies. If nothing does, it
+// returns the otherwise argument.
 func (ws *watchers) waitsFor(otherwise string) string {
 	if w, waits := ws.peering.waitsFor(); waits {
 		return w.Text

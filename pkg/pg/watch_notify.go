@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// notify is a notify in progress.
+// notify is the state of a notify request that has not completed yet.
 type notify struct {
 	parked
 	asker   wire.Asker
@@ -17,7 +17,7 @@ type notify struct {
 	floor   uint64
 	payload []byte
 	unacked int            // number of watches that have yet to acknowledge it
-	results []wire.Watcher // the watches that have acknowledged it or lapsed
+	results []wire.Watcher // the watches that have acknowledged the notify or expired
 }
 
 const (
@@ -65,8 +65,8 @@ func (ws *watchers) handleNotify(o *watched, r core.Received, body *wire.Notify)
 	return nil
 }
 
-// offerTo makes the notify wait for a watch. If the watch lapsed and has registered again, its earlier result is
-// discarded.
+// offerTo queues the notify for delivery to a watch and makes it wait for the acknowledgement. If the watch expired and
+// has registered again, its earlier result is discarded.
 func (n *notify) offerTo(w *watch) {
 	n.results = slices.DeleteFunc(n.results, func(r wire.Watcher) bool { return isSameWatch(&r, &w.who) })
 	n.unacked++
@@ -86,8 +86,8 @@ func (w *watch) acknowledge(asker wire.Asker, reply []byte) {
 	w.unacked = slices.Delete(w.unacked, i, i+1)
 }
 
-// completeNotifies replies to the notifies that wait for no watcher, and to all listings. The caller has checked that
-// the object can have no watchers that this primary does not know.
+// completeNotifies replies to the notifies with no outstanding acknowledgements, and to all list-watchers requests. The
+// caller must have checked that this primary knows all of the object's watchers.
 func (ws *watchers) completeNotifies(o *watched) {
 	o.notifies = slices.DeleteFunc(o.notifies, func(n *notify) bool {
 		if n.unacked == 0 {

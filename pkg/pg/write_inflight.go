@@ -21,7 +21,7 @@ func (ws *writer) isWritingTo(keys keyRange) bool {
 func (ws *writer) mayPush(k store.Key, q *peer) bool {
 	return !slices.ContainsFunc(ws.inFlight, func(w *write) bool {
 		if w.key == k && ws.isErasure() && ws.storedOnActing().Compare(w.sub.Version) < 0 {
-			return true // the push would be decoded from shards that are not stored yet
+			return true // a push now would be decoded from shards that do not have this write yet
 		}
 		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.lackedBy, q.id))
 	})

@@ -14,7 +14,7 @@ import (
 // writes must first read from the object. That read waits for earlier writes and locks the object against later ones,
 // because parity that is computed from stale bytes would be wrong (23.5).
 
-// encoding holds what has been prepared for a write so far. It is valid for one version of the object.
+// encoding holds the data gathered so far to erasure-code a write. It is valid only for the object version in base.
 type encoding struct {
 	base     wire.PGVersion
 	omap     *omapSize // exact size of the omap after the write; nil until it is measured
@@ -25,8 +25,8 @@ type encoding struct {
 type omapSize struct{ entries, bytes uint64 }
 
 // encode returns the write for each shard, or nil if the changes are the same for all shards. If ready is false, the
-// operation has failed or must wait. A write that has to wait afterwards is encoded again, because its shards are not
-// counted until it is ordered.
+// operation has failed or must wait. If a write has to wait after it was encoded, it is encoded again later, because
+// its shards are not charged to the memory limit until the write is ordered.
 func (ws *writer) encode(o *object, op *operation, next *projected,
 	changes []wire.Step, data []byte) (shards []erasure.Write, ready bool) {
 	if !ws.isErasure() {
@@ -73,7 +73,7 @@ func (h *host) buffer(n int) []byte {
 	return make([]byte, n)
 }
 
-// readReplaced reads the bytes that a write replaces in partly changed stripes, and then retries the write.
+// readReplaced reads the old bytes that a write overwrites in partially modified stripes, and then retries the write.
 func (ws *writer) readReplaced(o *object, op *operation, ranges []erasure.Range) {
 	sum := uint64(0)
 	for _, r := range ranges {
@@ -170,7 +170,8 @@ func (ws *writer) measureOmap(o *object, op *operation, changes []wire.Step, dat
 	})
 }
 
-// omapSizeAfter applies a transaction to an omap, given as the length of each key's value, and returns its size.
+// omapSizeAfter returns the size of an omap after a transaction is applied to it. sizes maps each omap key to the
+// length of its value.
 func omapSizeAfter(sizes map[string]int, t *store.Txn) (size omapSize) {
 	for _, op := range t.Ops {
 		switch {
@@ -222,8 +223,9 @@ func (w *write) stepsFor(q *peer) ([]wire.Step, []byte) {
 	return w.shards[q.shard-1].Steps, w.shards[q.shard-1].Bulk
 }
 
-// storedOnActing returns the newest version whose log entry is durable on all acting OSDs. It does not wait for missing
-// objects as completeOnAll does, because one unfound object would then keep deletions from freeing any space (23.6).
+// storedOnActing returns the newest version whose log entry is durable on all acting OSDs. Unlike completeOnAll, it
+// ignores missing objects, because a single unfound object would otherwise prevent deletions from freeing any space
+// (23.6).
 func (ws *writer) storedOnActing() wire.PGVersion {
 	low := ws.durableHead()
 	for _, q := range ws.group.peers {

@@ -46,8 +46,8 @@ func IntervalOf(pool *osdmap.Pool, m *Mapping) Interval {
 	return iv
 }
 
-// UpMembers returns the up set as a PG sees it: without holes, and with its primary first. A shard's number belongs to
-// the OSD's copy of the PG, so the positions that CRUSH chose have no meaning. Do not modify the result.
+// UpMembers returns the up set as a PG sees it: without holes, and with its primary first. The positions that CRUSH
+// chose do not matter, because an OSD keeps its shard number regardless of its position. Do not modify the result.
 func (m *Mapping) UpMembers() []osdmap.OSDID { return members(m.Up, m.UpPrimary) }
 
 // ActingMembers is like UpMembers for the acting set.

@@ -205,7 +205,7 @@ func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
-		if c.top != nil { // frames are public, so they get only the PGs, and no object or client names
+		if c.top != nil { // Frames are public, so include only the hot PGs, never object or client names.
 			f.Hot = view.HotPGs(c.top, len(a.PGs.PGs))
 		}
 	}

@@ -71,8 +71,9 @@ func (c *Cluster) giveUpIfAwaited(id int) {
 	})
 }
 
-// awaitsSecondWitness reports whether a PG is down because of an unconfirmed log and is waiting only for this OSD.
-// An erasure PG waits in the peered state instead, with a write that it cannot decode (protocol 23.18).
+// awaitsSecondWitness reports whether a PG is down because of an unconfirmed log and is waiting only for this OSD. An
+// erasure-coded PG in this situation is peered rather than down, and has a write that it cannot decode (protocol
+// 23.18).
 func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 	primary := c.osdCore(c.mapping(pgid).ActingPrimary)
 	if primary == nil || primary.PG(pgid) == nil || primary.PG(pgid).IsActive() {
@@ -235,8 +236,8 @@ func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	return iv.Wrote && len(iv.Acting) >= int(iv.MinSize) && o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
-// hasOthers reports whether a list of a PG's members has enough OSDs to read from, not counting id and any OSD that has
-// been removed permanently.
+// hasOthers reports whether the given members of a PG include enough OSDs to read an object, not counting OSD id or any
+// permanently removed OSD.
 func (c *Cluster) hasOthers(pgid osdmap.PGID, of []osdmap.OSDID, id int) bool {
 	others := slices.DeleteFunc(slices.Clone(of), func(o osdmap.OSDID) bool { return int(o) == id || c.gone[o] })
 	return len(others) >= c.readsNeed(pgid)

@@ -33,7 +33,8 @@ type client struct {
 	process         int                 // incarnation number, incremented by each crash
 	tenant          *tenant             // nil if the client's caps allow everything
 	onStart         func()              // starts the client's other work in each incarnation; may be nil
-	seenEpoch       osdmap.Epoch        // newest epoch of a version that this incarnation has seen, in runs with snapshots
+	// Highest epoch among the object versions that this incarnation has seen. Used only in runs with snapshots.
+	seenEpoch osdmap.Epoch
 }
 
 // request is an in-flight operation or command.

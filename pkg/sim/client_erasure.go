@@ -13,10 +13,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In an erasure pool, clients write objects of up to three stripes with unaligned writes, zeroes and truncates. An
-// object's xattr holds its value, as in a replicated pool, and Cluster.dataOf records the data that goes with each
-// value. The data is known when the operation starts, because a write determines every byte, and a swap takes effect
-// only on the value that it expects.
+// In an erasure-coded pool, clients modify objects of up to three stripes with unaligned write, zero and truncate
+// steps. An object's xattr holds its value, as in a replicated pool, and Cluster.dataOf maps each value to the expected
+// data. The resulting data is known when an operation starts, because a write determines every byte, and a
+// compare-and-swap succeeds only if the object has the expected value.
 
 // edits builds the steps of a request, and applies them to a model of the object's data.
 type edits struct {
@@ -38,7 +38,7 @@ func (c *Cluster) stepsToEdit(op *history.Operation) ([]wire.Step, []byte) {
 	case r.IntN(2) == 0:
 		e.data = randomBytes(r, size)
 		e.send(wire.Step{Op: wire.StepWriteFull}, e.data)
-	default: // overwrite in place, so that concurrent writes depend on each other's bytes for their parity
+	default: // Overwrite in place, so that the parity of each write depends on the bytes of concurrent writes.
 		at := r.IntN(size)
 		e.write(at, size-at)
 		e.write(0, at)
@@ -117,8 +117,8 @@ func randomBytes(r *core.Rand, n int) []byte {
 	return b[:n]
 }
 
-// appended returns the bytes that an append writes. In an erasure pool some values are followed by padding, so that
-// logs grow across stripes.
+// appended returns the bytes that an append writes. In an erasure-coded pool some values are padded, so that the
+// objects being appended to grow across stripe boundaries.
 func (c *Cluster) appended(op *history.Operation) []byte {
 	data := []byte(op.Value)
 	if c.poolOf(op.Object).K > 0 {
@@ -128,7 +128,7 @@ func (c *Cluster) appended(op *history.Operation) []byte {
 	return data
 }
 
-// parseLog returns the values in a log of an erasure pool, and checks their padding.
+// parseLog returns the values that were appended to an object in an erasure-coded pool, and checks their padding.
 func (cl *client) parseLog(op *history.Operation, data []byte) string {
 	var values strings.Builder
 	for rest := data; len(rest) > 0; {

@@ -389,8 +389,8 @@ func (c *Cluster) runUntil(patience time.Duration, condition func() bool) bool {
 
 // startCluster starts all nodes, creates the pools, and waits until they are clean.
 func (c *Cluster) startCluster() bool {
-	// An erasure pool needs a report from every monitor. One that misses the first leader's announcement would not send
-	// any until the next election.
+	// Creating an erasure-coded pool requires a feature report from every monitor. Drop no leader announcements during
+	// startup, because a monitor that misses the first one would not report until the next election.
 	if c.hasErasurePool() {
 		defer func(skip int) { c.log.cfg.Skip = skip }(c.log.cfg.Skip)
 		c.log.cfg.Skip = 0

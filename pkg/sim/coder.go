@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// The checkers compute shards from the definition of the layout and the code. They share no code with the OSDs'
-// encoder, so a bug in it cannot affect the expected results too.
+// The checkers compute the expected shards directly from the definitions of the stripe layout and the erasure code.
+// They share no source code with the OSDs' encoder, so an encoder bug cannot also affect the expected results.
 
 // shardOf returns shard number n, counted from 1, of an object with k data shards. Like a stored shard, the result is
 // padded with zeros to the object's size.
@@ -23,7 +23,7 @@ func shardOf(object []byte, k, n int) []byte {
 	return shard
 }
 
-// joinShards returns the object that has the given data shards.
+// joinShards reassembles an object from its data shards.
 func joinShards(shards [][]byte) []byte {
 	object := make([]byte, len(shards[0]))
 	for block := 0; block*store.BlockSize < len(object); block++ {

@@ -24,7 +24,7 @@ type snapshots struct {
 	rand    *core.Rand
 	created int // number of snapshots requested so far
 
-	sealed   osdmap.Epoch // newest snapshot of the first pool whose creation has returned
+	sealed   osdmap.Epoch // newest snapshot of the first pool whose creation has been acknowledged
 	writes   []snapWrite  // all acknowledged writes, in order of their replies
 	readings []snapReading
 }
@@ -35,7 +35,8 @@ const (
 	paddingRows = store.MaxPage + 1
 )
 
-// drawSnapshots adds snapshots to the faults that a seed has picked. A third of the seeds split PGs too.
+// drawSnapshots adds the snapshot fault to the faults picked for a seed. For a third of the seeds, it also adds PG
+// splits.
 func (s *settings) drawSnapshots(seed uint64) {
 	r := core.RandFor(seed, "draw/snapshots")
 	add := func(kind string, every time.Duration) {
@@ -97,7 +98,8 @@ func (s *snapshots) awaitSealed(name string) {
 	}, "snap pending", "name", s.c.pools[0].Name, "snap", name)
 }
 
-// padOmap adds entries to an object's omap. They sort before the value, so an incomplete clone does not have the value.
+// padOmap adds filler entries to an object's omap. They sort before the entry that holds the object's value, so a
+// partially copied clone is missing the value.
 func (s *snapshots) padOmap(object string) {
 	steps := []wire.Step{{Op: wire.StepExists}}
 	for i := range paddingRows {
@@ -130,7 +132,8 @@ func (s *snapshots) withMap(snap osdmap.Snap, do func()) {
 	s.submit(func(t core.Token) core.Event { return objecter.GetMap{Token: t, AtLeast: snap.ID} }, func(objecter.Done) { do() })
 }
 
-// read reads an object from a snapshot and records the result. If failed is not nil, it receives any other outcome.
+// read reads an object from a snapshot and records the result. If the request fails without a read reply, the error is
+// passed to the failed callback, which may be nil.
 func (s *snapshots) read(snap osdmap.Snap, object string, failed func(error)) {
 	if s.c.poolOf(object).id != snap.Pool {
 		return
@@ -178,7 +181,7 @@ func (s *snapshots) list(snap osdmap.Snap, from wire.Cursor, found []wire.Listed
 
 func (s *snapshots) isIdle() bool { return len(s.open) == 0 }
 
-// settleSnapshots stops the snapshots' client and lets trimming finish, so that replicas can be compared.
+// settleSnapshots stops the snapshot client and lets trimming finish, so that replicas can be compared.
 func (c *Cluster) settleSnapshots() {
 	if s := c.snaps; s != nil {
 		s.stopped = true

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// partialWrite lets the next write to a PG reach only j of its members, for a random j, and then ends the interval.
-// The primary is not always among the j, because its own disk may be the last to commit.
+// partialWrite lets the next write to a PG reach only a random subset of its members, and then ends the interval. The
+// subset does not always include the primary, because the primary's disk may be the last to commit.
 func (st *striker) partialWrite() {
 	c := st.c
 	id, acting := st.drawActing()

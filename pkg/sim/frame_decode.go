@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// noteRead examines a read whose reply has just reached the client and is the newest message in the ring. If the
-// primary returned bytes of a data shard that it had not received, noteRead keeps the read as the PG's latest degraded
-// read.
+// noteRead examines a read whose reply has just reached the client and is the newest message in the ring. If the reply
+// contains bytes from a data shard that the primary never received, the primary must have decoded them, so noteRead
+// records the read as the PG's latest degraded read.
 func (v *viewer) noteRead(ring *messageRing, id osdmap.PGID, primary *Node, results []wire.Result) {
 	pool, _ := v.c.state().Map().Pool(id.Pool)
 	osd := slices.Index(v.c.osds, primary) // -1 for an OSD's duplicate daemon (twin)

@@ -19,7 +19,7 @@ type messageRing struct {
 	kept []keptMessage // a ring buffer of up to keptMessages entries
 	next int           // number of messages so far
 
-	degradedRead *view.DegradedRead // the latest one, which may be older than the kept messages
+	degradedRead *view.DegradedRead // latest degraded read; may predate all messages still in the ring
 }
 
 // keptMessage is an entry of a messageRing.

@@ -163,7 +163,7 @@ func (c *Cluster) forgetRepaired() {
 	}
 }
 
-// isDamaged reports whether the object still exists and is corrupt, or may become so when a write is undone.
+// isDamaged reports whether the object still exists and is corrupt, or may become corrupt when a write is undone.
 func (d damagedObject) isDamaged() bool {
 	if d.hasCorruptClone() {
 		return true

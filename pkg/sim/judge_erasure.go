@@ -47,7 +47,7 @@ func (h *holders) add(info *store.Info) {
 
 func (h *holders) count() int { return h.replicas + bits.OnesCount64(h.numbers) }
 
-// noteSeen records the version that a completed operation on an erasure pool has shown to its client.
+// noteSeen records the object version that a client observed in a completed operation on an erasure-coded pool.
 func (c *Cluster) noteSeen(op *history.Operation, d *objecter.Done) {
 	var version wire.PGVersion
 	switch reply := d.Body.(type) {
@@ -71,8 +71,8 @@ func (c *Cluster) mustSurvive(object string) (wire.PGVersion, bool) {
 	return w.version, known && !w.removed
 }
 
-// shardsByVersion counts the shards of each version of an object on all OSDs but one, including the shards that lie
-// under kept writes.
+// shardsByVersion counts the shards of each version of an object on all OSDs other than except. It includes overwritten
+// shards that the store can still restore by undoing a write.
 func (c *Cluster) shardsByVersion(except int, key store.Key) (versions []store.Version, shards []holders) {
 	for id, o := range c.osds {
 		if id == except || c.gone[id] && id == c.lost {
@@ -142,7 +142,8 @@ func (c *Cluster) isBeingRemoved(name string) bool {
 		slices.ContainsFunc(c.tenants, func(t *tenant) bool { return isRemoving(t.client) })
 }
 
-// judgeShards checks that each intact shard of an object has the bytes that the code defines for its number (I8).
+// judgeShards checks that each intact shard of an object has the bytes that the erasure code defines for its shard
+// number (I8).
 func (c *Cluster) judgeShards(name string, shards []content) {
 	key, k := c.keyOf(name), c.poolOf(name).K
 	for _, s := range shards {
@@ -167,8 +168,8 @@ func (c *Cluster) judgeShards(name string, shards []content) {
 	}
 }
 
-// wholeObject returns the data of the object version that a shard belongs to. A register's data is known from its
-// value, but a log can be assembled only if all of its data shards are present.
+// wholeObject returns the data of the object version that a shard belongs to. A register object's data can be looked up
+// from its value, but an append-only object can be reassembled only if all of its data shards are present.
 func (c *Cluster) wholeObject(of content, shards []content) ([]byte, bool) {
 	key := c.keyOf(of.object)
 	if attrs, _, err := of.node.Store().Attrs(key); err == nil && len(attrs) == 1 && attrs[0].Name == valueAttr {
@@ -216,7 +217,7 @@ func (c *Cluster) judgeNumbers(id osdmap.PGID, from, to store.Key) {
 	}
 }
 
-// judgeKept checks that the members of idle, clean PGs drop their kept writes (I7).
+// judgeKept checks that the members of idle, clean PGs drop the undo data that they keep for unsettled writes (I7).
 func (c *Cluster) judgeKept() {
 	var text string
 	var at osdmap.PGID

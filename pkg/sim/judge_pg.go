@@ -208,7 +208,7 @@ func (c *Cluster) ackedByPG() map[osdmap.PGID][]write {
 	return by
 }
 
-// lateOperation is the time after which an operation that has not taken effect never will.
+// lateOperation is the maximum delay with which an operation can still take effect.
 const lateOperation = 30 * time.Second
 
 // mayHaveBeenRemoved reports whether an object may have been removed. That is the case if a client tried to remove it

@@ -19,7 +19,7 @@ type snapWrite struct {
 	version wire.PGVersion
 }
 
-// snapReading is what a read or a listing showed of an object in a snapshot.
+// snapReading is an object's state in a snapshot, as observed by a read or a listing.
 type snapReading struct {
 	snap     osdmap.Snap
 	object   string
@@ -35,7 +35,8 @@ func (s *snapshots) changed(snap osdmap.Snap, object, text string) {
 	}
 }
 
-// record checks that a reading agrees with the earlier ones, and keeps it if it has new information.
+// record checks that an observation of an object in a snapshot agrees with earlier ones, and keeps it if it adds
+// information.
 func (s *snapshots) record(r snapReading) {
 	at := slices.IndexFunc(s.readings, func(o snapReading) bool { return o.snap == r.snap && o.object == r.object })
 	if at < 0 {
@@ -50,7 +51,7 @@ func (s *snapshots) record(r snapReading) {
 	}
 }
 
-// recordListing records a complete listing of a snapshot as one reading per object.
+// recordListing records a complete listing of a snapshot as one snapReading per object.
 func (s *snapshots) recordListing(snap osdmap.Snap, found []wire.Listed) {
 	for _, object := range s.c.names {
 		r := snapReading{snap: snap, object: object}
@@ -69,7 +70,8 @@ func (s *snapshots) recordListing(snap osdmap.Snap, found []wire.Listed) {
 	}
 }
 
-// judgeReadings checks that each snapshot showed the last write before its epoch (I14).
+// judgeReadings checks that every read or listing of a snapshot returned the last write made before the snapshot's
+// epoch (I14).
 func (s *snapshots) judgeReadings() {
 	for _, r := range s.readings {
 		var last snapWrite
@@ -98,8 +100,8 @@ func (s *snapshots) judgeReadings() {
 	}
 }
 
-// cutBefore returns the epoch up to which no snapshot may contain an operation that the client starts now. That covers
-// the sealed snapshots, and the snapshots that predate a version that the client has seen.
+// cutBefore returns the highest snapshot id that must not contain an operation that the client starts now. Such
+// snapshots are those whose creation has been acknowledged, and those older than a version that the client has seen.
 func (cl *client) cutBefore() osdmap.Epoch {
 	if cl.c.snaps == nil {
 		return 0
@@ -107,7 +109,8 @@ func (cl *client) cutBefore() osdmap.Epoch {
 	return max(cl.c.snaps.sealed, cl.seenEpoch)
 }
 
-// judgeCut records a completed operation, and checks that no snapshot that precedes the operation contains it (I14).
+// judgeCut records a completed operation, and checks that it does not appear in any snapshot taken before it started
+// (I14).
 func (cl *client) judgeCut(r *request, op *history.Operation, d *objecter.Done) {
 	s := cl.c.snaps
 	if s == nil || op.Outcome != history.Done {
