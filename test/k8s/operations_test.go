@@ -296,8 +296,10 @@ func (s *suite) reinstall(t *testing.T) {
 
 // lostMonitors follows the manual's procedure for two lost monitor volumes.
 func (s *suite) lostMonitors(t *testing.T) {
+	run(t, "kubectl delete pvc data-zeph-mon-0 data-zeph-mon-1 --wait=false")
+	run(t, "kubectl delete pod zeph-mon-0 zeph-mon-1 --grace-period 1")
 	s.uninstall(t)
-	run(t, "kubectl delete pvc data-zeph-mon-0 data-zeph-mon-1")
+	run(t, "kubectl delete pvc data-zeph-mon-0 data-zeph-mon-1 --ignore-not-found")
 	manual, err := os.ReadFile("../../docs/operate/kubernetes.md")
 	check(t, err)
 	manifest := regexp.MustCompile("(?s)```yaml\n(apiVersion: v1\nkind: Pod\n.*?)```").FindSubmatch(manual)[1]
