@@ -207,7 +207,7 @@ func (c *Cluster) newStore(id osdmap.OSDID) (open func() (store.Store, func() er
 		return nil, nil, err
 	}
 	open = func() (store.Store, func() error, error) {
-		st, err := disk.Open(dir, disk.Config{Want: &who})
+		st, err := disk.Open(dir, disk.Config{Want: &who, Strict: true})
 		if err != nil {
 			return nil, nil, err
 		}

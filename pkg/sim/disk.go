@@ -16,6 +16,7 @@ type disk struct {
 	store        *mem.Store
 	queued       []core.Submit // not yet accepted by the store
 	outcomes     []*outcome    // outcomes not yet delivered to the core, in Submit order
+	overrun      error         // the ErrFull that the store has returned to this process, if any
 	committing   bool
 	commitBegan  time.Duration // when the current commit started
 	stuck        bool
@@ -47,7 +48,7 @@ func (d *disk) crash() {
 		keep = d.n.rand.IntN(p + 1)
 	}
 	d.store.Crash(keep)
-	d.queued, d.outcomes, d.committing, d.onResume = nil, nil, false, nil
+	d.queued, d.outcomes, d.overrun, d.committing, d.onResume = nil, nil, nil, false, nil
 	d.crashes++
 }
 
@@ -58,13 +59,21 @@ func (d *disk) submit(e core.Submit) {
 }
 
 // submitQueued passes the queued transactions to the store in order, stopping when the store reports that it is busy.
+// Once the store has rejected a transaction as full, all later ones fail too, as they do in a real OSD's strict store
+// (disk.Config.Strict). Otherwise a smaller write could still fit, and leave a gap in its PG's log.
 func (d *disk) submitQueued() {
 	for len(d.queued) > 0 {
 		e := d.queued[0]
 		o := &outcome{token: e.Token}
-		err := d.store.Submit(e.Txn, func(err error) { o.done, o.err = true, err })
+		err := d.overrun
+		if err == nil {
+			err = d.store.Submit(e.Txn, func(err error) { o.done, o.err = true, err })
+		}
 		if errors.Is(err, store.ErrBusy) {
 			break
+		}
+		if errors.Is(err, store.ErrFull) {
+			d.overrun = err
 		}
 		d.queued[0] = core.Submit{}
 		d.queued = d.queued[1:]
