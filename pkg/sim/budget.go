@@ -80,8 +80,12 @@ func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 		return false
 	}
 	q := primary.PG(pgid).Query()
-	hasAdopted := func(o osdmap.OSDID) bool { h := c.pgHistory(int(o), pgid); return h != nil && h.Adopted }
-	inDoubt := len(q.Unfound) > 0 && slices.ContainsFunc(q.Acting, hasAdopted)
+	inDoubt := false
+	for o := range c.osds { // the replica with the suspect log may have left the acting set since
+		if h := c.pgHistory(o, pgid); h != nil && h.Adopted && len(q.Unfound) > 0 {
+			inDoubt = true
+		}
+	}
 	return (len(q.Unconfirmed) > 0 || inDoubt) && slices.Equal(q.Blocked, []osdmap.OSDID{id})
 }
 
