@@ -18,8 +18,8 @@ func exportCommand() *cobra.Command {
 		Long: `Export the maps and settings that the OSD stores to a file or to stdout.
 
 zeph-mon recover --from-osds uses these files to rebuild the monitors when all of them are lost or have an old
-state. Run this command on each host, and copy the files to the new monitor's host. The OSD can keep running. The
-file contains no objects.`,
+state. Run this command on each host, and copy the files to the new monitor's host. The OSD can keep running, unless
+the cluster requires authentication. The file contains no objects.`,
 		Example: "  zeph-osd export-maps --data /var/lib/zeph/osd.3 osd.3.maps",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
