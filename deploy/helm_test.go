@@ -80,8 +80,8 @@ func TestChartLints(t *testing.T) {
 	}
 }
 
-// A chart cannot read files outside its directory, and a Go module cannot contain links, so the chart has a copy of the
-// alerts.
+// A chart cannot read files outside its directory, and a Go module cannot contain symlinks, so the chart has a copy of
+// the alerts.
 func TestChartAlertsAreCurrent(t *testing.T) {
 	want, err := os.ReadFile("prometheus/rules.yml")
 	if got, _ := os.ReadFile(chart + "/rules.yml"); err != nil || string(got) != string(want) {
@@ -115,8 +115,8 @@ func TestChartObjects(t *testing.T) {
 	}
 }
 
-// Releases with awkward names get valid object names that differ from each other's. These values also need no
-// cluster-scoped objects.
+// Unusual release names must produce valid object names that do not collide. The test also checks that the chart
+// creates no cluster-scoped objects with these values.
 func TestChartNames(t *testing.T) {
 	t.Parallel()
 	valid, seen := regexp.MustCompile(`^[a-z][a-z0-9-]{0,50}[a-z0-9]$`), map[string]bool{}

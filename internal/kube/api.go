@@ -86,7 +86,7 @@ func (a *api) do(ctx context.Context, method, path string, in, out any) error {
 		err = errNotFound
 	case response.StatusCode/100 != 2:
 		var status struct{ Message string }
-		_ = json.Unmarshal(body, &status) // a proxy's error page has no message, which leaves the HTTP status
+		_ = json.Unmarshal(body, &status) // a proxy's error page is not JSON, so fall back to the HTTP status
 		err = errors.New(cmp.Or(status.Message, response.Status))
 	case out != nil:
 		err = json.Unmarshal(body, out)

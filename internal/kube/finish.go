@@ -28,7 +28,7 @@ func (g *goal) reach(ctx context.Context, c app.Commander, log *slog.Logger) err
 }
 
 // setFailureDomain switches the default rule between hosts and zones. It leaves the rule alone if an operator has
-// removed it or chosen a third failure domain.
+// removed it or chosen some other failure domain.
 func (g *goal) setFailureDomain(ctx context.Context, c app.Commander, log *slog.Logger) error {
 	m, err := c.Map(ctx)
 	if err != nil {

@@ -31,8 +31,8 @@ var chartClients = []auth.Entry{
 }
 
 // ensureKeys creates the Secrets that are missing, and returns the cluster file with the key of client.admin. The
-// monitors' Secret comes first and the other keyrings are derived from it, so an interruption cannot leave keys that do
-// not match. The Secrets do not belong to the Helm release, which is why they survive an uninstall.
+// monitors' Secret is created first and the other keyrings are derived from it, so an interrupted run cannot leave
+// mismatched keys. The Secrets do not belong to the Helm release, which is why they survive an uninstall.
 func (r *release) ensureKeys(ctx context.Context) (*world.Cluster, error) {
 	data, err := r.ensureSecret(ctx, "mon", func() (map[string][]byte, error) { return r.newCluster(ctx) })
 	if err != nil {
@@ -79,8 +79,8 @@ func (r *release) ensureKeys(ctx context.Context) (*world.Cluster, error) {
 	return cluster, err
 }
 
-// ensureSecret returns the contents of the release's Secret for a role. If there is none, it stores the result of
-// generate.
+// ensureSecret returns the contents of the release's Secret for a role. If the Secret does not exist, ensureSecret
+// creates it from the result of generate.
 func (r *release) ensureSecret(ctx context.Context, role string,
 	generate func() (map[string][]byte, error)) (map[string][]byte, error) {
 	name := r.name + "-" + role
@@ -125,8 +125,9 @@ func (r *release) newCluster(ctx context.Context) (map[string][]byte, error) {
 	}, nil
 }
 
-// checkNoData returns an error if the release's volumes may hold a cluster, which new keys could not open. Unused
-// claims are allowed, because "helm template | kubectl apply" creates them at the same time as this hook.
+// checkNoData returns an error if the release's volumes may hold an existing cluster, because newly generated keys
+// would not work with it. Unused claims are allowed, because "helm template | kubectl apply" creates them at the same
+// time as this hook.
 func (r *release) checkNoData(ctx context.Context) error {
 	claims, err := r.api.claims(ctx, clusterLabel+"="+r.name)
 	if err != nil || len(claims) == 0 {

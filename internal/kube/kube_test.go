@@ -32,7 +32,7 @@ type fakeAPI struct {
 	secrets map[string]secret
 	claims  map[string]metadata
 	osds    int       // replicas of the StatefulSets; 0 if they do not exist
-	scaled  chan bool // signals a change of osds
+	scaled  chan bool // signals that the osds field has changed
 }
 
 func (f *fakeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -149,7 +149,7 @@ func TestScaleDown(t *testing.T) {
 		t.Fatal("the rejected scale-down had an effect")
 	}
 
-	// A drain that was interrupted can be called off.
+	// A drain that was interrupted can be canceled.
 	s := shrink{release: r, c: app.ClusterConnection{Client: c.Client()}, surplus: []osdmap.OSDID{3}}
 	if err := s.drain(t.Context()); weightOf(currentMap(t, c), 3) != 0 {
 		t.Fatalf("the drain has not started: %v", err)

@@ -23,9 +23,9 @@ func (l location) aboveHost() string {
 	return "zone=" + l.zone + " root=default"
 }
 
-// locate returns the bucket names for a Kubernetes node and its zone, which may be empty. Kubernetes allows only
-// characters that CRUSH allows too, but all CRUSH items share one namespace. A name that is taken therefore gets its
-// type as a prefix, as in zone_1.
+// locate returns the bucket names for a Kubernetes node and its zone, which may be empty. Any Kubernetes name is valid
+// in CRUSH, but all CRUSH items share one namespace. A name that is already taken or looks like an OSD id is therefore
+// prefixed with its bucket type, as in zone_1.
 func locate(m *crush.Map, node, zone string) location {
 	l := location{host: bucketName(m, "host", node)}
 	if zone != "" {
@@ -36,7 +36,7 @@ func locate(m *crush.Map, node, zone string) location {
 	return l
 }
 
-// osdName matches the names that commands would read as an OSD.
+// osdName matches the names that commands would parse as an OSD id.
 var osdName = regexp.MustCompile(`^(osd\.|-)?[0-9]+$`)
 
 func bucketName(m *crush.Map, kind, name string) string {
@@ -71,8 +71,9 @@ func above(m *crush.Map, item crush.ItemID, kind string) string {
 
 // renameHost returns a map in which the host of an OSD has a new name, or nil if that is unnecessary or would affect
 // other OSDs. Placement depends on bucket ids, so renaming lets an OSD follow its volume to another node without moving
-// any data. If alone is set, the OSDs in an existing host of that name must have left the node, so the hosts swap names
-// until those OSDs correct theirs.
+// any data. alone means that a node runs at most one OSD. In that case, if another host bucket already has the new
+// name, its OSD must have left the node. The two buckets then swap names, and the other OSD renames its bucket when it
+// next starts.
 func renameHost(m *crush.Map, osd crush.ItemID, name string, alone bool) *crush.Map {
 	old := above(m, osd, "host")
 	host, ok := m.ItemNamed(old)
@@ -91,7 +92,7 @@ func renameHost(m *crush.Map, osd crush.ItemID, name string, alone bool) *crush.
 	return next.RebuildShadows()
 }
 
-// setCrush replaces the CRUSH map with next. It fails if the map is no longer base.
+// setCrush replaces the CRUSH map with next. It fails if the current map differs from base.
 func setCrush(ctx context.Context, c app.Commander, log *slog.Logger, base, next *crush.Map) error {
 	encoded, err := next.MarshalBinary()
 	if err != nil {

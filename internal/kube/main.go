@@ -102,7 +102,8 @@ func initCommand() *cobra.Command {
 	return require(cmd, "id", "data", "host", "out")
 }
 
-// probeTimeout is shorter than the probe's timeout in the chart, so that the pod's events show why it failed.
+// probeTimeout is shorter than the probe's timeout in the chart, so that the probe can report its error in the pod's
+// events before it is killed.
 const probeTimeout = 8 * time.Second
 
 func caughtUpCommand() *cobra.Command {
@@ -115,7 +116,7 @@ func caughtUpCommand() *cobra.Command {
 			if err := osd.Complete(nil); err != nil {
 				return daemon.Usage(err)
 			}
-			if _, err := os.Stat(osd.KeyringPath()); err != nil { // the monitors would log a rejected client
+			if _, err := os.Stat(osd.KeyringPath()); err != nil { // connecting now would log an authentication failure
 				return fmt.Errorf("the OSD has not registered its key yet: %w", err)
 			}
 			file, err := osd.ReadCluster()

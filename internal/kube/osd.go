@@ -88,8 +88,8 @@ func (p *osdPod) move(ctx context.Context, c app.Commander, log *slog.Logger, m 
 }
 
 // caughtUp returns an error until an OSD is up and its PGs have recovered. Rolling upgrades and node drains wait for
-// this before they stop the next OSD. A PG that is only rebalancing, or that is missing a replica because another OSD
-// is down, does not count. ping checks that an address responds.
+// this before they stop the next OSD. caughtUp does not wait for a PG that is only rebalancing, or that is missing a
+// replica because another OSD is down. ping checks that an address responds.
 func caughtUp(ctx context.Context, c app.Commander, id osdmap.OSDID, ping func(addr string) error) error {
 	m, err := c.Map(ctx)
 	if err != nil {

@@ -33,8 +33,8 @@ func (r *release) prepare(ctx context.Context) error {
 	return r.resize(ctx, admin)
 }
 
-// leaveZones changes the failure domain to hosts if it was the zone and no longer is. This cannot wait for the last
-// hook, because the upgrade lets the OSDs move into too few zones.
+// leaveZones switches the default CRUSH rule back to hosts when an upgrade turns off failureDomain=zone. This must
+// happen before the pods restart, because they may then be scheduled into too few zones for the old rule.
 func (r *release) leaveZones(ctx context.Context, admin client.OpenOptions) error {
 	set, err := find[statefulSet](ctx, r.api, r.api.setPath(r.name+"-osd"))
 	if err != nil || set == nil || r.zones || set.Metadata.Annotations["zeph/failure-domain"] != "zone" {
@@ -48,7 +48,7 @@ func (r *release) leaveZones(ctx context.Context, admin client.OpenOptions) erro
 	return new(goal).reach(ctx, c, r.log)
 }
 
-// clusterLabel has the release's name prefix as its value, on every object of the release.
+// clusterLabel is set on every object of the release. Its value is the release's name prefix.
 const clusterLabel = "zeph/cluster"
 
 // claims returns the volume claims of the component "mon" or "osd", keyed by the ordinal of their pod.

@@ -19,7 +19,7 @@ import (
 )
 
 // weightAnnotation is set on the volume claim of an OSD that is being drained. It holds the OSD's previous CRUSH
-// weight, so that a scale-down can be called off.
+// weight, so that a scale-down can be canceled.
 const weightAnnotation = "zeph/crush-weight"
 
 // resize changes the number of OSD pods to r.osds. Surplus OSDs are drained before their pods stop, and their volume
@@ -73,8 +73,8 @@ func (r *release) resize(ctx context.Context, admin client.OpenOptions) error {
 	return nil
 }
 
-// scale sets the number of OSD pods. Helm would do this too, but the admission policy lets only this hook lower the
-// number, and Helm's server-side apply fails if it changes a number that kubectl scale has set.
+// scale sets the number of OSD pods. This cannot be left to Helm, because the admission policy allows only this hook to
+// scale down. Helm's server-side apply also fails with a conflict if kubectl scale last set the replica count.
 func (r *release) scale(ctx context.Context, set *statefulSet) error {
 	if set.Spec.Replicas == r.osds {
 		return nil
@@ -92,7 +92,8 @@ type shrink struct {
 	surplus []osdmap.OSDID
 }
 
-// restore gives their weight back to OSDs that an earlier hook started to drain, but that now stay.
+// restore undoes a canceled scale-down: it restores the CRUSH weight of OSDs that an earlier hook started to drain but
+// that are no longer surplus.
 func (s *shrink) restore(ctx context.Context) error {
 	m, err := s.c.Map(ctx)
 	if err != nil {
@@ -157,7 +158,7 @@ func (s *shrink) drain(ctx context.Context) error {
 
 // remove removes the surplus OSDs from the cluster once they have stopped, and deletes their volume claims.
 func (s *shrink) remove(ctx context.Context) error {
-	// Drain again, because a pod that was still starting may have booted since.
+	// Drain again, because a pod that was still starting may have booted its OSD since the first drain.
 	if err := s.drain(ctx); err != nil {
 		return err
 	}

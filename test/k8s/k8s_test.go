@@ -1,6 +1,6 @@
 //go:build k8s
 
-// Package k8s tests the Helm chart on a real Kubernetes, which cluster.sh starts. Run it with make k8s-test.
+// Package k8s tests the Helm chart on a real Kubernetes cluster, which cluster.sh starts. Run it with make k8s-test.
 package k8s
 
 import (
@@ -26,7 +26,8 @@ type suite struct {
 
 const nodeD = "node-d.example.org"
 
-// values are the settings of all releases. The volumes share one disk, and a short wait keeps the test quick.
+// values are the Helm values for every release. They cap each OSD's capacity because the volumes share one disk, and
+// shorten the shutdown wait to keep the test fast.
 const values = "--set image.tag=old,osd.capacity=4Gi,stopWaitSeconds=20"
 
 func TestChart(t *testing.T) {
@@ -139,7 +140,7 @@ func (s *suite) checkLocations(t *testing.T) {
 	}
 }
 
-// followNotes runs the install notes' commands that store a first object.
+// followNotes runs the example commands that helm install prints for storing an object.
 func followNotes(t *testing.T, notes string) {
 	t.Helper()
 	commands := regexp.MustCompile(`(?m)^  .* exec -i .*$`).FindAllString(notes, -1)
@@ -165,7 +166,7 @@ func (s *suite) installed(t *testing.T) {
 		}
 	}
 	run(t, "kubectl exec deploy/zeph-s3 -- zeph-s3 key add --name client.s3 --user alice")
-	eventually(t, func() error { // this needs the monitors' fourth port
+	eventually(t, func() error { // zeph top needs the monitors' reports port
 		if top := s.zeph(t, "top --once"); !strings.Contains(top, "client.s3") {
 			return fmt.Errorf("zeph top does not show the gateways:\n%s", top)
 		}
@@ -187,7 +188,7 @@ func (s *suite) installed(t *testing.T) {
 	}
 }
 
-// confined checks what the restricted pod security level of the namespace does not cover.
+// confined checks the security properties that the namespace's restricted Pod Security level does not enforce.
 func (s *suite) confined(t *testing.T) {
 	if c, err := s.open(t, "zeph.yaml"); err == nil {
 		_, err := c.MonCommand(t.Context(), "status", nil)
@@ -238,7 +239,7 @@ func singleNode(t *testing.T) {
 	run(t, "helm uninstall %s", r.name)
 }
 
-// rendered installs the chart without Helm's help: all objects at once, including the hooks.
+// rendered installs the output of helm template with kubectl, which creates all objects at once, including the hooks.
 func rendered(t *testing.T) {
 	r := &release{prefix: "zeph-plain"}
 	const smallest = "failureDomain=pod,mon.replicas=1,s3.enabled=false,web.enabled=false"

@@ -21,7 +21,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// store is a way to write and read objects. A missing object is reported as fs.ErrNotExist.
+// store is a client that writes and reads objects. A missing object is reported as fs.ErrNotExist.
 type store interface {
 	put(ctx context.Context, name string, data []byte) error
 	get(ctx context.Context, name string) ([]byte, error)
@@ -160,7 +160,7 @@ func (l *load) read(ctx context.Context, n int) error {
 }
 
 // verify waits for a new write to be acknowledged, and reads back the writes acknowledged since the last call. Unless
-// an outage was expected, no request may have failed in that time.
+// outage is set, it fails the test if any request failed in that time.
 func (l *load) verify(t *testing.T, outage bool) {
 	t.Helper()
 	acked := func() []int {

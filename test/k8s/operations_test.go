@@ -80,7 +80,7 @@ func (s *suite) scaleDownRefused(t *testing.T) {
 	s.scaleDown(t)
 }
 
-// scaleDownCalledOff lets Helm time out in the middle of a drain, and then keeps the OSD.
+// scaleDownCalledOff lets Helm time out in the middle of a drain, and then cancels the scale-down.
 func (s *suite) scaleDownCalledOff(t *testing.T) {
 	s.upgrade(t, "osd.replicas=4")
 	s.checkGrown(t)
@@ -169,15 +169,15 @@ func (s *suite) replace(t *testing.T, flags string, names ...string) {
 	s.settle(t, 3)
 }
 
-// newAddresses replaces each monitor in turn, so that in the end no process can reach one at an address that it started
-// with.
+// newAddresses replaces each monitor in turn, so that every monitor ends up at a different pod address than when its
+// clients started.
 func (s *suite) newAddresses(t *testing.T) {
 	for _, name := range []string{"zeph-mon-0", "zeph-mon-1", "zeph-mon-2", "zeph-osd-1"} {
 		s.replace(t, "", name)
 	}
 }
 
-// killedPods stops the leading monitor and an OSD without a graceful shutdown.
+// killedPods stops the monitor leader and an OSD without a graceful shutdown.
 func (s *suite) killedPods(t *testing.T) {
 	mons, err := ask[status.MonList](t, &s.release, "mon ls")
 	check(t, err)

@@ -40,7 +40,7 @@ func try(stdin string, words ...string) (string, error) {
 	return string(out), err
 }
 
-// line turns a kubectl or helm command line without quotes into words, and adds the namespace.
+// line splits a kubectl or helm command line into arguments, and adds the namespace. It does not support quoting.
 func line(format string, args ...any) []string {
 	words := slices.Insert(strings.Fields(fmt.Sprintf(format, args...)), 1, "--namespace", namespace)
 	if words[0] == "helm" && slices.Contains([]string{"install", "upgrade", "rollback"}, words[3]) {
