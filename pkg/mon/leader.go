@@ -32,8 +32,8 @@ type leader struct {
 	viewed     *State        // state from which settings, modes, noOut, fitted and tree were computed
 	settings   soft.Settings
 	modes      map[osdmap.PoolID]string // autoscale modes
-	noOut      []string                 // see State.noOut
-	omapQuotas map[osdmap.PoolID]uint64 // see State.omapQuotas
+	noOut      []string                 // OSDs and buckets with the noout flag
+	omapQuotas map[osdmap.PoolID]uint64 // each pool's byte quota, if omaps count toward it; see omapQuotaKey
 	fitted     map[osdmap.OSDID]crush.Weight
 	tree       *soft.Tree
 
