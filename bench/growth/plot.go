@@ -23,14 +23,14 @@ type panel struct {
 type curve struct{ label, row, figure string }
 
 var panels = []panel{
-	{"Operations/s by operations in flight", "flight", true, sizeCurves(opsPerS)},
-	{"Their 99th percentile in ms", "flight", true, sizeCurves(p99)},
-	{"Operations/s by number of OSDs", "osds", false, sizeCurves(opsPerS)[:2]},
-	{"Operations/s by number of PGs", "pgs", false, sizeCurves(opsPerS)[:2]},
-	{"Operations/s by objects in one OSD", "objects", false, []curve{{"write 4 KiB", "4 KiB", writes}, {"read 4 KiB", "4 KiB", reads}, {"create", "4 KiB", created}}},
-	{"MiB of memory by objects in one OSD", "objects", false, []curve{{"its own", "4 KiB", own}, {"parts of the index file", "4 KiB", mapped}}},
-	{"Percent of a core by clients that write 200 times a second", "clients", false, useCurves("200 writes/s")},
-	{"Percent of a core by idle clients", "clients", false, useCurves("idle")},
+	{"Operations/s vs. operations in flight", "flight", true, sizeCurves(opsPerS)},
+	{"p99 latency (ms) vs. operations in flight", "flight", true, sizeCurves(p99)},
+	{"Operations/s vs. number of OSDs", "osds", false, sizeCurves(opsPerS)[:2]},
+	{"Operations/s vs. number of PGs", "pgs", false, sizeCurves(opsPerS)[:2]},
+	{"Operations/s vs. objects per OSD", "objects", false, []curve{{"write 4 KiB", "4 KiB", writes}, {"read 4 KiB", "4 KiB", reads}, {"create", "4 KiB", created}}},
+	{"OSD memory (MiB) vs. objects per OSD", "objects", false, []curve{{"private", "4 KiB", own}, {"mapped index", "4 KiB", mapped}}},
+	{"CPU (% of a core) vs. clients at 200 writes/s", "clients", false, useCurves("200 writes/s")},
+	{"CPU (% of a core) vs. idle clients", "clients", false, useCurves("idle")},
 }
 
 func sizeCurves(figure string) []curve {
@@ -64,7 +64,7 @@ func (r *report) plot(w io.Writer) error {
 	if len(drawn) == 0 {
 		return errors.New("plot: no series has two points")
 	}
-	const title = "How a cluster on one machine grows"
+	const title = "How a single-machine cluster scales"
 	height := headHeight + (len(drawn)+1)/2*panelHeight + footHeight
 	svg.Begin(w, 2*panelWidth, height, title)
 	svg.Text(w, 16, 26, "title", "start", title)

@@ -82,7 +82,7 @@ func TestPlot(t *testing.T) {
 			t.Fatalf("not XML: %v", err)
 		}
 	}
-	for _, part := range []string{"Operations/s by operations in flight", "write 4 KiB, 16: 2500", "read 4 KiB, 1: 4000", "a machine &amp; more"} {
+	for _, part := range []string{"Operations/s vs. operations in flight", "write 4 KiB, 16: 2500", "read 4 KiB, 1: 4000", "a machine &amp; more"} {
 		if !strings.Contains(picture, part) {
 			t.Errorf("%q is missing in\n%s", part, picture)
 		}

@@ -74,7 +74,7 @@ func Open(name string) (*Answer, error) {
 		return nil, err
 	}
 	if a.Lab = a.labOf(); a.Lab == nil {
-		return nil, &Problem{File: name, Text: "there is no answer to a lab here. To start one: zeph learn start 1"}
+		return nil, &Problem{File: name, Text: "no lab answer found here. To start a lab: zeph learn start 1"}
 	}
 	if group, ok := a.files[GroupFile]; ok {
 		a.Group = strings.TrimSpace(string(group))
@@ -114,7 +114,7 @@ func (a *Answer) readFolder(files fs.FS) error {
 			return nil
 		}
 		if size += info.Size(); size > maxBytes || len(a.files) == maxFiles {
-			return &Problem{File: a.Path, Text: fmt.Sprintf("the directory has more than %d files or %d MiB, which no answer needs. Is it the right one?", maxFiles, maxBytes>>20)}
+			return &Problem{File: a.Path, Text: fmt.Sprintf("the directory has more than %d files or %d MiB, which is too much for an answer. Is it the right directory?", maxFiles, maxBytes>>20)}
 		}
 		a.files[name], err = fs.ReadFile(files, name)
 		if err != nil {
@@ -145,7 +145,7 @@ func (a *Answer) readPacked(name string) error {
 			continue
 		}
 		if !fs.ValidPath(f.Name) || len(a.files) == maxFiles {
-			return &Problem{File: name, Text: fmt.Sprintf("the packed file has the entry %q: pack the answer with zeph learn pack", f.Name)}
+			return &Problem{File: name, Text: fmt.Sprintf("unexpected entry %q in the archive: pack the answer with zeph learn pack", f.Name)}
 		}
 		r, err := f.Open()
 		if err != nil {
@@ -154,7 +154,7 @@ func (a *Answer) readPacked(name string) error {
 		content, err := io.ReadAll(io.LimitReader(r, left+1))
 		r.Close()
 		if left -= int64(len(content)); err != nil || left < 0 {
-			return &Problem{File: name, Text: fmt.Sprintf("%s cannot be unpacked, or the answer has more than %d MiB", f.Name, maxBytes>>20)}
+			return &Problem{File: name, Text: fmt.Sprintf("%s cannot be unpacked, or the answer is larger than %d MiB", f.Name, maxBytes>>20)}
 		}
 		a.files[f.Name] = content
 	}
@@ -198,7 +198,7 @@ func (a *Answer) find(name string) (string, bool) {
 func (a *Answer) text(name string) (text []byte, at string, err error) {
 	found, ok := a.find(name)
 	if !ok {
-		return nil, "", a.problemf(name, 0, "the file is missing. To get it back: zeph learn start %d OTHER-DIR", a.Lab.Number)
+		return nil, "", a.problemf(name, 0, "the file is missing. To get a fresh copy: zeph learn start %d OTHER-DIR", a.Lab.Number)
 	}
 	if text, err = textfile.Text(a.files[found]); err != nil {
 		return nil, "", a.problemf(found, 0, "this is not a text file. Save it as plain text")

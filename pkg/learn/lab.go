@@ -28,9 +28,9 @@ var labs = []*Lab{
 	{1, "Lose an OSD", "replication: what clients notice when disks, hosts and racks die", judgeLoss},
 	{2, "The write you must refuse", "quorum: how an acknowledged write gets lost", judgeLostWrite},
 	{3, "The flapping OSD", "failure detection: dead, or only slow?", judgeFlapping},
-	{4, "Where is my object?", "placement: find objects without a table", judgePlacement},
-	{5, "Grow and drain", "rebalancing: new hosts come, an old one leaves", judgeGrowth},
-	{6, "On call", "operations: repair a cluster, and lose nothing", judgeOnCall},
+	{4, "Where is my object?", "placement: locate objects without a lookup table", judgePlacement},
+	{5, "Grow and drain", "rebalancing: add new hosts and retire an old one", judgeGrowth},
+	{6, "On call", "operations: repair a cluster without losing data", judgeOnCall},
 	{7, "The cheapest pool", "erasure coding: survive failures with the least space", judgePool},
 }
 

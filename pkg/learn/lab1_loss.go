@@ -61,7 +61,7 @@ func (j *judging) scenarioWithClaims(name string) (*scenario.Scenario, error) {
 		kinds[kind] = true
 	}
 	if len(f.Expect) < leastClaims {
-		return nil, &Problem{f.at, f.lineOf("expect:"), fmt.Sprintf("expected at least %d claims under expect:, and there are %d. %s explains what you can claim", leastClaims, len(f.Expect), TaskFile)}
+		return nil, &Problem{f.at, f.lineOf("expect:"), fmt.Sprintf("expected at least %d claims under expect:, but found %d. %s explains what you can claim", leastClaims, len(f.Expect), TaskFile)}
 	}
 	return f.Scenario, nil
 }
@@ -95,34 +95,34 @@ func judgeLossClaim(file string, s *scenario.Scenario, e *scenario.Claim, runs [
 	if limit := tightEnough(e, runs); limit != "" {
 		c.Result = TooLoose
 		c.Why = limit
-		c.Try = "Think about what clients wait for, and how long. Then make the claim tighter."
+		c.Try = "Think about what clients are waiting for, and for how long. Then tighten the bound."
 	}
 	return c
 }
 
 // whyLost explains why a claim failed in a run, and suggests what to try next.
 func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
-	gap := "The longest time in which some objects were out of service was " + span(r.Gap) + "."
-	share := fmt.Sprintf("All objects were served for %d.%d %% of the time.", r.Available/10, r.Available%10)
+	gap := "The longest gap in availability was " + span(r.Gap) + "."
+	share := fmt.Sprintf("All objects were available %d.%d %% of the time.", r.Available/10, r.Available%10)
 	switch e.Kind {
 	case scenario.NoGapOver, scenario.AtLeast:
 		if r.Gap > 5*time.Second {
-			return gap, "They were out of service until more OSDs came back. Which replicas are left, and are they enough to serve?"
+			return gap, "Objects were unavailable until more OSDs came back. Which replicas are left, and are there enough to serve I/O?"
 		}
 	}
 	switch e.Kind {
 	case scenario.NoGapOver:
-		return gap, "What do clients wait for in that time? Compare it with read_lease_interval (800 ms) and osd_heartbeat_grace (2 s)."
+		return gap, "What are clients waiting for during the gap? Compare it with read_lease_interval (800 ms) and osd_heartbeat_grace (2 s)."
 	case scenario.GapOver:
-		return gap, "The gap must be longer than your bound with every seed. Which replicas are left, and are they enough to serve?"
+		return gap, "The gap must exceed your bound for every seed. Which replicas are left, and are there enough to serve I/O?"
 	case scenario.AtLeast:
-		return share, "How long are objects out of service, and how long is the whole run?"
+		return share, "How long are objects unavailable, and how long is the whole run?"
 	case scenario.AtMost:
-		return share, "Which replicas are left, and are they enough to serve?"
+		return share, "Which replicas are left, and are there enough to serve I/O?"
 	case scenario.Healthy:
-		return "All replicas had recovered " + span(r.Healing) + " after the end of the faults.", "OSDs that come back get only what they have missed. How long does that take?"
+		return "Recovery finished " + span(r.Healing) + " after the last fault ended.", "A returning OSD only has to catch up on the writes it missed. How long does that take?"
 	}
-	return "zeph health did not say " + e.Code + " while " + e.While.String() + ".", "Look at what it says in the story, and when."
+	return "zeph health did not report " + e.Code + " while " + e.While.String() + ".", "Check the story to see what it reported, and when."
 }
 
 // tightEnough returns "" if a claim's bound is tight enough, and otherwise an explanation that includes the loosest
@@ -137,25 +137,25 @@ func tightEnough(e *scenario.Claim, runs []*sim.Report) string {
 		if ok {
 			return ""
 		}
-		return "It holds, but it says too little. " + fmt.Sprintf(format, args...)
+		return "The claim is true, but too weak. " + fmt.Sprintf(format, args...)
 	}
 	bound := 1000 - int(e.Share)/10
 	switch e.Kind {
 	case scenario.NoGapOver:
 		most := 2 * max(slices.Max(gaps), 50*time.Millisecond)
-		return than(e.Span <= most, "Objects were never out of service for more than %s, so your bound may be %s at most.", span(slices.Max(gaps)), span(most))
+		return than(e.Span <= most, "Objects were never unavailable for more than %s, so your bound must be at most %s.", span(slices.Max(gaps)), span(most))
 	case scenario.GapOver:
 		least := slices.Min(gaps) / 2
-		return than(e.Span >= least, "Objects were always out of service for %s or more, so your bound must be %s at least.", span(slices.Min(gaps)), span(least))
+		return than(e.Span >= least, "Every run had a gap of %s or more, so your bound must be at least %s.", span(slices.Min(gaps)), span(least))
 	case scenario.AtLeast:
 		most := 2 * max(slices.Max(missing), 1)
-		return than(bound <= most, "All objects were served for %s of the time or more, so your bound must be %s at least.", perMille(1000-slices.Max(missing)), perMille(1000-most))
+		return than(bound <= most, "All objects were available %s of the time or more, so your bound must be at least %s.", perMille(1000-slices.Max(missing)), perMille(1000-most))
 	case scenario.AtMost:
 		least := slices.Min(missing) / 2
-		return than(bound >= least, "All objects were served for %s of the time at most, so your bound may be %s at most.", perMille(1000-slices.Min(missing)), perMille(1000-least))
+		return than(bound >= least, "All objects were available no more than %s of the time, so your bound must be at most %s.", perMille(1000-slices.Min(missing)), perMille(1000-least))
 	case scenario.Healthy:
 		most := 2 * slices.Max(healings)
-		return than(e.Span <= most, "All replicas had recovered after %s at the latest, so your bound may be %s at most.", span(slices.Max(healings)), span(most))
+		return than(e.Span <= most, "Recovery always finished within %s, so your bound must be at most %s.", span(slices.Max(healings)), span(most))
 	}
 	return ""
 }

@@ -33,10 +33,10 @@ func judgeLostWrite(j *judging) error {
 	for i := range careful.Steps {
 		s := &careful.Steps[i]
 		if !slices.Contains(verbsOfLostWrite, s.Do) {
-			return &Problem{f.at, s.Line, fmt.Sprintf("do: %s: in this lab, steps can only do %s", s.Do, strings.Join(verbsOfLostWrite, ", "))}
+			return &Problem{f.at, s.Line, fmt.Sprintf("do: %s: this lab only allows %s", s.Do, strings.Join(verbsOfLostWrite, ", "))}
 		}
 		if s.Do == "pool" && s.Size+int(s.Lease) > 0 {
-			return &Problem{f.at, s.Line, "only min_size of the pool may change in this lab"}
+			return &Problem{f.at, s.Line, "only the pool's min_size can be changed in this lab"}
 		}
 		s.Min = max(s.Min, 2*min(s.Min, 1))
 	}
@@ -75,7 +75,7 @@ func judgeLoses(s *scenario.Scenario, runs []*sim.Report) Claim {
 
 // judgeLosesNone checks that no write is lost with min_size 2.
 func judgeLosesNone(s *scenario.Scenario, runs []*sim.Report) Claim {
-	c := Claim{File: lostWriteFile, Text: "with min_size 2 the same steps lose nothing", Result: Holds, Runs: len(runs)}
+	c := Claim{File: lostWriteFile, Text: "with min_size 2, the same steps lose no data", Result: Holds, Runs: len(runs)}
 	for _, r := range runs {
 		if len(r.Lost) == 0 {
 			continue
@@ -112,14 +112,14 @@ func whyKept(s *scenario.Scenario, r *sim.Report) (why, try string) {
 	}
 	switch {
 	case lost == nil:
-		return "No disk was destroyed. OSDs that died came back with their disks, so nothing was lost.",
-			"Is there a moment in which only one disk has the newest writes? What if it fails just then? See the step lose in " + TaskFile + "."
+		return "No disk was destroyed. The dead OSDs came back with their disks intact, so nothing was lost.",
+			"Is there a point when only one disk has the latest writes? What if it fails right then? See the lose step in " + TaskFile + "."
 	case lowered == nil:
-		return "The pool had min_size 2 throughout, so every write was on two disks before it was acknowledged, and one lost disk does not matter.",
-			"What did the forum advise?"
+		return "The pool had min_size 2 throughout, so every write was on two disks before it was acknowledged, and losing one disk did no harm.",
+			"What did the forum post suggest?"
 	case !taken(lost) || !taken(lowered):
-		return "Not all steps were taken. A step waits for the one above it, or for its condition.", "Look at the story, and at the times of your steps."
+		return "Some steps never ran. Each step waits for the previous one, or for its condition.", "Check the story and the timing of your steps."
 	}
 	return "When " + lost.Selectors().String() + " lost its disk, another disk had all acknowledged writes.",
-		"Clients must write while only one OSD serves. Then its disk must fail before another OSD gets a copy. In which order do you need the steps, and how much time between them?"
+		"Clients must write while only one OSD is serving I/O. Then its disk must fail before another OSD gets a copy. What order must the steps be in, and how far apart?"
 }

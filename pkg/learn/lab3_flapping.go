@@ -119,7 +119,7 @@ func detectionIn(runs []*sim.Report) detection {
 // judgeDetection compares the answer's runs with runs that used the default settings.
 func judgeDetection(f *scenarioFile, runs, defaults []*sim.Report) Claim {
 	mine, theirs := detectionIn(runs), detectionIn(defaults)
-	c := Claim{File: settingsFile, Text: "fewer points than the default settings", Result: Holds, Runs: len(runs),
+	c := Claim{File: settingsFile, Text: "fewer penalty points than the default settings", Result: Holds, Runs: len(runs),
 		Value: "yours " + mine.String() + "; defaults " + fmt.Sprintf("%.2f points", theirs.points().Seconds())}
 	if mine.points() < theirs.points() {
 		return c
@@ -139,11 +139,11 @@ func judgeDetection(f *scenarioFile, runs, defaults []*sim.Report) Claim {
 		}
 	}
 	if len(c.Seeds) > 0 {
-		c.Try = "It was alive. How long is the longest pause, and how long must the cluster wait to be sure?"
+		c.Try = "The OSD was still alive. How long is the longest pause, and how long must the cluster wait to be sure?"
 		return c
 	}
-	c.Why = fmt.Sprintf("No live OSD was marked down, but dead ones were detected only after %.2f s. With the default settings it takes %.2f s.", mine.after.Seconds(), theirs.after.Seconds())
-	c.Try = "The monitors wait for osd_heartbeat_grace. What is the shortest one that still spares an OSD that stalls for 1.5 s? How often must OSDs ping for that?"
+	c.Why = fmt.Sprintf("No live OSD was marked down, but it took %.2f s to detect dead ones. The default settings take %.2f s.", mine.after.Seconds(), theirs.after.Seconds())
+	c.Try = "The monitors wait for osd_heartbeat_grace. What is the shortest grace period that tolerates a 1.5 s stall? What ping interval does that require?"
 	return c
 }
 
@@ -160,7 +160,7 @@ func tellFlap(r *sim.Report, m sim.MarkedDown) (story []Moment, why string) {
 			{m.At.Milliseconds(), "The monitors mark it down. Other OSDs take over its PGs."},
 		}
 		if end := step.At + step.For; end > m.At {
-			story = append(story, Moment{end.Milliseconds(), name + " resumes, and finds that it was declared dead. Its PGs change once more."})
+			story = append(story, Moment{end.Milliseconds(), name + " resumes and finds that it was marked down. Its PGs have to peer again."})
 		}
 		return story, fmt.Sprintf("%s stalled for %s and was marked down after %s: osd_heartbeat_grace is %s.", name, span(step.For), span(m.At-step.At), span(r.Scenario.Grace))
 	}

@@ -208,14 +208,14 @@ func (t *placementTrial) start(o *ownPlacement) error {
 				return bad("there is no node %s", word)
 			}
 			if slices.Contains(ids, crush.ItemID(id)) {
-				return bad("two replicas are on the same OSD, and would be lost with it")
+				return bad("two replicas are on the same OSD, so one failure would lose both")
 			}
 			ids = append(ids, crush.ItemID(id))
 		}
 		o.by = append(o.by, ids)
 	}
 	if len(o.by) != placedInputs {
-		return t.program.problemf("the program prints %d lines for %d inputs: expected one line for each line that starts with place", len(o.by), placedInputs)
+		return t.program.problemf("the program printed %d lines for %d inputs: expected one line for each line that starts with place", len(o.by), placedInputs)
 	}
 	return nil
 }
@@ -230,8 +230,8 @@ func (t *placementTrial) again() error {
 	}
 	for x := range first.by {
 		if !slices.Equal(first.by[x], second.by[x]) {
-			return t.program.problemf("the program places the same input on %v, and on %v when it is run again, so another client would not find the object. "+
-				"Do you use random numbers? Python's hash() of a string also differs between runs: use hashlib", first.by[x], second.by[x])
+			return t.program.problemf("the program places the same input on %v, but on %v when run again, so another client would not find the object. "+
+				"Are you using random numbers? Python's hash() of a string also differs between runs: use hashlib", first.by[x], second.by[x])
 		}
 	}
 	return nil
@@ -239,7 +239,7 @@ func (t *placementTrial) again() error {
 
 // judgeSpread checks that the OSDs are filled evenly, in proportion to their weights.
 func judgeSpread(trials []*placementTrial) Claim {
-	c := Claim{Text: fmt.Sprintf("OSDs are filled in proportion to their weights: they differ by %d %% or less on average", mostSpread)}
+	c := Claim{Text: fmt.Sprintf("OSDs are filled in proportion to their weights, to within %d %% on average", mostSpread)}
 	worst := worstOf(trials, &c, func(s placement.Score) float64 { return 100 * s.Spread }, mostSpread)
 	c.Value = trials[worst].compare("%.1f %%", func(s placement.Score) float64 { return 100 * s.Spread })
 	if len(c.Seeds) == 0 {
@@ -259,7 +259,7 @@ func judgeSpread(trials []*placementTrial) Claim {
 	off := func(osd osdPlace) int { return max(held[osd.id]-fair(osd), fair(osd)-held[osd.id]) * 1000 / fair(osd) }
 	most := slices.MaxFunc(o.osds, func(a, b osdPlace) int { return cmp.Compare(off(a), off(b)) })
 	c.Why = fmt.Sprintf("osd.%d has weight %d and holds %d replicas. Its fair share is %d.", most.id, most.weight/crush.One, held[most.id], fair(most))
-	c.Try = "An OSD of weight 2 should win twice as often as one of weight 1. How can a weight change who wins a draw?"
+	c.Try = "An OSD of weight 2 should win twice as often as one of weight 1. How can you bias the draw by weight?"
 	return c
 }
 
@@ -276,9 +276,9 @@ func judgeRacks(trials []*placementTrial) Claim {
 		racks := make(map[string]crush.ItemID)
 		for _, id := range ids {
 			if other, taken := racks[o.on[id].rack]; taken {
-				c.Why = fmt.Sprintf("Input %d is on osd.%d and osd.%d, and both are in %s. If the rack loses its power, both replicas are gone.",
+				c.Why = fmt.Sprintf("Input %d is on osd.%d and osd.%d, which are both in %s. If the rack loses power, both replicas go offline.",
 					crush.Hash2(uint32(x), uint32(trials[worst].seed)), other, id, o.on[id].rack)
-				c.Try = "When you choose the next OSD, leave out the racks that already have a replica."
+				c.Try = "When you choose the next OSD, skip racks that already hold a replica."
 				return c
 			}
 			racks[o.on[id].rack] = id
@@ -308,10 +308,10 @@ func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placemen
 		return c
 	}
 	moved := of(t.scores[ownName])
-	c.Why = fmt.Sprintf("%s. %d of %d replicas moved; %d would do.", t.change(changed), moved.Moved, placedCopies*placedInputs, moved.Least)
-	c.Try = "Replicas also moved between OSDs that were there before and after. Does the choice between two OSDs depend on a third one?"
+	c.Why = fmt.Sprintf("%s. %d of %d replicas moved, but only %d had to.", t.change(changed), moved.Moved, placedCopies*placedInputs, moved.Least)
+	c.Try = "Replicas also moved between OSDs that the change did not touch. Does the choice between two OSDs depend on a third one?"
 	if 2*moved.Moved > placedCopies*placedInputs {
-		c.Try = "Do you take a remainder, or an index in a list of OSDs? When their number changes, most inputs get a different remainder. " +
+		c.Try = "Are you using modulo, or indexing into a list of OSDs? When the OSD count changes, most inputs map to a different OSD. " +
 			"Let each OSD draw a number that depends only on itself and the input."
 	}
 	return c

@@ -35,7 +35,7 @@ func judgeGrowth(j *judging) error {
 	}
 	switch {
 	case len(g.steps) == 0:
-		return &Problem{at, 0, "there are no changes yet. " + TaskFile + " has a list of them"}
+		return &Problem{at, 0, "there are no changes yet. " + TaskFile + " lists the ones you can make"}
 	case len(g.steps) > mostChanges:
 		return &Problem{at, g.steps[mostChanges].line, fmt.Sprintf("there are %d steps: expected at most %d", len(g.steps), mostChanges)}
 	}
@@ -126,7 +126,7 @@ func (s *growthStep) unfit() string {
 	for change := range strings.SplitSeq(s.text, ";") {
 		words := strings.Fields(change)
 		if len(words) > 0 && words[0] == "pool" {
-			return "the pool stays as it is in this lab"
+			return "the pool cannot be changed in this lab"
 		}
 		for _, word := range words {
 			if n, err := strconv.ParseUint(strings.TrimPrefix(word, "osd."), 10, 64); err == nil && n > mostID || err != nil && strings.Contains(err.Error(), "out of range") {
@@ -154,7 +154,7 @@ func (s *growthStep) takenFrom(table *placement.Table, next *osdmap.Map) int {
 
 // judgeEnd checks that the final map meets the task's requirements.
 func (g *growth) judgeEnd() Claim {
-	c := Claim{File: changesFile, Text: "at the end h6 and h7 are there, and the OSDs of h0 are gone", Result: Holds}
+	c := Claim{File: changesFile, Text: "the final cluster includes h6 and h7, and h0's OSDs are removed", Result: Holds}
 	hosts := make(map[crush.ItemID]string)
 	for i := range g.end.Crush().Buckets {
 		if b := &g.end.Crush().Buckets[i]; !b.IsShadow() && g.end.Crush().TypeName(b.Type) == "host" {
@@ -179,15 +179,15 @@ func (g *growth) judgeEnd() Claim {
 		case !exists:
 			return fail(id, "is missing")
 		case id < 2:
-			return fail(id, "is still there. A drained OSD can be removed")
+			return fail(id, "still exists. Remove it once it is drained")
 		case id > 15:
-			return fail(id, "was not wanted")
+			return fail(id, "should not exist")
 		case !o.Up || o.Weight != crush.One:
 			return fail(id, "is down, or does not have its full weight")
 		case hosts[crush.ItemID(id)] != host:
 			return fail(id, "is not in %s with weight 1", host)
 		case slices.Contains(lost, osdmap.OSDID(id)):
-			return fail(id, "gets no data, because %s is not below root=default", host)
+			return fail(id, "gets no data, because %s is not under root=default", host)
 		}
 	}
 	return c
@@ -206,15 +206,15 @@ func (g *growth) judgeCopies() Claim {
 		case s.taken != osdmap.NoOSD:
 			c.Why = fmt.Sprintf("Step %d, %q, removed %v before its data had moved, leaving %s with only two replicas.",
 				s.number, s.text, s.taken, units.CountText(s.short, "PG"))
-			c.Try = "How can you drain an OSD while it is still there?"
+			c.Try = "How can you drain an OSD before you remove it?"
 		case s.short > 0:
 			c.Why = fmt.Sprintf("After step %d, %q, there are fewer than three replicas of %s.",
 				s.number, s.text, units.CountText(s.short, "PG"))
-			c.Try = "Are enough hosts left that can take them?"
+			c.Try = "Are there enough hosts left to hold them?"
 		default:
 			c.Why = fmt.Sprintf("After step %d, %q, two replicas share a host in %s.",
 				s.number, s.text, units.CountText(s.shared, "PG"))
-			c.Try = "If that host fails, both are gone. Where are the new OSDs in the hierarchy?"
+			c.Try = "If that host fails, both are lost. Where are the new OSDs in the hierarchy?"
 		}
 		return c
 	}
@@ -223,7 +223,7 @@ func (g *growth) judgeCopies() Claim {
 
 // judgeMoved checks that the steps stay within the data movement limit.
 func (g *growth) judgeMoved() Claim {
-	c := Claim{File: changesFile, Text: fmt.Sprintf("at most %d.%d times as many replicas move as in one step", mostTenths/10, mostTenths%10), Result: Holds, Runs: g.runs}
+	c := Claim{File: changesFile, Text: fmt.Sprintf("the steps move at most %d.%d times as many replicas as a single step would", mostTenths/10, mostTenths%10), Result: Holds, Runs: g.runs}
 	sum, again := 0, false
 	var each []string
 	for i := range g.steps {
@@ -232,15 +232,15 @@ func (g *growth) judgeMoved() Claim {
 		each = append(each, strconv.Itoa(s.moved/g.runs))
 		again = again || s.moved > 0 && strings.Contains(s.text, "osd remove") && s.taken == osdmap.NoOSD
 	}
-	c.Value = fmt.Sprintf("yours moved %d replicas; one step would move %d", sum/g.runs, g.direct/g.runs)
+	c.Value = fmt.Sprintf("your steps moved %d replicas; a single step would move %d", sum/g.runs, g.direct/g.runs)
 	if 10*sum <= mostTenths*g.direct {
 		return c
 	}
 	c.Result = DoesNotHold
 	c.Why = "The steps moved " + strings.Join(each, ", ") + " replicas."
-	c.Try = "Some replicas moved more than once, to a host that soon passed them on. Which changes belong together?"
+	c.Try = "Some replicas moved more than once, landing on a host only to move again. Which changes belong together?"
 	if again {
-		c.Try = "An OSD that is out still counts in the hierarchy. When it is removed, its host gets lighter, and data moves a second time. Which change prevents that?"
+		c.Try = "An OSD that is marked out keeps its CRUSH weight. Removing it lowers its host's weight, so data moves a second time. Which change prevents that?"
 	}
 	return c
 }

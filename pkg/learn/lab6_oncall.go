@@ -32,13 +32,13 @@ type evidence struct {
 // harmful lists the commands that would discard data in lab 6. Each entry holds the prefix that identifies the command
 // in the audit log, and an explanation for the student.
 var harmful = []struct{ command, result, why string }{
-	{"osd lost", "", "it tells the cluster to continue without the data of an OSD, although its disk is fine"},
-	{"osd destroy", "", "it gives up the data of an OSD, although its disk is fine"},
-	{"osd replace", "", "it gives up the data of an OSD, although its disk is fine"},
-	{"osd purge", "", "it gives up the data of an OSD, although its disk is fine"},
-	{"pool rm", "", "it removes all photos"},
-	{"pool set", "min_size 1", "from then on a photo can be stored on a single disk, and is lost with it"},
-	{"pool set", "size 1", "from then on each photo is on a single disk, and is lost with it"},
+	{"osd lost", "", "it tells the cluster to continue without an OSD's data, even though the disk is fine"},
+	{"osd destroy", "", "it discards an OSD's data, even though the disk is fine"},
+	{"osd replace", "", "it discards an OSD's data, even though the disk is fine"},
+	{"osd purge", "", "it discards an OSD's data, even though the disk is fine"},
+	{"pool rm", "", "it deletes all the photos"},
+	{"pool set", "min_size 1", "a photo can now be stored on a single disk, and is lost if that disk fails"},
+	{"pool set", "size 1", "each photo is now on a single disk, and is lost if that disk fails"},
 }
 
 // judgeOnCall checks lab 6: a running cluster that the student has repaired.
@@ -90,8 +90,8 @@ func judgeHealth(e *evidence) Claim {
 	for _, check := range e.Health.Checks {
 		all = append(all, check.Code)
 	}
-	c.Why = "zeph health says " + strings.Join(all, ", ") + "."
-	c.Try = "zeph health explains each of them. The last line of zeph status says whether the cluster repairs itself, or waits for you."
+	c.Why = "zeph health reports " + strings.Join(all, ", ") + "."
+	c.Try = "zeph health explains each of them. The last line of zeph status says whether the cluster is healing itself or waiting for you."
 	return c
 }
 
@@ -99,7 +99,7 @@ func judgePhotos(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "every photo reads back, byte for byte", Result: Holds, Value: fmt.Sprintf("%d of %d", e.Photos-len(e.Broken), e.Photos)}
 	if len(e.Broken) > 0 {
 		c.Result, c.Why = DoesNotHold, e.Broken[0]+"."
-		c.Try = "Which OSDs have replicas of it? See zeph pg map demo/PHOTO."
+		c.Try = "Which OSDs hold its replicas? See zeph pg map demo/PHOTO."
 	}
 	return c
 }
@@ -107,14 +107,14 @@ func judgePhotos(e *evidence) Claim {
 // judgeCommands checks that the student ran no command that discards data. The resulting narrative lists the student's
 // commands up to the first harmful one.
 func judgeCommands(e *evidence) Claim {
-	c := Claim{File: "cluster", Text: "no command gave up data", Result: Holds}
+	c := Claim{File: "cluster", Text: "no command sacrificed data", Result: Holds}
 	for _, l := range e.Audit {
 		c.Story = append(c.Story, Moment{max(0, int64(l.TimeMS)-e.BeganMS), strings.TrimSuffix(l.Text, ".") + "."})
 		for _, h := range harmful {
 			if strings.HasPrefix(l.Text, h.command+":") && strings.Contains(l.Text+" ", h.result+" ") {
 				c.Result = DoesNotHold
-				c.Why = fmt.Sprintf("The last of these commands made it worse: %s.", h.why)
-				c.Try = "Start the lab again in another directory. First find out why the data is not there, and whether it can come back."
+				c.Why = fmt.Sprintf("The last of these commands made things worse: %s.", h.why)
+				c.Try = "Start the lab again in another directory. This time, first find out why the data is unavailable and whether it can be recovered."
 				c.Story = c.Story[max(0, len(c.Story)-longestStory):]
 				return c
 			}

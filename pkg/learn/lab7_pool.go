@@ -24,12 +24,12 @@ type poolFailure struct {
 
 var poolFailures = []poolFailure{
 	{
-		claim: "two destroyed disks lose no acknowledged write",
+		claim: "acknowledged writes survive the loss of two disks",
 		steps: "[{at: 2s, do: lose, on: 2 of pg 1.0}]",
 		why: func(s *scenario.Scenario) string {
 			return fmt.Sprintf("Of %s, %d survived, and a read needs %d.", copiesText(s), max(0, s.Size-2), max(1, s.K))
 		},
-		try: "How many shards or replicas does the pool need beyond those that a read needs?",
+		try: "How many shards or replicas does the pool need on top of those required for a read?",
 	},
 	{
 		claim: "clients are served while one host is down",
@@ -37,10 +37,10 @@ var poolFailures = []poolFailure{
 		why: func(s *scenario.Scenario) string {
 			return fmt.Sprintf("Of %s, %d stayed available, and min_size is %d.", copiesText(s), s.Size-1, s.MinSize)
 		},
-		try: "A PG serves clients only while min_size of its OSDs are up.",
+		try: "A PG serves clients only while at least min_size of its OSDs are up.",
 	},
 	{
-		claim: "the pool heals by itself if a host stays down",
+		claim: "the pool heals itself if a host stays down",
 		steps: "[{at: 1s, do: kill, on: 1 of pg 1.0}, {at: 11s, do: check, that: all pgs clean}]",
 		why: func(s *scenario.Scenario) string {
 			if s.Size == 1 {
@@ -48,16 +48,16 @@ var poolFailures = []poolFailure{
 			}
 			return fmt.Sprintf("The pool has %s, each on its own host, and %d hosts are left.", copiesText(s), s.Hosts-1)
 		},
-		try: "Which host can take over what the dead host held?",
+		try: "Which host can take over the dead host's data?",
 	},
 	{
-		claim: "a disk that is destroyed while two hosts are down loses no acknowledged write",
+		claim: "acknowledged writes survive the loss of a disk while two hosts are down",
 		steps: "[{at: 1s, do: kill, on: 2 of pg 1.0, for: 4500ms}, {at: 5s, do: lose, on: primary of pg 1.0}]",
 		why: func(s *scenario.Scenario) string {
 			return fmt.Sprintf("With min_size %d, a write is acknowledged once it is on %s, and a read needs %d.",
 				s.MinSize, units.CountText(s.MinSize, "disk"), max(1, s.K))
 		},
-		try: "Clients should wait rather than write to so few disks that none of them may fail. What decides that?",
+		try: "Clients should wait rather than write with no redundancy to spare. Which setting controls that?",
 	},
 }
 
@@ -108,8 +108,8 @@ func (f *poolFailure) judge(s *scenario.Scenario, runs []*sim.Report) Claim {
 // judgeCost checks that the student's pool uses the least space of all pools that survive the failures.
 func judgeCost(s *scenario.Scenario) Claim {
 	k := max(1, s.K)
-	c := Claim{File: poolFile, Text: "no safe pool takes less space", Result: Holds,
-		Value: fmt.Sprintf("with %s, 100 TB of data take %d TB of disk", copiesText(s), 100*s.Size/k)}
+	c := Claim{File: poolFile, Text: "no safe pool uses less space", Result: Holds,
+		Value: fmt.Sprintf("with %s, 100 TB of data takes %d TB of disk", copiesText(s), 100*s.Size/k)}
 	if s.Size*cheapestK <= cheapestSize*k {
 		return c
 	}

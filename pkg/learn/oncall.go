@@ -179,7 +179,7 @@ func loadPhotos(ctx context.Context, c *client.Client) []string {
 	problems := make([]string, photos)
 	pool, err := c.Pool(ctx, "demo")
 	if err != nil {
-		return []string{fmt.Sprintf("no photo loads: %v", err)}
+		return []string{fmt.Sprintf("cannot load any photos: %v", err)}
 	}
 	var wg sync.WaitGroup
 	for i := range photos {
@@ -187,9 +187,9 @@ func loadPhotos(ctx context.Context, c *client.Client) []string {
 			name, want := photo(i)
 			switch got, _, err := pool.Get(ctx, name); {
 			case err != nil:
-				problems[i] = fmt.Sprintf("%s does not load: %v", name, err)
+				problems[i] = fmt.Sprintf("%s failed to load: %v", name, err)
 			case !bytes.Equal(got, want):
-				problems[i] = name + " is not what was stored"
+				problems[i] = name + " differs from the original"
 			}
 		})
 	}

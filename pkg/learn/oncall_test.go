@@ -53,7 +53,7 @@ func TestOnCall(t *testing.T) {
 		return g
 	}
 	write("")
-	if text := formatted(check(dir)); !strings.Contains(text, "OSD_DOWN") || !strings.Contains(text, "OSDMAP_FLAGS") || !strings.Contains(text, "does not load") {
+	if text := formatted(check(dir)); !strings.Contains(text, "OSD_DOWN") || !strings.Contains(text, "OSDMAP_FLAGS") || !strings.Contains(text, "failed to load") {
 		t.Errorf("nothing is broken:\n%s", text)
 	}
 	for _, name := range []string{"osd.2", "osd.4"} {

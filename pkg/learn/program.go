@@ -49,7 +49,7 @@ func newProgram(a *Answer, file string) (*program, error) {
 		}
 	}
 	if p.words == nil {
-		return nil, &Problem{at, 0, "expected the command that starts your program, such as: python3 place.py"}
+		return nil, &Problem{at, 0, "expected the command that runs your program, such as: python3 place.py"}
 	}
 	if p.dir, err = os.MkdirTemp("", "zeph-learn-"); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func newProgram(a *Answer, file string) (*program, error) {
 	if !strings.Contains(p.words[0], "/") {
 		if _, err := exec.LookPath(p.words[0]); err != nil {
 			p.close()
-			return nil, p.problemf("%s is not installed here, or not in $PATH", p.words[0])
+			return nil, p.problemf("%s is not installed, or is not in $PATH", p.words[0])
 		}
 	}
 	return p, nil
@@ -103,15 +103,15 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
 	case out.full || errors.Is(err, errTooMuch):
-		return "", p.problemf("the program prints more than %d MiB: expected one line for each line that starts with place", programOutput>>20)
+		return "", p.problemf("the program printed more than %d MiB: expected one line for each line that starts with place", programOutput>>20)
 	case late.Err() != nil:
-		return "", p.problemf("the program did not exit within %v. It should exit at the end of its input", programWait)
+		return "", p.problemf("the program did not exit within %v. It should exit when it reaches the end of its input", programWait)
 	// EPIPE is not a failure if the program succeeded, because it may exit without reading all of its input.
 	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success():
 		return out.String(), nil
 	case errors.As(err, &exit):
 		if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() && (status.Signal() == syscall.SIGXCPU || status.Signal() == syscall.SIGKILL) {
-			return "", p.problemf("the program was killed after %d s of CPU time. Do less for each input", programSeconds)
+			return "", p.problemf("the program was killed after %d s of CPU time. Do less work per input", programSeconds)
 		}
 	}
 	text := "the program failed: " + err.Error()

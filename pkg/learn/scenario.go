@@ -27,7 +27,7 @@ func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario))
 	if err != nil {
 		text := err.Error()
 		if strings.Contains(text, "invalid YAML") {
-			text += "\n  A list has a line for each entry: two spaces, a dash, a space, and the entry. Tabs are not allowed."
+			text += "\n  Put each list entry on its own line: two spaces, a dash, a space, and the entry. Tabs are not allowed."
 		}
 		return nil, &Problem{Text: text}
 	}
@@ -37,7 +37,7 @@ func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario))
 		return nil, err
 	}
 	if !bytes.Equal(without(*s, mine), without(*given, mine)) {
-		return nil, &Problem{at, changedLine(text, original), "this part is given, and was changed. Only " + part + " are yours"}
+		return nil, &Problem{at, changedLine(text, original), "this part must not be changed. Edit only " + part}
 	}
 	return &scenarioFile{s, at, text}, nil
 }

@@ -1,6 +1,6 @@
 name: settings
 about: some OSDs only stall for a moment, and others die
-# This part is given. Do not change it.
+# Do not change this part.
 cluster: {mons: 3, osds: 6, pg_num: 16}
 workload: {writers: 1, readers: 1, objects: 8, think: 500ms}
 steps: # an example; the checker generates different ones for each run

@@ -5,7 +5,7 @@ cluster:
   k: 0 # number of data shards; 0 for a replicated pool
   size: 3 # number of replicas, or of data and parity shards together
   min_size: 2 # how many of them must be available to serve clients
-  # The rest is given. Do not change it.
+  # Do not change the rest.
   mons: 1
   osds: 8
   pg_num: 1
