@@ -100,7 +100,8 @@ func openQueue(number int, sizes bool) (*os.File, error) {
 	big := binary.BigEndian
 	copied := append(big.AppendUint32(nil, 0), onlyMeta)
 	if sizes {
-		// The payload is not needed, but copying fewer than four bytes would leave the message length unaligned.
+		// The kernel reports a packet's size only if some payload is copied. Four bytes is the minimum that keeps the
+		// message length aligned.
 		copied = append(big.AppendUint32(nil, 4), someBytes)
 	}
 	want := slices.Concat(

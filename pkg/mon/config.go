@@ -12,7 +12,7 @@ import (
 
 // Config configures a monitor and, on first start, the new cluster.
 type Config struct {
-	Name string      // such as a
+	Name string      // monitor name, such as "a"
 	FSID osdmap.UUID // cluster id
 	Seed uint64      // random seed; also used as the gid of commands that the monitor itself sends
 	Mons []Mon       // from the cluster file; once the cluster exists, the replicated list is used

@@ -47,9 +47,9 @@ func versionAfter(e *wire.PGEntry) wire.PGVersion {
 }
 
 // checkAgainstLog returns an error if the local store's view of an object cannot be trusted: either the log records a
-// different version, or the store reports "not found" but may have lost objects. Checksums cannot detect these cases,
-// because they remain valid after a key is corrupted or a write is lost (8.5). v is the version in the store, or zero
-// if the store does not have the object.
+// different version, or the store reports "not found" but may have lost objects. Checksums cannot detect these cases:
+// after a key is corrupted or a write is lost, the store simply reports "not found" or returns an older version whose
+// checksum is valid (8.5). v is the version in the store, or zero if the store does not have the object.
 func (g *group) checkAgainstLog(k store.Key, v wire.PGVersion) error {
 	reason := ""
 	switch e := g.own.lastLogged(k); {

@@ -30,7 +30,7 @@ type Cluster struct {
 
 // ClusterMon is one monitor's entry in a cluster file.
 type ClusterMon struct {
-	Name                 string // such as a
+	Name                 string // monitor name, such as "a"
 	Control, Bulk, Hints string // endpoints
 	// Store is the id that mkfs generated for the monitor's store. Together with Name, it identifies the monitor. It is
 	// zero if the file does not list it.

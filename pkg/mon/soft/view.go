@@ -38,9 +38,9 @@ type View struct {
 
 // Self describes the monitor that is the leader.
 type Self struct {
-	Name       string          // such as a
+	Name       string          // monitor name, such as "a"
 	Software   string          // binary name and version
-	Heartbeats []wire.HeardMon // its pings to the other monitors
+	Heartbeats []wire.HeardMon // how each of the other monitors responds to its pings
 }
 
 // Settings holds the cluster settings that a View depends on. docs/reference/settings.md describes them.

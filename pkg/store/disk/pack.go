@@ -17,7 +17,7 @@ type packer struct {
 	s          *Store
 	end        uint64 // the size that the file will have, in blocks
 	moved, all uint64 // blocks moved so far, and total blocks to move
-	needsSpace bool   // writing to a free block may consume disk space, as it may not be preallocated
+	needsSpace bool   // true if some free blocks may not be preallocated, so writing to them can use disk space
 	buffer     []byte
 	kept       map[*keptWrite]bool // kept writes whose blocks the current batch has moved
 }
