@@ -259,6 +259,11 @@ func (f *backfill) compareBatch(b *batch) {
 		return
 	}
 	f.passUnfound(b)
+	if f.wouldOverwriteSource(b) {
+		f.sometimes("pg backfill waits for recovery to read a shard")
+		f.abandonBatch(b)
+		return
+	}
 	theirs := map[store.Key]wire.PGVersion{}
 	for _, o := range b.targetObjects {
 		if o.Shard != b.target.shard { // the object is left over from another shard number, so no version matches

@@ -115,6 +115,16 @@ func (b *batch) pushUnfound(tr *transfer) {
 	}
 }
 
+// wouldOverwriteSource reports whether a batch would replace a shard that recovery may still need (23.2). A renumbered
+// target keeps the shards of its old number until backfill replaces them. While an acting member is missing an object,
+// the target's old shard may be one of only k that exist.
+func (f *backfill) wouldOverwriteSource(b *batch) bool {
+	return slices.ContainsFunc(b.targetObjects, func(o wire.PGScanObj) bool {
+		isMissing := func(q *peer) bool { return !q.target && q.missing.has(f.keyOf(o.Object)) }
+		return o.Shard != b.target.shard && slices.ContainsFunc(f.group.members(), isMissing)
+	})
+}
+
 // passUnfound removes the unfound objects of an erasure-coded PG from a batch's listings, and notes them for the
 // target. The primary may have no shard of such an object, so comparing the listings would delete the target's shard.
 func (f *backfill) passUnfound(b *batch) {
