@@ -170,7 +170,12 @@ func TestTwoEmptiedMonitors(t *testing.T) {
 	m := newTrio(t)
 	m.start("a", "b", "c")
 	m.until("a b c", leads)
+	// If mon.a and mon.b elected the leader before mon.c voted, mon.c still counts as new. Force an election that needs
+	// its vote.
 	m.kill("a", "b", "c")
+	m.start("b", "c")
+	m.until("b c", leads)
+	m.kill("b", "c")
 	m.empty("a", "b")
 	m.start("a", "b", "c")
 	for _, name := range []string{"a", "b"} {
