@@ -75,7 +75,7 @@ func reference(t *testing.T) string {
 		roles = append(roles, "`"+string(r)+"`")
 	}
 	fmt.Fprintf(&b, "%s. Combine several in a list, or with commas. They are resolved when the step runs.\n", strings.Join(roles, ", "))
-	b.WriteString("\nA zone stands for those of its OSDs, monitors and clients that the verb can act on. " +
+	b.WriteString("\nA zone selects the OSDs, monitors and clients in it that the verb can act on. " +
 		"`others` means all other OSDs and monitors, and also the clients in other zones if `on` names a zone.\n")
 	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
 	fmt.Fprintf(&b, "\n## Expectations: `expect`\n\nThese are in addition to the built-in checks, such as that no acknowledged write is lost.\n\n```\n%s```\n", indented(docs["Claim"]))
