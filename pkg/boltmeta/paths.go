@@ -1,6 +1,7 @@
 package boltmeta
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,10 @@ type Paths struct {
 	file *os.File
 	tree tree
 	seen map[uint64]node // nodes of the transaction's base commit that have already been validated, by page id
+
+	// The leaf at which the last check ended. Keys are written in order, so the next one is usually in the same leaf.
+	last        position
+	lastDeleted bool // that check was for a deletion
 }
 
 // OpenPaths opens a file for validation. Bbolt may have the file open at the same time. space is the number of bytes of
@@ -51,7 +56,7 @@ func (p *Paths) Begin() error {
 	}
 	t := &p.tree
 	t.size, t.pages, t.root = m.pageSize(), m.pages(), m.root()
-	p.seen = make(map[uint64]node)
+	p.seen, p.last = make(map[uint64]node), position{}
 	if id := m.freelist(); id != noFreelist { // the commit will free the freelist's pages
 		list := t.data[int(id)*t.size:]
 		if _, count := freePages(list); !isFreelistHead(id, list) || !isLengthOf(furtherOf(list)+1, count, t.size) {
@@ -64,6 +69,9 @@ func (p *Paths) Begin() error {
 // Check validates the nodes on the path to a key that is about to be set or deleted. For a deletion it also validates
 // the siblings of those nodes, because bbolt may merge an underfull node with a sibling.
 func (p *Paths) Check(bucket, key []byte, deleted bool) error {
+	if p.last.bucket != nil && bytes.Equal(p.last.bucket, bucket) && p.last.spans(key) && (p.lastDeleted || !deleted) {
+		return nil
+	}
 	at, want := position{id: p.tree.root}, bucket
 	for range maxDepth {
 		n, err := p.node(at)
@@ -71,6 +79,7 @@ func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 			return err
 		}
 		if n.leaf && at.bucket != nil {
+			p.last, p.lastDeleted = at, deleted
 			return nil
 		}
 		i, _ := n.search(want)

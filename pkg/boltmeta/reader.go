@@ -252,7 +252,7 @@ func (c *Cursor) Key() []byte { return c.leaf.key(c.i) }
 // Value returns the current row's value.
 func (c *Cursor) Value() []byte { return c.leaf.value(c.i) }
 
-// Seek moves to the first row at or after key.
+// Seek moves to the first row at or after key. It reads no page if key is in the same leaf as the current row.
 func (c *Cursor) Seek(key []byte) {
 	if c.load(key, false) {
 		c.i = sort.Search(c.leaf.count, func(i int) bool { return bytes.Compare(c.leaf.key(i), key) >= 0 })
@@ -291,7 +291,9 @@ func (c *Cursor) load(key []byte, before bool) bool {
 	if c.root.small == nil && c.root.id == 0 {
 		return false // there is no such bucket
 	}
-	c.leaf, c.at, c.err = c.r.leaf(c.root, key, before, c.buffer)
+	if isRead := c.leaf.leaf && c.err == nil && c.at.spans(key); before || !isRead {
+		c.leaf, c.at, c.err = c.r.leaf(c.root, key, before, c.buffer)
+	}
 	return c.err == nil
 }
 

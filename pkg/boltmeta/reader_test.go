@@ -109,17 +109,19 @@ func TestReader(t *testing.T) {
 				t.Errorf("%s, backwards %v: %d rows, %v, want %d", bucket, backwards, len(got), err, len(want))
 			}
 		}
-		for range 500 {
+		c, i, exact := r.Cursor([]byte(bucket)), 0, false // one cursor, so that some seeks stay in its leaf
+		for range 750 {
 			key := []byte(fmt.Sprintf("%06d", draw.IntN(1_000_000)))
-			if draw.IntN(2) == 0 && len(want) > 0 {
+			if kind := draw.IntN(3); kind == 0 && len(want) > 0 {
 				key = []byte(want[draw.IntN(len(want))][0])
+			} else if kind == 1 && len(want) > 0 {
+				key = []byte(want[(i+draw.IntN(20))%len(want)][0])
 			}
-			i, exact := slices.BinarySearchFunc(want, key, func(row [2]string, key []byte) int { return bytes.Compare([]byte(row[0]), key) })
+			i, exact = slices.BinarySearchFunc(want, key, func(row [2]string, key []byte) int { return bytes.Compare([]byte(row[0]), key) })
 			value, found, err := r.Get(nil, []byte(bucket), key)
 			if err != nil || found != exact || found && string(value) != want[i][1] {
 				t.Fatalf("%s: get %s: %v, %v, want %v", bucket, key, found, err, exact)
 			}
-			c := r.Cursor([]byte(bucket))
 			if c.Seek(key); c.Valid() != (i < len(want)) || c.Valid() && string(c.Key()) != want[i][0] {
 				t.Fatalf("%s: seek %s: %v", bucket, key, c.Valid())
 			}

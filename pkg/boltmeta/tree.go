@@ -33,6 +33,11 @@ type position struct {
 	end    []byte // exclusive upper bound on the keys; nil if there is none
 }
 
+// spans reports whether key lies within the bounds of the node at p.
+func (p position) spans(key []byte) bool {
+	return bytes.Compare(p.first, key) <= 0 && (p.end == nil || bytes.Compare(key, p.end) < 0)
+}
+
 func (t *tree) isUsed(id uint64) bool { return t.used[id/64]>>(id%64)&1 == 1 }
 func (t *tree) use(id uint64)         { t.used[id/64] |= 1 << (id % 64) }
 

@@ -135,8 +135,10 @@ func (j *checker) setHead(pg osdmap.PGID, v Version) {
 func (j *checker) addToObject(op *Op) error {
 	switch op.Kind {
 	case OpRemove:
-		j.setAttrs(op.Key, nil)
-		j.setRows(op.Key, 0)
+		if len(j.attrsOf(op.Key)) > 0 || j.rowsOf(op.Key) > 0 {
+			j.setAttrs(op.Key, nil)
+			j.setRows(op.Key, 0)
+		}
 	case OpClone:
 		j.setAttrs(op.Key, j.attrsOf(*op.Source))
 		j.setRows(op.Key, min(MaxPage, j.rowsOf(*op.Source)))

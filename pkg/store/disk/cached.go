@@ -47,8 +47,10 @@ func (m *cachedRead) load(v *view, blocks *blockFile, k store.Key) error {
 	key := m.object.row
 	m.object.reset()
 	m.source, m.object.row = nil, key
-	m.index.Reader = v.index.cached
-	m.view = view{v.recent, v.frozen, &m.index, v.tombstones}
+	if m.index.Reader != v.index.cached {
+		m.index.Reader, m.view.objects = v.index.cached, v.index.cached.Cursor(bucketObjects)
+	}
+	m.view = view{v.recent, v.frozen, &m.index, v.tombstones, m.view.objects}
 	m.reader = reader{view: &m.view, blocks: blocks, way: fromMemory}
 	err := m.reader.load(&m.object, k)
 	if err == nil {

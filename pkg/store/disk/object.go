@@ -70,8 +70,11 @@ func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	if r, changed := v.changed(bucketObjects, key); changed {
 		return r.value, false, nil
 	}
-	c := v.index.Cursor(bucketObjects)
-	defer c.Free()
+	c := v.objects
+	if c == nil {
+		c = v.index.Cursor(bucketObjects)
+		defer c.Free()
+	}
 	isStrange := func() bool {
 		if !c.Valid() || keyIsIntact(c.Key(), c.Value()) {
 			return false

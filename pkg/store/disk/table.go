@@ -43,7 +43,7 @@ type table struct {
 const (
 	// skipLevels is enough for a million rows, since each level has a quarter as many nodes as the level below.
 	skipLevels = 10
-	hashChains = 1 << 14 // a full table has a few rows per chain
+	hashChains = 1 << 16 // a full table has one or two rows per chain
 	pathSlots  = 256     // remembered insertion points; an OSD has about 100 PGs
 )
 

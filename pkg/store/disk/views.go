@@ -34,7 +34,7 @@ func (vs *views) init(newest *index) {
 func (vs *views) show() {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
-	vs.shown = &view{vs.working.snapshot(), vs.shown.frozen, vs.shown.index, vs.tombstones.copy()}
+	vs.shown = &view{vs.working.snapshot(), vs.shown.frozen, vs.shown.index, vs.tombstones.copy(), nil}
 	vs.showOmapChanges()
 }
 
@@ -43,7 +43,7 @@ func (vs *views) freeze() (frozen *table) {
 	vs.working = newTable()
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
-	vs.shown = &view{vs.working.snapshot(), vs.shown.recent, vs.shown.index, vs.shown.tombstones}
+	vs.shown = &view{vs.working.snapshot(), vs.shown.recent, vs.shown.index, vs.shown.tombstones, nil}
 	return vs.shown.frozen
 }
 
@@ -53,7 +53,7 @@ func (vs *views) setIndex(newest *index, thaw bool) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	before := vs.shown
-	vs.shown = &view{before.recent, before.frozen, newest, before.tombstones}
+	vs.shown = &view{before.recent, before.frozen, newest, before.tombstones, nil}
 	vs.openIndexes++
 	if thaw {
 		vs.shown.frozen = nil
@@ -80,7 +80,7 @@ func (vs *views) latest() *view {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	vs.shown.index.users++
-	return &view{vs.working, vs.shown.frozen, vs.shown.index, vs.tombstones}
+	return &view{vs.working, vs.shown.frozen, vs.shown.index, vs.tombstones, vs.shown.index.Cursor(bucketObjects)}
 }
 
 // acquire returns a view of the store's last durable state. The caller must release the view.
@@ -100,6 +100,9 @@ func (vs *views) acquireLocked() (*view, error) {
 }
 
 func (vs *views) release(v *view) {
+	if v.objects != nil {
+		v.objects.Free()
+	}
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	vs.releaseIndex(v.index)
