@@ -118,7 +118,7 @@ func (c *ceph) start(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	// Disable scrubs too, because they would update the PG timestamps that cleanSince reads.
+	// Disable scrubs too, because they would update the PG timestamps that awaitClean reads.
 	for _, flag := range []string{"noout", "noscrub", "nodeep-scrub"} {
 		if err := c.setFlag(ctx, flag, true); err != nil {
 			return err

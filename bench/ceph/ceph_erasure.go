@@ -69,9 +69,11 @@ func (c *ceph) states(ctx context.Context) (pgStates, error) {
 	return states, err
 }
 
-// cleanSince returns the time at which the last PG became clean. It uses the PGs' own timestamps, because state changes
-// take seconds to reach the manager.
-func (c *ceph) cleanSince(ctx context.Context) (latest time.Time, err error) {
+// awaitClean uses the PGs' own timestamps, because state changes take seconds to reach the manager.
+func (c *ceph) awaitClean(ctx context.Context) (latest time.Time, err error) {
+	if err := waitFor(ctx, c, isClean); err != nil {
+		return time.Time{}, err
+	}
 	list, err := c.pgs(ctx)
 	for _, pg := range list.PGs {
 		changed, err := time.Parse("2006-01-02T15:04:05.999999-0700", pg.Changed)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -126,7 +127,7 @@ func measureRebuild(ctx context.Context, s system, r row, seconds float64) (read
 		func() error { return s.setFlag(ctx, "norecover", true) },
 		func() error { return s.startLast(ctx) },
 		func() error { return waitFor(ctx, s, hasAllOSDs) },
-		func() error { return pause(ctx, idleAfter) },
+		func() error { syscall.Sync(); return pause(ctx, idleAfter) }, // keep the setup's writeback out of the result
 	} {
 		if err := step(); err != nil {
 			return reading{}, err
@@ -141,10 +142,7 @@ func measureRebuild(ctx context.Context, s system, r row, seconds float64) (read
 		return reading{}, err
 	}
 	began := time.Now()
-	if err := waitFor(ctx, s, isClean); err != nil {
-		return reading{}, err
-	}
-	ended, err := s.cleanSince(ctx)
+	ended, err := s.awaitClean(ctx)
 	if err := errors.Join(err, w.sample(osds, 0), w.notePeak(osds)); err != nil {
 		return reading{}, err
 	}

@@ -28,8 +28,8 @@ type system interface {
 	end() error
 
 	states(ctx context.Context) (pgStates, error)
-	// cleanSince returns when the last PG became clean. Call it as soon as states shows that all of them are.
-	cleanSince(ctx context.Context) (time.Time, error)
+	// awaitClean waits until all PGs are clean, and returns when recovery ended, without the delay of reporting it.
+	awaitClean(ctx context.Context) (time.Time, error)
 	setFlag(ctx context.Context, flag string, on bool) error
 	stopLast(ctx context.Context) error // stops the OSD with the highest id
 	startLast(ctx context.Context) error

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -10,7 +11,9 @@ import (
 	"strconv"
 	"time"
 
+	"zeph/pkg/client"
 	"zeph/pkg/lab"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -18,7 +21,7 @@ import (
 type zeph struct {
 	build build
 	lab   *lab.Scratch
-	last  string // name of the OSD with the highest id
+	size  int // number of OSDs
 }
 
 // startZeph starts a lab with one OSD per host, and a pool named demo that has a replica or shard on each OSD.
@@ -35,7 +38,7 @@ func startZeph(ctx context.Context, b build, o options) (*zeph, error) {
 	if err != nil {
 		return nil, err
 	}
-	z := &zeph{b, l, fmt.Sprint("osd.", o.osds()-1)}
+	z := &zeph{b, l, o.osds()}
 	if o.erasure {
 		if err := z.createErasurePool(ctx); err != nil {
 			return nil, errors.Join(err, z.end())
@@ -58,6 +61,9 @@ func (z *zeph) createErasurePool(ctx context.Context) error {
 }
 
 func (z *zeph) name() string { return z.build.name }
+
+// last returns the name of the OSD with the highest id.
+func (z *zeph) last() string { return fmt.Sprint("osd.", z.size-1) }
 
 func (z *zeph) end() error { return z.lab.End(false) }
 
@@ -95,14 +101,55 @@ func (z *zeph) states(ctx context.Context) (pgStates, error) {
 	return states, err
 }
 
-// cleanSince returns the current time, because Zeph's PG reports have no timestamps. The reporting delay therefore
-// counts as recovery time.
-func (z *zeph) cleanSince(context.Context) (time.Time, error) { return time.Now(), nil }
+// awaitClean polls the OSDs, because Zeph's PG reports have no timestamps. Recovery has ended when the last
+// reservation has been released.
+func (z *zeph) awaitClean(ctx context.Context) (ended time.Time, err error) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	c, err := z.lab.Connect(ctx)
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer c.Close()
+	for wasRecovering := false; pause(ctx, 20*time.Millisecond) == nil; {
+		recovering, err := z.isRecovering(ctx, c)
+		if err != nil {
+			return time.Time{}, err
+		}
+		if wasRecovering {
+			ended = time.Now()
+		}
+		if wasRecovering = recovering; recovering {
+			continue
+		}
+		if states, err := z.states(ctx); err != nil || isClean(states) {
+			return ended, err
+		}
+	}
+	return time.Time{}, fmt.Errorf("wait for recovery: %w", ctx.Err())
+}
+
+// isRecovering reports whether any primary holds a recovery reservation.
+func (z *zeph) isRecovering(ctx context.Context, c *client.Client) (bool, error) {
+	for id := range z.size {
+		answer, err := c.OSDCommand(ctx, osdmap.OSDID(id), "osd stats", nil)
+		if err != nil {
+			return false, err
+		}
+		var stats struct {
+			Local int `json:"local_slots"`
+		}
+		if err := json.Unmarshal(answer.JSON, &stats); err != nil || stats.Local > 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
 
 func (z *zeph) setFlag(ctx context.Context, flag string, on bool) error {
 	return output(z.command(ctx, "flag", flagVerb(on), flag), nil)
 }
 
-func (z *zeph) stopLast(ctx context.Context) error { return z.lab.Kill(ctx, z.last) }
+func (z *zeph) stopLast(ctx context.Context) error { return z.lab.Kill(ctx, z.last()) }
 
-func (z *zeph) startLast(ctx context.Context) error { return z.lab.Start(ctx, z.last) }
+func (z *zeph) startLast(ctx context.Context) error { return z.lab.Start(ctx, z.last()) }
