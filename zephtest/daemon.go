@@ -184,6 +184,7 @@ func (c *Cluster) AddOSD() string {
 			ID:       id, FSID: c.file.FSID, Seed: world.NewSeed(), Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), Weight: 0x10000, HasKey: true,
 			Location: []string{fmt.Sprintf("host=h%d", int(id)%c.opts.hosts), "root=default"},
 		}
+		cfg.Settings.PG.Bundles = true
 		return w, osd.New(cfg), closeIt, cfg.Validate()
 	}
 	c.add(d)

@@ -158,7 +158,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 
 // idleRecoveryDepth is the number of small objects that a PG recovers concurrently while clients are idle. At this
 // depth, a disk spends more time writing the objects than syncing.
-const idleRecoveryDepth = 128
+const idleRecoveryDepth = 512
 
 // core builds the OSD's core.
 func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, w *world.World, st *disk.Store, hasKey bool) (*osd.Core, error) {
@@ -170,7 +170,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
 		ShardBytes: uint64(shardBytes), Buffer: buffers.Get,
 	}
-	cfg.Settings.PG.IdleDepth = idleRecoveryDepth
+	cfg.Settings.PG.IdleDepth, cfg.Settings.PG.Bundles = idleRecoveryDepth, true
 	if err := cfg.Validate(); err != nil {
 		return nil, daemon.Usage(err)
 	}

@@ -104,6 +104,7 @@
 //	steps.go            the steps of a write; the steps of a read are in readsteps.go
 //	watch*.go           watches and notifies
 //	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects; full stores
+//	bundle*.go          recovery of many small objects at once
 //	unfound.go          objects that no replica has
 //	backfill*.go        rebuilds replicas that cannot be recovered from the log
 //	pace.go             rate limit for recovery and backfill

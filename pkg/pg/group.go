@@ -43,6 +43,7 @@ type peer struct {
 	activationSent time.Duration    // when the activation was last sent
 	activated      bool             // the peer has acknowledged that its activation is durable
 	extended       bool             // the peer can apply extended writes; see isExtended
+	bundles        bool             // the peer accepts bundles of small objects
 	missing        missing          // objects that the peer is missing
 	complete       wire.PGVersion   // the peer has every object up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored

@@ -28,6 +28,12 @@ func newMissing() missing { return missing{need: map[store.Key]wire.PGMissing{}}
 
 func (s *missing) has(k store.Key) bool { _, ok := s.need[k]; return ok }
 
+// needs reports whether an object is missing at exactly version v.
+func (s *missing) needs(k store.Key, v wire.PGVersion) bool {
+	m, ok := s.need[k]
+	return ok && m.Need == v
+}
+
 func (s *missing) len() int { return len(s.keys) }
 
 // degraded returns the number of objects for which the replica may be missing an acknowledged write.
@@ -54,14 +60,22 @@ func (s *missing) set(k store.Key, m wire.PGMissing) {
 
 func (s *missing) remove(k store.Key) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); found {
-		// Close the gap from the front, because objects are recovered in key order.
-		copy(s.keys[1:], s.keys[:at])
-		s.keys = trimFront(s.keys, 1)
+		s.keys = deleteNearFront(s.keys, at)
 		wasLow := s.need[k].Need == s.low
 		if delete(s.need, k); wasLow {
 			s.findLow()
 		}
+		if len(s.keys) == 0 { // free the memory, because a map never shrinks
+			s.need = map[store.Key]wire.PGMissing{}
+		}
 	}
+}
+
+// deleteNearFront deletes an element by closing the gap from the front. Objects are recovered roughly in order, so this
+// moves few elements.
+func deleteNearFront[T any](list []T, at int) []T {
+	copy(list[1:], list[:at])
+	return trimFront(list, 1)
 }
 
 // findLow recomputes the lowest needed version. It scans the whole set, so calling it for every recovered object would
@@ -208,7 +222,7 @@ func (c *localCopy) deleteMissingRow(t *store.Txn, k store.Key, v wire.PGVersion
 
 // removeMissing removes an object from the missing set if its needed version is v.
 func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
-	if m, ok := c.missing.need[k]; ok && m.Need == v {
+	if c.missing.needs(k, v) {
 		c.missing.remove(k)
 	}
 }

@@ -12,8 +12,8 @@ type pace struct {
 	ops    uint64        // client operation count at the last refill
 	began  bool          // the budget has been initialized
 	busy   bool          // clients were active at the last refill
-	// Number of consecutive objects smaller than longSize, capped so that this many objects fit in idleBytes.
-	streak int
+	// How many objects to copy at once at full speed. It grows with each small object, and is 0 after a large one.
+	window int
 	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
 }
 
@@ -28,6 +28,9 @@ const idleFactor = 8
 // idleBytes is roughly how much data a PG has in flight while it recovers small objects at full speed.
 const idleBytes = 8 << 20
 
+// windowStep is how much each small object adds to the window, which therefore grows fivefold per round trip.
+const windowStep = 4
+
 // isUnlimited reports whether recovery runs at full speed; see Settings.IdleDepth.
 func (p *pace) isUnlimited() bool { return !p.busy && p.settings.IdleDepth > 0 }
 
@@ -39,10 +42,10 @@ func (p *pace) hasBudget() bool {
 // transfersAtOnce returns how many objects recovery may currently transfer concurrently.
 func (p *pace) transfersAtOnce() int {
 	switch {
-	case p.busy && p.streak == 0:
+	case p.busy && p.window == 0:
 		return 1
 	case p.isUnlimited(): // ramp up gradually, because the size of the next objects is unknown
-		return max(p.settings.RecoveryOps, min(p.streak, p.settings.IdleDepth))
+		return max(p.settings.RecoveryOps, min(p.window, p.settings.IdleDepth))
 	}
 	return p.settings.RecoveryOps
 }
@@ -76,8 +79,11 @@ func (p *pace) batchLimits() batchLimits {
 // transferred records that recovery has copied an object of n bytes. If a client was waiting for the object, the usual
 // pause after a large transfer is skipped.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
-	if p.streak = min(p.streak+1, int(idleBytes/(n+1))); n >= longSize {
-		p.streak = 0
+	p.window = min(p.window+windowStep, int(idleBytes/(n+1)))
+	if n >= longSize {
+		p.window = 0
+	} else if p.now.Mono-began > p.settings.Repeat { // a longer queue would cause resends
+		p.window = min(p.window, p.settings.RecoveryOps)
 	}
 	if !forClient {
 		p.copied(n, began)

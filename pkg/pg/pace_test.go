@@ -58,6 +58,19 @@ func TestIdleRecovery(t *testing.T) {
 	}
 }
 
+// TestSlowTransferShrinksWindow checks that a slow disk does not get more transfers than it can finish before they are
+// sent again.
+func TestSlowTransferShrinksWindow(t *testing.T) {
+	p := pace{host: &host{settings: Settings{IdleDepth: 128}.withDefaults()}}
+	for range 100 {
+		p.transferred(4<<10, 0, false)
+	}
+	p.now.Mono = 2 * p.settings.Repeat
+	if p.transferred(4<<10, 0, false); p.transfersAtOnce() != p.settings.RecoveryOps {
+		t.Errorf("%d at once after a slow transfer", p.transfersAtOnce())
+	}
+}
+
 // TestIdleWindow checks that full-speed recovery limits the bytes in flight, and that it starts transfers in groups
 // only when the concurrency limit is high.
 func TestIdleWindow(t *testing.T) {

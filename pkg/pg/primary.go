@@ -77,6 +77,8 @@ func (p *primary) handle(from osdmap.OSDID, r core.Received, round uint64) {
 		p.recovery.handlePulledPart(from, body, r.Bulk)
 	case *wire.PGPushed:
 		p.recovery.handlePushed(from, body)
+	case *wire.PGBundle:
+		p.recovery.handleBundle(from, body, r.Bulk)
 	case *wire.PGScanned:
 		p.recovery.backfill.handleScanned(from, body)
 	case *wire.PGCursorAck:
@@ -103,6 +105,7 @@ func (p *primary) afterEvent() {
 	p.watchers.afterEvent()
 	if p.peering.isActive() {
 		p.recovery.proceed()
+		p.recovery.sendBundles()
 		p.history.proceed(p.peering.clean())
 	}
 	p.gather.afterEvent()

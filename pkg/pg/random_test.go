@@ -25,6 +25,17 @@ func TestRandom(t *testing.T) {
 	}
 }
 
+// TestRandomBundles is like TestRandom, but recovery copies the objects in bundles.
+func TestRandomBundles(t *testing.T) {
+	for seed := range *random {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			c := newChaos(t, uint64(seed), 3, "size=3 min=2 bundles")
+			c.run(100)
+			c.finish()
+		})
+	}
+}
+
 // TestRandomErasure is like TestRandom, but for erasure-coded pools. Its payloads are long enough to fill several
 // stripes.
 func TestRandomErasure(t *testing.T) {
@@ -192,6 +203,9 @@ func (c *chaos) tear() {
 // slow delays one type of message for a while.
 func (c *chaos) slow() {
 	types := []string{"pg push", "pg cursor", "pg cursor ack", "pg pushed", "pg activate", "pg activated", "sub-write", "sub-write reply", "pg notify"}
+	if c.w.set.Bundles {
+		types = append(types, "pg bundle", "pg bundle")
+	}
 	typ := types[c.rand.IntN(len(types))]
 	c.do("hold *>%d %s", c.osd().id, typ)
 	rule := strings.TrimPrefix(c.lastCommand(), "hold ")

@@ -28,6 +28,7 @@ type recovery struct {
 
 	wanted        []store.Key                 // objects that clients are waiting for, in request order
 	active        []*transfer                 // transfers in flight
+	unsent        []*transfer                 // transfers that sendBundles will start at the end of this step
 	unfound       map[store.Key]lostObject    // objects that no reachable replica has
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
 	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
@@ -71,6 +72,12 @@ type transfer struct {
 	batch        uint64         // backfill batch number; 0 for recovery
 	delete       bool           // the destination must delete the object
 	client       bool           // a client is waiting for the object
+	attempted    bool           // the first part has been requested before, so it must not join a bundle
+}
+
+// awaits reports whether p, from the OSD id, is the reply to the transfer's current pull.
+func (tr *transfer) awaits(id osdmap.OSDID, p *wire.PGPush) bool {
+	return p.Pulled && tr.awaitsAnswer && tr.from == id && tr.need == p.Version && tr.current.number == p.Part
 }
 
 // part identifies a position within an object, which is transferred in parts.
@@ -197,7 +204,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 // OSD.
 func (rec *recovery) findTransfer(k store.Key, to *peer) *transfer {
 	for _, tr := range rec.active {
-		if tr.key == k && tr.to == to {
+		if tr.key.Hash == k.Hash && tr.key == k && tr.to == to {
 			return tr
 		}
 	}
@@ -206,7 +213,9 @@ func (rec *recovery) findTransfer(k store.Key, to *peer) *transfer {
 
 // endTransfer removes a transfer from the active list.
 func (rec *recovery) endTransfer(tr *transfer) {
-	rec.active = slices.DeleteFunc(rec.active, func(other *transfer) bool { return other == tr })
+	if at := slices.Index(rec.active, tr); at >= 0 {
+		rec.active = deleteNearFront(rec.active, at)
+	}
 }
 
 // tick resends unanswered messages and resumes transfers that were held back by the rate limiter.

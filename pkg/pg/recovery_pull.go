@@ -49,6 +49,9 @@ func (rec *recovery) pull(tr *transfer) {
 		return
 	}
 	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
+	if rec.joinsBundle(tr, rec.group.peerOf(tr.from)) {
+		return
+	}
 	rec.group.sendTo(tr.from, wire.Control, wire.TypePGPull, &wire.PGPull{
 		Object: objectOf(tr.key), Need: tr.need, Part: tr.current.number, Offset: tr.current.offset, Row: tr.current.row,
 	}, nil)
@@ -86,10 +89,10 @@ func (rec *recovery) readOwnPart(tr *transfer) {
 func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []byte) {
 	k := rec.keyOf(p.Object)
 	tr := rec.findTransfer(k, nil)
-	if !p.Pulled || tr == nil || tr.from != id || tr.need != p.Version || !tr.awaitsAnswer || p.Part != tr.current.number {
+	if tr == nil || !tr.awaits(id, p) {
 		return
 	}
-	if m, ok := rec.own.missing.need[k]; !ok || m.Need != p.Version {
+	if !rec.own.missing.needs(k, p.Version) {
 		rec.endTransfer(tr)
 		return
 	}
@@ -141,11 +144,16 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	}
 	rec.own.deleteMissingRow(t, k, p.Version)
 	rec.submitAcrossIntervals(t, func() {
-		rec.endTransfer(tr)
-		rec.pace.transferred(tr.bytes, tr.began, tr.client)
-		rec.clients.runKey(k)
+		rec.pulled(tr)
 		rec.recycleReceived(p, bulk)
 	}, func() { rec.own.removeMissing(k, p.Version) })
+}
+
+// pulled completes a pull whose object is durable.
+func (rec *recovery) pulled(tr *transfer) {
+	rec.endTransfer(tr)
+	rec.pace.transferred(tr.bytes, tr.began, tr.client)
+	rec.clients.runKey(tr.key)
 }
 
 // recycleReceived releases the data of a stored part if the data arrived in the reply to a pull.

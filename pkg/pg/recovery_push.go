@@ -23,6 +23,9 @@ func (rec *recovery) push(tr *transfer) {
 		rec.pushDelete(tr)
 		return
 	}
+	if rec.joinsBundle(tr, tr.to) {
+		return
+	}
 	at := tr.current
 	rec.read(rec.partReader(tr.key, tr.need, at), func(res any) {
 		got := res.(*partRead)

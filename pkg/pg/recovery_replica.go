@@ -72,9 +72,6 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	}
 	if whole := in != nil && in.done && in.version == p.Version && in.batch == p.Batch; in == nil || in.round != p.Go && !whole {
 		in = &incoming{version: p.Version, batch: p.Batch, round: p.Go}
-		if rr.incoming == nil {
-			rr.incoming = map[store.Key]*incoming{}
-		}
 		rr.incoming[k] = in
 	}
 	switch {
@@ -107,12 +104,15 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		return
 	}
 	rr.own.deleteMissingRow(t, k, p.Version)
-	rr.submitAcrossIntervals(t, stored, func() {
-		rr.own.removeMissing(k, p.Version)
-		if rr.incoming[k] == in { // forget the transfer so that the same version can be pushed again
-			delete(rr.incoming, k)
-		}
-	})
+	rr.submitAcrossIntervals(t, stored, func() { rr.recovered(k, in) })
+}
+
+// recovered completes a recovery push whose object is durable.
+func (rr *recoveryReplica) recovered(k store.Key, in *incoming) {
+	rr.own.removeMissing(k, in.version)
+	if rr.incoming[k] == in { // forget the transfer so that the same version can be pushed again
+		delete(rr.incoming, k)
+	}
 }
 
 // acceptsPush reports whether a push may be applied.

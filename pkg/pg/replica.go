@@ -37,7 +37,7 @@ func newReplica(own *localCopy, bounds *leaseBounds) *replica {
 	rep := &replica{host: h, own: own, bounds: bounds}
 	rep.writer = subWriter{host: h, own: own, scrub: &rep.scrub}
 	rep.reader = subReader{host: h, own: own}
-	rep.recovery = recoveryReplica{host: h, own: own}
+	rep.recovery = recoveryReplica{host: h, own: own, incoming: map[store.Key]*incoming{}}
 	rep.scrub = scrubReplica{host: h, own: own, recovery: &rep.recovery}
 	rep.recoveryGrant = grant{host: h, policy: forRecovery}
 	rep.scrubGrant = grant{host: h, policy: forScrub}
@@ -73,6 +73,8 @@ func (rep *replica) handleAsMember(r core.Received) {
 		rep.grantFor(body.Scrub).handleReserve(body)
 	case *wire.PGPush:
 		rep.recovery.handlePush(body, r.Bulk)
+	case *wire.PGBundle:
+		rep.recovery.handleBundle(body, r.Bulk)
 	case *wire.PGScan:
 		rep.recovery.handleScan(body)
 	case *wire.PGCursor:
@@ -211,6 +213,7 @@ func (rep *replica) sendActivated(round uint64) {
 		rep.send(rep.iv.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
 			Info: info, Missing: slices.Clone(list), Bounds: rep.bounds.remaining(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, Spare: s.Spare, At: s.At, Extended: true,
+			Bundles: rep.settings.Bundles,
 		}, nil)
 	})
 }

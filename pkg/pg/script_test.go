@@ -16,7 +16,7 @@ import (
 //	cluster N [size=3] [min=2] [raw=0,1,2] [log=1000] [lease=800ms] [batch=32] [push=BYTES] [scrub=24h] [deep=168h]
 //	                     starts a new cluster: N OSDs, all up, with the PG on those of raw. log is the number of log
 //	                     entries to keep. With k=K the pool is erasure-coded, and has K data shards;
-//	                     gather=BYTES limits the memory for collecting them
+//	                     gather=BYTES limits the memory for collecting them. With "bundles", recovery uses bundles
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //

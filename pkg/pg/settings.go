@@ -57,6 +57,7 @@ type Settings struct {
 	// to this many small objects concurrently, so that they share syncs. If it is 0, recovery stays rate-limited while
 	// clients are idle, but with higher limits.
 	IdleDepth int
+	Bundles   bool // recovery copies many small objects in one message, if the other replica enables this too
 	// Busy is true while clients are using any PG on this OSD. Recovery and scrubs are then throttled on all of the
 	// OSD's PGs.
 	Busy      bool

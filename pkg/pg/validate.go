@@ -37,6 +37,8 @@ func (pg *PG) checkMessage(r core.Received) error {
 		}
 	case *wire.PGPush:
 		return pg.checkPush(b, r.Bulk)
+	case *wire.PGBundle:
+		return pg.checkBundle(b, r.Bulk)
 	case *wire.PGNotify:
 		return pg.checkShardNumber(b.Info.Shard)
 	case *wire.PGLog:
@@ -116,6 +118,38 @@ func (pg *PG) checkPush(p *wire.PGPush, bulk []byte) error {
 	t := pg.cfg.Txns.get()
 	defer pg.cfg.Txns.put(t)
 	addPart(t, pg.keyOf(p.Object), p, bulk, false)
+	return t.Check()
+}
+
+// checkBundle returns an error unless a bundle is meant for this OSD's role, its objects account for the whole payload,
+// and the store accepts them in one transaction.
+func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
+	expected := []wire.Bundling{wire.BundlePull, wire.BundlePush}
+	if pg.pri != nil {
+		expected = []wire.Bundling{wire.BundlePulled, wire.BundlePushed}
+	}
+	if pg.isErasure() || !slices.Contains(expected, b.Step) || len(b.Objects) > bundleObjects {
+		return fmt.Errorf("unexpected bundle of kind %d with %d objects", b.Step, len(b.Objects))
+	}
+	left, attrs := uint64(len(bulk)), 0
+	for i := range b.Objects {
+		o := &b.Objects[i]
+		if o.Size > min(left, bundledBytes) {
+			return fmt.Errorf("object %d has %d bytes, and the payload has %d left", i, o.Size, left)
+		}
+		left, attrs = left-o.Size, attrs+len(o.Attrs)
+	}
+	if left > 0 || attrs > bundleObjects*bundledAttrs {
+		return fmt.Errorf("the objects have %d attributes, and leave %d bytes of the payload unused", attrs, left)
+	}
+	if b.Step == wire.BundlePull || b.Step == wire.BundlePushed {
+		return nil
+	}
+	t := pg.cfg.Txns.getLarge()
+	defer pg.cfg.Txns.put(t)
+	for o, data := range unbundle(b, bulk) {
+		addPart(t, pg.keyOf(o.Object), pushOf(b, o), data, false)
+	}
 	return t.Check()
 }
 

@@ -96,6 +96,34 @@ func TestMalformedPeerMessages(t *testing.T) {
 	}
 }
 
+// TestMalformedBundle checks that a replica rejects a malformed bundle, and gets the objects when they are sent again.
+func TestMalformedBundle(t *testing.T) {
+	t.Parallel()
+	for name, edit := range map[string]func(*wire.PGBundle){
+		"unknown kind":   func(b *wire.PGBundle) { b.Step = 200 },
+		"wrong role":     func(b *wire.PGBundle) { b.Step = wire.BundlePulled },
+		"short payload":  func(b *wire.PGBundle) { b.Objects[0].Size = math.MaxUint64 },
+		"unused payload": func(b *wire.PGBundle) { b.Objects[0].Size = 0 },
+		"empty name":     func(b *wire.PGBundle) { b.Objects[0].Attrs = []wire.Pair{{}} },
+		"many objects":   func(b *wire.PGBundle) { b.Objects = append(b.Objects, make([]wire.PGBundled, bundleObjects)...) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := &world{t: t}
+			for _, command := range []string{"cluster 3 bundles", "crash 2", "map down 2", "wait 1s", "write c1 a text"} {
+				w.do(command)
+			}
+			got := w.tamper("pg bundle", "map up 2", func(m *message) { edit(m.body.(*wire.PGBundle)) })
+			if !strings.Contains(got, "rejects a malformed message") {
+				t.Errorf("the bundle was accepted: %s", got)
+			}
+			w.do("wait 5s")
+			if got := w.do("compare"); !slices.Equal(got, []string{"3 equal copies: 1 objects"}) {
+				t.Errorf("after the resend: %q", got)
+			}
+		})
+	}
+}
+
 // TestMalformedSubReadReply checks that a read ignores a malformed reply, and decodes the data from the other shards.
 func TestMalformedSubReadReply(t *testing.T) {
 	t.Parallel()

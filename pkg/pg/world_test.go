@@ -109,6 +109,8 @@ func (w *world) begin(args []string) {
 			w.set.PushBytes = number
 		case "ops":
 			w.set.RecoveryOps = number
+		case "bundles":
+			w.set.Bundles = true
 		case "scrub":
 			w.set.ScrubMin, _ = time.ParseDuration(value)
 		case "deep":

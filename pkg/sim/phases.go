@@ -109,6 +109,8 @@ func (pm *phaseMeter) countRecovery(from, to *Node, class wire.Class, m *message
 	switch body := m.body.(type) {
 	case *wire.PGPush:
 		id = body.PG.Pool
+	case *wire.PGBundle:
+		id = body.PG.Pool
 	case *wire.SubRead:
 		m.call.subject = subjectOf(body) // remember the PG, because the reply does not include it
 		return

@@ -29,6 +29,9 @@ type Options struct {
 	Erasure []scenario.Code
 	// Snapshots adds the fault "snap" to the other faults.
 	Snapshots bool
+	// FastRecovery makes the OSDs recover as zeph-osd does: in bundles, and without a rate limit while clients are
+	// idle.
+	FastRecovery bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
 	Luck    uint64
@@ -59,6 +62,9 @@ func (o *Options) settings() settings {
 	s := draw(*o)
 	if o.Snapshots {
 		s.drawSnapshots(o.Seed)
+	}
+	if o.FastRecovery {
+		s.PG.Bundles, s.PG.IdleDepth = true, 16
 	}
 	return s
 }

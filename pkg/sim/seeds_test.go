@@ -213,3 +213,12 @@ func TestDrawnScenariosMakeSense(t *testing.T) {
 		}
 	}
 }
+
+// TestFastRecovery is like TestSeeds, but the OSDs recover in bundles. The clusters have few PGs, so that each bundle
+// holds several objects.
+func TestFastRecovery(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(testenv.Size(4, 30)) {
+		simulate(t, Options{Seed: seed + 1, FastRecovery: true, Mons: 1, OSDs: 4, PGs: 2, Seconds: 5, Quiet: true})
+	}
+}

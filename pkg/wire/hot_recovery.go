@@ -2,7 +2,7 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Recovery exchanges two messages per object, so the messages in this file are encoded without reflection, for speed.
+// Recovery exchanges up to two messages per object, so the messages in this file are encoded without reflection, for speed.
 
 func (m *mapAppender) pgHead(h *PGHead) {
 	m.pg(1, h.PG)
@@ -172,4 +172,69 @@ func (p *PGPushed) scan(b []byte) bool {
 		}
 	}
 	return s.done()
+}
+
+// AppendCBOR appends the body's encoding to b.
+func (p *PGBundle) AppendCBOR(b []byte) []byte {
+	m := appendMap(b)
+	m.pgHead(&p.PGHead)
+	m.uint(5, uint64(p.Step))
+	if len(p.Objects) > 0 {
+		m.key(6)
+		m.b = appendHead(m.b, majorArray, uint64(len(p.Objects)))
+	}
+	for i := range p.Objects {
+		o, one := &p.Objects[i], appendMap(m.b)
+		one.object(1, &o.Object)
+		one.version(2, o.Version)
+		one.unlessZero(3, o.Batch)
+		one.unlessZero(4, o.Go)
+		one.unlessZero(5, o.Size)
+		one.intUnlessZero(6, int64(o.Modified))
+		one.pairs(7, o.Attrs)
+		m.b = one.b
+	}
+	return m.b
+}
+
+func (p *PGBundle) scan(b []byte) bool {
+	*p = PGBundle{}
+	s := scanner{b: b}
+	for f := s.fields(); s.next(&f); {
+		switch f.key {
+		case 5:
+			p.Step = scanUint[Bundling](&s)
+		case 6:
+			p.Objects = make([]PGBundled, s.array())
+			for i := range p.Objects {
+				s.bundled(&p.Objects[i])
+			}
+		default:
+			s.pgHeadField(&p.PGHead, f.key)
+		}
+	}
+	return s.done()
+}
+
+func (s *scanner) bundled(o *PGBundled) {
+	for f := s.fields(); s.next(&f); {
+		switch f.key {
+		case 1:
+			o.Object = s.object()
+		case 2:
+			o.Version = s.version()
+		case 3:
+			o.Batch = scanUint[uint64](s)
+		case 4:
+			o.Go = scanUint[uint64](s)
+		case 5:
+			o.Size = scanUint[uint64](s)
+		case 6:
+			o.Modified = osdmap.UnixMilli(s.int())
+		case 7:
+			o.Attrs = s.pairs()
+		default:
+			s.decline()
+		}
+	}
 }

@@ -12,7 +12,7 @@ import (
 func hotBodies() []hot {
 	return []hot{
 		new(Write), new(WriteReply), new(Read), new(ReadReply), new(SubWrite), new(SubWriteReply),
-		new(PGEntry), new(PGDup), new(Pairs), new(PGPull), new(PGPush), new(PGPushed),
+		new(PGEntry), new(PGDup), new(Pairs), new(PGPull), new(PGPush), new(PGPushed), new(PGBundle),
 	}
 }
 

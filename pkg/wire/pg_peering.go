@@ -65,6 +65,7 @@ type PGActivated struct {
 	// steps. Releases 0.1 and 0.2 never set this flag.
 	Extended bool   `cbor:"14,keyasint,omitzero"`
 	Spare    uint64 `cbor:"15,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
+	Bundles  bool   `cbor:"16,keyasint,omitzero"` // the replica accepts PGBundle messages
 }
 
 // PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the

@@ -53,6 +53,36 @@ type PGPushed struct {
 	Go      uint64 `cbor:"12,keyasint,omitzero"` // attempt number, echoed from the PGPush
 }
 
+// PGBundle takes the place of many pulls, pushes or acknowledgements of whole objects that have no omap. The objects'
+// data travels in the bulk payload, in order. It is sent only between replicas that support it; see PGActivated.
+type PGBundle struct {
+	PGHead
+	Step    Bundling    `cbor:"5,keyasint"`
+	Objects []PGBundled `cbor:"6,keyasint,omitempty"`
+}
+
+// Bundling is the kind of a PGBundle: the message that each of its objects stands for.
+type Bundling uint8
+
+// The kinds of PGBundle.
+const (
+	BundlePull   Bundling = 1 // a PGPull of the first part
+	BundlePulled Bundling = 2 // a PGPush that answers a pull
+	BundlePush   Bundling = 3 // a PGPush from the primary
+	BundlePushed Bundling = 4 // a PGPushed for an object that has been stored
+)
+
+// PGBundled is an object in a PGBundle. Its fields have the same meaning as in PGPush.
+type PGBundled struct {
+	Object   PGObject         `cbor:"1,keyasint"`
+	Version  PGVersion        `cbor:"2,keyasint"`
+	Batch    uint64           `cbor:"3,keyasint,omitzero"`
+	Go       uint64           `cbor:"4,keyasint,omitzero"`
+	Size     uint64           `cbor:"5,keyasint,omitzero"` // bytes that the object takes in the payload
+	Modified osdmap.UnixMilli `cbor:"6,keyasint,omitzero"`
+	Attrs    []Pair           `cbor:"7,keyasint,omitempty"`
+}
+
 // Reserving is the kind of a PGReserve message: a reservation request, grant, rejection or release.
 type Reserving uint8
 

@@ -74,6 +74,7 @@ const (
 	TypePGRepair     Type = 69 // tells a replica that its copy of an object is bad
 	TypePGRepaired   Type = 70 // confirms that the replica has recorded its copy as bad
 	TypeSubRead      Type = 71 // reads a range of a shard in an erasure-coded pool
+	TypePGBundle     Type = 72 // requests, carries or confirms many small objects at once
 )
 
 // row describes one message type in the types table.
@@ -141,6 +142,7 @@ var types = []row{
 	TypePGRepair:     {"pg repair", Classes(0).With(Control), body[PGRepair], nil},
 	TypePGRepaired:   {"pg repaired", Classes(0).With(Control), body[PGRepaired], nil},
 	TypeSubRead:      {"sub-read", Classes(0).With(Data).With(Bulk), body[SubRead], body[SubReadReply]},
+	TypePGBundle:     {"pg bundle", Classes(0).With(Bulk), body[PGBundle], nil},
 }
 
 func body[T any]() any { return new(T) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"unsafe"
 
 	"zeph/pkg/buffers"
 	"zeph/pkg/core"
@@ -247,21 +248,28 @@ func (m *meteredReader) ReadOnce(dst []byte, k store.Key, off, n uint64) ([]byte
 }
 
 // readPooled is like Read, but assumes that the memory is already reserved. For a client request or ReadOnce, the first
-// read of at least one block goes into a pooled buffer.
+// read of at least one block goes into a pooled buffer. If ReadOnce appends to that buffer, a larger one replaces it.
 func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	read := store.Reader.Read
 	if m.once {
 		read = store.ReadOnce
 	}
-	if n < store.BlockSize || m.budget != &m.r.budgets[0] && !m.once || m.buffer != nil {
+	blocks := (off%store.BlockSize + n + store.BlockSize - 1) / store.BlockSize // stores read whole blocks
+	size := len(dst) + int(blocks)*store.BlockSize
+	outgrows := m.once && size > cap(dst) && len(dst) > 0 && unsafe.SliceData(dst) == unsafe.SliceData(m.buffer)
+	if outgrows {
+		size = max(size, 4*len(dst))
+	} else if n < store.BlockSize || m.budget != &m.r.budgets[0] && !m.once || m.buffer != nil {
 		return read(m.Reader, dst, k, off, n)
 	}
-	blocks := (off%store.BlockSize + n + store.BlockSize - 1) / store.BlockSize // stores read whole blocks
-	into := append(buffers.Get(len(dst) + int(blocks)*store.BlockSize)[:0], dst...)
+	into := append(buffers.Get(size)[:0], dst...)
 	got, info, err := read(m.Reader, into, k, off, n)
 	if err != nil {
 		buffers.Put(into)
 		return dst, info, err
+	}
+	if outgrows {
+		buffers.Put(dst)
 	}
 	m.buffer = got
 	return got, info, nil

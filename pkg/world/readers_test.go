@@ -1,6 +1,7 @@
 package world
 
 import (
+	"bytes"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,5 +134,30 @@ func TestFailedReadsShareOneReservation(t *testing.T) {
 	}
 	if r.used() != 1<<20 || m.returned != 0 {
 		t.Errorf("%d bytes are reserved, and %d count as returned", r.used(), m.returned)
+	}
+}
+
+// filledReader reads objects whose bytes all equal their hash.
+type filledReader struct{ store.Reader }
+
+func (filledReader) Read(dst []byte, k store.Key, _, n uint64) ([]byte, store.Info, error) {
+	return append(dst, bytes.Repeat([]byte{byte(k.Hash)}, int(n))...), store.Info{}, nil
+}
+
+// TestReadOnceAppends reads objects into one buffer, as recovery does for a bundle. Replaced buffers are poisoned.
+func TestReadOnceAppends(t *testing.T) {
+	r := &readers{}
+	m := &meteredReader{Reader: filledReader{}, r: r, readMemory: readMemory{budget: &r.budgets[1]}}
+	var got, want []byte
+	for i := range 100 {
+		k, n := store.Key{Hash: uint32(i)}, []uint64{100, 4096, 0, 9000}[i%4]
+		got, _, _ = m.ReadOnce(got, k, 0, n)
+		want, _, _ = filledReader{}.Read(want, k, 0, n)
+	}
+	if !bytes.Equal(got, want) {
+		t.Error("the data differs")
+	}
+	if &got[0] != &m.buffer[0] {
+		t.Error("the data is not in the pooled buffer")
 	}
 }

@@ -24,7 +24,7 @@ type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int
 	faults, erasure          []string
-	snapshots                bool
+	snapshots, fastRecovery  bool
 	end                      string
 	plan                     simPlan
 }
@@ -59,6 +59,8 @@ func (f *simFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently) or few (too few OSDs are left for a while)")
 	cmd.Flags().StringSliceVar(&f.erasure, "erasure", nil, "use an erasure pool with one of these `CODES`, such as 2+1,2+2,4+2")
 	cmd.Flags().BoolVar(&f.snapshots, "snapshots", false, "add snapshots to the other faults, and PG splits for some seeds")
+	cmd.Flags().BoolVar(&f.fastRecovery, "fast-recovery", false,
+		"recover as zeph-osd does: in bundles, and at full speed while clients are idle")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -82,7 +84,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 		}
 	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
-	o.Snapshots = f.snapshots
+	o.Snapshots, o.FastRecovery = f.snapshots, f.fastRecovery
 	if f.scenario != "" {
 		var err error
 		if o.Scenario, err = readScenario(a, f.scenario); err != nil {
@@ -134,6 +136,9 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.snapshots {
 		b.WriteString(" --snapshots")
+	}
+	if f.fastRecovery {
+		b.WriteString(" --fast-recovery")
 	}
 	if f.erasure != nil {
 		fmt.Fprintf(b, " --erasure %s", strings.Join(f.erasure, ","))
