@@ -67,8 +67,31 @@ func (c *Cluster) giveUpIfAwaited(id int) {
 		if slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool { return c.awaitsSecondWitness(pgid, osdmap.OSDID(id)) }) {
 			c.operator.command(nil, "osd lost", "id", strconv.Itoa(id), "yes", "true")
 		}
+		c.judgeStrandedWrites(id)
 		c.giveUpIfAwaited(id)
 	})
+}
+
+// judgeStrandedWrites checks whether an object is unfound because only a permanently removed OSD stored an
+// unacknowledged write to it, which exceeds the fault budget. canLose cannot foresee this if the activation that
+// carries the write's log entry is still in flight.
+func (c *Cluster) judgeStrandedWrites(lost int) {
+	for _, pgid := range c.allPGs() {
+		id := c.mapping(pgid).ActingPrimary
+		pool, _ := c.state().Map().Pool(pgid.Pool)
+		if p := c.osdCore(id); pool.K > 0 || p == nil || p.PG(pgid) == nil || len(p.PG(pgid).Query().Unfound) == 0 {
+			continue
+		}
+		for _, m := range missingObjects(c.osds[id], pgid) {
+			key := c.keyOf(m.Object.Name)
+			acked, _ := c.mustSurvive(key.Name)
+			info, err := c.osds[lost].Store().Stat(key)
+			if err == nil && wire.PGVersion(info.Version) == m.Need && m.Need.Compare(acked) > 0 &&
+				!c.existsElsewhere(lost, key, m.Need, sameVersion) {
+				c.exceedBudget(fmt.Sprintf("only %s had an unacknowledged write to %s", c.osds[lost].name, key.Name))
+			}
+		}
+	}
 }
 
 // awaitsSecondWitness reports whether a PG is down because of an unconfirmed log and is waiting only for this OSD. An

@@ -35,6 +35,7 @@ var regressions = []struct {
 	{"checker: an OSD that was partitioned rolled back a write of an older interval, which a later interval had found in its log and acknowledged", Options{Seed: 316001057, Seconds: 340,
 		Scenario: soaked("one-pg", "all churn crash late pair")}},
 	{"a stray that undid a write to uncover a shard also dropped the versions that a split had moved away", Options{Seed: 1322, Erasure: codes}},
+	{"checker: an OSD was lost while its activation was in flight, with a write that it alone had stored", Options{Seed: 380, FastRecovery: true}},
 	{"checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease", Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
 		"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")}},
 }
