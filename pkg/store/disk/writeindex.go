@@ -57,6 +57,7 @@ func (x *indexDB) commitRows(rows []row) error {
 	}
 	x.cfg.committing(x.db.Path())
 	err := boltmeta.Update(x.db, func(tx *bbolt.Tx) error {
+		x.paths.Trim(tx) // the pages that the previous commit read
 		w := indexWriter{tx: tx, paths: x.paths}
 		for n, r := range rows {
 			if err := w.write(r); err != nil {
