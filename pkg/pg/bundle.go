@@ -14,7 +14,7 @@ import (
 
 // Limits of a bundle, and of each object in it.
 const (
-	bundleObjects = 128
+	bundleObjects = wire.MaxBundled
 	bundledBytes  = 16 << 10 // data and attributes
 	bundledAttrs  = 8
 )
@@ -23,7 +23,7 @@ const (
 type bundleRead struct {
 	objects []wire.PGBundled
 	data    []byte
-	left    []int // indexes of the requested objects that have to be copied singly
+	left    []int // indexes of the requested objects that have to be copied individually
 }
 
 // readBundle reads objects at the given versions, and passes the result to the callback.
@@ -34,7 +34,8 @@ func (h *host) readBundle(wanted []wire.PGBundled, then func(*bundleRead)) {
 		var err error
 		for i, o := range wanted {
 			added := false
-			if err == nil { // give up after an error, which usually means that the runtime will repeat the read
+			// Stop at the first error. Either the runtime retries the whole read, or the rest is copied individually.
+			if err == nil {
 				added, err = got.add(r, keyIn(pool, o.Object), o)
 			}
 			if !added {
@@ -80,7 +81,7 @@ func unbundle(b *wire.PGBundle, bulk []byte) iter.Seq2[*wire.PGBundled, []byte] 
 	}
 }
 
-// pushOf returns the message that an object in a bundle stands for.
+// pushOf returns the message to which an object in a bundle is equivalent.
 func pushOf(b *wire.PGBundle, o *wire.PGBundled) *wire.PGPush {
 	return &wire.PGPush{
 		PGHead: b.PGHead, Object: o.Object, Version: o.Version, Batch: o.Batch, Go: o.Go, Size: o.Size,

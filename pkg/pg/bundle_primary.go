@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// joinsBundle reports whether a new transfer to or from q will be sent as part of a bundle, at the end of this step.
-func (rec *recovery) joinsBundle(tr *transfer, q *peer) bool {
+// tryBundle queues a transfer to or from q for sendBundles. It returns false if the caller must start the transfer
+// itself, which is always the case after the first attempt.
+func (rec *recovery) tryBundle(tr *transfer, q *peer) bool {
 	isNew := !tr.attempted
 	tr.attempted = true
 	if !isNew || !rec.settings.Bundles || q == nil || !q.bundles || tr.client || tr.keepOwn || rec.isErasure() {
@@ -19,7 +20,7 @@ func (rec *recovery) joinsBundle(tr *transfer, q *peer) bool {
 	return true
 }
 
-// sendBundles starts the transfers that have joined a bundle.
+// sendBundles starts the transfers that tryBundle has queued.
 func (rec *recovery) sendBundles() {
 	for len(rec.unsent) > 0 {
 		first := rec.unsent[0]

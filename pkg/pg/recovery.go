@@ -72,7 +72,7 @@ type transfer struct {
 	batch        uint64         // backfill batch number; 0 for recovery
 	delete       bool           // the destination must delete the object
 	client       bool           // a client is waiting for the object
-	attempted    bool           // the first part has been requested before, so it must not join a bundle
+	attempted    bool           // the transfer has been tried before; retries are never bundled
 }
 
 // awaits reports whether p, from the OSD id, is the reply to the transfer's current pull.

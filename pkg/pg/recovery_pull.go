@@ -49,7 +49,7 @@ func (rec *recovery) pull(tr *transfer) {
 		return
 	}
 	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
-	if rec.joinsBundle(tr, rec.group.peerOf(tr.from)) {
+	if rec.tryBundle(tr, rec.group.peerOf(tr.from)) {
 		return
 	}
 	rec.group.sendTo(tr.from, wire.Control, wire.TypePGPull, &wire.PGPull{

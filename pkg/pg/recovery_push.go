@@ -23,7 +23,7 @@ func (rec *recovery) push(tr *transfer) {
 		rec.pushDelete(tr)
 		return
 	}
-	if rec.joinsBundle(tr, tr.to) {
+	if rec.tryBundle(tr, tr.to) {
 		return
 	}
 	at := tr.current

@@ -128,8 +128,8 @@ func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
 	if pg.pri != nil {
 		expected = []wire.Bundling{wire.BundlePulled, wire.BundlePushed}
 	}
-	if pg.isErasure() || !slices.Contains(expected, b.Step) || len(b.Objects) > bundleObjects {
-		return fmt.Errorf("unexpected bundle of kind %d with %d objects", b.Step, len(b.Objects))
+	if pg.isErasure() || !slices.Contains(expected, b.Step) {
+		return fmt.Errorf("unexpected bundle of kind %d", b.Step)
 	}
 	left, attrs := uint64(len(bulk)), 0
 	for i := range b.Objects {

@@ -105,11 +105,10 @@ func TestMalformedBundle(t *testing.T) {
 		"short payload":  func(b *wire.PGBundle) { b.Objects[0].Size = math.MaxUint64 },
 		"unused payload": func(b *wire.PGBundle) { b.Objects[0].Size = 0 },
 		"empty name":     func(b *wire.PGBundle) { b.Objects[0].Attrs = []wire.Pair{{}} },
-		"many objects":   func(b *wire.PGBundle) { b.Objects = append(b.Objects, make([]wire.PGBundled, bundleObjects)...) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &world{t: t}
-			for _, command := range []string{"cluster 3 bundles", "crash 2", "map down 2", "wait 1s", "write c1 a text"} {
+			for _, command := range []string{"cluster 3 bundles", "crash 2", "map down 2", "wait 1s", "write c1 a 1"} {
 				w.do(command)
 			}
 			got := w.tamper("pg bundle", "map up 2", func(m *message) { edit(m.body.(*wire.PGBundle)) })

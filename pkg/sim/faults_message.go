@@ -21,7 +21,7 @@ func (st *striker) crashOnMessage() {
 	o, what := st.drawOSD(), pick(st.rand, moments...)
 	over := false
 	o.onEvent = func(ev core.Event) {
-		if m, ok := ev.(core.Received); ok && m.Type == what && !over {
+		if m, ok := ev.(core.Received); ok && typeOf(m) == what && !over {
 			over = true
 			st.recording(func() {
 				st.c.w.Note(o.name, "got", what.String())
@@ -34,4 +34,18 @@ func (st *striker) crashOnMessage() {
 	if other := st.drawOtherOSD(o); other != o {
 		st.after(0, time.Second, func() { st.kill(other, 100*time.Millisecond, 2*time.Second) })
 	}
+}
+
+// typeOf returns a message's type or, for a bundle, the type of the messages that it replaces.
+func typeOf(m core.Received) wire.Type {
+	b, ok := m.Body.(*wire.PGBundle)
+	switch {
+	case !ok:
+		return m.Type
+	case b.Step == wire.BundlePull:
+		return wire.TypePGPull
+	case b.Step == wire.BundlePushed:
+		return wire.TypePGPushed
+	}
+	return wire.TypePGPush
 }

@@ -15,6 +15,7 @@ var (
 		o.ExtraReturnErrors = cbor.ExtraDecErrorUnknownField
 		return o
 	}().DecMode())
+	bundled = must(cbor.DecOptions{MaxArrayElements: MaxBundled}.DecMode())
 )
 
 var decOptions = cbor.DecOptions{
@@ -69,6 +70,11 @@ func parseByLibrary(b []byte, body any, mustUnderstand bool) error {
 	if len(b) > 0 && b[0]>>5 != majorMap>>5 { // reject non-maps here, because the CBOR library silently accepts null
 		return Malformed.Errorf("the body is not a CBOR map")
 	}
+	if _, ok := body.(*PGBundle); ok {
+		if err := checkBundled(b); err != nil {
+			return Malformed.Errorf("body of PGBundle: %v", err)
+		}
+	}
 	v := reflect.ValueOf(body).Elem()
 	v.SetZero()
 	mode := lenient
@@ -83,4 +89,16 @@ func parseByLibrary(b []byte, body any, mustUnderstand bool) error {
 		return Malformed.Errorf("body of %s: %v", v.Type().Name(), err)
 	}
 	return nil
+}
+
+// checkBundled enforces MaxBundled before a PGBundle is decoded, because its nested arrays could otherwise take 40
+// times the size of the message.
+func checkBundled(b []byte) error {
+	var raw struct {
+		Objects cbor.RawMessage `cbor:"6,keyasint"`
+	}
+	if err := lenient.Unmarshal(b, &raw); err != nil || raw.Objects == nil {
+		return err
+	}
+	return bundled.Wellformed(raw.Objects)
 }

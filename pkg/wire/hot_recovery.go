@@ -2,7 +2,7 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Recovery exchanges up to two messages per object, so the messages in this file are encoded without reflection, for speed.
+// Recovery exchanges up to two messages per object, so the messages in this file are encoded without reflection.
 
 func (m *mapAppender) pgHead(h *PGHead) {
 	m.pg(1, h.PG)
@@ -199,7 +199,7 @@ func (p *PGBundle) AppendCBOR(b []byte) []byte {
 
 func (p *PGBundle) scan(b []byte) bool {
 	*p = PGBundle{}
-	s := scanner{b: b}
+	s := scanner{b: b, longest: MaxBundled}
 	for f := s.fields(); s.next(&f); {
 		switch f.key {
 		case 5:

@@ -176,3 +176,15 @@ func TestNamesAreUTF8(t *testing.T) {
 		}
 	}
 }
+
+func TestBundleLimits(t *testing.T) {
+	t.Parallel()
+	for n, valid := range map[int]bool{MaxBundled: true, MaxBundled + 1: false} {
+		for _, objects := range [][]PGBundled{make([]PGBundled, n), {{Attrs: make([]Pair, n)}}} {
+			b := AppendBody(nil, &PGBundle{Objects: objects})
+			if err := ParseBody(b, new(PGBundle), false); (err == nil) != valid {
+				t.Errorf("%d objects with %d attributes: %v", len(objects), len(objects[0].Attrs), err)
+			}
+		}
+	}
+}

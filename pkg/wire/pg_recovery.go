@@ -61,7 +61,10 @@ type PGBundle struct {
 	Objects []PGBundled `cbor:"6,keyasint,omitempty"`
 }
 
-// Bundling is the kind of a PGBundle: the message that each of its objects stands for.
+// MaxBundled is the maximum number of objects in a PGBundle, and of attributes in each of them.
+const MaxBundled = 128
+
+// Bundling is the kind of a PGBundle: the message to which each of its objects is equivalent.
 type Bundling uint8
 
 // The kinds of PGBundle.

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"unicode/utf8"
@@ -108,6 +109,7 @@ type scanner struct {
 	at       int
 	text     string // copy of b, made lazily; all decoded strings are substrings of it
 	declined bool
+	longest  uint64 // maximum length of an array; 0 means maxElements
 }
 
 // done reports whether the whole input was consumed without encountering an unexpected item.
@@ -224,7 +226,7 @@ func (s *scanner) string() string {
 // remaining input; this keeps a short message from causing a large allocation.
 func (s *scanner) array() int {
 	n := s.head(majorArray)
-	if n > maxElements || n > uint64(s.left()) {
+	if n > cmp.Or(s.longest, maxElements) || n > uint64(s.left()) {
 		return int(s.decline())
 	}
 	return int(n)

@@ -307,8 +307,12 @@ func (m *meteredReader) take(n int) bool {
 	m.r.mu.Lock()
 	defer m.r.mu.Unlock()
 	if lacking := n - m.left; lacking > 0 {
-		if n > fewBytes && (!m.budget.fits(lacking) || m.r.waits(m.budget)) && m.budget.used > m.bytes {
-			m.lacking = n
+		wanted := n
+		if m.once { // many small reads count as one large one, and each retry asks for twice as much
+			wanted = max(n, m.returned)
+		}
+		if wanted > fewBytes && (!m.budget.fits(lacking) || m.r.waits(m.budget)) && m.budget.used > m.bytes {
+			m.lacking = wanted
 			return false
 		}
 		m.budget.used += lacking

@@ -2,6 +2,7 @@ package world
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -146,7 +147,7 @@ func (filledReader) Read(dst []byte, k store.Key, _, n uint64) ([]byte, store.In
 
 // TestReadOnceAppends reads objects into one buffer, as recovery does for a bundle. Replaced buffers are poisoned.
 func TestReadOnceAppends(t *testing.T) {
-	r := &readers{}
+	r := &readers{budgets: [2]readBudget{1: {limit: 1 << 20, used: 1}}}
 	m := &meteredReader{Reader: filledReader{}, r: r, readMemory: readMemory{budget: &r.budgets[1]}}
 	var got, want []byte
 	for i := range 100 {
@@ -159,5 +160,9 @@ func TestReadOnceAppends(t *testing.T) {
 	}
 	if &got[0] != &m.buffer[0] {
 		t.Error("the data is not in the pooled buffer")
+	}
+	r.budgets[1].limit = r.budgets[1].used
+	if _, _, err := m.ReadOnce(got, store.Key{}, 0, 4096); !errors.Is(err, store.ErrBusy) || m.lacking < len(got) {
+		t.Errorf("past the budget: %v, waits for %d more bytes", err, m.lacking)
 	}
 }
