@@ -72,6 +72,7 @@ test-all: image-binaries ## run all tests: race detector, containers, browser, P
 		-- -race $(GOTEST) -short -skip 'PowerLoss|Rot|Format1|Compact' ./pkg/store/disk \
 		-- -race $(GOTEST) -short -run 'Copy|Folders|Prefix|Bench|Watch|Follow|Interrupt$$|SimSearch$$' ./pkg/cli \
 		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
+		-- $(GOTEST) ./pkg/client -erasure -- make python-test ZEPH_TEST_ERASURE=1 \
 		-- make python-test -- -C test/metrics $(GOTEST) . -- -C bench $(GOTEST) ./...
 
 clean: ## remove everything that was built
@@ -213,7 +214,7 @@ PYTHON_PACKAGES = python3-zmq python3-cryptography python3-yaml python3-cbor2 py
 
 python-test: ## test the Python package; in CI no test may be skipped
 	@$(call NEEDS,$(PYTHON_MODULES),$(PYTHON_PACKAGES)) cd python && out=$$($(PYTHON) -m unittest discover -s tests 2>&1) || { echo "$$out"; exit 1; }; \
-		case "$$CI:$$out" in ?*:*skipped=*) echo "$$out"; exit 1;; esac
+		case "$${CI:+$$out}" in *skipped=*) echo "$$out"; exit 1;; esac
 
 test-erasure: build ## run the tests of the Go and Python clients on erasure pools
 	@go test ./pkg/client -erasure

@@ -37,7 +37,7 @@ func takeSnap(t *testing.T, p client.Pool, name string) client.Pool {
 func TestSnapshotOfStripedObject(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
-	testPool(c, "demo")
+	c.Pool("demo")
 	pools := connectPrograms(t, c, 2, smallPiece)
 	put := func(ctx context.Context, i int) error {
 		_, err := pools[0].Put(ctx, "large", bytes.NewReader(bytes.Repeat([]byte{byte(i)}, 3*smallPiece)), client.PutOptions{})
@@ -76,7 +76,7 @@ func TestSnapshotOfStripedObject(t *testing.T) {
 
 func TestRollback(t *testing.T) {
 	t.Parallel()
-	p, ctx := testPool(zephtest.Start(t, 1, 3), "demo"), t.Context()
+	p, ctx := zephtest.Start(t, 1, 3).Pool("demo"), t.Context()
 	old := make([]byte, 200_000) // so that reading it takes a second request, which checks the version
 	_, err := p.Apply(ctx, "a", new(client.Write).Append(old).SetXattr("kept", []byte("1")).SetOmap("old", nil))
 	expect(t, err, nil)
@@ -125,7 +125,7 @@ func TestRollback(t *testing.T) {
 func TestSnapshotAtQuota(t *testing.T) {
 	t.Parallel()
 	c, ctx := zephtest.Start(t, 1, 3), t.Context()
-	testPool(c, "demo")
+	c.Pool("demo")
 	p, data := connectPrograms(t, c, 1, smallPiece)[0], make([]byte, 3*smallPiece)
 	_, err := p.Put(ctx, "large", bytes.NewReader(data), client.PutOptions{})
 	expect(t, err, nil)
