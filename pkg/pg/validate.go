@@ -137,6 +137,9 @@ func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
 		if o.Size > min(left, bundledBytes) {
 			return fmt.Errorf("object %d has %d bytes, and the payload has %d left", i, o.Size, left)
 		}
+		if o.Batch != 0 && (b.Step == wire.BundlePull || b.Step == wire.BundlePulled) {
+			return fmt.Errorf("object %d is pulled, but belongs to backfill batch %d", i, o.Batch)
+		}
 		left, attrs = left-o.Size, attrs+len(o.Attrs)
 	}
 	if left > 0 || attrs > bundleObjects*bundledAttrs {

@@ -123,6 +123,26 @@ func TestMalformedBundle(t *testing.T) {
 	}
 }
 
+// TestPulledBundleWithBatch checks that a primary rejects a pulled object that claims to be part of a backfill, because
+// storing it would leave the object's entry in the stored missing set.
+func TestPulledBundleWithBatch(t *testing.T) {
+	t.Parallel()
+	w := &world{t: t}
+	for _, command := range []string{"cluster 3 bundles", "crash 0", "map down 0", "wait 1s", "write c1 a 1"} {
+		w.do(command)
+	}
+	w.do("hold 1>0 pg bundle")
+	w.do("map up 0")
+	for _, m := range w.net.queue {
+		if b, ok := m.body.(*wire.PGBundle); ok {
+			b.Objects[0].Batch = 1
+		}
+	}
+	if got := strings.Join(w.do("release 1>0 pg bundle"), "\n"); !strings.Contains(got, "rejects a malformed message") {
+		t.Errorf("the bundle was accepted: %s", got)
+	}
+}
+
 // TestMalformedSubReadReply checks that a read ignores a malformed reply, and decodes the data from the other shards.
 func TestMalformedSubReadReply(t *testing.T) {
 	t.Parallel()
