@@ -22,7 +22,7 @@ type State interface {
 // that state, or ErrTooBig if an object would exceed a limit; otherwise every operation can be applied. Stores call it
 // after Check and before changing anything.
 func (t *Txn) Against(s State) error {
-	j := checker{state: s}
+	j := checker{state: s, attrsFit: t.attrsSurelyFit(s)}
 	for i := range t.Ops {
 		j.later = t.Ops[i+1:]
 		if err := j.add(&t.Ops[i]); err != nil {
@@ -37,6 +37,21 @@ func (t *Txn) Against(s State) error {
 	return nil
 }
 
+// attrsSurelyFit reports whether even the object with the largest attributes has room for all those that the
+// transaction sets. This is almost always so, and then the checker need not track any object's attributes.
+func (t *Txn) attrsSurelyFit(s State) bool {
+	var largest, added uint64
+	for i := range t.Ops {
+		switch op := &t.Ops[i]; op.Kind {
+		case OpSetAttr:
+			largest, added = max(largest, attrBytes(s.ObjectAttrs(op.Key))), added+uint64(len(op.Name)+len(op.Data))
+		case OpClone:
+			largest = max(largest, attrBytes(s.ObjectAttrs(*op.Source)))
+		}
+	}
+	return largest+added <= MaxAttrs
+}
+
 // checker validates the operations of a transaction in order, tracking the effects that later operations depend on.
 type checker struct {
 	state State
@@ -45,6 +60,8 @@ type checker struct {
 	heads map[osdmap.PGID]Version // updated log heads
 	attrs map[Key][]Attr          // updated object attributes
 	rows  map[Key]uint64          // updated omap entry counts
+
+	attrsFit bool // see Txn.attrsSurelyFit
 }
 
 // add validates an operation and records its effect.
@@ -159,6 +176,9 @@ func (j *checker) addToObject(op *Op) error {
 }
 
 func (j *checker) setAttr(op *Op) error {
+	if j.attrsFit {
+		return nil
+	}
 	attrs := j.attrsOf(op.Key)
 	n := attrBytes(attrs) + uint64(len(op.Name)+len(op.Data))
 	if at, found := findAttr(attrs, op.Name); found {
@@ -174,7 +194,9 @@ func (j *checker) setAttr(op *Op) error {
 }
 
 // needsAttrs reports whether a later operation depends on an object's attributes.
-func (j *checker) needsAttrs() bool { return j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone) }
+func (j *checker) needsAttrs() bool {
+	return !j.attrsFit && j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone)
+}
 
 func (j *checker) attrsOf(k Key) []Attr {
 	if attrs, ok := j.attrs[k]; ok {

@@ -136,6 +136,11 @@ func testAttrLimit(f *fixture) {
 	f.do(func(t *store.Txn) { t.RemoveAttr(k, "2"); t.SetAttr(k, "3", half) })
 	f.do(func(t *store.Txn) { t.Remove(k); t.SetAttr(k, "4", half); t.SetAttr(k, "5", half) })
 	f.wantAttrs(k, store.Attr{Name: "4", Value: half}, store.Attr{Name: "5", Value: half})
+	f.wantError(f.submit(func(t *store.Txn) { // the limit applies to the sum of one transaction's attributes, too
+		t.SetAttr(key("b"), "1", half)
+		t.SetAttr(key("b"), "2", half)
+		t.SetAttr(key("b"), "3", nil)
+	}), store.ErrTooBig)
 	f.fsck()
 }
 
