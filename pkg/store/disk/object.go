@@ -22,6 +22,8 @@ type object struct {
 	record  record
 	groups  map[uint32]*blockGroup // groups that were read or changed, except for the first
 	memory  attrMemory             // backs record.attrs
+
+	position int // index in batch.loaded
 }
 
 // reset empties an object for reuse.

@@ -133,15 +133,20 @@ type path [skipLevels]*node
 
 // before searches for the path to a row.
 func (l *skipList) before(r row) (p path) {
-	at, limit, start := &l.head, (*node)(nil), prefixOf(r.key)
-	for level := skipLevels - 1; level >= 0; level-- {
+	p.descend(&l.head, skipLevels-1, r)
+	return p
+}
+
+// descend updates the path to a row, from a level down. It starts at a node on that level which precedes the row.
+func (p *path) descend(at *node, level int, r row) {
+	limit, start := (*node)(nil), prefixOf(r.key)
+	for ; level >= 0; level-- {
 		next := at.next[level].Load()
 		for next != nil && next != limit && next.isBefore(r, start) {
 			at, next = next, next.next[level].Load()
 		}
 		p[level], limit = at, next
 	}
-	return p
 }
 
 // prefix is the start of a key, padded with zeros. It includes the object's hash, so comparing prefixes usually avoids
@@ -163,21 +168,24 @@ func (n *node) isBefore(r row, start prefix) bool {
 }
 
 // pathTo returns the insertion path for a new row, valid for the given number of levels. A PG appends to its log and to
-// its other rows in key order, so the path of its previous insertion can usually be reused without a search.
+// its other rows in key order, so the search can usually resume from the path of its previous insertion.
 func (l *skipList) pathTo(r row, levels int) *path {
 	p := &l.paths[0]
 	if (r.bucket == bucketLog[0] || r.bucket == bucketRows[0]) && len(r.key) >= pgKeyBytes {
 		p = &l.paths[maphash.Bytes(tableSeed, r.key[:pgKeyBytes])%pathSlots]
 	}
 	start := prefixOf(r.key)
-	valid := p[0] != nil && p[0].isBefore(r, start)
-	for level := 0; valid && level < levels; level++ {
-		next := p[level].next[level].Load()
-		valid = next == nil || !next.isBefore(r, start)
-	}
-	if !valid {
+	if p[0] == nil || !p[0].isBefore(r, start) {
 		*p = l.before(r)
+		return p
 	}
+	level := levels - 1
+	for ; level < skipLevels-1; level++ { // climb until the next node is past the row
+		if next := p[level].next[level].Load(); next == nil || !next.isBefore(r, start) {
+			break
+		}
+	}
+	p.descend(p[level], level, r)
 	return p
 }
 

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -22,6 +23,20 @@ func TestTableSnapshots(t *testing.T) {
 		}
 	}
 	readers.Wait()
+	checkTable(t, table, model)
+}
+
+// TestTableAscendingRuns checks searches that resume from the previous insertion: each run of keys ascends, with gaps
+// that later runs fill in.
+func TestTableAscendingRuns(t *testing.T) {
+	random, table, model := rand.New(rand.NewPCG(3, 4)), newTable(), map[string]string{}
+	for run := range 200 {
+		for n := random.IntN(5000); n < 10_000; n += 1 + random.IntN(1<<(2+run%10)) {
+			key := string("LO"[random.IntN(2)]) + strings.Repeat("p", pgKeyBytes) + strconv.Itoa(10_000+n)
+			model[key] = "set"
+			table.set(row{key[0], []byte(key[1:]), []byte(model[key])})
+		}
+	}
 	checkTable(t, table, model)
 }
 
