@@ -98,6 +98,9 @@ func (f *File) ReadAt(b []byte, off int64) (int, error) { return f.random.ReadAt
 // ReadLong reads through the page cache, with readahead.
 func (f *File) ReadLong(b []byte, off int64) (int, error) { return f.long.ReadAt(b, off) }
 
+// Prefetch starts reading a range into the page cache, without waiting for it. It is only a hint.
+func (f *File) Prefetch(off, n int64) { adviseNeeded(f.random, off, n) }
+
 // ReadCached reads only from the page cache. It reports false if it would have to wait for the disk.
 func (f *File) ReadCached(b []byte, off int64) bool { return readCached(f.random, b, off) }
 

@@ -28,17 +28,20 @@ func openDirect(name string, access int) (*os.File, error) {
 // Values for posix_fadvise.
 const (
 	adviceRandom   = 1
+	adviceNeeded   = 3
 	adviceUnneeded = 4
 )
 
 // adviseRandom disables readahead. It also stops ext4 from caching the file in large folios, which are the default
 // since Linux 6.16 and make small overwrites slow.
-func adviseRandom(f *os.File)   { advise(f, adviceRandom) }
-func adviseUnneeded(f *os.File) { advise(f, adviceUnneeded) }
+func adviseRandom(f *os.File)   { advise(f, 0, 0, adviceRandom) }
+func adviseUnneeded(f *os.File) { advise(f, 0, 0, adviceUnneeded) }
 
-// advise passes an access pattern hint to the kernel, which may ignore it.
-func advise(f *os.File, advice uintptr) {
-	_, _, _ = syscall.Syscall6(syscall.SYS_FADVISE64, f.Fd(), 0, 0, advice, 0, 0)
+func adviseNeeded(f *os.File, off, n int64) { advise(f, off, n, adviceNeeded) }
+
+// advise passes a hint about a range to the kernel, which may ignore it. If n is 0, the range extends to the file's end.
+func advise(f *os.File, off, n int64, advice uintptr) {
+	_, _, _ = syscall.Syscall6(syscall.SYS_FADVISE64, f.Fd(), uintptr(off), uintptr(n), advice, 0, 0)
 }
 
 const nowait = 8 // RWF_NOWAIT of preadv2

@@ -15,6 +15,8 @@ func openDirect(string, int) (*os.File, error) { return nil, errors.ErrUnsupport
 func adviseRandom(*os.File)   {}
 func adviseUnneeded(*os.File) {}
 
+func adviseNeeded(*os.File, int64, int64) {}
+
 func readCached(*os.File, []byte, int64) bool { return false }
 
 func writeYielding(f *os.File, b []byte, off int64) error {

@@ -11,6 +11,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
+	"zeph/pkg/wire"
 )
 
 // readers runs store reads outside the loop goroutine, a few at a time, in request order. The data that was read counts
@@ -247,6 +248,10 @@ func (m *meteredReader) ReadOnce(dst []byte, k store.Key, off, n uint64) ([]byte
 	return m.Read(dst, k, off, n)
 }
 
+// bundleBuffer is the minimum size of a buffer that holds several objects. It fits a full bundle of one-block objects,
+// so that their data is rarely copied to a larger buffer.
+const bundleBuffer = wire.MaxBundled * store.BlockSize
+
 // readPooled is like Read, but assumes that the memory is already reserved. For a client request or ReadOnce, the first
 // read of at least one block goes into a pooled buffer. If ReadOnce appends to that buffer, a larger one replaces it.
 func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
@@ -258,7 +263,7 @@ func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]by
 	size := len(dst) + int(blocks)*store.BlockSize
 	outgrows := m.once && size > cap(dst) && len(dst) > 0 && unsafe.SliceData(dst) == unsafe.SliceData(m.buffer)
 	if outgrows {
-		size = max(size, 4*len(dst))
+		size = max(size, 2*len(dst), bundleBuffer)
 	} else if n < store.BlockSize || m.budget != &m.r.budgets[0] && !m.once || m.buffer != nil {
 		return read(m.Reader, dst, k, off, n)
 	}

@@ -128,6 +128,17 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	return err
 }
 
+// neighborhood is the number of blocks (128 KiB) that prefetchAround reads.
+const neighborhood = 32
+
+// prefetchAround starts reading the blocks near an address into the page cache. Small objects that were written at
+// about the same time are adjacent, so an OSD that missed one of them probably missed its neighbors too.
+func (b *blockFile) prefetchAround(at uint64) {
+	if b.File != nil && at < lostBlock {
+		b.Prefetch(extent{at - at%neighborhood, neighborhood}.bytes())
+	}
+}
+
 // readBelow reads adjacent blocks, using the in-memory copy of any block that could not be written to the file; see
 // heldBlocks.
 func (b *blockFile) readBelow(into []byte, at uint64) error {

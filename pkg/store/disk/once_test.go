@@ -6,8 +6,42 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"zeph/pkg/blockio"
 	"zeph/pkg/store"
 )
+
+// TestReadOnceUncached checks that small reads that miss the page cache return the right data, and detect corruption.
+func TestReadOnceUncached(t *testing.T) {
+	t.Parallel()
+	const objects, corrupt = 3 * neighborhood, 40
+	s := openNew(t, t.TempDir(), Config{})
+	key := func(n int) store.Key { return store.Key{Pool: pgOne.Pool, Hash: uint32(n), Name: "small"} }
+	data := func(n int) []byte { return bytes.Repeat([]byte{byte(n + 1)}, store.BlockSize-n) }
+	do(t, s, func(txn *store.Txn) {
+		txn.MakePG(pgOne, 1)
+		for n := range objects {
+			txn.WriteFull(key(n), data(n))
+		}
+	})
+	o, err := loadObject(s.views.current(), key(corrupt))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = s.blocks.WriteAt([]byte("rot"), int64(o.record.blocks.at[0]*store.BlockSize))
+	if err := errors.Join(err, s.blocks.Sync(), blockio.DropCache(s.blocks.Name())); err != nil {
+		t.Fatal(err)
+	}
+	for n := range objects {
+		got, _, err := s.ReadOnce([]byte("kept"), key(n), 0, store.BlockSize)
+		want := []byte("kept")
+		if n != corrupt {
+			want = append(want, data(n)...)
+		}
+		if isDamage(err) != (n == corrupt) || !bytes.Equal(got, want) {
+			t.Errorf("object %d: got %d bytes and error %v", n, len(got), err)
+		}
+	}
+}
 
 // TestReadOnce checks that reads which bypass the page cache see unsynced small writes and holes, and detect
 // corruption.
