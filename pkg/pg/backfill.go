@@ -307,7 +307,7 @@ func (f *backfill) pushBatch(b *batch) {
 		tr := b.queue[0]
 		b.queue = b.queue[1:]
 		b.pushes++
-		rec.active = append(rec.active, tr)
+		rec.addTransfer(tr)
 		rec.push(tr)
 	}
 	switch {
@@ -337,7 +337,11 @@ func (f *backfill) requestCursorMove(b *batch) {
 
 // abandonBatch aborts a batch. A new batch starts from the same cursor after a short delay.
 func (f *backfill) abandonBatch(b *batch) {
-	f.recovery.active = slices.DeleteFunc(f.recovery.active, func(tr *transfer) bool { return tr.to == b.target && tr.batch != 0 })
+	for _, tr := range slices.Clone(f.recovery.active) {
+		if tr.to == b.target && tr.batch != 0 {
+			f.recovery.endTransfer(tr)
+		}
+	}
 	b.step, b.queue, b.pushes = idle, nil, 0
 	b.retry = f.now.Mono + f.settings.Repeat
 	f.clients.runAll()

@@ -3,6 +3,7 @@ package pg
 import (
 	"bytes"
 	"iter"
+	"slices"
 
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -89,17 +90,34 @@ func pushOf(b *wire.PGBundle, o *wire.PGBundled) *wire.PGPush {
 	}
 }
 
+// addBundled is like addPart, for an object in a bundle.
+func addBundled(t *store.Txn, k store.Key, o *wire.PGBundled, data []byte) {
+	t.Remove(k)
+	for _, a := range o.Attrs {
+		t.SetAttr(k, a.Name, a.Value)
+	}
+	if len(data) > 0 {
+		t.Write(k, 0, data)
+	}
+	t.SetVersion(k, store.Version(o.Version), o.Modified)
+}
+
 // bundleTxn returns a transaction that stores a bundle's objects. If isExpected rejects one of them, or the store is
 // too full, it passes each object to single instead, and returns nil.
 func (c *localCopy) bundleTxn(b *wire.PGBundle, bulk []byte, isExpected func(store.Key, *wire.PGBundled) bool,
 	single func(*wire.PGPush, []byte)) *store.Txn {
 	t, expected := c.cfg.Txns.getLarge(), true
+	recovered := make([]wire.PGVersion, 0, bundleObjects)
 	for o, data := range unbundle(b, bulk) {
 		k := c.keyOf(o.Object)
 		expected = expected && isExpected(k, o)
-		if addPart(t, k, pushOf(b, o), data, false); o.Batch == 0 {
-			c.deleteMissingRow(t, k, o.Version)
+		if addBundled(t, k, o, data); o.Batch == 0 {
+			recovered = append(recovered, o.Version)
 		}
+	}
+	slices.SortFunc(recovered, wire.PGVersion.Compare) // the store changes rows faster in key order
+	for _, v := range recovered {
+		c.deleteMissingRow(t, v)
 	}
 	if expected && !c.isTooFullFor(t.Growth(), false) {
 		return t

@@ -81,9 +81,10 @@ func deleteNearFront[T any](list []T, at int) []T {
 // findLow recomputes the lowest needed version. It scans the whole set, so calling it for every recovered object would
 // take quadratic time.
 func (s *missing) findLow() {
-	for i, k := range s.keys {
-		if v := s.need[k].Need; i == 0 || v.Compare(s.low) < 0 {
-			s.low = v
+	first := true
+	for _, m := range s.need {
+		if first || m.Need.Compare(s.low) < 0 {
+			s.low, first = m.Need, false
 		}
 	}
 }
@@ -215,7 +216,7 @@ func compareStrings(a, b string) int {
 
 // deleteMissingRow adds the deletion of a missing object's entry to a transaction. The caller must call removeMissing
 // once the transaction is durable.
-func (c *localCopy) deleteMissingRow(t *store.Txn, k store.Key, v wire.PGVersion) {
+func (c *localCopy) deleteMissingRow(t *store.Txn, v wire.PGVersion) {
 	key := missingPrefix + versionKey(v)
 	t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
 }

@@ -12,6 +12,7 @@ type pace struct {
 	ops    uint64        // client operation count at the last refill
 	began  bool          // the budget has been initialized
 	busy   bool          // clients were active at the last refill
+	slow   bool          // the last transfer took so long that a longer queue would cause resends
 	// How many objects to copy at once at full speed. It grows with each small object, and is 0 after a large one.
 	window int
 	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
@@ -28,8 +29,8 @@ const idleFactor = 8
 // idleBytes is roughly how much data a PG has in flight while it recovers small objects at full speed.
 const idleBytes = 8 << 20
 
-// windowStep is how much each small object adds to the window, which therefore grows fivefold per round trip.
-const windowStep = 4
+// windowStep is how much each small object adds to the window, which therefore opens within two round trips.
+const windowStep = 16
 
 // isUnlimited reports whether recovery runs at full speed; see Settings.IdleDepth.
 func (p *pace) isUnlimited() bool { return !p.busy && p.settings.IdleDepth > 0 }
@@ -45,16 +46,25 @@ func (p *pace) transfersAtOnce() int {
 	case p.busy && p.window == 0:
 		return 1
 	case p.isUnlimited(): // ramp up gradually, because the size of the next objects is unknown
-		return max(p.settings.RecoveryOps, min(p.window, p.settings.IdleDepth))
+		return max(p.idleTransfers(), min(p.window, p.settings.IdleDepth))
 	}
 	return p.settings.RecoveryOps
+}
+
+// idleTransfers returns how many objects of any size are transferred at once at full speed. A fast disk gets twice the
+// usual number, so that it has work while acknowledgements and new requests are in flight.
+func (p *pace) idleTransfers() int {
+	if p.slow {
+		return p.settings.RecoveryOps
+	}
+	return 2 * p.settings.RecoveryOps
 }
 
 // waitsForGroup reports whether recovery should let more transfers finish before it starts new ones. At full speed,
 // transfers start in groups, to amortize the system calls and the search for the next objects to recover.
 func (p *pace) waitsForGroup(active int) bool {
 	atOnce := p.transfersAtOnce()
-	return atOnce > p.settings.RecoveryOps && active > atOnce*3/4
+	return atOnce > p.idleTransfers() && active > atOnce*3/4
 }
 
 // batchBytes is the size limit of a backfill batch while clients are active.
@@ -80,9 +90,10 @@ func (p *pace) batchLimits() batchLimits {
 // pause after a large transfer is skipped.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	p.window = min(p.window+windowStep, int(idleBytes/(n+1)))
+	p.slow = p.now.Mono-began > p.settings.Repeat
 	if n >= longSize {
 		p.window = 0
-	} else if p.now.Mono-began > p.settings.Repeat { // a longer queue would cause resends
+	} else if p.slow {
 		p.window = min(p.window, p.settings.RecoveryOps)
 	}
 	if !forClient {

@@ -39,8 +39,8 @@ func TestRecoveryRests(t *testing.T) {
 	}
 }
 
-// TestIdleRecovery checks that recovery ignores its budget only while clients are idle, and that it raises its
-// concurrency only for small objects.
+// TestIdleRecovery checks that recovery ignores its budget only while clients are idle, and that it uses its
+// whole window only for small objects.
 func TestIdleRecovery(t *testing.T) {
 	for busy, atOnce := range map[bool]int{false: 32, true: 4} {
 		p := pace{host: &host{settings: Settings{Busy: busy, IdleDepth: 32}.withDefaults()}}
@@ -52,7 +52,7 @@ func TestIdleRecovery(t *testing.T) {
 		if p.hasBudget() == busy || p.transfersAtOnce() != atOnce {
 			t.Errorf("busy %v: budget %v, %d at once, expected %d", busy, p.hasBudget(), p.transfersAtOnce(), atOnce)
 		}
-		if p.transferred(4<<20, 0, false); p.transfersAtOnce() > 4 {
+		if p.transferred(4<<20, 0, false); p.transfersAtOnce() != map[bool]int{false: 8, true: 1}[busy] {
 			t.Errorf("busy %v: %d at once after a large object", busy, p.transfersAtOnce())
 		}
 	}
@@ -66,8 +66,10 @@ func TestSlowTransferShrinksWindow(t *testing.T) {
 		p.transferred(4<<10, 0, false)
 	}
 	p.now.Mono = 2 * p.settings.Repeat
-	if p.transferred(4<<10, 0, false); p.transfersAtOnce() != p.settings.RecoveryOps {
-		t.Errorf("%d at once after a slow transfer", p.transfersAtOnce())
+	for _, size := range []uint64{4 << 10, 4 << 20} {
+		if p.transferred(size, 0, false); p.transfersAtOnce() != p.settings.RecoveryOps {
+			t.Errorf("%d at once after a slow transfer of %d bytes", p.transfersAtOnce(), size)
+		}
 	}
 }
 
@@ -77,7 +79,7 @@ func TestIdleWindow(t *testing.T) {
 	for _, test := range []struct {
 		size             uint64
 		atOnce, refillAt int
-	}{{4 << 10, 128, 96}, {200 << 10, 40, 30}, {4 << 20, 4, 4}} {
+	}{{4 << 10, 128, 96}, {200 << 10, 40, 30}, {4 << 20, 8, 8}} {
 		p := pace{host: &host{settings: Settings{IdleDepth: 128}.withDefaults()}}
 		for range 1000 {
 			p.transferred(test.size, 0, false)

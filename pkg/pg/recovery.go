@@ -28,6 +28,7 @@ type recovery struct {
 
 	wanted        []store.Key                 // objects that clients are waiting for, in request order
 	active        []*transfer                 // transfers in flight
+	activeByHash  map[uint32][]*transfer      // the same transfers, by the hash of their object
 	unsent        []*transfer                 // transfers that sendBundles will start at the end of this step
 	unfound       map[store.Key]lostObject    // objects that no reachable replica has
 	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
@@ -142,7 +143,7 @@ func (rec *recovery) demandInterrupted() {
 
 // recoverOwn starts pulling the objects that this OSD is missing.
 func (rec *recovery) recoverOwn() {
-	for _, k := range rec.own.missing.keys {
+	for _, k := range rec.skipStarted(rec.own.missing.keys, nil) {
 		if len(rec.active) >= rec.pace.transfersAtOnce() {
 			return
 		}
@@ -158,7 +159,7 @@ func (rec *recovery) recoverOwn() {
 // recoverOthers starts pushing objects to the members that are missing them.
 func (rec *recovery) recoverOthers() {
 	for _, q := range rec.group.members() {
-		for _, k := range q.missing.keys {
+		for _, k := range rec.skipStarted(q.missing.keys, q) {
 			if len(rec.active) >= rec.pace.transfersAtOnce() || !rec.reservations.isGrantedBy(q) {
 				break
 			}
@@ -172,6 +173,20 @@ func (rec *recovery) recoverOthers() {
 	}
 }
 
+// skipStarted drops the leading keys that are already being transferred to a peer (nil for this OSD). At full speed
+// there are hundreds of them, in the same order as in the active list.
+func (rec *recovery) skipStarted(keys []store.Key, to *peer) []store.Key {
+	if !rec.pace.isUnlimited() {
+		return keys
+	}
+	for _, tr := range rec.active {
+		if len(keys) > 0 && tr.to == to && tr.key == keys[0] {
+			keys = keys[1:]
+		}
+	}
+	return keys
+}
+
 // recoverObject pulls an object if it is missing locally. Otherwise it pushes the object to each member that is missing
 // it and is not already receiving it.
 func (rec *recovery) recoverObject(k store.Key, client bool) {
@@ -179,7 +194,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 		if rec.findTransfer(k, nil) == nil && !rec.isOwnStoreFull(client) {
 			delete(rec.unfound, k)
 			tr := &transfer{key: k, need: m.Need, from: osdmap.NoOSD, client: client, began: rec.now.Mono}
-			rec.active = append(rec.active, tr)
+			rec.addTransfer(tr)
 			if m.Have == m.Need {
 				rec.checkOwnCopy(tr)
 			} else {
@@ -194,7 +209,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 	for _, q := range rec.group.members() {
 		if m, ok := q.missing.need[k]; ok && rec.findTransfer(k, q) == nil && rec.writes.mayPush(k, q) {
 			tr := &transfer{key: k, need: m.Need, to: q, client: client, began: rec.now.Mono}
-			rec.active = append(rec.active, tr)
+			rec.addTransfer(tr)
 			rec.push(tr)
 		}
 	}
@@ -203,18 +218,37 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 // findTransfer returns the in-flight transfer of an object to a peer, or nil if there is none. A nil peer means this
 // OSD.
 func (rec *recovery) findTransfer(k store.Key, to *peer) *transfer {
-	for _, tr := range rec.active {
-		if tr.key.Hash == k.Hash && tr.key == k && tr.to == to {
+	for _, tr := range rec.activeByHash[k.Hash] {
+		if tr.key == k && tr.to == to {
 			return tr
 		}
 	}
 	return nil
 }
 
+// addTransfer adds a transfer to the active list.
+func (rec *recovery) addTransfer(tr *transfer) {
+	if rec.activeByHash == nil {
+		rec.activeByHash = map[uint32][]*transfer{}
+	}
+	rec.active = append(rec.active, tr)
+	rec.activeByHash[tr.key.Hash] = append(rec.activeByHash[tr.key.Hash], tr)
+}
+
 // endTransfer removes a transfer from the active list.
 func (rec *recovery) endTransfer(tr *transfer) {
-	if at := slices.Index(rec.active, tr); at >= 0 {
-		rec.active = deleteNearFront(rec.active, at)
+	at := slices.Index(rec.active, tr)
+	if at < 0 {
+		return
+	}
+	rec.active = deleteNearFront(rec.active, at)
+	switch same := rec.activeByHash[tr.key.Hash]; {
+	case len(rec.active) == 0: // free the memory, because a map never shrinks
+		rec.activeByHash = nil
+	case len(same) == 1:
+		delete(rec.activeByHash, tr.key.Hash)
+	default:
+		rec.activeByHash[tr.key.Hash] = deleteNearFront(same, slices.Index(same, tr))
 	}
 }
 

@@ -142,7 +142,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pull(tr)
 		return
 	}
-	rec.own.deleteMissingRow(t, k, p.Version)
+	rec.own.deleteMissingRow(t, p.Version)
 	rec.submitAcrossIntervals(t, func() {
 		rec.pulled(tr)
 		rec.recycleReceived(p, bulk)

@@ -103,7 +103,7 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		rr.submit(t, stored)
 		return
 	}
-	rr.own.deleteMissingRow(t, k, p.Version)
+	rr.own.deleteMissingRow(t, p.Version)
 	rr.submitAcrossIntervals(t, stored, func() { rr.recovered(k, in) })
 }
 

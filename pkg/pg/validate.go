@@ -151,7 +151,7 @@ func (pg *PG) checkBundle(b *wire.PGBundle, bulk []byte) error {
 	t := pg.cfg.Txns.getLarge()
 	defer pg.cfg.Txns.put(t)
 	for o, data := range unbundle(b, bulk) {
-		addPart(t, pg.keyOf(o.Object), pushOf(b, o), data, false)
+		addBundled(t, pg.keyOf(o.Object), o, data)
 	}
 	return t.Check()
 }
