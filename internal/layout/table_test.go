@@ -65,6 +65,7 @@ pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script     -
+internal/cpushare    io    -                                                 -
 internal/diskspace   io    -                                                 -
 pkg/durable          io    -                                                 -
 internal/cutgate     io    messenger,durable                                 -
@@ -81,7 +82,7 @@ pkg/client           io    objecter,messenger/zmq,internal/moncache          xxh
 pkg/trace            io    client,view                                       -
 pkg/daemon           io    client,messenger/backend,units,internal/diskspace,internal/cutgate  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
-pkg/lab              io    client,internal/diskspace,internal/cutgate        -
+pkg/lab              io    client,internal/diskspace,internal/cutgate,internal/cpushare  -
 pkg/chaos/targets    io    lab,scenario                                      yaml
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
@@ -95,7 +96,7 @@ pkg/metrics          io    status                                            pro
 pkg/serve            io    page,metrics,chaos,trace,internal/loadgen,internal/why,internal/browse  -
 pkg/learn            io    page,sim,lab                                      yaml
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
-pkg/osddaemon        io    osd,daemon,client,store/disk,salvage              cobra,pflag
+pkg/osddaemon        io    osd,daemon,client,store/disk,salvage,internal/cpushare  cobra,pflag
 pkg/cli/render       io    client,units                                      -
 pkg/cli/cmdline      io    client,scenario                                   cobra,pflag
 pkg/cli/localfile    io    cli/cmdline                                       -

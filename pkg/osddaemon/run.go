@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/cpushare"
 	"zeph/pkg/buffers"
 	"zeph/pkg/client"
 	"zeph/pkg/core"
@@ -56,7 +57,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	daemon.AddHeapHeadroom()
 	daemon.LimitHeapGrowth()
-	relaxTimers()
+	cpushare.TuneTimers()
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return err
@@ -153,7 +154,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	s.StopWhenDispensable(ctx, cluster, log, "osd ok-to-stop", client.Args{"id": strconv.Itoa(int(id))})
-	return s.Serve(ctx, w, machine)
+	return s.Serve(ctx, w, borrowingCPUs(machine))
 }
 
 // idleRecoveryDepth is the number of small objects that a PG recovers concurrently while clients are idle. At this

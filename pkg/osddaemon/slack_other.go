@@ -1,6 +1,0 @@
-//go:build !linux
-
-package osddaemon
-
-// relaxTimers does nothing, because timer slack is specific to Linux.
-func relaxTimers() {}
