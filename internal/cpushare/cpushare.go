@@ -32,14 +32,12 @@ func Current() *Share {
 	if os.Getenv(Env) == "" || own >= runtime.NumCPU() {
 		return nil
 	}
-	return &Share{own: own, most: min(2*own, runtime.NumCPU()), set: func(processors int) {
-		runtime.GOMAXPROCS(processors)
-		TuneTimers()
-	}}
+	return &Share{own: own, most: min(2*own, runtime.NumCPU()), set: func(n int) { runtime.GOMAXPROCS(n) }}
 }
 
 // Borrow doubles the share until shortly after the last call.
 func (s *Share) Borrow() {
+	restoreTimers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.giveBack != nil {

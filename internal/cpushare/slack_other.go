@@ -2,5 +2,7 @@
 
 package cpushare
 
-// TuneTimers does nothing, because timer slack is specific to Linux.
-func TuneTimers() {}
+// RelaxTimers does nothing, because timer slack is specific to Linux.
+func RelaxTimers() {}
+
+func restoreTimers() {}

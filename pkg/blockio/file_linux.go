@@ -39,7 +39,7 @@ func adviseUnneeded(f *os.File) { advise(f, 0, 0, adviceUnneeded) }
 
 func adviseNeeded(f *os.File, off, n int64) { advise(f, off, n, adviceNeeded) }
 
-// advise passes a hint about a range to the kernel, which may ignore it. If n is 0, the range extends to the file's end.
+// advise passes a hint about a range to the kernel, which may ignore it. A length of 0 means the rest of the file.
 func advise(f *os.File, off, n int64, advice uintptr) {
 	_, _, _ = syscall.Syscall6(syscall.SYS_FADVISE64, f.Fd(), uintptr(off), uintptr(n), advice, 0, 0)
 }

@@ -68,7 +68,7 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	cmd.Dir = d.Folder
 	cmd.Stdout, cmd.Stderr = out, log
 	cmd.ExtraFiles = socks.files
-	cmd.Env = slices.Concat(os.Environ(), processors(d.Kind, len(s.Daemons)), l.gateEnv(s, d), d.Env)
+	cmd.Env = slices.Concat(os.Environ(), processors(d, len(s.Daemons)), l.gateEnv(s, d), d.Env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: s.credential(d)}
 	if err := l.inDaemonNamespace(s, d, func() error { return d.start(cmd) }); err != nil {
 		return err
@@ -89,12 +89,13 @@ func openBlank(name string) (*os.File, error) {
 
 // processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. If every daemon used all CPUs,
 // the daemons would spend most of their time on handoffs between threads. An OSD may exceed its share during recovery.
-func processors(kind Kind, daemons int) []string {
-	if os.Getenv("GOMAXPROCS") != "" {
+func processors(d *Daemon, daemons int) []string {
+	setsLimit := func(pair string) bool { return strings.HasPrefix(pair, "GOMAXPROCS=") }
+	if os.Getenv("GOMAXPROCS") != "" || slices.ContainsFunc(d.Env, setsLimit) {
 		return nil
 	}
 	env := []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.NumCPU()/max(1, daemons)))}
-	if kind == OSD {
+	if d.Kind == OSD {
 		env = append(env, cpushare.Env+"=1")
 	}
 	return env

@@ -57,7 +57,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	daemon.AddHeapHeadroom()
 	daemon.LimitHeapGrowth()
-	cpushare.TuneTimers()
+	cpushare.RelaxTimers()
 	cluster, err := s.ReadCluster()
 	if err != nil {
 		return err

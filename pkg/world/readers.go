@@ -248,9 +248,15 @@ func (m *meteredReader) ReadOnce(dst []byte, k store.Key, off, n uint64) ([]byte
 	return m.Read(dst, k, off, n)
 }
 
-// bundleBuffer is the minimum size of a buffer that holds several objects. It fits a full bundle of one-block objects,
-// so that their data is rarely copied to a larger buffer.
-const bundleBuffer = wire.MaxBundled * store.BlockSize
+// grownBuffer returns the new size of a buffer that must hold n bytes and will probably keep growing. The sizes include
+// that of a full bundle of one-block objects, which is the common case.
+func grownBuffer(n int) int {
+	size := wire.MaxBundled * store.BlockSize / 16
+	for size < n {
+		size *= 4
+	}
+	return size
+}
 
 // readPooled is like Read, but assumes that the memory is already reserved. For a client request or ReadOnce, the first
 // read of at least one block goes into a pooled buffer. If ReadOnce appends to that buffer, a larger one replaces it.
@@ -263,7 +269,7 @@ func (m *meteredReader) readPooled(dst []byte, k store.Key, off, n uint64) ([]by
 	size := len(dst) + int(blocks)*store.BlockSize
 	outgrows := m.once && size > cap(dst) && len(dst) > 0 && unsafe.SliceData(dst) == unsafe.SliceData(m.buffer)
 	if outgrows {
-		size = max(size, 2*len(dst), bundleBuffer)
+		size = grownBuffer(size)
 	} else if n < store.BlockSize || m.budget != &m.r.budgets[0] && !m.once || m.buffer != nil {
 		return read(m.Reader, dst, k, off, n)
 	}
