@@ -249,7 +249,7 @@ func (m *meteredReader) ReadOnce(dst []byte, k store.Key, off, n uint64) ([]byte
 }
 
 // grownBuffer returns the new size of a buffer that must hold n bytes and will probably keep growing. The sizes include
-// that of a full bundle of one-block objects, which is the common case.
+// the size of a full bundle of 4 KiB objects.
 func grownBuffer(n int) int {
 	size := wire.MaxBundled * store.BlockSize / 16
 	for size < n {
