@@ -78,6 +78,7 @@
 //	acting.go           which OSDs serve in an interval
 //	copy.go             the local replica, and how a write is applied to it
 //	log.go              its log, and how two logs are merged
+//	divergent.go        what a merge does to the objects of divergent entries
 //	logindex.go         the newest entry of an object, and checks of the store against it
 //	results.go          request results, used to deduplicate resends
 //	missing.go          the set of missing objects

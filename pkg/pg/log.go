@@ -91,19 +91,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh)
 		at = kept.head()
 	}
-	changed := map[store.Key]*wire.PGMissing{}
-	removed := map[store.Key]bool{}
-	for _, e := range divergent { // an object's oldest divergent entry names the version to roll back to
-		k := c.keyOf(e.Object)
-		if _, seen := changed[k]; seen || isMarker(&e) || isBeyondCursor(&c.info, k) {
-			continue
-		}
-		removed[k] = true
-		changed[k] = nil
-		if !e.Prior.IsZero() {
-			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Prior}
-		}
-	}
+	changed, removed := c.divergentObjects(divergent)
 	for _, e := range fresh {
 		k := c.keyOf(e.Object)
 		if isMarker(&e) || isBeyondCursor(&c.info, k) {
@@ -115,12 +103,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Version, Have: e.Prior}
 		}
 	}
-	if c.isErasure() {
-		c.undoInsteadOfRemoving(t, at, divergent, fresh, changed, removed)
-	}
-	for _, k := range sortedKeys(removed) {
-		t.Remove(k)
-	}
+	c.rollBackObjects(t, at, divergent, fresh, changed, removed)
 	hadAll := wasActive(c.info.LES, c.info.HistoryLES) && !c.isUnconfirmed() && c.missing.degraded() == 0
 	c.changeMissing(t, changed)
 	c.missing.interrupted = hadAll && (len(divergent) == 0 || c.isErasure())

@@ -1,0 +1,35 @@
+package pg
+
+import (
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// divergentObjects returns the changes to the missing set and to the store that rolling back divergent entries needs.
+func (c *localCopy) divergentObjects(divergent []wire.PGEntry) (map[store.Key]*wire.PGMissing, map[store.Key]bool) {
+	changed := map[store.Key]*wire.PGMissing{}
+	removed := map[store.Key]bool{}
+	for _, e := range divergent { // an object's oldest divergent entry names the version to roll back to
+		k := c.keyOf(e.Object)
+		if _, seen := changed[k]; seen || isMarker(&e) || isBeyondCursor(&c.info, k) {
+			continue
+		}
+		removed[k] = true
+		changed[k] = nil
+		if !e.Prior.IsZero() {
+			changed[k] = &wire.PGMissing{Object: e.Object, Need: e.Prior}
+		}
+	}
+	return changed, removed
+}
+
+// rollBackObjects adds a log merge's changes to the store to t. at is the newest version that both logs contain.
+func (c *localCopy) rollBackObjects(t *store.Txn, at wire.PGVersion, divergent, fresh []wire.PGEntry,
+	changed map[store.Key]*wire.PGMissing, removed map[store.Key]bool) {
+	if c.isErasure() {
+		c.undoInsteadOfRemoving(t, at, divergent, fresh, changed, removed)
+	}
+	for _, k := range sortedKeys(removed) {
+		t.Remove(k)
+	}
+}
