@@ -89,8 +89,8 @@ SEEDS = 1-200
 # go test -trimpath ./pkg/sim -run '^$$' -bench World -benchtime 8s -cpu 1 -cpuprofile scripts/soak-sim/cpu.pgo
 PROFILED = -pgo="$(CURDIR)/scripts/soak-sim/cpu.pgo"
 
-sim: ## simulate clusters under faults in virtual time (SEEDS=1-1000)
-	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client && bin/zeph sim search --seeds $(SEEDS)
+sim: ## simulate clusters with every feature under faults, in virtual time (SEEDS=1-1000)
+	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client && bin/zeph sim search --mixed --seeds $(SEEDS)
 
 chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run every scenario on real processes, seed after seed (HOURS=1, TARGET=lab, ARGS=directory)
 	@PATH="$(CURDIR)/bin:$$PATH" sh scripts/chaos/hours.sh "$(or $(HOURS),1)" "$(or $(TARGET),lab)" $(ARGS)
@@ -255,7 +255,7 @@ wasm-test: ## run the reference mappings as WebAssembly under Node
 soak: ## simulate faults, half of the time on one PG and half under high load (HOURS=1, SEED=1)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client
 	@for kind in one-pg loaded; do \
-		GOGC=1600 bin/zeph sim search --scenario scripts/soak-sim/$$kind.yaml --seeds $(or $(SEED),$$(date +%s))- \
+		GOGC=1600 bin/zeph sim search --mixed --scenario scripts/soak-sim/$$kind.yaml --seeds $(or $(SEED),$$(date +%s))- \
 			--for $$(awk 'BEGIN { print 30 * $(or $(HOURS),1) }')m || failed=1; \
 	done; [ -z "$$failed" ]
 

@@ -11,7 +11,6 @@ import (
 	"zeph/pkg/history"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/scenario"
 	"zeph/pkg/status"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -39,14 +38,9 @@ const (
 // splits.
 func (s *settings) drawSnapshots(seed uint64) {
 	r := core.RandFor(seed, "draw/snapshots")
-	add := func(kind string, every time.Duration) {
-		if !s.hasFault(kind) {
-			s.Faults = append(slices.Clip(s.Faults), scenario.Fault{Kind: kind, Every: every})
-		}
-	}
-	add("snap", pick(r, 300*time.Millisecond, time.Second, 2*time.Second))
+	s.addFault("snap", pick(r, 300*time.Millisecond, time.Second, 2*time.Second))
 	if r.IntN(3) == 0 {
-		add("resize", 4*time.Second)
+		s.addFault("resize", 4*time.Second)
 	}
 }
 

@@ -32,6 +32,9 @@ type Options struct {
 	// FastRecovery makes the OSDs recover as zeph-osd does: in bundles, and without a rate limit while clients are
 	// idle.
 	FastRecovery bool
+	// Mixed lets the seed add features to the run, alone and together: fast recovery, an erasure pool, snapshots, PG
+	// splits, the balancer and watchers. Every eighth seed gets all of them.
+	Mixed bool
 	// Luck is a second seed. It varies the random numbers for links, disks, clocks and daemons without changing the
 	// planned faults and operations.
 	Luck    uint64
@@ -59,12 +62,19 @@ func (o *Options) settings() settings {
 	if o.Scenario != nil {
 		draw = scenarioSettings
 	}
-	s := draw(*o)
+	given, features := *o, newMix(o.Seed)
+	if o.Mixed {
+		features.drawFirstPool(&given)
+	}
+	s := draw(given)
 	if o.Snapshots {
 		s.drawSnapshots(o.Seed)
 	}
 	if o.FastRecovery {
-		s.PG.Bundles, s.PG.IdleDepth = true, 16
+		s.recoverFast()
+	}
+	if o.Mixed {
+		features.addFeatures(&s)
 	}
 	return s
 }

@@ -111,6 +111,11 @@ func replayCommand(o *Options) string {
 	if o.Erasure != nil {
 		text += " --erasure " + listed(o.Erasure, scenario.Code.String)
 	}
+	for flag, isSet := range map[string]bool{" --snapshots": o.Snapshots, " --fast-recovery": o.FastRecovery, " --mixed": o.Mixed} {
+		if isSet {
+			text += flag
+		}
+	}
 	if o.End != "" {
 		text += " --end " + string(o.End)
 	}

@@ -112,7 +112,8 @@ func drawSettings(o Options) settings {
 
 // hasSpareHosts reports whether another OSD can take the place of a lost one.
 func (s *settings) hasSpareHosts() bool {
-	return (s.Hosts > s.Size || s.OSDs >= 2*s.Hosts) && hasSpareInEachZone(&s.Scenario)
+	usesAllHosts := func(p scenario.Pool) bool { return p.Size >= s.Hosts }
+	return (!slices.ContainsFunc(s.AllPools(), usesAllHosts) || s.OSDs >= 2*s.Hosts) && hasSpareInEachZone(&s.Scenario)
 }
 
 // seededKinds lists the fault kinds that take part in the random choices when a run is generated from its seed. Newer

@@ -120,7 +120,7 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	// A scenario restricts what can happen, so report unreached rare states only for searches without one.
 	switch {
 	case o.Scenario != nil:
-	case o.Erasure != nil:
+	case o.Erasure != nil || o.Mixed:
 		out.Missed = sim.NotReachedWithErasure(out.reached)
 	default:
 		out.Missed = sim.NotReached(out.reached)

@@ -25,6 +25,7 @@ type simFlags struct {
 	mons, osds, pgs, seconds int
 	faults, erasure          []string
 	snapshots, fastRecovery  bool
+	mixed                    bool
 	end                      string
 	plan                     simPlan
 }
@@ -61,6 +62,8 @@ func (f *simFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.snapshots, "snapshots", false, "add snapshots to the other faults, and PG splits for some seeds")
 	cmd.Flags().BoolVar(&f.fastRecovery, "fast-recovery", false,
 		"recover as zeph-osd does: in bundles, and at full speed while clients are idle")
+	cmd.Flags().BoolVar(&f.mixed, "mixed", false,
+		"let the seed add fast recovery, erasure pools, snapshots, splits, the balancer and watchers, alone and together")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -84,7 +87,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 		}
 	}
 	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
-	o.Snapshots, o.FastRecovery = f.snapshots, f.fastRecovery
+	o.Snapshots, o.FastRecovery, o.Mixed = f.snapshots, f.fastRecovery, f.mixed
 	if f.scenario != "" {
 		var err error
 		if o.Scenario, err = readScenario(a, f.scenario); err != nil {
@@ -139,6 +142,9 @@ func (f *simFlags) replay(seed uint64) string {
 	}
 	if f.fastRecovery {
 		b.WriteString(" --fast-recovery")
+	}
+	if f.mixed {
+		b.WriteString(" --mixed")
 	}
 	if f.erasure != nil {
 		fmt.Fprintf(b, " --erasure %s", strings.Join(f.erasure, ","))

@@ -1,0 +1,88 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/scenario"
+)
+
+// mixedCodes are the erasure codes of mixed runs, smallest first.
+var mixedCodes = []scenario.Code{{K: 2, M: 1}, {K: 2, M: 2}, {K: 4, M: 2}}
+
+// codesWithin returns the codes that fit on the given number of hosts.
+func codesWithin(hosts int) []scenario.Code {
+	return slices.DeleteFunc(slices.Clone(mixedCodes), func(c scenario.Code) bool { return c.K+c.M > hosts })
+}
+
+// mix chooses the features of a run with Options.Mixed. Each feature is on for some seeds, so that it is also tested
+// without the others.
+type mix struct {
+	*core.Rand
+	everything bool
+}
+
+// everythingEvery is the distance between two seeds that turn on every feature.
+const everythingEvery = 8
+
+func newMix(seed uint64) mix { return mix{core.RandFor(seed, "draw/mixed"), seed%everythingEvery == 0} }
+
+// has turns a feature on for the given percentage of seeds.
+func (m mix) has(percent int) bool { return m.IntN(100) < percent || m.everything }
+
+// drawFirstPool makes the first pool an erasure pool for some seeds, unless the options already describe that pool.
+// Snapshots need the first pool to be replicated, so a run with every feature gets its erasure pool from addFeatures.
+func (m mix) drawFirstPool(o *Options) {
+	if m.has(20) && !m.everything && o.Scenario == nil && o.Erasure == nil && !o.Snapshots {
+		if o.Erasure = mixedCodes; o.OSDs != 0 {
+			o.Erasure = codesWithin(o.OSDs - 1) // leave a spare, in case the run ends with a lost OSD
+		}
+	}
+}
+
+// addFeatures adds features to a run's settings.
+func (m mix) addFeatures(s *settings) {
+	if m.has(70) {
+		s.recoverFast()
+	}
+	if m.has(25) && s.Workload.Watchers == 0 {
+		s.Workload.Watchers = 2
+	}
+	if m.has(20) && !slices.ContainsFunc(s.AllPools(), func(p scenario.Pool) bool { return p.K > 0 }) {
+		m.addErasurePool(s)
+	}
+	if m.has(35) && s.K == 0 {
+		s.drawSnapshots(s.Seed)
+	}
+	// A long run gets as many of these faults as a short one, because it is meant to stay quiet between faults.
+	every := time.Duration(s.Seconds) * time.Second / 8
+	for _, kind := range []string{"resize", "balance", "torn"} {
+		if m.has(25) {
+			s.addFault(kind, drawDuration(m.Rand, every/2, 2*every))
+		}
+	}
+}
+
+// addErasurePool adds an erasure pool, if the cluster has enough hosts for one.
+func (m mix) addErasurePool(s *settings) {
+	hosts := s.Hosts
+	if s.End == scenario.Lost {
+		hosts--
+	}
+	if codes := codesWithin(hosts); len(codes) > 0 {
+		code := pick(m.Rand, codes...)
+		s.Pools = append(s.AllPools(), scenario.Pool{Name: "coded", PGs: pick(m.Rand, 1, 2), K: code.K,
+			Size: code.K + code.M, MinSize: code.K + 1, Domain: "host"})
+	}
+}
+
+// addFault adds a kind of random fault, unless the run already has it.
+func (s *settings) addFault(kind string, every time.Duration) {
+	if !s.hasFault(kind) {
+		s.Faults = append(slices.Clip(s.Faults), scenario.Fault{Kind: kind, Every: every})
+	}
+}
+
+// recoverFast makes the OSDs recover as zeph-osd does.
+func (s *settings) recoverFast() { s.PG.Bundles, s.PG.IdleDepth = true, 16 }
