@@ -144,6 +144,15 @@ type Beacon struct {
 	Rejected []RejectedWrite `cbor:"24,keyasint,omitempty"` // writes that it has rejected for lack of space in the last 10 minutes
 
 	Reporting Reporting `cbor:"32,keyasint,omitzero"` // zero: the OSD pushes no reports
+
+	FailedPGs  uint32     `cbor:"40,keyasint,omitzero"`  // replicas that are down because the store rejected a transaction
+	FailedSome []FailedPG `cbor:"41,keyasint,omitempty"` // the first few of these replicas
+}
+
+// FailedPG is a replica that is down because the store rejected one of its transactions.
+type FailedPG struct {
+	PG  PG     `cbor:"1,keyasint"`
+	Why string `cbor:"2,keyasint"` // the kind of error, without object names
 }
 
 // RejectedWrite is the last write that a primary rejected because it did not fit into an OSD's store.

@@ -18,6 +18,13 @@ type PGNotify struct {
 	None   bool      `cbor:"6,keyasint,omitzero"` // the OSD has no replica
 	Bounds []PGBound `cbor:"7,keyasint,omitempty"`
 	K      uint8     `cbor:"8,keyasint,omitzero"` // as in PGQuery
+
+	// Paged is true if the OSD accepts an activation in pages, and lets the log be trimmed past missing objects.
+	// Releases up to 0.3 never set this flag.
+	Paged bool `cbor:"20,keyasint,omitzero"`
+	// Failed is true if the store has rejected one of the replica's transactions. The replica is then down until its
+	// OSD restarts.
+	Failed bool `cbor:"21,keyasint,omitzero"`
 }
 
 // PGLog carries a replica's log, in reply to a query.
@@ -46,6 +53,13 @@ type PGActivate struct {
 	// Full is true if Entries is the whole log, in which case the replica must find the last common entry itself.
 	Full  bool  `cbor:"13,keyasint,omitzero"`
 	Shard uint8 `cbor:"14,keyasint,omitzero"` // the replica's shard number in an erasure-coded pool
+
+	// Number identifies the activation within its round. If it is not 0, the primary accepts a reply in pages.
+	Number uint64 `cbor:"20,keyasint,omitzero"`
+	Skip   uint64 `cbor:"21,keyasint,omitzero"` // how many entries and then results precede this page
+	More   bool   `cbor:"22,keyasint,omitzero"` // this page is not the last
+	// MissingAfter requests the page of the replica's missing set that follows this object.
+	MissingAfter PGObject `cbor:"23,keyasint,omitzero"`
 }
 
 // PGActivated acknowledges a PGActivate once the replica has stored the change.
@@ -66,6 +80,14 @@ type PGActivated struct {
 	Extended bool   `cbor:"14,keyasint,omitzero"`
 	Spare    uint64 `cbor:"15,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
 	Bundles  bool   `cbor:"16,keyasint,omitzero"` // the replica accepts PGBundle messages
+
+	// If Received is not 0, the replica is not activated yet. It has that many entries and results of the activation
+	// with the given Number, and requests the next page.
+	Received uint64 `cbor:"20,keyasint,omitzero"`
+	Number   uint64 `cbor:"21,keyasint,omitzero"`
+
+	MissingAfter PGObject `cbor:"22,keyasint,omitzero"` // as in the request
+	More         bool     `cbor:"23,keyasint,omitzero"` // Missing is not the last page
 }
 
 // PGLeases batches the lease requests and acknowledgments of many PGs between two OSDs. It also reports how full the

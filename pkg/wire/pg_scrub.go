@@ -9,6 +9,8 @@ type PGScrub struct {
 	To    Cursor `cbor:"7,keyasint,omitzero"`
 	End   bool   `cbor:"8,keyasint,omitzero"` // scrub to the end of the PG, ignoring To
 	Deep  bool   `cbor:"9,keyasint,omitzero"` // also read and compare all object data
+
+	Limit uint64 `cbor:"20,keyasint,omitzero"` // maximum number of objects in the reply; 0: no limit
 }
 
 // PGScrubbed is the reply to a PGScrub.
@@ -17,6 +19,9 @@ type PGScrubbed struct {
 	Chunk   uint64       `cbor:"5,keyasint"`
 	Objects []PGScrubObj `cbor:"6,keyasint,omitempty"`
 	Failed  bool         `cbor:"7,keyasint,omitzero"` // the store could not be read
+
+	// Upto is set instead of Objects if the chunk exceeds the request's Limit. It is the last object within the limit.
+	Upto Cursor `cbor:"20,keyasint,omitzero"`
 }
 
 // PGScrubObj describes one replica of an object.
