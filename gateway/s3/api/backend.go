@@ -19,13 +19,15 @@ type s3Backend struct {
 	backend.BackendUnsupported
 	store *bucket.Store
 	kms   *kms
-	rules ruleCache
+	rules *ruleCache
 	acls  bool // Config.ACLs
 
-	formDisk atomic.Int64 // bytes of form uploads that are buffered on disk
+	formDisk *atomic.Int64 // bytes of form uploads that are buffered on disk
 
 	ctx  context.Context // canceled by Shutdown
 	stop context.CancelFunc
+
+	request *request // set in the copy that serves one request; see request.bind
 }
 
 var _ backend.Backend = (*s3Backend)(nil)
@@ -33,7 +35,7 @@ var _ backend.Backend = (*s3Backend)(nil)
 // newBackend returns a backend for the buckets in a store. The caller closes the store after Shutdown.
 func newBackend(store *bucket.Store) *s3Backend {
 	ctx, stop := context.WithCancel(context.Background())
-	return &s3Backend{store: store, ctx: ctx, stop: stop}
+	return &s3Backend{store: store, rules: &ruleCache{}, formDisk: &atomic.Int64{}, ctx: ctx, stop: stop}
 }
 
 // Shutdown cancels all requests in flight.

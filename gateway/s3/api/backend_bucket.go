@@ -80,7 +80,7 @@ func (b *s3Backend) HeadBucket(_ context.Context, in *s3.HeadBucketInput) (*s3.H
 	return &s3.HeadBucketOutput{}, nil
 }
 
-// bucket returns a bucket's metadata, which may be up to a second stale.
+// bucket returns a bucket's metadata. It returns the same metadata throughout a request.
 func (b *s3Backend) bucket(name string) (*bucket.Bucket, error) {
 	found, err := b.store.Bucket(b.ctx, name)
 	return found, apiError(err, subject{bucket: name})

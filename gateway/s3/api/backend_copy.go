@@ -147,6 +147,9 @@ func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditio
 		if current.ETag != old.ETag || !current.Modified.Equal(old.Modified) {
 			return errConcurrentChange
 		}
+		if current.Locked(time.Now(), false) { // replacing Extra would drop the lock
+			return bucket.ErrLocked
+		}
 		current.Headers, current.Meta, current.Tags, current.Owner = o.Headers, o.Meta, o.Tags, o.Owner
 		current.Extra, current.Modified = keepEnvelope(o.Extra, current.Extra), time.Now().UTC()
 		changed = *current

@@ -1,11 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -31,13 +31,13 @@ func newDeletion(ctx context.Context, name *string, o types.ObjectIdentifier) de
 	return d
 }
 
-// check returns an error if the version to delete is locked or fails the request's preconditions. It runs as part of
-// the atomic index update, so no other request can lock or replace the version between the check and the deletion.
+// check returns an error if the version to delete fails the request's preconditions. It runs as part of the atomic index
+// update, so no other request can replace the version between the check and the deletion.
 func (d *deletion) check(o bucket.Object) error {
-	if d.version != "" && isLocked(o, time.Now(), d.bypass) {
-		return s3err.GetAPIError(s3err.ErrObjectLocked)
-	}
 	want := d.want
+	if want == (backend.ObjectDeletePreconditions{}) {
+		return nil
+	}
 	if d.version == "" && o.Marker { // the current version is a delete marker, which matches no precondition
 		return s3err.GetPreconditionFailedErr(s3err.ConditionIfMatch)
 	}
@@ -54,10 +54,15 @@ func (b *s3Backend) delete(d deletion) (*s3.DeleteObjectOutput, error) {
 		return nil, err
 	}
 	var o bucket.Object
-	if d.version == "" && d.want == (backend.ObjectDeletePreconditions{}) {
+	if d.version == "" && d.want == (backend.ObjectDeletePreconditions{}) && b.premise(d.subject) == nil {
 		o, err = b.store.Delete(b.ctx, d.bucket, d.key, "", bucket.Conditions{})
 	} else {
-		o, err = b.store.DeleteIf(b.ctx, d.bucket, d.key, d.version, d.check)
+		err = b.whileAuthorized(d.subject, func(check func(bucket.Object) error) (err error) {
+			o, err = b.store.DeleteWith(b.ctx, d.bucket, d.key, d.version, bucket.DeleteOptions{
+				Bypass: d.bypass, If: func(o bucket.Object) error { return cmp.Or(check(o), d.check(o)) },
+			})
+			return err
+		})
 	}
 	switch {
 	case err != nil && !isMissing(err):

@@ -62,6 +62,8 @@ func apiError(err error, of subject) error {
 		return s3err.GetNoSuchUploadErr(of.upload)
 	case errors.Is(err, bucket.ErrCondition):
 		return s3err.GetAPIError(s3err.ErrPreconditionFailed)
+	case errors.Is(err, bucket.ErrLocked):
+		return s3err.GetAPIError(s3err.ErrObjectLocked)
 	case errors.Is(err, bucket.ErrPart):
 		return s3err.GetAPIError(s3err.ErrInvalidPart)
 	case errors.Is(err, bucket.ErrPartOrder):

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"strings"
@@ -18,9 +19,9 @@ import (
 
 // Keys of the Object.Extra map. They are persisted, so they must not change.
 const (
-	extraRetention = "retention" // JSON of types.ObjectLockRetention
-	extraHold      = "hold"      // 1 if the object has a legal hold, 0 if the hold was released
-	extraACL       = "grants"    // JSON of authz.ACL; see encodeObjectACL
+	extraRetention = bucket.ExtraRetention // JSON of types.ObjectLockRetention
+	extraHold      = bucket.ExtraHold      // 1 if the object has a legal hold, 0 if the hold was released
+	extraACL       = "grants"              // JSON of authz.ACL; see encodeObjectACL
 )
 
 // extra builds the Extra map for a new object.
@@ -34,7 +35,7 @@ func (b *s3Backend) extra(
 	return withClass(ctx, extra), err
 }
 
-// locks returns the locks for a new object: the requested ones, or else the bucket's default retention.
+// locks returns the locks that a request asks for. The store adds the bucket's default retention when the write commits.
 func (b *s3Backend) locks(name string, mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus) (map[string][]byte, error) {
 	config, err := b.lockConfig(name)
 	if err != nil {
@@ -51,16 +52,6 @@ func (b *s3Backend) locks(name string, mode types.ObjectLockMode, until *time.Ti
 		extra[extraHold] = []byte{'1'}
 	}
 	r := types.ObjectLockRetention{Mode: types.ObjectLockRetentionMode(text(&mode)), RetainUntilDate: until}
-	if d := config.DefaultRetention; mode == "" && d != nil {
-		end := time.Now()
-		if d.Days != nil {
-			end = end.AddDate(0, 0, int(*d.Days))
-		}
-		if d.Years != nil {
-			end = end.AddDate(int(*d.Years), 0, 0)
-		}
-		r = types.ObjectLockRetention{Mode: d.Mode, RetainUntilDate: &end}
-	}
 	if r.Mode != "" {
 		if extra[extraRetention], err = json.Marshal(r); err != nil {
 			return nil, fmt.Errorf("encode the retention of an object: %w", err)
@@ -116,11 +107,6 @@ func retentionOf(extra map[string][]byte) *types.ObjectLockRetention {
 	return &r
 }
 
-// isLocked reports whether a lock forbids removing a version. bypass overrides retention in governance mode.
-func isLocked(o bucket.Object, now time.Time, bypass bool) bool {
-	return string(o.Extra[extraHold]) == "1" || retains(retentionOf(o.Extra), now, bypass)
-}
-
 // retains reports whether retention r is in force. r may be nil.
 func retains(r *types.ObjectLockRetention, now time.Time, bypass bool) bool {
 	return r != nil && r.RetainUntilDate != nil && now.Before(*r.RetainUntilDate) &&
@@ -138,11 +124,18 @@ func (b *s3Backend) edit(of subject, f func(*bucket.Object) error) error {
 	if err := checkVersion(of.version); err != nil {
 		return err
 	}
-	return apiError(b.store.Edit(b.ctx, of.bucket, of.key, of.version, f), of)
+	return apiError(b.whileAuthorized(of, func(check func(bucket.Object) error) error {
+		return b.store.Edit(b.ctx, of.bucket, of.key, of.version, func(o *bucket.Object) error {
+			if err := check(*o); err != nil {
+				return err
+			}
+			return f(o)
+		})
+	}), of)
 }
 
-// setLock stores a version's retention or legal hold. It rejects a change that would weaken the retention, and performs
-// that check atomically with the index update.
+// setLock stores a version's retention or legal hold, or removes it if doc is nil. It rejects a change that would weaken
+// the retention, and performs that check atomically with the index update.
 func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) error {
 	if config, err := b.lockConfig(of.bucket); err != nil {
 		return err
@@ -151,7 +144,10 @@ func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) er
 	}
 	return b.edit(of, func(o *bucket.Object) error {
 		old := retentionOf(o.Extra)
-		if o.Extra = with(o.Extra, name, doc); weakens(old, retentionOf(o.Extra), bypass) {
+		if o.Extra = without(o.Extra, name); doc != nil {
+			o.Extra = with(o.Extra, name, doc)
+		}
+		if weakens(old, retentionOf(o.Extra), bypass) {
 			return s3err.GetAPIError(s3err.ErrObjectLocked)
 		}
 		return nil
@@ -191,6 +187,15 @@ func version(bucket, key, id string) subject {
 func (b *s3Backend) PutObjectRetention(ctx context.Context, bucket, key, id string, retention []byte) error {
 	of := version(bucket, key, id)
 	return b.setLock(of, extraRetention, retention, mayBypass(ctx, of))
+}
+
+// putRetention sets a version's retention. An empty document, which versitygw rejects, removes the retention.
+func (r *request) putRetention() (*response, error) {
+	var doc struct{ Mode, RetainUntilDate string }
+	if xml.Unmarshal(r.BodyRaw(), &doc) != nil || doc.Mode != "" || doc.RetainUntilDate != "" {
+		return r.controller.PutObjectRetention(r)
+	}
+	return nil, r.backend.PutObjectRetention(r.RequestCtx(), r.bucket, r.key, r.Query("versionId"), nil)
 }
 
 func (b *s3Backend) GetObjectRetention(_ context.Context, bucket, key, id string) ([]byte, error) {

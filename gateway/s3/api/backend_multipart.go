@@ -157,6 +157,9 @@ func (b *s3Backend) CompleteMultipartUpload(ctx context.Context, in *s3.Complete
 		if done.key, err = b.uploadKey(ctx, of, &done.upload.Object, done.hasChecksums()); err != nil {
 			return none, "", err
 		}
+		if err := b.checkUpload(of.bucket, done.upload, done.key); err != nil {
+			return none, "", err
+		}
 	}
 	o, err := b.store.Complete(b.ctx, of.bucket, of.key, of.upload, parts, c, func(o *bucket.Object, parts []bucket.Part) error {
 		if done == nil {
@@ -183,10 +186,22 @@ func (b *s3Backend) CompleteMultipartUpload(ctx context.Context, in *s3.Complete
 	if err != nil {
 		return none, "", err
 	}
+	if done == nil && !describes(in, &o) {
+		return none, "", apiError(bucket.ErrNoUpload, of)
+	}
 	key.report(ctx)
 	out := s3response.CompleteMultipartUploadResult{Bucket: &of.bucket, Key: &of.key, ETag: quoted(o.ETag)}
 	setChecksums(&out, o.Checksums)
 	return out, o.Version, nil
+}
+
+// describes reports whether an object has the size and checksum that a repeated completion request expects.
+func describes(in *s3.CompleteMultipartUploadInput, o *bucket.Object) bool {
+	algorithm, sum, _ := givenChecksum(in)
+	has := o.Checksums[algorithm]
+	// An object has no readable checksums if the request omits its SSE-C key.
+	return (in.MpuObjectSize == nil || *in.MpuObjectSize == o.Size) &&
+		(algorithm == "" || o.Checksums == nil || has == sum || has == fmt.Sprintf("%s-%d", sum, o.Parts))
 }
 
 // wrongPart returns the error for the first listed part that was not uploaded, or was uploaded with a different ETag.

@@ -19,15 +19,15 @@ import (
 
 // Keys of a bucket's settings map. They are persisted, so they must not change.
 const (
-	settingACL         = "acl"          // JSON of storedACL
-	settingPolicy      = "policy"       // JSON, as the client sent it
-	settingCORS        = "cors"         // XML, as the client sent it
-	settingOwnership   = "ownership"    // one of types.ObjectOwnership
-	settingTags        = "tags"         // JSON of a map
-	settingLock        = "lock"         // JSON of auth.BucketLockConfig
-	settingLifecycle   = "lifecycle"    // the lifecycle struct, encoded as XML
-	settingMinimumSize = "minimum-size" // value of minimumSizeHeader sent with the lifecycle; absent for the default
-	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
+	settingACL         = "acl"              // JSON of storedACL
+	settingPolicy      = "policy"           // JSON, as the client sent it
+	settingCORS        = "cors"             // XML, as the client sent it
+	settingOwnership   = "ownership"        // one of types.ObjectOwnership
+	settingTags        = "tags"             // JSON of a map
+	settingLock        = bucket.SettingLock // JSON of auth.BucketLockConfig
+	settingLifecycle   = "lifecycle"        // the lifecycle struct, encoded as XML
+	settingMinimumSize = "minimum-size"     // value of minimumSizeHeader sent with the lifecycle; absent for the default
+	settingNextPass    = "next-pass"        // RFC 3339 time of the next lifecycle pass; absent if it is due now
 
 	settingPublicBlock = "public-access-block" // JSON of authz.Block
 	// The policy's SHA-256 in hex. If it is absent or does not match, the policy was stored by release 0.2.

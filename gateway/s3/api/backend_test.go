@@ -181,16 +181,16 @@ func testChangedSinceListing(c *requester) {
 	old := list()
 	_, err = c.put("a", "x")
 	c.check(err)
-	p.remove(c.Context(), []removal{{old, "", ""}, {old, nullVersion, ""}})
+	p.remove(c.Context(), []removal{{Object: old}, {Object: old, id: nullVersion}})
 	locked := list()
 	c.check(c.b.edit(subject{bucket: c.bucket, key: "a"}, func(o *bucket.Object) error {
 		o.Extra = with(o.Extra, extraHold, []byte("1"))
 		return nil
 	}))
-	p.remove(c.Context(), []removal{{locked, nullVersion, ""}})
+	p.remove(c.Context(), []removal{{Object: locked, id: nullVersion}})
 	untagged := list()
 	c.check(c.b.PutObjectTagging(c.Context(), c.bucket, "a", "", map[string]string{"keep": "yes"}))
-	p.remove(c.Context(), []removal{{untagged, "", ""}})
+	p.remove(c.Context(), []removal{{Object: untagged}})
 	if p.removed != 0 || c.get("a") != "x" {
 		c.Errorf("the pass has removed %d objects", p.removed)
 	}

@@ -171,7 +171,7 @@ func (r *rule) check() error {
 		}
 	}
 	if n := r.Noncurrent; n != nil {
-		if n.Days == nil || n.Keep != nil && (*n.Keep < 1 || *n.Keep > 100) {
+		if n.Days == nil || n.Keep != nil && (*n.Keep < 1 || *n.Keep > maxKeep) {
 			return malformed
 		}
 		days["NoncurrentVersionExpiration"] = n.Days

@@ -1,11 +1,14 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"iter"
 	"log/slog"
 	"maps"
+	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -20,11 +23,13 @@ const (
 	passCheck = 5 * time.Minute // interval between checks for buckets that need a pass
 	passLease = time.Hour       // how long a gateway keeps exclusive ownership of a pass
 	passPage  = 1000            // versions read per request
+	maxKeep   = 100             // the largest NewerNoncurrentVersions
 )
 
 var (
-	errNotDue  = errors.New("the pass is not due")
-	errChanged = errors.New("the object was replaced, tagged or locked since it was listed")
+	errNotDue   = errors.New("the pass is not due")
+	errChanged  = errors.New("the object was replaced, tagged or locked since it was listed")
+	errNewRules = errors.New("the lifecycle rules have changed")
 )
 
 // runLifecycles expires objects according to their buckets' lifecycle rules until ctx is done.
@@ -86,27 +91,49 @@ type pass struct {
 	removed int
 }
 
-// run performs the pass, unless another gateway is already doing so.
+// run performs the pass, unless another gateway is already doing so. The pass stops if the rules change or the bucket
+// is removed.
 func (p *pass) run(ctx context.Context) error {
-	err := p.store.Change(ctx, p.bucket, func(e *bucket.Bucket) (err error) {
+	err := p.store.Annotate(ctx, p.bucket, func(e *bucket.Bucket) error {
 		if !needsPass(e, p.now) {
 			return errNotDue
 		}
 		setSetting(e, settingNextPass, []byte(p.now.Add(passLease).UTC().Format(time.RFC3339)))
-		p.rules, err = lifecycleOf(e)
-		return err
+		return nil
 	})
-	if errors.Is(err, errNotDue) || errors.Is(err, bucket.ErrNoBucket) {
+	if err == nil {
+		err = p.apply(bucket.WithDecisions(ctx, sameRules))
+	}
+	if errors.Is(err, errNotDue) || errors.Is(err, errNewRules) || errors.Is(err, bucket.ErrNoBucket) {
 		return nil
 	}
+	return err
+}
+
+// sameRules is the bucket.Recheck of a pass.
+func sameRules(_ string, was, now *bucket.Bucket) error {
+	for _, setting := range []string{settingLifecycle, settingMinimumSize} {
+		if !bytes.Equal(was.Settings[setting], now.Settings[setting]) {
+			return errNewRules
+		}
+	}
+	return nil
+}
+
+// apply applies the bucket's rules, and then schedules the next pass.
+func (p *pass) apply(ctx context.Context) error {
+	e, err := p.store.Bucket(ctx, p.bucket)
 	if err != nil {
+		return err
+	}
+	if p.rules, err = lifecycleOf(e); err != nil || p.rules == nil {
 		return err
 	}
 	if err := errors.Join(p.versions(ctx), p.uploads(ctx)); err != nil {
 		return err
 	}
-	return p.store.Change(ctx, p.bucket, func(e *bucket.Bucket) error {
-		// A nil settingNextPass means that the rules changed during this pass, so another pass must remain due
+	return p.store.Annotate(ctx, p.bucket, func(e *bucket.Bucket) error {
+		// A nil settingNextPass means that the rules were set again during this pass, so another pass must remain due
 		// immediately.
 		if e.Settings[settingNextPass] != nil {
 			midnight := p.now.UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
@@ -140,6 +167,9 @@ type removal struct {
 	bucket.Object
 	id string             // empty for the current version of an object
 	to types.StorageClass // the new storage class; empty to remove the version
+	// newer holds the newer versions without which a noncurrent version would not have expired: the current one, and
+	// those that the rule keeps.
+	newer []bucket.Object
 }
 
 // versions expires and transitions object versions.
@@ -153,8 +183,8 @@ func (p *pass) versions(ctx context.Context) error {
 		// a delete marker that is the key's current version; held back until the listing shows whether older versions
 		// exist
 		marker *bucket.Object
-		last   bucket.Object // the previous version in the listing, which lists each key's versions newest first
-		older  int           // number of noncurrent versions of the key seen so far
+		last   bucket.Object   // the previous version in the listing, which lists each key's versions newest first
+		newest []bucket.Object // the key's current version, and up to maxKeep of the noncurrent ones seen so far
 		errs   []error
 	)
 	flush := func() {
@@ -174,28 +204,34 @@ func (p *pass) versions(ctx context.Context) error {
 		switch {
 		case o.Latest:
 			settle()
-			older = 0
+			newest = []bucket.Object{o}
 			if o.Marker {
 				marker = &o
 			} else if p.rules.expiresCurrent(&o, p.now) {
 				batch = append(batch, removal{Object: o})
 			} else if to := p.rules.nextClass(&o, o.Modified, 0, p.now); to != "" {
-				batch = append(batch, removal{o, versionOf(&o), to})
+				batch = append(batch, removal{Object: o, id: versionOf(&o), to: to})
 			}
-		case o.Key != last.Key || o.Modified.After(last.Modified):
-			// The key's versions changed during the listing, so they arrived out of order. Leave them to the next pass.
+		case len(newest) == 0 || o.Key != newest[0].Key:
+			// The key's current version was replaced during the listing. Leave the key to the next pass.
 		default:
 			marker = nil
-			if p.rules.expiresOlder(&o, last.Modified, older, p.now) && !isLocked(o, p.now, false) {
-				batch = append(batch, removal{Object: o, id: versionOf(&o)})
-			} else if to := p.rules.nextClass(&o, last.Modified, older, p.now); to != "" {
-				batch = append(batch, removal{o, versionOf(&o), to})
+			// keep is the smallest number of newer noncurrent versions with which o expires.
+			keep := sort.Search(len(newest), func(n int) bool { return p.rules.expiresOlder(&o, last.Modified, n, p.now) })
+			if keep < len(newest) && !o.Locked(p.now, false) {
+				batch = append(batch, removal{Object: o, id: versionOf(&o), newer: newest[:1+keep]})
+			} else if to := p.rules.nextClass(&o, last.Modified, len(newest)-1, p.now); to != "" {
+				batch = append(batch, removal{Object: o, id: versionOf(&o), to: to})
 			}
-			older++
+			if len(newest) <= maxKeep {
+				newest = append(newest, o)
+			}
 		}
 		last = o
 		if len(batch) >= passPage {
-			flush()
+			if flush(); slices.Contains(errs, errNewRules) {
+				return errNewRules
+			}
 		}
 	}
 	settle()
@@ -239,7 +275,9 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 	results := make([]error, len(batch))
 	inParallel(len(batch), deletesAtOnce, func(i int) {
 		r := batch[i]
-		changed := func(now *bucket.Object) bool { return !now.Modified.Equal(r.Modified) || !maps.Equal(now.Tags, r.Tags) }
+		changed := func(now *bucket.Object) bool {
+			return now.Latest != r.Latest || !now.Modified.Equal(r.Modified) || !maps.Equal(now.Tags, r.Tags)
+		}
 		if r.to != "" {
 			results[i] = p.store.Edit(ctx, p.bucket, r.Key, r.id, func(now *bucket.Object) error {
 				if changed(now) {
@@ -250,11 +288,14 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 			})
 			return
 		}
-		_, results[i] = p.store.DeleteIf(ctx, p.bucket, r.Key, r.id, func(now bucket.Object) error {
-			if changed(&now) || r.id != "" && isLocked(now, p.now, false) {
-				return errChanged
-			}
-			return nil
+		_, results[i] = p.store.DeleteWith(ctx, p.bucket, r.Key, r.id, bucket.DeleteOptions{
+			Others: r.newer, Only: r.Latest && r.Marker,
+			If: func(now bucket.Object) error {
+				if changed(&now) {
+					return errChanged
+				}
+				return nil
+			},
 		})
 	})
 	var errs []error
@@ -264,7 +305,8 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 			p.removed++
 		case err == nil, errors.Is(err, bucket.ErrMarker):
 		// Ignore the errors that mean that a client deleted or changed the object after it was listed.
-		case !isMissing(err) && !errors.Is(err, errChanged):
+		case isMissing(err), errors.Is(err, errChanged), errors.Is(err, bucket.ErrCondition), errors.Is(err, bucket.ErrLocked):
+		default:
 			errs = append(errs, err)
 		}
 	}

@@ -38,7 +38,7 @@ func (r *rule) checkTransitions() error {
 			minimum = infrequentDays
 		}
 		switch {
-		case (days == nil) == (t.Date == nil), t.Keep != nil && (*t.Keep < 1 || *t.Keep > 100),
+		case (days == nil) == (t.Date == nil), t.Keep != nil && (*t.Keep < 1 || *t.Keep > maxKeep),
 			coldness(t.Class) < coldness(types.StorageClassStandardIa):
 			return s3err.GetAPIError(s3err.ErrMalformedXML)
 		case t.Date != nil && !t.Date.Equal(t.Date.Truncate(24*time.Hour)):

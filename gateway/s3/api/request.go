@@ -19,13 +19,12 @@ import (
 // router serves the S3 requests of one region. It replaces versitygw's router, which mistakes a request with an unknown
 // subresource for a plain PUT or DELETE. It still uses versitygw's signature checks and controllers.
 type router struct {
-	backend    *permitted
-	controller controllers.S3ApiController
-	root       middlewares.RootUserConfig
-	region     string
-	domain     string // Config.Domain
-	origin     string // Config.Origin
-	anyRegion  bool   // Config.Region is empty
+	shared    *permitted // the server's backend; each request uses a copy
+	root      middlewares.RootUserConfig
+	region    string
+	domain    string // Config.Domain
+	origin    string // Config.Origin
+	anyRegion bool   // Config.Region is empty
 }
 
 // request is an S3 request in flight. It presents itself to versitygw as a path-style request that was matched by
@@ -34,6 +33,9 @@ type request struct {
 	fiber.Ctx
 	*router
 	admission
+	premises    premises
+	backend     *permitted // see bind
+	controller  controllers.S3ApiController
 	op          *operation
 	bucket, key string
 	v2          bool              // the request uses Signature Version 2; set by authenticate
@@ -71,6 +73,7 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 		return ctx.Next()
 	}
 	r := &request{Ctx: ctx, router: rt}
+	r.bind()
 	ctx.Locals(requestKey{}, r)
 	// Delete the request ID headers to avoid duplicates: versitygw's ProcessController sets them again under lowercase
 	// names.

@@ -215,8 +215,12 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	}
 	f := &facts{r: r, of: of}
 	decision, err := f.decide(action, stage)
-	if err != nil || decision == authz.Allowed || decision == authz.NotAllowed && r.initiated(of, action) {
+	if err != nil {
 		return err
+	}
+	if decision == authz.Allowed || decision == authz.NotAllowed && r.initiated(of, action) {
+		r.premises.allowed = append(r.premises.allowed, permission{of, action, stage})
+		return nil
 	}
 	// If the object is missing and the caller may list its key, report that it is missing instead of denying access.
 	if decision == authz.NotAllowed && of.key != "" && strings.HasPrefix(string(action), "s3:GetObject") {

@@ -15,6 +15,7 @@ import (
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/utils"
 
+	"zeph/gateway/s3/bucket"
 	"zeph/gateway/s3/internal/authz"
 )
 
@@ -60,6 +61,12 @@ func (f *facts) Object() authz.Object {
 			f.err = err
 		}
 		return authz.Object{}
+	}
+	if !f.r.reads() {
+		if f.r.premises.objects == nil {
+			f.r.premises.objects = map[subject]*bucket.Object{}
+		}
+		f.r.premises.objects[f.of] = &o
 	}
 	found := authz.Object{Tags: o.Tags}
 	if o.Extra[extraACL] != nil {

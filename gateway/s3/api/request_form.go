@@ -53,7 +53,7 @@ func (r *request) authenticateForm() error {
 	if err != nil || kind != fiber.MIMEMultipartForm {
 		return s3err.GetPreconditionFailedErr(s3err.ConditionPostBucket)
 	}
-	fields, file, err := readForm(r.bodyReader(), params["boundary"], &r.backend.formDisk)
+	fields, file, err := readForm(r.bodyReader(), params["boundary"], r.backend.formDisk)
 	if err != nil {
 		return err
 	}

@@ -212,7 +212,7 @@ var operations = []operation{
 	{"PutObjectLegalHold", "PUT /bucket/key?legal-hold", "versionId",
 		auth.PutObjectLegalHoldAction, summedBody, holdSchema, by(ctl.PutObjectLegalHold)},
 	{"PutObjectRetention", "PUT /bucket/key?retention", "versionId " + bypassHeader,
-		auth.PutObjectRetentionAction, summedBody, retentionSchema, by(ctl.PutObjectRetention)},
+		auth.PutObjectRetentionAction, summedBody, retentionSchema, (*request).putRetention},
 	{"PutObjectTagging", "PUT /bucket/key?tagging", "versionId",
 		auth.PutObjectTaggingAction, requiredBody, taggingSchema, by(ctl.PutObjectTagging)},
 	{"UploadPartCopy", "PUT /bucket/key?uploadId&partNumber", copyInputs + "x-amz-copy-source-range" + sseInputs,

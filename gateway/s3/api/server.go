@@ -16,7 +16,6 @@ import (
 	"github.com/gofiber/fiber/v3"
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/s3api"
-	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 
@@ -128,8 +127,7 @@ func New(cfg Config) (*Server, error) {
 // newApp returns an HTTP server for a region. The extra options passed in "more" are applied before the standard ones.
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
-	controller := controllers.New(s.backend, s.backend.access, nil, nil, nil, false, false, cfg.Domain, 0)
-	requests := &router{s.backend, controller, root, region, cfg.Domain, cfg.Origin, cfg.Region == ""}
+	requests := &router{s.backend, root, region, cfg.Domain, cfg.Origin, cfg.Region == ""}
 	options := append(more,
 		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
 		s3api.WithMiddleware("/", requests.handle))

@@ -2,6 +2,8 @@ package bucket
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,9 +34,6 @@ const (
 	removing = "removing" // the bucket exists, but its index may have been removed
 )
 
-// bucketLifetime is how long a gateway caches a bucket's record.
-const bucketLifetime = time.Second
-
 // catalogue caches bucket records. The zero value is ready for use.
 type catalogue struct {
 	mu      sync.Mutex
@@ -48,14 +47,14 @@ type catalogue struct {
 
 type knownBucket struct {
 	bucket *Bucket
-	until  time.Time
+	asked  time.Time // when the read of the record started
 }
 
 // get returns a recently cached bucket, or nil, along with the current change count.
 func (c *catalogue) get(name string) (*Bucket, int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known, ok := c.known[name]; ok && time.Now().Before(known.until) {
+	if known, ok := c.known[name]; ok && age(known.asked) < bucketLifetime {
 		return known.bucket, c.changes
 	}
 	delete(c.known, name)
@@ -63,8 +62,8 @@ func (c *catalogue) get(name string) (*Bucket, int) {
 }
 
 // keep caches a bucket, unless the catalogue has changed since the bucket was read. changes is the change count that
-// get returned before the read.
-func (c *catalogue) keep(b *Bucket, changes int) {
+// get returned before the read, and asked is the time at which the read started.
+func (c *catalogue) keep(b *Bucket, changes int, asked time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.changes != changes {
@@ -73,7 +72,7 @@ func (c *catalogue) keep(b *Bucket, changes int) {
 	if c.known == nil {
 		c.known = map[string]knownBucket{}
 	}
-	c.known[b.Name] = knownBucket{b, time.Now().Add(bucketLifetime)}
+	c.known[b.Name] = knownBucket{b, asked}
 }
 
 // forget evicts a bucket that this gateway has changed.
@@ -139,26 +138,52 @@ func parseRecord(name string, value []byte) (*record, error) {
 	if r.Settings == nil {
 		r.Settings = map[string][]byte{}
 	}
+	sum := sha256.Sum256(value)
+	r.stamp = hex.EncodeToString(sum[:16])
 	return r, nil
 }
 
-// Bucket returns a bucket, or ErrNoBucket. The result may be up to a second stale.
+// Bucket returns a bucket, or ErrNoBucket. The result reflects every Change that has returned, on any gateway, except
+// that a context from WithDecisions keeps returning the bucket as it was first read.
 func (s *Store) Bucket(ctx context.Context, name string) (*Bucket, error) {
-	b, changes := s.catalogue.get(name)
+	d := decisionsOf(ctx)
+	b := d.basis(name)
 	if b == nil {
-		r, err := s.record(ctx, name)
+		now, err := s.cached(ctx, name)
 		if err != nil {
-			return nil, fmt.Errorf("read the bucket %s: %w", name, err)
+			return nil, err
 		}
-		if r == nil || r.State == creating {
-			return nil, ErrNoBucket
-		}
-		b = &r.Bucket
-		s.catalogue.keep(b, changes)
+		b = d.pin(now)
 	}
 	mine := *b
 	mine.Settings = maps.Clone(b.Settings)
 	return &mine, nil
+}
+
+// cached returns a bucket from the cache if possible. The caller must not modify it.
+func (s *Store) cached(ctx context.Context, name string) (*Bucket, error) {
+	if b, _ := s.catalogue.get(name); b != nil {
+		return b, nil
+	}
+	return s.uncached(ctx, name)
+}
+
+// uncached reads a bucket from the cluster, and refreshes the cache. The caller must not modify the result.
+func (s *Store) uncached(ctx context.Context, name string) (*Bucket, error) {
+	_, changes := s.catalogue.get(name)
+	asked, registered := time.Now(), s.run.registered()
+	r, err := s.record(ctx, name)
+	if err != nil {
+		return nil, fmt.Errorf("read the bucket %s: %w", name, err)
+	}
+	// Other gateways wait for this cache to expire only if this gateway is registered; see awaitCaches.
+	if r != nil && r.State == "" && registered {
+		s.catalogue.keep(&r.Bucket, changes, asked)
+	}
+	if r == nil || r.State == creating {
+		return nil, ErrNoBucket
+	}
+	return &r.Bucket, nil
 }
 
 // edit updates a bucket's record atomically. f receives the current record, or nil if there is none, and returns the
@@ -256,11 +281,39 @@ func (s *Store) Create(ctx context.Context, b Bucket) error {
 	})
 }
 
-// Change updates a bucket atomically. It may call f several times.
+// Change updates a bucket atomically. It may call f several times. Once Change has returned, every gateway obeys the
+// new configuration in requests that start later and in index updates that commit later. If other gateways are running,
+// that takes a little over a second.
 func (s *Store) Change(ctx context.Context, name string, f func(*Bucket) error) error {
+	var b *space
+	err := s.Annotate(ctx, name, func(now *Bucket) (err error) {
+		if b, err = s.spaceOf(now); err != nil {
+			return err
+		}
+		return f(now)
+	})
+	if err != nil {
+		return err
+	}
+	changed := time.Now()
+	if err = b.index.Fence(ctx); err == nil {
+		err = s.awaitCaches(ctx, changed)
+	}
+	if err != nil {
+		return fmt.Errorf("the bucket %s has changed, but writes in flight may not obey that: %w: %w",
+			name, client.ErrUnknown, err)
+	}
+	return nil
+}
+
+// Annotate is like Change, but does not wait for other gateways. It is for settings that no request depends on.
+func (s *Store) Annotate(ctx context.Context, name string, f func(*Bucket) error) error {
 	return s.edit(ctx, name, func(old *record) (*record, error) {
 		if old == nil || old.State == creating {
 			return nil, ErrNoBucket
+		}
+		if err := decisionsOf(ctx).check("", &old.Bucket); err != nil {
+			return nil, err
 		}
 		now := *old
 		err := f(&now.Bucket)
@@ -282,6 +335,11 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	}
 	if err == nil {
 		err = b.index.Remove(ctx, removal)
+	}
+	// Gateways do not cache a bucket that is being removed. Keep its name taken until their earlier copies have expired,
+	// so that no gateway applies this bucket's access rules to a new bucket.
+	if err == nil {
+		err = s.awaitCaches(ctx, time.Now())
 	}
 	if errors.Is(err, ErrNoBucket) {
 		return err
@@ -305,7 +363,7 @@ func (b *space) seal(ctx context.Context) (removal string, err error) {
 	for {
 		err := b.empty(ctx)
 		// ErrRemoved means that an earlier, interrupted removal has already removed the index, so continue.
-		if err != nil && !errors.Is(err, index.ErrRemoved) {
+		if err != nil && !errors.Is(err, index.ErrRemoved) && !errors.Is(err, ErrNoBucket) {
 			return "", err
 		}
 		// confirm marks the bucket as being removed. It fails if the bucket is already gone and a new one has taken its
@@ -354,6 +412,9 @@ func (b *space) setState(ctx context.Context, state string) error {
 			return nil, errSame
 		}
 		old.State = state
+		if state == removing {
+			return old, decisionsOf(ctx).check("", &old.Bucket)
+		}
 		return old, nil
 	})
 	if errors.Is(err, errSame) {

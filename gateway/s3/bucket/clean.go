@@ -135,7 +135,7 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 		}
 		return false
 	})
-	if errors.Is(err, index.ErrRemoved) {
+	if errors.Is(err, index.ErrRemoved) || errors.Is(err, ErrNoBucket) {
 		return nil
 	}
 	if !next.IsZero() {
@@ -185,8 +185,8 @@ func (b *space) remove(ctx context.Context, row index.Row, g *garbage) error {
 	if err := b.removeGarbage(ctx, g); err != nil {
 		return fmt.Errorf("remove the data %s of %s/%s: %w", g.Data, b.Name, row.Key, err)
 	}
-	return b.index.Change(ctx, row.Key, func(r *index.Rows) error {
-		r.Set(kindGarbage, row.Sub, nil)
+	return b.change(ctx, row.Key, func(v *versions) error {
+		v.rows.Set(kindGarbage, row.Sub, nil)
 		return nil
 	})
 }

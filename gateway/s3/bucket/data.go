@@ -94,6 +94,9 @@ func (b *space) storeInput(ctx context.Context, key string, in *input, attrs map
 	if err != nil {
 		return data{}, err
 	}
+	if pool.IsFull() { // the write would wait for space until it times out
+		return data{}, client.ErrFull
+	}
 	body, release, err := b.store.uploads.admit(ctx, in)
 	defer release()
 	if err != nil {

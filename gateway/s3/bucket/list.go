@@ -1,12 +1,12 @@
 package bucket
 
 import (
-	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"strings"
+	"time"
 
 	"zeph/gateway/s3/index"
 )
@@ -42,11 +42,11 @@ type pager struct {
 
 // add accounts for the next listing entry. The result item reports whether the caller should append the entry to the
 // page, and full reports whether the page is full. If the key falls under a common prefix, add appends that prefix to
-// the page instead and advances the scans past it.
-func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
+// the page instead and advances the scan past it.
+func (p *pager) add(key, id string, scan *index.Scan) (item, full bool) {
 	common := p.opt.commonPrefix(key)
 	if n := len(p.page.Prefixes); common != "" && n > 0 && p.page.Prefixes[n-1] == common {
-		return false, false // the prefix is already listed; this entry was read before the scans skipped it
+		return false, false // the prefix is already listed; this entry was read before the scan skipped it
 	}
 	if p.used == p.opt.Limit {
 		p.page.More = true
@@ -59,9 +59,7 @@ func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	}
 	p.page.Prefixes = append(p.page.Prefixes, common)
 	p.page.Next, p.page.NextAfter = common, ""
-	for _, s := range scans {
-		s.SkipTo(index.Position{Key: common, PastAll: true})
-	}
+	scan.SkipTo(index.Position{Key: common, PastAll: true})
 	return false, false
 }
 
@@ -100,29 +98,27 @@ func (s *Store) List(ctx context.Context, bucket string, opt ListOptions) (*Page
 			p.page.Objects = append(p.page.Objects, o)
 		}
 	}
-	return &p.page, nil
+	return b.listed(ctx, &p.page)
 }
 
-// ListVersions lists all versions, the newest of each key first.
+// ListVersions lists all versions, the newest of each key first. A version that exists throughout a listing appears in
+// it exactly once, even if it becomes current or noncurrent meanwhile.
 func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions) (*Page, error) {
 	b, err := s.space(ctx, bucket)
 	if err != nil || opt.Limit <= 0 {
 		return &Page{}, err
 	}
 	p := pager{opt: opt}
-	current, older := opt.start(), opt.start()
+	start := opt.start()
 	if opt.AfterID != "" && opt.commonPrefix(opt.After) == "" {
 		place, err := b.placeOf(ctx, opt.After, opt.AfterID)
 		if err != nil {
 			return nil, listError(bucket, err)
 		}
-		older = index.Position{Key: opt.After, Sub: place}
+		start = index.Position{Key: opt.After, Sub: place}
 	}
-	scans := []*index.Scan{
-		b.index.Scan(ctx, kindCurrent, opt.Prefix, current).Expect(opt.Limit + 1),
-		b.index.Scan(ctx, kindOlder, opt.Prefix, older).Expect(opt.Limit + 1),
-	}
-	for row, err := range byKey(scans[0].Rows(), scans[1].Rows()) {
+	scan := b.index.Scan(ctx, kindCurrent, opt.Prefix, start).Merge(kindOlder, placeOfRow).Expect(opt.Limit + 1)
+	for row, err := range scan.Rows() {
 		var o Object
 		if err == nil {
 			o, err = parseObject(row)
@@ -130,7 +126,13 @@ func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions
 		if err != nil {
 			return nil, listError(bucket, err)
 		}
-		item, full := p.add(o.Key, cmp.Or(o.Version, nullVersion), scans...)
+		// Resume from the version's position, because the ID "null" no longer has one once that version is deleted.
+		id := o.place()
+		if o.Version == "" && b.Versioning == "" {
+			id = nullVersion
+		}
+		o.Latest = o.Latest && o.Key != p.page.Next // a newer version was listed before it was deleted
+		item, full := p.add(o.Key, id, scan)
 		if full {
 			break
 		}
@@ -138,46 +140,42 @@ func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions
 			p.page.Objects = append(p.page.Objects, o)
 		}
 	}
-	return &p.page, nil
+	return b.listed(ctx, &p.page)
 }
 
-// placeOf returns the sort position from which a listing resumes after the given version, or "" if that version sorts
-// before all noncurrent versions of the key.
+// placeOfRow returns the sort position of a kindCurrent row. The listing reports a row that cannot be parsed.
+func placeOfRow(row index.Row) string {
+	var o struct {
+		Version  string    `json:"version"`
+		Modified time.Time `json:"modified"`
+		Guard    string    `json:"Modified"`
+	}
+	json.Unmarshal(row.Value, &o)
+	return (&Object{Version: o.Version, Modified: o.Modified}).place()
+}
+
+// placeOf returns the sort position from which a listing resumes after the given version. If the position is unknown,
+// it returns "", which repeats the key's versions rather than skipping any.
 func (b *space) placeOf(ctx context.Context, key, version string) (string, error) {
 	if version != nullVersion {
 		return version, nil // the ID is the position, even if the version has since been removed
 	}
 	now, err := b.current(ctx, key)
-	if err != nil || now == nil || now.Version == "" {
+	switch {
+	case err != nil || now == nil:
 		return "", err
+	case now.Version == "":
+		return now.place(), nil
 	}
 	return now.Null, nil
 }
 
-// byKey merges two scans in key order. If both have entries for the same key, the entries of the first scan are yielded
-// first.
-func byKey(one, two iter.Seq2[index.Row, error]) iter.Seq2[index.Row, error] {
-	return func(yield func(index.Row, error) bool) {
-		nextA, stopA := iter.Pull2(one)
-		defer stopA()
-		nextB, stopB := iter.Pull2(two)
-		defer stopB()
-		a, errA, moreA := nextA()
-		b, errB, moreB := nextB()
-		for moreA || moreB {
-			if moreA && (errA != nil || !moreB || errB == nil && a.Key <= b.Key) {
-				if !yield(a, errA) {
-					return
-				}
-				a, errA, moreA = nextA()
-			} else {
-				if !yield(b, errB) {
-					return
-				}
-				b, errB, moreB = nextB()
-			}
-		}
+// listed returns a page, unless it may have come from a new bucket that has taken this bucket's name.
+func (b *space) listed(ctx context.Context, page *Page) (*Page, error) {
+	if _, err := b.latest(ctx); err != nil {
+		return nil, err
 	}
+	return page, nil
 }
 
 // Uploads lists the uploads in progress.
@@ -208,5 +206,8 @@ func (s *Store) Uploads(ctx context.Context, bucket string, opt ListOptions) (up
 			uploads = append(uploads, u)
 		}
 	}
-	return uploads, &p.page, nil
+	if page, err = b.listed(ctx, &p.page); err != nil {
+		return nil, nil, err
+	}
+	return uploads, page, nil
 }

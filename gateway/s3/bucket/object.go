@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,19 +38,20 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	if finish != nil {
 		err = finish(&o)
 	}
+	var stored Object
 	if err == nil {
-		err = b.change(ctx, o.Key, func(v *versions) error {
-			if err := c.check(v.object()); err != nil {
-				return err
+		err = b.change(ctx, o.Key, func(v *versions) (err error) {
+			if err = c.check(v.object()); err == nil {
+				stored, err = v.name(ctx, o)
 			}
-			return v.name(ctx, &o)
+			return err
 		})
 	}
 	if err != nil {
 		b.dropUnnamed(ctx, d.name, err)
 		return Object{}, err
 	}
-	return o, nil
+	return stored, nil
 }
 
 // dropUnnamed removes data that is unreferenced because its index update failed with err. If the outcome of the update
@@ -110,6 +112,9 @@ func (s *Store) Head(ctx context.Context, bucket, key, version string) (Object, 
 		return Object{}, err
 	}
 	o, err := b.head(ctx, key, version)
+	if err == nil {
+		_, err = b.latest(ctx)
+	}
 	switch {
 	case err != nil:
 		return Object{}, err
@@ -194,7 +199,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 
 // Delete removes the given version of an object. If version is empty, it removes the object or, in a versioned bucket,
 // adds a delete marker. It returns the version or marker that was removed or added, or a zero Object if there was
-// nothing to remove.
+// nothing to remove. It returns ErrLocked instead of removing a locked version.
 func (s *Store) Delete(ctx context.Context, bucket, key, version string, c Conditions) (Object, error) {
 	return s.remove(ctx, bucket, key, version, func(v *versions) error {
 		if c == (Conditions{}) {
@@ -208,12 +213,44 @@ func (s *Store) Delete(ctx context.Context, bucket, key, version string, c Condi
 // If f returns an error, nothing changes, and DeleteIf returns that error. It may call f several times. If there is no
 // such version, it returns ErrNoVersion.
 func (s *Store) DeleteIf(ctx context.Context, bucket, key, version string, f func(Object) error) (Object, error) {
+	return s.DeleteWith(ctx, bucket, key, version, DeleteOptions{If: f})
+}
+
+// DeleteOptions are the options of DeleteWith. They are evaluated in the index update that deletes the version.
+type DeleteOptions struct {
+	If     func(Object) error // see DeleteIf; may be nil
+	Bypass bool               // override retention in governance mode
+	Others []Object           // versions of the key that must still exist
+	Only   bool               // the key must have no noncurrent versions
+}
+
+// DeleteWith is like DeleteIf, with more options. It returns ErrCondition if opt.Others or opt.Only does not hold.
+func (s *Store) DeleteWith(ctx context.Context, bucket, key, version string, opt DeleteOptions) (Object, error) {
 	return s.remove(ctx, bucket, key, version, func(v *versions) error {
+		v.bypass = opt.Bypass
 		o, _, err := v.find(version)
+		if err == nil && opt.If != nil {
+			err = opt.If(*o)
+		}
 		if err != nil {
 			return err
 		}
-		return f(*o)
+		for _, other := range opt.Others { // ask for all of them, even after an error, so that one request reads them
+			if place := other.place(); place != v.current.place() {
+				value, unread := v.rows.Get(kindOlder, place)
+				if value == nil {
+					err = cmp.Or(err, unread, ErrCondition)
+				}
+			}
+		}
+		if err != nil || !opt.Only {
+			return err
+		}
+		older, err := v.rows.First(kindOlder, "")
+		if older.Value != nil {
+			return ErrCondition
+		}
+		return err
 	})
 }
 
@@ -231,7 +268,7 @@ func (s *Store) remove(ctx context.Context, bucket, key, version string, check f
 		if err := check(v); err != nil {
 			return err
 		}
-		if version == "" && b.Versioning != "" {
+		if version == "" && v.b.Versioning != "" {
 			done = Object{Marker: true}
 			return v.add(&done)
 		}

@@ -67,6 +67,8 @@ type runRow struct {
 	Dead bool `json:"dead,omitempty"`
 
 	Features []Feature `json:"features,omitempty"` // the features that the gateway supports; none in release 0.2
+	// Fenced is set if the gateway's index updates are conditional on the bucket's configuration (after release 0.3).
+	Fenced bool `json:"fenced,omitempty"`
 }
 
 func (r *runRow) encode() []byte {
@@ -96,7 +98,7 @@ func (r *run) leave() { r.left.Store(true) }
 func (r *run) beat(ctx context.Context) error {
 	start := time.Now()
 	id, begun := r.now()
-	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load(), Features: knownFeatures}
+	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load(), Features: knownFeatures, Fenced: true}
 	if begun.IsZero() {
 		next.Begun = next.Last
 	}
@@ -154,16 +156,27 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether the named data object was written by this run and is certain to still exist, because the last
-// heartbeat is too recent for another gateway to have declared the run dead. It measures the time since that heartbeat
-// on both the monotonic and the wall clock, because the monotonic clock may stop during suspend and the wall clock may
-// be stepped.
+// owns reports whether the named data object was written by this run and is certain to still exist.
 func (r *run) owns(data string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	since := max(time.Since(r.beaten), time.Now().Round(0).Sub(r.beaten.Round(0)))
-	return strings.HasPrefix(data, r.id+"-") && !r.beaten.IsZero() && since < r.times.dead/2
+	return strings.HasPrefix(data, r.id+"-") && r.beatRecently()
 }
+
+// registered reports whether other gateways are certain to see this run as alive.
+func (r *run) registered() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.beatRecently()
+}
+
+// beatRecently reports whether the last heartbeat is too recent for another gateway to have declared the run dead. The
+// caller must hold r.mu.
+func (r *run) beatRecently() bool { return !r.beaten.IsZero() && age(r.beaten) < r.times.dead/2 }
+
+// age returns the time since t on the monotonic or the wall clock, whichever is longer, because the monotonic clock may
+// stop during suspend and the wall clock may be stepped.
+func age(t time.Time) time.Duration { return max(time.Since(t), time.Now().Round(0).Sub(t.Round(0))) }
 
 // touch records that the run writes to a bucket, and must precede the first write. It returns the run's ID, for use in
 // data object names.
@@ -195,6 +208,7 @@ func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
 		next := runRow{Begun: begun, Last: time.Now().UTC(), Left: left, Ended: !left, Features: knownFeatures}
+		next.Fenced = true
 		if err := r.pool.SetOmap(ctx, runsObject, map[string][]byte{rowRun + id: next.encode()}); err != nil || left {
 			return err
 		}

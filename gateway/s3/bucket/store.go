@@ -78,6 +78,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 		}
 		s.cleaner.run(ctx)
 	})
+	s.work.Go(func() { s.watchOlder(ctx) })
 	s.work.Go(func() {
 		for ticks := time.NewTicker(t.beat); ctx.Err() == nil; {
 			select {

@@ -26,6 +26,7 @@ var (
 	ErrPartTooSmall = errors.New("a part that is not the last one is smaller than 5 MiB")
 	ErrTooLarge     = errors.New("the metadata of the object are too large")
 	ErrBodyTooLong  = errors.New("the body is longer than announced")
+	ErrLocked       = errors.New("the version is protected by a retention period or a legal hold")
 	ErrKeyTooLong   = errors.New("the key has more than 1024 bytes")
 )
 
@@ -48,6 +49,8 @@ type Bucket struct {
 	Settings map[string][]byte `json:"settings,omitempty"`
 	// Guard is set by the Store to keep release 0.2 from parsing the record. See Store.Require.
 	Guard string `json:"Created,omitempty"`
+
+	stamp string // digest of the catalogue entry that the bucket was read from; see space.checkStamp
 }
 
 // Object is the metadata of one object version.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,7 +59,11 @@ func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, er
 		if err := v.confirm(ctx, o.Data, true); err != nil {
 			return err
 		}
-		return v.set(kindUpload, u.ID, o)
+		u.Object = o
+		if err := v.b.retainByDefault(&u.Object); err != nil {
+			return err
+		}
+		return v.set(kindUpload, u.ID, u.Object)
 	})
 	if errors.Is(err, client.ErrUnknown) {
 		s.run.leave()
@@ -94,6 +99,9 @@ func (b *space) upload(ctx context.Context, key, id string) (*Upload, error) {
 		return nil, ErrNoUpload
 	}
 	u, err := parseUpload(index.Row{Kind: kindUpload, Key: key, Sub: id, Value: value})
+	if err == nil {
+		_, err = b.latest(ctx)
+	}
 	return &u, err
 }
 
@@ -128,6 +136,14 @@ func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, bod
 	}
 	if finish != nil {
 		err = finish(&p)
+	}
+	// A part has no effect until Complete updates the index, so this check need not be atomic with adding the part.
+	var now *Bucket
+	if err == nil {
+		now, err = b.latest(ctx)
+	}
+	if err == nil {
+		err = decisionsOf(ctx).check(key, now)
 	}
 	if err == nil {
 		err = b.addPart(ctx, u, &p)
@@ -205,13 +221,19 @@ func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit 
 // by the part count.
 //
 // A client that lost the response will retry, so a repeated Complete returns the object if it is still the current
-// version.
+// version and consists of the given parts.
 func (s *Store) Complete(ctx context.Context, bucket, key, id string, parts []Part, c Conditions, finish func(*Object, []Part) error) (Object, error) {
 	o, err := s.complete(ctx, bucket, key, id, parts, c, finish)
 	if errors.Is(err, ErrNoUpload) {
 		now, e := s.Head(ctx, bucket, key, "")
 		if e == nil && now.Upload == id {
-			return now, nil
+			stored, err := s.PartList(ctx, bucket, now)
+			if err != nil {
+				return Object{}, err
+			}
+			if slices.EqualFunc(parts, stored, func(a, b Part) bool { return a.Number == b.Number && a.ETag == b.ETag }) {
+				return now, nil
+			}
 		}
 		// If Head failed, it is unknown whether the upload was already completed, so return Head's error.
 		if e != nil && !errors.Is(e, ErrNoKey) && checkKey(key) == nil {
@@ -266,7 +288,8 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 		return Object{}, fmt.Errorf("store the list of parts of %s/%s: %w", bucket, key, err)
 	}
 	o.Data = d.name
-	err = b.change(ctx, key, func(v *versions) error {
+	var done Object
+	err = b.change(ctx, key, func(v *versions) (err error) {
 		if value, err := v.rows.Get(kindUpload, id); err != nil || value == nil {
 			return errors.Join(err, ErrNoUpload)
 		}
@@ -277,13 +300,14 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 		if err := v.discardData(garbage{Data: u.Data, Upload: true, Needed: o.Data, After: time.Now().UTC()}); err != nil {
 			return err
 		}
-		return v.name(ctx, &o)
+		done, err = v.name(ctx, o)
+		return err
 	})
 	if err != nil {
 		b.dropUnnamed(ctx, d.name, err)
 		return Object{}, err
 	}
-	return o, nil
+	return done, nil
 }
 
 // choose returns the stored parts that match the parts named in a completion request. Both lists must be sorted by part

@@ -23,6 +23,8 @@ type versions struct {
 	// earliest time at which data discarded by this update can be removed; zero if nothing was discarded
 	due time.Time
 	now []garbage // discarded data that is removed immediately
+
+	bypass bool // the update may remove a version that has retention in governance mode
 }
 
 // current is the index entry for the current version of a key.
@@ -32,19 +34,39 @@ type current struct {
 	Null string `json:"null,omitempty"`
 }
 
-// change updates the versions of a key atomically. It may call f several times.
+// change updates the versions of a key atomically. It may call f several times. If the bucket's configuration has
+// changed since b was read, change has the caller's decisions checked again, and f finds the new configuration in v.b.
+// It returns ErrNoBucket if the bucket was removed, even if a new one has its name.
 func (b *space) change(ctx context.Context, key string, f func(*versions) error) error {
 	if len(key) > index.MaxKey {
 		if err := b.store.Require(ctx, FeatureLongKeys); err != nil {
 			return err
 		}
 	}
+	for {
+		err := b.tryChange(ctx, key, f)
+		stale, ok := errors.AsType[*reconfigured](err)
+		if !ok {
+			return err
+		}
+		if err := decisionsOf(ctx).check(key, stale.now); err != nil {
+			return err
+		}
+		b = &space{*stale.now, b.store, b.pool, b.index}
+	}
+}
+
+// tryChange is like change, but returns *reconfigured if the bucket's configuration has changed.
+func (b *space) tryChange(ctx context.Context, key string, f func(*versions) error) error {
 	var due time.Time
 	var now []garbage
 	err := b.index.Change(ctx, key, func(rows *index.Rows) error {
 		v := &versions{b: b, rows: rows, key: key}
 		value, err := rows.Get(kindCurrent, "")
 		if err != nil {
+			return err
+		}
+		if err := b.checkStamp(ctx, rows); err != nil {
 			return err
 		}
 		if v.current, err = parseCurrent(key, value); err != nil {
@@ -115,12 +137,17 @@ func (v *versions) set(kind byte, sub string, value any) error {
 	return nil
 }
 
-// name makes o the current version, after confirming that its data still exists.
-func (v *versions) name(ctx context.Context, o *Object) error {
-	if err := v.confirm(ctx, o.Data, false); err != nil {
-		return err
+// name makes o the current version, after confirming that its data still exists. It returns the version as stored.
+func (v *versions) name(ctx context.Context, o Object) (Object, error) {
+	err := v.confirm(ctx, o.Data, false)
+	if err == nil {
+		err = v.b.retainByDefault(&o)
 	}
-	return v.add(o)
+	if err == nil {
+		o.Extra = withoutExtra(o.Extra, extraDefaulted)
+		err = v.add(&o)
+	}
+	return o, err
 }
 
 // confirm returns an error if a data object was removed before an index entry could reference it. That can happen if
@@ -203,8 +230,12 @@ func (v *versions) older(place string) (*Object, error) {
 	return &o, err
 }
 
-// discard marks the data of a version for removal after the grace period.
+// discard marks the data of a version for removal after the grace period. Every removal of a version goes through it,
+// so this is where locks are enforced.
 func (v *versions) discard(o *Object) error {
+	if o.Locked(time.Now(), v.bypass) {
+		return ErrLocked
+	}
 	v.removeBody(o)
 	if o.Data == "" {
 		return nil

@@ -24,6 +24,7 @@
 //	batch.go    reads what a group of changes needs, and writes their results
 //	rows.go     Rows: what a change sees of the index
 //	payload.go  object data that the caller keeps in rows
+//	fence.go    makes changes conditional on the bucket's configuration
 //	remove.go   removal
 //	scan.go     Scan: merges the rows of all shards
 package index

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -36,16 +37,26 @@ type Scan struct {
 	shards int
 	head   string // head of the long keys that are being merged in (see long.go); empty if none
 	jumped bool   // s.from has skipped ahead, so it may now lie among the long keys of a different head
+
+	other byte             // a second kind of rows that is merged in, or 0; see Merge
+	place func(Row) string // gives the rows of the first kind their Sub; see Merge
 }
 
 // part is a scan's state for one shard.
 type part struct {
 	shard *shard
-	head  string       // if set, the part reads the rows of long keys with this head
-	rows  []client.Row // read but not yet returned
-	ended bool         // the shard has no more rows after those buffered
-	page  int          // size of the next page
-	skips int          // value of Scan.skips when the last page was read
+	head  string  // if set, the part reads the rows of long keys with this head
+	rows  []entry // read but not yet returned
+	ended bool    // the shard has no more rows after those buffered
+	page  int     // size of the next page
+	skips int     // value of Scan.skips when the last page was read
+}
+
+// entry is an omap entry that a scan has read. Its Key is the one that the scan orders by, which starts with the scan's
+// own kind.
+type entry struct {
+	client.Row
+	kind byte
 }
 
 // Scan returns, in key order, the rows of a kind that have the given key prefix and follow the given position. The
@@ -67,6 +78,14 @@ func (s *Scan) Expect(rows int) *Scan {
 	for _, p := range s.parts {
 		p.page = min(rows/len(s.parts)*5/4+8, maxPage) // read extra rows, because shards are not equally full
 	}
+	return s
+}
+
+// Merge adds the rows of another kind to a scan whose own rows have no Sub. place returns the Sub at which one of those
+// rows sorts among the other rows of its key. Both kinds are read from a shard in the same request, so a value that
+// moves between them during the scan, and keeps its place, is returned exactly once.
+func (s *Scan) Merge(other byte, place func(Row) string) *Scan {
+	s.other, s.place = other, place
 	return s
 }
 
@@ -102,6 +121,7 @@ func (s *Scan) Rows() iter.Seq2[Row, error] {
 				continue
 			}
 			row, err := parseRow(next.Key, next.Value)
+			row.Kind = next.kind
 			if !yield(row, err) || err != nil {
 				return
 			}
@@ -148,24 +168,70 @@ func (s *Scan) read(p *part) error {
 		p.page = max(p.page/4, 1)
 	}
 	p.skips = s.skips
-	// The part's omap keys start with stored. That prefix is replaced with sorted to get the keys that the scan orders
-	// by.
-	stored, sorted := "", ""
-	if p.head != "" {
-		stored, sorted = headPrefix(s.kind, p.head), string(rune(s.kind))+p.head
+	if s.from[0] != s.kind { // the position is past the last possible key
+		p.ended = true
+		return nil
 	}
-	now, err := p.shard.state(s.ctx, client.OmapRange{After: stored + s.from[len(sorted):], Limit: p.page})
+	rest := s.from[1+len(p.head):]
+	ranges := []client.OmapRange{{After: p.prefix(s.kind) + rest, Limit: p.page}}
+	if s.other != 0 {
+		ranges = append(ranges, client.OmapRange{After: p.prefix(s.other) + rest, Limit: p.page})
+		// The row of the key at the position may have its place after the position, so read that row again.
+		if key, _, within := strings.Cut(rest, "\x00"); within && !isPointer(s.from) {
+			ranges[0] = client.OmapRange{After: p.prefix(s.kind) + key, Limit: min(p.page+1, maxPage)}
+		}
+	}
+	now, err := p.shard.state(s.ctx, ranges...)
 	if err != nil {
 		return err
 	}
 	p.page = min(2*p.page, maxPage)
-	p.rows, p.ended = now.Omap[0].Rows, !now.Omap[0].More
-	for i, row := range p.rows {
-		rest, ok := strings.CutPrefix(row.Key, stored)
-		if p.rows[i].Key = sorted + rest; !ok || !strings.HasPrefix(p.rows[i].Key, s.prefix) {
-			p.rows, p.ended = p.rows[:i], true
-			break
-		}
+	p.rows, p.ended = s.entries(p, s.kind, now.Omap[0])
+	if s.other != 0 {
+		s.merge(p, now.Omap[1])
 	}
 	return nil
+}
+
+// prefix returns the omap key prefix of the part's rows of a kind.
+func (p *part) prefix(kind byte) string {
+	if p.head != "" {
+		return headPrefix(kind, p.head)
+	}
+	return string(rune(kind))
+}
+
+// entries returns the entries of a page that belong to the scan, and whether the part has no more of that kind.
+func (s *Scan) entries(p *part, kind byte, page client.OmapPage) (list []entry, ended bool) {
+	stored, sorted := p.prefix(kind), string(rune(s.kind))+p.head
+	list = make([]entry, 0, len(page.Rows))
+	for _, row := range page.Rows {
+		rest, ok := strings.CutPrefix(row.Key, stored)
+		if row.Key = sorted + rest; !ok || !strings.HasPrefix(row.Key, s.prefix) {
+			return list, true
+		}
+		list = append(list, entry{row, kind})
+	}
+	return list, !page.More
+}
+
+// merge adds a page of the other kind to a part's rows. It keeps only the range that both pages cover, because beyond
+// that range the rows of one kind are unknown.
+func (s *Scan) merge(p *part, page client.OmapPage) {
+	for i, e := range p.rows {
+		if row, err := parseRow(e.Key, e.Value); err == nil && !isPointer(e.Key) {
+			p.rows[i].Key = rowKey(s.kind, row.Key, s.place(row))
+		}
+	}
+	others, ended := s.entries(p, s.other, page)
+	end := afterPrefix(string(rune(s.kind)))
+	if !p.ended {
+		end = p.rows[len(p.rows)-1].Key
+	}
+	if !ended {
+		end = min(end, others[len(others)-1].Key)
+	}
+	p.rows = slices.DeleteFunc(append(p.rows, others...), func(e entry) bool { return e.Key <= s.from || e.Key > end })
+	slices.SortFunc(p.rows, func(a, b entry) int { return strings.Compare(a.Key, b.Key) })
+	p.ended = p.ended && ended
 }

@@ -82,7 +82,7 @@ func Start(t testing.TB, opts ...Option) *Server {
 	cluster := zephtest.Start(t, 1, o.osds, o.cluster...)
 	cluster.Pool(Pool)
 	c, err := client.Connect(t.Context(), client.Config{
-		Cluster: cluster.File(), Transport: cluster.Transport(), Unreachable: api.Unreachable,
+		Cluster: cluster.File(), Transport: cluster.Transport(), Unreachable: api.Unreachable, RefuseQuota: true,
 	})
 	check(t, err)
 	t.Cleanup(func() { c.Close() })

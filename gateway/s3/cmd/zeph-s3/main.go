@@ -45,6 +45,6 @@ var openClient = client.Open
 func (c *cluster) open(ctx context.Context) (*client.Client, error) {
 	return openClient(ctx, func(o *client.OpenOptions) {
 		o.ClusterFile, o.Keyring, o.Name, o.Software = c.file, c.keyring, c.name, daemon.Software("zeph-s3")
-		o.Timeout, o.Unreachable = 30*time.Second, api.Unreachable
+		o.Timeout, o.Unreachable, o.RefuseQuota = 30*time.Second, api.Unreachable, true
 	})
 }
