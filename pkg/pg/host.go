@@ -51,11 +51,12 @@ type counts struct {
 
 // submission is a transaction that is not durable yet.
 type submission struct {
-	token       uint64
-	txn         *store.Txn
-	intervalSeq uint64
-	then        func() // called once durable, unless the interval has changed; may be nil
-	always      func() // called once durable, even if the interval has changed; may be nil
+	token        uint64
+	txn          *store.Txn
+	intervalSeq  uint64
+	then         func() // called once durable, unless the interval has changed; may be nil
+	always       func() // called once durable, even if the interval has changed; may be nil
+	onlyInterval bool   // the transaction only records a new interval; see afterWrites
 }
 
 // durableWaiter is a callback that runs once earlier transactions are durable.
@@ -121,7 +122,7 @@ func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 	h.txns++
 	h.noteOmapChanges(t)
 	tok := h.newToken()
-	h.submitted = append(h.submitted, submission{tok.N, t, h.intervalSeq, then, always})
+	h.submitted = append(h.submitted, submission{token: tok.N, txn: t, intervalSeq: h.intervalSeq, then: then, always: always})
 	h.emitMeasured(tok, core.Submit{Token: tok, Txn: t})
 }
 

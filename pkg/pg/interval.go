@@ -97,8 +97,10 @@ func (pg *PG) newMap(v View) {
 	var t store.Txn
 	pg.cancelRemoval(&t)
 	if pg.removing == nil {
+		onlyInterval := len(t.Ops) == 0
 		pg.own.putInfo(&t)
 		pg.submit(&t, nil)
+		pg.submitted[len(pg.submitted)-1].onlyInterval = onlyInterval
 	}
 	pg.begin()
 	if pg.removing != nil {

@@ -139,7 +139,15 @@ func (p *peering) chooseAuthority() {
 			}
 		}
 	}
-	if waiting := p.requestInfos(); len(waiting) > 0 {
+	var want []osdmap.OSDID
+	waiting := p.requestInfos()
+	if len(waiting) > 0 && p.canSkipStrays(waiting, need) {
+		want = p.actingWithoutStrays(need)
+	}
+	if len(waiting) > 0 && want == nil {
+		if p.keepsActingSet(need) {
+			p.requestUpThru()
+		}
 		p.blocked, p.why = waiting, "waiting for other OSDs to report on their replicas"
 		if p.phase != waitActing {
 			p.setPhase(getInfo)
@@ -161,7 +169,9 @@ func (p *peering) chooseAuthority() {
 	p.blocked, p.why = nil, ""
 	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
 	p.auth.end, p.auth.settled = auth.info.LastUpdate, auth.info.Settled
-	want := p.chooseActing(auth)
+	if want == nil {
+		want = p.chooseActing(auth)
+	}
 	if !p.isActingSet(want) {
 		p.becomeTarget(want, auth)
 		p.wantActing, p.why = want, fmt.Sprintf("waiting for the monitors to change the acting set to %v", want)
@@ -345,14 +355,22 @@ func (p *peering) handleLog(id osdmap.OSDID, l *wire.PGLog) {
 // record, a later primary could not know that this interval may have accepted writes (4.2, H10). An interval below
 // min_size serves no clients, so it needs no such record.
 func (p *peering) awaitUpThru() {
-	first := p.iv.First
-	o, _ := p.m.OSD(p.cfg.OSD)
-	if o.UpThru >= first || p.iv.isBelowMinSize() {
+	if !p.needsUpThru() {
 		p.activate()
 		return
 	}
-	if p.shouldRepeat(p.upThruSent) || p.upThruSent == 0 {
+	p.requestUpThru()
+}
+
+func (p *peering) needsUpThru() bool {
+	o, _ := p.m.OSD(p.cfg.OSD)
+	return o.UpThru < p.iv.First && !p.iv.isBelowMinSize()
+}
+
+// requestUpThru asks the monitors to record up_thru, if that is needed and the request is due.
+func (p *peering) requestUpThru() {
+	if p.needsUpThru() && (p.shouldRepeat(p.upThruSent) || p.upThruSent == 0) {
 		p.upThruSent = p.now.Mono
-		p.emit(WantUpThru{PG: p.cfg.PG, Epoch: first})
+		p.emit(WantUpThru{PG: p.cfg.PG, Epoch: p.iv.First})
 	}
 }

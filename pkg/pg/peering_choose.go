@@ -95,8 +95,8 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 
 // chooseActing returns the desired acting set, with at most as many OSDs as the pool's size (10.6). Among the eligible
 // OSDs (see canAct), it picks those that are missing the fewest objects, so a replica is never replaced by one that has
-// yet to receive the data (5.13, H60). The primary is the first OSD of the up set if that OSD was picked, and otherwise
-// the OSD with the authoritative log.
+// yet to receive the data (5.13, H60). The primary is the first OSD of the up set if that OSD was picked. Otherwise
+// it is this OSD if that saves a handover (5.14), or else the OSD with the authoritative log.
 func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	up, acting := p.iv.Up, osdsOf(p.iv.Acting)
 	var able []osdmap.OSDID // eligible OSDs: the up set first, then the acting set, then strays
@@ -134,6 +134,9 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	best := ranked[:min(len(ranked), int(p.iv.Size))]
 
 	first := auth.osd
+	if self := p.cfg.OSD; !p.isErasure() && slices.Contains(best, self) && p.iv.isUp(self) && p.cost(self, auth) == 0 {
+		first = self
+	}
 	if len(up) > 0 && slices.Contains(best, up[0]) {
 		first = up[0]
 	}

@@ -138,7 +138,7 @@ func (rep *replica) sendNotify(round uint64) {
 	}, nil)
 }
 
-// handleQuery sends the primary this replica's info or log, after waiting for all submitted transactions to become
+// handleQuery sends the primary this replica's info or log, after waiting for the submitted writes to become
 // durable. Without that wait, a partitioned former primary could still receive acknowledgements for writes that the new
 // primary does not know about (5.2).
 func (rep *replica) handleQuery(q *wire.PGQuery) {
@@ -146,7 +146,7 @@ func (rep *replica) handleQuery(q *wire.PGQuery) {
 	if uint32(q.K) != rep.pool.K {
 		return
 	}
-	rep.afterDurable(func() {
+	rep.afterWrites(func() {
 		if !q.Log {
 			rep.sendNotify(q.Round)
 			return
