@@ -1,9 +1,11 @@
 package deploy
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -135,6 +137,8 @@ func TestChartNames(t *testing.T) {
 func TestChartRejectsBadValues(t *testing.T) {
 	t.Parallel()
 	for set, want := range map[string]string{
+		"enabled=false":                                 "parent chart",
+		"s3.buckets={10.0.0.1}":                         "IP address",
 		"osds=5":                                        "osds",
 		"osd.replica=5":                                 "replica",
 		"osd.replicas=2":                                "replicas",
@@ -154,6 +158,24 @@ func TestChartRejectsBadValues(t *testing.T) {
 	} {
 		if _, err := helm(t, "template", "zeph", chart, "--set", set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("--set %s: got %v, want an error with %q", set, err, want)
+		}
+	}
+}
+
+func TestChartAsOptionalDependency(t *testing.T) {
+	t.Parallel()
+	parent := t.TempDir()
+	const text = `{apiVersion: v2, name: app, version: 1.0.0, dependencies: [{name: zeph, version: "*", condition: zeph.enabled}]}`
+	err := errors.Join(
+		os.CopyFS(filepath.Join(parent, "charts/zeph"), os.DirFS(chart)),
+		os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte(text), 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, enabled := range []bool{false, true} {
+		out, err := helm(t, "template", "app", parent, "--set", fmt.Sprint("zeph.enabled=", enabled))
+		if err != nil || strings.Contains(out, "kind: StatefulSet") != enabled {
+			t.Errorf("zeph.enabled=%v renders %d bytes (error: %v)", enabled, len(out), err)
 		}
 	}
 }

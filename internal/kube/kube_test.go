@@ -32,6 +32,7 @@ type fakeAPI struct {
 	secrets map[string]secret
 	claims  map[string]metadata
 	osds    int       // replicas of the StatefulSets; 0 if they do not exist
+	down    string    // the pod that is not ready
 	scaled  chan bool // signals that the osds field has changed
 }
 
@@ -53,6 +54,15 @@ func (f *fakeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			items = append(items, map[string]any{"metadata": c})
 		}
 		err = out.Encode(map[string]any{"items": items})
+	case name == "pods":
+		var items []string
+		for n := range f.osds {
+			for _, pod := range []string{fmt.Sprint("zeph-mon-", n), fmt.Sprint("zeph-osd-", n)} {
+				items = append(items, fmt.Sprintf(`{"metadata": {"name": %q}, "status": {"conditions": [{"type": "Ready", "status": %q}]}}`,
+					pod, map[bool]string{true: "False", false: "True"}[pod == f.down]))
+			}
+		}
+		_, err = fmt.Fprintf(w, `{"items": [%s]}`, strings.Join(items, ","))
 	case isClaim && r.Method == http.MethodDelete:
 		delete(f.claims, name)
 	case isClaim:
@@ -281,4 +291,37 @@ func TestIsCatchingUp(t *testing.T) {
 			t.Errorf("%s: got %v", state, got)
 		}
 	}
+}
+
+func TestCheckReady(t *testing.T) {
+	t.Parallel()
+	r, f := newRelease(t)
+	wantError(t, r.checkReady(t.Context()), "") // the install failed before it created any pods
+	f.osds = 4
+	for down, want := range map[string]string{
+		"":           "",
+		"zeph-mon-0": "not ready: zeph-mon-0;",
+		"zeph-osd-2": "not ready: zeph-osd-2;",
+		"zeph-osd-3": "", // the upgrade removes it
+	} {
+		f.down = down
+		wantError(t, r.checkReady(t.Context()), want)
+	}
+}
+
+func TestInQuorum(t *testing.T) {
+	t.Parallel()
+	c := zephtest.Start(t, 3, 3)
+	check := func(name string) error {
+		return inQuorum(t.Context(), app.ClusterConnection{Client: c.Client()}, name, func(string) error { return nil })
+	}
+	wantError(t, await(t.Context(), testLog(t), func() error { return check("c") }), "")
+	wantError(t, check("z"), "not a member")
+	c.Stop("mon.c")
+	wantError(t, await(t.Context(), testLog(t), func() error {
+		if err := check("c"); err == nil || !strings.Contains(err.Error(), "not in the quorum") {
+			return fmt.Errorf("the probe returns %v", err)
+		}
+		return nil
+	}), "")
 }

@@ -1,9 +1,11 @@
 // Package kube implements zeph-kube, which runs in the hooks, init containers and probes of the Helm chart in
 // deploy/helm/zeph.
 //
+//	all-ready   hook before an upgrade: rejects it if a monitor or OSD is not ready
 //	prepare     hook before an install, upgrade or rollback: creates the keys, and drains and removes surplus OSDs
 //	init-osd    init container of an OSD: finds its CRUSH location, and replaces a lost volume
 //	caught-up   startup probe of an OSD
+//	in-quorum   readiness probe of a monitor
 //	await-osds  init container of a gateway
 //	finish      hook after an install, upgrade or rollback: sets the failure domain, and waits for HEALTH_OK
 //	idle        main process of the toolbox, because the image has no sleep command
@@ -36,7 +38,8 @@ func Main() int {
 		<-ctx.Done()
 		return nil
 	})
-	root.AddCommand(prepareCommand(), initCommand(), caughtUpCommand(), awaitCommand(), finishCommand(), idle)
+	root.AddCommand(allReadyCommand(), prepareCommand(), initCommand(), caughtUpCommand(), inQuorumCommand(),
+		awaitCommand(), finishCommand(), idle)
 	return daemon.Main(root)
 }
 
@@ -106,36 +109,79 @@ func initCommand() *cobra.Command {
 // events before it is killed.
 const probeTimeout = 8 * time.Second
 
+// probe returns a command that connects with the key of the pod's daemon, and runs check. The second argument of check
+// pings the daemon at an address.
+func probe(name, short string, check func(context.Context, app.Commander, func(addr string) error) error) *cobra.Command {
+	var d daemon.Common
+	cmd := command(name, short, func(ctx context.Context, _ *slog.Logger) error {
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		if err := d.Complete(nil); err != nil {
+			return daemon.Usage(err)
+		}
+		if _, err := os.Stat(d.KeyringPath()); err != nil { // connecting now would log an authentication failure
+			return fmt.Errorf("the daemon has no key yet: %w", err)
+		}
+		file, err := d.ReadCluster()
+		if err != nil {
+			return err
+		}
+		c, err := d.ConnectAsDaemon(ctx, file, "probe")
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return check(ctx, app.ClusterConnection{Client: c}, func(addr string) error {
+			_, _, err := d.AskAt(ctx, addr, wire.TypePing, &wire.Ping{}, &wire.Pong{})
+			return err
+		})
+	})
+	d.Flags(cmd.Flags())
+	return cmd
+}
+
 func caughtUpCommand() *cobra.Command {
 	var id int32
-	var osd daemon.Common
-	cmd := command("caught-up", "Exit with status 0 if the OSD is up and has recovered the writes that it missed",
-		func(ctx context.Context, _ *slog.Logger) error {
-			ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-			defer cancel()
-			if err := osd.Complete(nil); err != nil {
-				return daemon.Usage(err)
-			}
-			if _, err := os.Stat(osd.KeyringPath()); err != nil { // connecting now would log an authentication failure
-				return fmt.Errorf("the OSD has not registered its key yet: %w", err)
-			}
-			file, err := osd.ReadCluster()
-			if err != nil {
+	cmd := probe("caught-up", "Exit with status 0 if the OSD is up and has recovered the writes that it missed",
+		func(ctx context.Context, c app.Commander, ping func(string) error) error {
+			return caughtUp(ctx, c, osdmap.OSDID(id), ping)
+		})
+	cmd.Flags().Int32Var(&id, "id", 0, "the OSD's `id`")
+	return require(cmd, "id")
+}
+
+func inQuorumCommand() *cobra.Command {
+	var name string
+	cmd := probe("in-quorum", "Exit with status 0 if the monitor is in a quorum",
+		func(ctx context.Context, c app.Commander, ping func(string) error) error {
+			return inQuorum(ctx, c, name, ping)
+		})
+	cmd.Flags().StringVar(&name, "name", "", "the monitor's `name`")
+	return require(cmd, "name")
+}
+
+// readyWait is how long all-ready waits for pods that are still starting.
+const readyWait = time.Minute
+
+func allReadyCommand() *cobra.Command {
+	var r release
+	cmd := command("all-ready", "Exit with status 0 if the pods of all monitors and OSDs are ready",
+		func(ctx context.Context, log *slog.Logger) (err error) {
+			if r.api, err = inCluster(); err != nil {
 				return err
 			}
-			c, err := osd.ConnectAsDaemon(ctx, file, "probe")
-			if err != nil {
-				return err
-			}
-			defer c.Close()
-			return caughtUp(ctx, app.ClusterConnection{Client: c}, osdmap.OSDID(id), func(addr string) error {
-				_, _, err := osd.AskAt(ctx, addr, wire.TypePing, &wire.Ping{}, &wire.Pong{})
+			end := time.Now().Add(readyWait)
+			return await(ctx, log, func() error {
+				err := r.checkReady(ctx)
+				if err != nil && time.Now().After(end) {
+					return permanent{err}
+				}
 				return err
 			})
 		})
-	osd.Flags(cmd.Flags())
-	cmd.Flags().Int32Var(&id, "id", 0, "the OSD's `id`")
-	return require(cmd, "id")
+	cmd.Flags().StringVar(&r.name, "prefix", "", "`prefix` of the names of the release's objects")
+	cmd.Flags().IntVar(&r.osds, "osds", 0, "`number` of OSDs after the upgrade")
+	return require(cmd, "prefix", "osds")
 }
 
 func awaitCommand() *cobra.Command {

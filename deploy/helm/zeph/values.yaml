@@ -20,6 +20,9 @@ scaleGuard: true
 # Make helm install wait for HEALTH_OK.
 waitForHealth: true
 
+# Let helm upgrade restart pods although a monitor or OSD is not ready. That can make data unavailable for a while.
+allowUnready: false
+
 # Seconds that a stopping pod keeps serving while the cluster, or a gateway's clients, still need it.
 stopWaitSeconds: 60
 

@@ -46,6 +46,9 @@ func parseTCP(hostport string) (address, error) {
 	if err != nil {
 		return address{}, fmt.Errorf("port %.20q: expected a number up to 65535", port)
 	}
+	if host == "*" { // as in ZeroMQ; package net listens on whichever of IPv4 and IPv6 the machine has
+		return address{scheme: "tcp", network: "tcp", addr: ":" + port, number: int(number)}, nil
+	}
 	network, err := family(host)
 	if err != nil {
 		return address{}, err
@@ -62,8 +65,8 @@ func family(host string) (string, error) {
 		return "tcp4", nil
 	case err == nil:
 		return "tcp6", nil
-	case host == "" || host == "*":
-		return "", errors.New("no host; use 0.0.0.0 or [::] for all addresses of this machine")
+	case host == "":
+		return "", errors.New("no host; use * for all addresses of this machine, or 0.0.0.0 or [::] for one family")
 	case len(host) > 253 || strings.Trim(host, "0123456789.") == "" || strings.ContainsFunc(host, notInName):
 		return "", fmt.Errorf("%.100q is neither an IP address nor the name of a host", host)
 	}
@@ -111,6 +114,8 @@ func (a address) dialable() error {
 	switch {
 	case a.scheme == "fd":
 		return errors.New("a descriptor can only be listened on")
+	case a.scheme == "tcp" && strings.HasPrefix(a.addr, ":"):
+		return errors.New("the host * can only be listened on")
 	case a.addr == "":
 		return errors.New("no path")
 	case a.scheme == "tcp" && a.number == 0:

@@ -31,7 +31,7 @@ func TestBadEndpoints(t *testing.T) {
 		{"tcp://127.0.0.1:65536", "expected a number up to 65535"},
 		{"tcp://127.0.0.1:7100/x", "expected a number up to 65535"},
 		{"tcp://:7100", "no host"},
-		{"tcp://*:7100", "0.0.0.0 or [::]"},
+		{"tcp://*.example:7100", "neither an IP address"},
 		{"tcp://1.2.3:7100", "neither an IP address nor the name of a host"},
 		{"tcp://1.2.3.999:7100", "neither an IP address"},
 		{"tcp://a b:7100", "neither an IP address"},
@@ -131,5 +131,34 @@ func TestEndpoints(t *testing.T) {
 				t.Errorf("the ends disagree: %s %s, %s %s", router.Local(), router.Remote(), dealer.Local(), dealer.Remote())
 			}
 		})
+	}
+}
+
+// The host * stands for the addresses of both IP families, and cannot be dialed.
+func TestWildcardHost(t *testing.T) {
+	a, err := parse("tcp://*:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := listenTCP(a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	hosts := []string{"127.0.0.1"}
+	if six, err := net.Listen("tcp6", "[::1]:0"); err == nil {
+		six.Close()
+		hosts = append(hosts, "::1")
+	}
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	for _, host := range hosts {
+		c, err := net.Dial("tcp", net.JoinHostPort(host, port))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Close()
+	}
+	if a, _ := parse("tcp://*:" + port); a.dialable() == nil {
+		t.Error("the host * can be dialed")
 	}
 }

@@ -37,7 +37,7 @@ labels: {{- include "zeph.labels" . | nindent 2 }}
 {{/* The fields that all pod specs share. */}}
 {{- define "zeph.pod" -}}
 {{- $values := (first .).Values -}}
-automountServiceAccountToken: {{ eq (last .) "prepare" }}
+automountServiceAccountToken: {{ eq (last .) "prepare" "check" }}
 {{- /* Service links would add variables such as ZEPH_S3_PORT, which look like settings. */}}
 enableServiceLinks: false
 securityContext:

@@ -1,5 +1,15 @@
 {{- /* Checks of the values that a JSON schema cannot express. This template produces no objects. */ -}}
 
+{{- if and (hasKey .Values "enabled") (not .Values.enabled) }}
+{{- fail "enabled=false works only as the condition of a parent chart's dependency, such as condition: zeph.enabled" }}
+{{- end }}
+
+{{- range .Values.s3.buckets }}
+{{- if regexMatch `^([0-9]{1,3}\.){3}[0-9]{1,3}$` . }}
+{{- fail (printf "s3.buckets has %s, but a bucket name must not look like an IP address" .) }}
+{{- end }}
+{{- end }}
+
 {{- if and .Values.prometheus.enabled (not .Values.web.enabled) }}
 {{- fail "prometheus.enabled needs web.enabled, because the web UI's pod serves the metrics" }}
 {{- end }}

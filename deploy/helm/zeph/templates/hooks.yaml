@@ -30,6 +30,7 @@ rules:
       - {{ $name }}-{{ . }}
       {{- end }}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch, delete]}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ $name }}-mon, {{ $name }}-osd]}
   - {apiGroups: [apps], resources: [statefulsets/scale], verbs: [patch], resourceNames: [{{ $name }}-osd]}
 ---
@@ -41,12 +42,36 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-prepare}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}-prepare, namespace: {{ .Release.Namespace | quote }}}
+{{- if not .Values.allowUnready }}
+---
+{{- $check := list . "check" }}
+# A rollback skips this check, because it is the way out of an upgrade whose pods do not start.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "zeph.metadata" $check | nindent 2 }}
+  annotations: {{- include "zeph.hook" (dict "events" "pre-upgrade") | nindent 4 }}
+spec:
+  backoffLimit: 0
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels: {{- include "zeph.labels" $check | nindent 8 }}
+    spec:
+      {{- include "zeph.pod" $check | nindent 6 }}
+      serviceAccountName: {{ $name }}-prepare
+      restartPolicy: Never
+      containers:
+        - name: check
+          {{- include "zeph.container" (list . "toolbox") | nindent 10 }}
+          command: [zeph-kube, all-ready, --prefix={{ $name }}, --osds={{ int .Values.osd.replicas }}]
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "zeph.metadata" $prepare | nindent 2 }}
-  annotations: {{- include "zeph.hook" (dict "events" $before) | nindent 4 }}
+  annotations: {{- include "zeph.hook" (dict "events" $before "weight" 1) | nindent 4 }}
 spec:
   backoffLimit: 0
   ttlSecondsAfterFinished: 3600

@@ -24,10 +24,10 @@ spec:
             - zeph-mon
             - run
             - --mkfs
-            - --listen=control=tcp://0.0.0.0:7100
-            - --listen=bulk=tcp://0.0.0.0:7101
-            - --listen=hints=tcp://0.0.0.0:7102
-            - --listen=reports=tcp://0.0.0.0:7103
+            - --listen=control=tcp://*:7100
+            - --listen=bulk=tcp://*:7101
+            - --listen=hints=tcp://*:7102
+            - --listen=reports=tcp://*:7103
             {{- if gt (int .Values.mon.replicas) 1 }}
             - --stop-wait={{ int .Values.stopWaitSeconds }}s
             {{- end }}
@@ -40,7 +40,8 @@ spec:
             - {name: hints, containerPort: 7102}
             - {name: reports, containerPort: 7103}
           startupProbe: {exec: {command: [zeph-mon, check]}, periodSeconds: 2, timeoutSeconds: 10, failureThreshold: 900}
-          readinessProbe: {exec: {command: [zeph-mon, check]}, periodSeconds: 10, timeoutSeconds: 10}
+          # Only readiness needs a quorum, because a restart does not help a monitor that has none.
+          readinessProbe: {exec: {command: [zeph-kube, in-quorum]}, periodSeconds: 5, timeoutSeconds: 10}
           livenessProbe: {exec: {command: [zeph-mon, check]}, periodSeconds: 30, timeoutSeconds: 10, failureThreshold: 4}
           volumeMounts:
             - {name: data, mountPath: /data}
