@@ -23,14 +23,15 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 
 # The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
 # favor compile time: no debug information, and no inlining in the packages where tests spend little time. -trimpath is
-# omitted, because it would make each module that depends on this one compile it again.
+# omitted, because it would make each module that depends on this one compile it again. Only the tools get GOGC,
+# because it would switch off the heap tuning of the daemons under test.
 SUITES    = test lint test-all
 NO_INLINE = github.com/... golang.org/x/text/... google.golang.org/... net/http/... crypto/tls crypto/x509 text/... html/... \
 	zeph/gateway/... zeph/scripts/... zeph/pkg/cli/... zeph/pkg/chaos/... zeph/pkg/lab zeph/pkg/learn zeph/pkg/client zeph/test/...
-$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false -gcflags=all=-dwarf=false $(NO_INLINE:%='-gcflags=%=-dwarf=false -l')
+$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false '-toolexec=env GOGC=400' -gcflags=all=-dwarf=false $(NO_INLINE:%='-gcflags=%=-dwarf=false -l')
 $(SUITES): TRIMPATH =
 $(SUITES): export CGO_ENABLED := 0
-$(SUITES): export GOGC := 400
+lint: export GOGC := 400
 $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
 
 # Many quick tests mostly wait, so more of them run at a time than there are CPUs.
@@ -196,7 +197,7 @@ page-lint: ## lint all JavaScript
 	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js gateway/s3/clienttest/testdata/js/sdk.js
 
 python-lint: ## lint all Python
-	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 python scripts pkg gateway
+	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 python scripts pkg gateway deploy
 
 python-types: ## type-check the Python package
 	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary

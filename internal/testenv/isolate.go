@@ -13,7 +13,7 @@ import (
 const Isolated = "ZEPH_TEST_ISOLATED"
 
 // setting matches the environment variables that affect the behavior or output of Zeph or of a client under test.
-var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GOMEMLIMIT)$`)
+var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GO(GC|MEMLIMIT|MAXPROCS))$`)
 
 // forTests matches the environment variables that configure the tests themselves, which isolation leaves set.
 var forTests = regexp.MustCompile(`^ZEPH_(TEST_.*|NO_UPLINK|VERSION)$`)

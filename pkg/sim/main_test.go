@@ -1,0 +1,6 @@
+package sim
+
+import "runtime/debug"
+
+// Like zeph sim, the tests trade memory for speed.
+func init() { debug.SetGCPercent(400) }
