@@ -10,6 +10,9 @@ import (
 // errCorruptRecord is the error that a listing reports for an object whose record is corrupt.
 var errCorruptRecord = wire.Damaged.Errorf("its record is corrupt, and no replica can repair it")
 
+// errLostInSnapshot is the error that a listing reports for an object that its snapshot has lost.
+var errLostInSnapshot = wire.Damaged.Errorf("the snapshot has lost it, because it was unfound and was given up")
+
 // readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt
 // beyond repair, it removes the object and sets removed to true. If that object was striped, GC collects its chunks
 // later.

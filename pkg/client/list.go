@@ -28,8 +28,9 @@ type ListOptions struct {
 // List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
 // are created or removed during the listing may or may not be included. All other objects are returned exactly once.
 //
-// For an object whose record is corrupt, List yields an Info with only the name, and an error that wraps ErrDamaged;
-// the caller may continue past it. Any other error comes with an empty Info and ends the listing.
+// For an object whose record is corrupt, or that a snapshot has lost (Info.Lost), List yields an Info with only the
+// name, and an error that wraps ErrDamaged; the caller may continue past it. Any other error comes with an empty Info
+// and ends the listing.
 //
 // The relative order of two objects never changes, whatever happens to other objects, PGs or OSDs. A caller can
 // therefore resume a listing at any later time by setting After to the last name it saw.
@@ -130,6 +131,10 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 		}
 		in := p
 		in.ns = o.Namespace
+		if o.Lost {
+			infos[i] = listedInfo{Info{Name: o.Name, Lost: true}, in.wrap("list", o.Name, errLostInSnapshot)}
+			continue
+		}
 		if o.Corrupt {
 			infos[i] = listedInfo{Info{Name: o.Name}, in.wrap("list", o.Name, errCorruptRecord)}
 			continue

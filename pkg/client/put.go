@@ -42,6 +42,7 @@ type Info struct {
 
 	Namespace string // only set by a listing of all namespaces
 	OmapBytes uint64 // length of the omap's keys and values; only set by a listing with ListOptions.OmapBytes
+	Lost      bool   // the snapshot has lost the object; only set by a listing, together with an error
 }
 
 // Put stores the contents of r as an object. If the object exists, Put replaces its data and keeps its attributes and

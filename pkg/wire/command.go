@@ -140,4 +140,5 @@ type Listed struct {
 	Modified  osdmap.UnixMilli `cbor:"5,keyasint,omitzero"`
 	Corrupt   bool             `cbor:"6,keyasint,omitzero"` // its record is corrupt, so only its name is known
 	OmapBytes uint64           `cbor:"7,keyasint,omitzero"` // length of its omap keys and values, if requested
+	Lost      bool             `cbor:"8,keyasint,omitzero"` // the snapshot contained the object, but has lost its content
 }

@@ -82,6 +82,7 @@ func (p *PGPush) AppendCBOR(b []byte) []byte {
 	m.ifTrue(19, p.Pulled)
 	m.unlessZero(20, p.Go)
 	m.ifTrue(21, p.Urgent)
+	m.versionUnlessZero(22, p.Have)
 	return m.b
 }
 
@@ -124,6 +125,8 @@ func (p *PGPush) scan(b []byte) bool {
 			p.Go = scanUint[uint64](&s)
 		case 21:
 			p.Urgent = s.bool()
+		case 22:
+			p.Have = s.version()
 		default:
 			s.pgHeadField(&p.PGHead, f.key)
 		}

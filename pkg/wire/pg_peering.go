@@ -80,6 +80,7 @@ type PGActivated struct {
 	Extended bool   `cbor:"14,keyasint,omitzero"`
 	Spare    uint64 `cbor:"15,keyasint,omitzero"` // bytes of disk space left for copying omaps to clones; 0: no limit
 	Bundles  bool   `cbor:"16,keyasint,omitzero"` // the replica accepts PGBundle messages
+	Keeps    bool   `cbor:"17,keyasint,omitzero"` // the replica keeps an object until its replacement is complete
 
 	// If Received is not 0, the replica is not activated yet. It has that many entries and results of the activation
 	// with the given Number, and requests the next page.
