@@ -45,7 +45,7 @@ func (t *Txn) attrsSurelyFit(s State) bool {
 		switch op := &t.Ops[i]; op.Kind {
 		case OpSetAttr:
 			largest, added = max(largest, attrBytes(s.ObjectAttrs(op.Key))), added+uint64(len(op.Name)+len(op.Data))
-		case OpClone:
+		case OpClone, OpMove:
 			largest = max(largest, attrBytes(s.ObjectAttrs(*op.Source)))
 		}
 	}
@@ -156,10 +156,10 @@ func (j *checker) addToObject(op *Op) error {
 			j.setAttrs(op.Key, nil)
 			j.setRows(op.Key, 0)
 		}
-	case OpClone:
+	case OpClone, OpMove:
 		j.setAttrs(op.Key, j.attrsOf(*op.Source))
 		j.setRows(op.Key, min(MaxPage, j.rowsOf(*op.Source)))
-	case OpCloneOmap:
+	case OpCloneOmap, OpMoveOmap:
 		j.setRows(op.Key, j.rowsOf(op.Key)+min(MaxPage, j.rowsOf(*op.Source)))
 	case OpSetAttr:
 		return j.setAttr(op)
@@ -195,7 +195,7 @@ func (j *checker) setAttr(op *Op) error {
 
 // needsAttrs reports whether a later operation depends on an object's attributes.
 func (j *checker) needsAttrs() bool {
-	return !j.attrsFit && j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone)
+	return !j.attrsFit && j.isFollowedBy(OpSetAttr, OpRemoveAttr, OpClone, OpMove)
 }
 
 func (j *checker) attrsOf(k Key) []Attr {
@@ -223,7 +223,7 @@ func (j *checker) rowsOf(k Key) uint64 {
 }
 
 func (j *checker) setRows(k Key, n uint64) {
-	if !j.isFollowedBy(OpSetOmap, OpClone, OpCloneOmap) {
+	if !j.isFollowedBy(OpSetOmap, OpClone, OpCloneOmap, OpMove, OpMoveOmap) {
 		return
 	}
 	if j.rows == nil {

@@ -22,7 +22,7 @@ func (t *Txn) Check() error {
 				return fmt.Errorf("operation %d, %v: %w", i, op.Kind, err)
 			}
 		}
-		if op.Kind == OpClone || op.Kind == OpCloneOmap {
+		if op.Source != nil {
 			clones++
 		}
 		rows += len(op.Rows) + len(op.Entries)
@@ -41,6 +41,9 @@ func (t *Txn) Check() error {
 
 // check returns an error for an operation that no store accepts.
 func (op *Op) check() error {
+	if op.Source != nil && op.Kind < OpClone {
+		return fmt.Errorf("it takes no source: %w", ErrInvalid)
+	}
 	if op.Kind.OnObject() {
 		if err := op.Key.check(); err != nil {
 			return err
@@ -54,6 +57,8 @@ func (op *Op) check() error {
 		return nil
 	case OpClone, OpCloneOmap:
 		return op.checkClone()
+	case OpMove, OpMoveOmap:
+		return op.checkMove()
 	case OpWrite, OpWriteFull, OpXor:
 		return op.checkWrite()
 	case OpTruncate:

@@ -1,7 +1,7 @@
 // Package store defines the contract of an OSD's local store, and does no I/O itself. Package store/mem implements it
 // in memory and store/disk on disk, and storetest checks both against the contract.
 //
-//	pool 0            the OSD's own metadata: osdmaps by epoch, and the gids that it has used
+//	pool 0            the OSD's own metadata: osdmaps by epoch, and the gids that it has used; temporary objects
 //	pool 1, 2, …      objects: bytes, attributes, an omap of key-value pairs, version, time
 //	   └─ PG 1.0      owns a span of its pool's hashes; has
 //	                     an info     opaque bytes
@@ -69,6 +69,6 @@
 //
 //   - store.go, txn.go, op.go, object.go: the Store interface, transactions, and what they contain
 //   - key.go, span.go, version.go, attr.go, page.go, digest.go: keys, PGs, versions and listings
-//   - keep.go, clone.go: kept writes and clones
+//   - keep.go, clone.go, temp.go: kept writes, clones and temporary objects
 //   - errors.go, limits.go, check.go, against.go: errors, and transaction validation
 package store

@@ -24,7 +24,7 @@ const (
 	MaxLogEntry  = 64 << 10
 	MaxInfo      = 1 << 20
 
-	MaxTxnClones = 8 // Clone and CloneOmap operations in a transaction
+	MaxTxnClones = 8 // clone and move operations in a transaction
 	// MaxShardOmap is the largest Info.OmapBytes that a primary should allow, because Txn.Keep copies the entries that
 	// a write replaces. Stores do not enforce it, since a replica must not reject a write that its primary accepted.
 	MaxShardOmap = 8 << 20

@@ -21,7 +21,7 @@ type Op struct {
 	Modified osdmap.UnixMilli // when the primary accepted the object's last write
 	Count    uint32           // pg_num for OpMakePG and OpSplitPG; object count for OpRemovePG
 	Shard    uint8            // for OpSetVersion: the shard number, or 0 for an object that is not erasure coded
-	Source   *Key             // for OpClone and OpCloneOmap: the object to copy from
+	Source   *Key             // for the clone and move operations: the object to copy from
 }
 
 // OpKind is the type of an operation. An operation on an object creates the object if necessary, except for the kinds
@@ -57,6 +57,8 @@ const (
 	OpSettle    // drops the PG's kept writes up to and including Version
 	OpClone     // replaces the object with a copy of Source
 	OpCloneOmap // copies the next slice of Source's omap; never creates the object
+	OpMove      // replaces the object with Source, its temporary object
+	OpMoveOmap  // moves the next slice of Source's omap; never creates the object
 	opKinds
 )
 
@@ -66,7 +68,8 @@ var opNames = [opKinds]string{
 	OpDeleteOmap: "delete omap", OpSetVersion: "set version", OpMakePG: "make pg", OpSetInfo: "set info",
 	OpAppendLog: "append log", OpTrimLog: "trim log", OpRewindLog: "rewind log", OpSetRows: "set rows",
 	OpDeleteRows: "delete rows", OpRemovePG: "remove pg", OpSplitPG: "split pg", OpXor: "xor", OpKeep: "keep",
-	OpUndo: "undo", OpSettle: "settle", OpClone: "clone", OpCloneOmap: "clone omap",
+	OpUndo: "undo", OpSettle: "settle", OpClone: "clone", OpCloneOmap: "clone omap", OpMove: "move",
+	OpMoveOmap: "move omap",
 }
 
 // String returns the name of the operation.
@@ -79,13 +82,13 @@ func (k OpKind) String() string {
 
 // OnObject reports whether the operation applies to an object rather than a PG.
 func (k OpKind) OnObject() bool {
-	return k >= OpTouch && k <= OpSetVersion || k == OpXor || k == OpClone || k == OpCloneOmap
+	return k >= OpTouch && k <= OpSetVersion || k == OpXor || k >= OpClone && k <= OpMoveOmap
 }
 
 // Makes reports whether the operation creates its object if necessary.
 func (k OpKind) Makes() bool {
 	switch k {
-	case OpZero, OpRemove, OpRemoveAttr, OpDeleteOmap, OpCloneOmap:
+	case OpZero, OpRemove, OpRemoveAttr, OpDeleteOmap, OpCloneOmap, OpMoveOmap:
 		return false
 	}
 	return k.OnObject()

@@ -128,14 +128,14 @@ func (t *Txn) Bytes() uint64 {
 }
 
 // Growth returns an upper bound on the bytes that the transaction adds to objects. It is 0 for transactions that even a
-// full store accepts: removals, clones, Keep, Undo, Settle, changes to a PG's log, info or key-value pairs, and writes
-// of the OSD's own metadata. That metadata is exempt because an OSD that could not store new osdmaps could not free
-// space either.
+// full store accepts: removals, clones, moves, Keep, Undo, Settle, changes to a PG's log, info or key-value pairs, and
+// writes of the OSD's own metadata. That metadata is exempt because an OSD that could not store new osdmaps could not
+// free space either.
 func (t *Txn) Growth() uint64 {
 	var sum uint64
 	for i := range t.Ops {
 		op := &t.Ops[i]
-		if op.Kind.OnObject() && op.Key.Pool == 0 {
+		if op.Kind.OnObject() && op.Key.Pool == 0 && !op.Key.IsTemp() {
 			continue
 		}
 		switch op.Kind {

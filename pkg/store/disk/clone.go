@@ -7,13 +7,13 @@ import (
 	"zeph/pkg/store"
 )
 
-// clone applies store.OpClone or store.OpCloneOmap to the object o.
+// clone applies a clone or move operation to the object o.
 func (b *batch) clone(o *object, op *store.Op) error {
 	from, err := b.objectInBlocks(*op.Source)
 	if err != nil {
 		return err
 	}
-	if op.Kind == store.OpCloneOmap {
+	if !op.Kind.Makes() {
 		if !from.isIntact() || !o.isIntact() {
 			return nil
 		}
@@ -31,12 +31,16 @@ func (b *batch) clone(o *object, op *store.Op) error {
 		}
 		o.record.info, o.record.attrs = from.record.info, slices.Clone(from.record.attrs)
 		o.record.info.OmapRows, o.record.info.OmapBytes = 0, 0
+		if from.key.IsTemp() {
+			from.record.info.Size, from.dirty = 0, true
+		}
 		return b.cloneOmap(from, o)
 	})
 }
 
 // shareBlocks gives the empty object "to" the same blocks as "from". It converts their hashes without reading any
-// data, so corrupt blocks stay corrupt.
+// data, so corrupt blocks stay corrupt. A temporary object gives its blocks up, because only members of one family may
+// share them.
 func (b *batch) shareBlocks(from, to *object) error {
 	for n := uint32(0); uint64(n)*groupBytes < from.record.info.Size; n++ {
 		source, err := from.group(b.view, n)
@@ -52,13 +56,16 @@ func (b *batch) shareBlocks(from, to *object) error {
 				block := uint64(n)*groupBlocks + uint64(i)
 				b.keeper.saveGroup(to, n, g)
 				g.set(i, at, source.sum[i]^positionHash(from.seed, block)^positionHash(to.seed, block))
+				if from.key.IsTemp() {
+					source.clear(i)
+				}
 			}
 		}
 	}
 	return nil
 }
 
-// cloneOmap copies the next slice of from's omap; see store.Txn.CloneOmap.
+// cloneOmap copies the next slice of from's omap, or moves it if from is a temporary object; see store.Txn.CloneOmap.
 func (b *batch) cloneOmap(from, to *object) error {
 	if from.record.info.OmapRows == 0 {
 		return nil
@@ -93,5 +100,9 @@ func (b *batch) cloneOmap(from, to *object) error {
 		b.put(r)
 	}
 	to.record.info.OmapRows += uint64(len(slice))
-	return c.err()
+	if err := c.err(); err != nil || !from.key.IsTemp() || len(slice) == 0 {
+		return err
+	}
+	last := string(slice[len(slice)-1].key[len(to.row):])
+	return b.applyObject(&store.Op{Kind: store.OpDeleteOmap, Key: from.key, To: store.AfterRow(last)}, nil)
 }

@@ -83,6 +83,9 @@ func (s *Store) applyObject(op *store.Op) {
 	case op.Kind == store.OpClone || op.Kind == store.OpCloneOmap:
 		s.cloneObject(op)
 		return
+	case op.Kind == store.OpMove || op.Kind == store.OpMoveOmap:
+		s.moveObject(op)
+		return
 	case op.Kind == store.OpRemove:
 		s.replace(op.Key, nil)
 		return

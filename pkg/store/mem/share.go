@@ -51,11 +51,27 @@ func spaceOf(sharers []*object) (sum uint64) {
 	return sum
 }
 
-// cloneObject applies store.OpClone or store.OpCloneOmap.
+// moveObject applies store.OpMove or store.OpMoveOmap.
+func (s *Store) moveObject(op *store.Op) {
+	defer s.account(*op.Source)()
+	s.cloneObject(op)
+	from, to := s.object(*op.Source), s.object(op.Key)
+	if from == nil || from.broken || to == nil || to.broken {
+		return
+	}
+	if op.Kind == store.OpMove {
+		from.apply(&store.Op{Kind: store.OpWriteFull}, 0)
+	}
+	if n := len(to.omap); n > 0 {
+		from.apply(&store.Op{Kind: store.OpDeleteOmap, To: store.AfterRow(to.omap[n-1].Key)}, 0)
+	}
+}
+
+// cloneObject copies an operation's source to its object.
 func (s *Store) cloneObject(op *store.Op) {
 	from, to := s.object(*op.Source), s.object(op.Key).copy()
 	switch {
-	case op.Kind == store.OpCloneOmap:
+	case !op.Kind.Makes():
 		if from == nil || from.broken || to == nil || to.broken {
 			return
 		}

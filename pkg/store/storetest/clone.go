@@ -139,3 +139,74 @@ func testCloneCorrupt(f *fixture) {
 	_, err = f.Store.Stat(cloneOf(k, 3))
 	f.wantCorrupt(err, store.PartObject)
 }
+
+// testMove replaces an object that has a clone with its temporary object, whose omap takes three slices.
+func testMove(f *fixture) {
+	f.withPool()
+	k, temp, old, data := key("a"), key("a").Temp(), pattern(1, 300_000), pattern(2, 1_200_000)
+	var rows []store.Row
+	for i := range 2100 {
+		rows = append(rows, store.Row{Key: fmt.Sprintf("%04d", i), Value: pattern(uint64(i), 10)})
+	}
+	f.do(func(t *store.Txn) {
+		t.WriteFull(k, old)
+		t.SetOmap(k, store.Row{Key: "old"})
+		t.Clone(k, cloneOf(k, 1))
+		t.SetAttr(temp, "name", []byte("value"))
+		t.Write(temp, 0, data[:1_000_000])
+		t.SetOmap(temp, rows...)
+	})
+	f.wantData(k, old)
+	from, to := f.pg(pgOne).Span.TempBounds()
+	if items := f.list(from, to, 0); len(items) != 1 || items[0].Key != temp || f.pg(pgOne).Stats.Objects != 2 {
+		f.Fatalf("temporary objects %v, statistics %+v", items, f.pg(pgOne).Stats)
+	}
+	f.do(func(t *store.Txn) {
+		t.Write(temp, 1_000_000, data[1_000_000:])
+		t.Move(k)
+	})
+	for _, want := range []int{1000, 2000, 2100, 2100} {
+		f.Reopen(f.T)
+		if got, left := f.omap(k, "", "", 0), f.omap(temp, "", "", 0); !sameRows(got, rows[:want]) ||
+			!sameRows(left, rows[want:]) {
+			f.Fatalf("%d entries moved and %d left, want %d moved", len(got), len(left), want)
+		}
+		f.fsck()
+		f.do(func(t *store.Txn) { t.MoveOmap(k) })
+	}
+	f.wantData(temp, nil)
+	f.do(func(t *store.Txn) { t.Remove(temp) })
+	for range 6 { // write more than the store's capacity, so that any freed block is reused
+		f.churn()
+	}
+	f.wantData(k, data)
+	f.wantData(cloneOf(k, 1), old)
+	f.wantAttrs(k, store.Attr{Name: "name", Value: []byte("value")})
+	f.fsck()
+}
+
+// testMoveUndone checks that a kept write preserves the object that a move replaces.
+func testMoveUndone(f *fixture) {
+	f.withPool()
+	k, old := key("a"), pattern(1, 300_000)
+	f.keep(1, k, func(t *store.Txn) {
+		t.WriteFull(k, old)
+		t.SetOmap(k, store.Row{Key: "old"})
+	})
+	f.do(func(t *store.Txn) {
+		t.WriteFull(k.Temp(), pattern(2, 1_200_000))
+		t.SetOmap(k.Temp(), store.Row{Key: "new"})
+	})
+	f.keep(2, k, func(t *store.Txn) {
+		t.Move(k)
+		t.Remove(k.Temp())
+	})
+	f.wantData(k, pattern(2, 1_200_000))
+	f.Reopen(f.T)
+	f.do(func(t *store.Txn) { t.Undo(pgOne, version(1, 1)) })
+	f.wantData(k, old)
+	if got := f.omap(k, "", "", 0); len(got) != 1 || got[0].Key != "old" {
+		f.Errorf("omap %v", got)
+	}
+	f.fsck()
+}

@@ -25,6 +25,8 @@ var sharingCases = []testCase{
 	{"clone rejected", Options{}, testCloneRejected},
 	{"clone when full", Options{Size: 8 << 20}, testCloneFull},
 	{"corrupt clone source", Options{}, testCloneCorrupt},
+	{"move", Options{Size: 8 << 20}, testMove},
+	{"move undone", Options{}, testMoveUndone},
 }
 
 // keep writes to an object in pgOne, marks the object as shard 2, and keeps the write under version 1'seq.
