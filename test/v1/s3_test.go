@@ -50,9 +50,19 @@ func TestBuckets02(t *testing.T) {
 	}
 	check("through the old gateway, with upgraded daemons", oldURL)
 	stopOld()
-	c.waitFor("the secret key is encrypted", func() bool {
-		return strings.Contains(string(c.run(newGateway, "key", "ls", "-o", "json")), `"encrypted": true`)
-	})
+	stopNew()
+
+	// On its own, the current gateway enables no feature that would keep the old one from starting again.
+	newURL, stopNew = c.startGateway(newGateway)
+	key.use(t, newURL, "scribble")
+	oldURL, stopOld = c.startGateway(oldGateway)
+	check("after a downgrade", oldURL, "scribble")
+	stopOld()
+
+	c.run(newGateway, "features", "enable", "inline", "encrypted-keys")
+	if keys := c.run(newGateway, "key", "ls", "-o", "json"); !strings.Contains(string(keys), `"encrypted": true`) {
+		t.Errorf("the secret key is not encrypted: %s", keys)
+	}
 	stopNew()
 	newURL, _ = c.startGateway(newGateway)
 	check("after the upgrade", newURL, "resume")

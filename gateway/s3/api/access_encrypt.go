@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"zeph/gateway/s3/bucket"
@@ -22,19 +23,23 @@ var (
 	errUndecryptable = errors.New("its secret cannot be decrypted")
 )
 
-// encrypts reports whether secrets must be stored encrypted, and enables encryption for the pool as soon as that is
-// possible. If it returns true, the pool's keys are loaded. It returns errPostponed while older daemons prevent
-// encryption.
-func (k Keys) encrypts(ctx context.Context) (bool, error) {
-	enabled, err := bucket.KeyEncryptionEnabled(ctx, k.pool)
+// encrypts reports whether secrets must be stored encrypted. It enables encryption as soon as that is possible, if the
+// pool allows it or the operator has asked for it. If it returns true, the pool's keys are loaded. It returns
+// errPostponed if the cluster calls for encryption, but it cannot be enabled yet.
+func (k Keys) encrypts(ctx context.Context, asked bool) (bool, error) {
+	format, err := bucket.ReadFormat(ctx, k.pool)
 	if err != nil {
 		return false, err
 	}
-	if enabled {
+	if slices.Contains(format.Used, bucket.FeatureEncryptedKeys) {
 		return true, k.cipher.load(ctx, true)
 	}
 	if required, err := requiresAuth(ctx, k.pool.Client()); !required || err != nil {
 		return false, err
+	}
+	if !asked && !format.Allows(bucket.FeatureEncryptedKeys) {
+		return false, fmt.Errorf("%w, because that would lock out gateways of release 0.2; if you need none, run: "+
+			"zeph-s3 features enable %s", errPostponed, bucket.FeatureEncryptedKeys)
 	}
 	if err = k.cipher.load(ctx, false); err == nil {
 		err = bucket.EnableKeyEncryption(ctx, k.pool)
@@ -63,12 +68,19 @@ func requiresAuth(ctx context.Context, c *client.Client) (bool, error) {
 
 // Encrypt encrypts the secret keys that are stored in plaintext or under an earlier pool key, and returns how many it
 // encrypted. It does nothing in a cluster that has never required authentication. If gateways or monitors of an older
-// release may still be running, it returns an error explaining this. Servers call it periodically.
+// release may still be running, it returns an error explaining this. Otherwise it enables
+// bucket.FeatureEncryptedKeys, even in a pool that an older release created.
 func (k Keys) Encrypt(ctx context.Context) (int, error) {
-	if encrypts, err := k.encrypts(ctx); !encrypts || err != nil {
+	if encrypts, err := k.encrypts(ctx, true); !encrypts || err != nil {
 		return 0, err
 	}
 	return k.encryptAll(ctx)
+}
+
+// CheckEncryption returns an error if the cluster requires authentication, but secrets are still stored in plaintext.
+func (k Keys) CheckEncryption(ctx context.Context) error {
+	_, err := k.encrypts(ctx, false)
+	return err
 }
 
 // encryptAll encrypts the stored keys that need it. Each key is updated atomically, so it is safe to interrupt
@@ -136,7 +148,7 @@ func (e *encrypter) check(ctx context.Context) {
 }
 
 func (e *encrypter) encrypt(ctx context.Context) error {
-	if encrypts, err := e.keys.encrypts(ctx); !encrypts || err != nil {
+	if encrypts, err := e.keys.encrypts(ctx, false); !encrypts || err != nil {
 		return err
 	}
 	info, err := e.keys.pool.Stat(ctx, keysObject)

@@ -100,6 +100,9 @@ func TestKeyEncryption(t *testing.T) {
 		}
 
 		register(`{"begun":"2026-01-02T03:04:05Z","last":"2026-01-02T03:04:05Z","ended":true}`)
+		if err := keys.CheckEncryption(ctx); err == nil || !strings.Contains(err.Error(), "features enable encrypted-keys") {
+			t.Fatalf("before the operator asks, CheckEncryption returned %v", err)
+		}
 		if n, err := keys.Encrypt(ctx); n != 2 || err != nil || inClear(t, pool, old) || inClear(t, pool, added) {
 			t.Fatalf("Encrypt returned %d, %v", n, err)
 		}
@@ -117,6 +120,18 @@ func TestKeyEncryption(t *testing.T) {
 		must(t, err)
 		if err := json.Unmarshal(entry, new(api.Key)); err == nil || !strings.Contains(err.Error(), "use a newer release") {
 			t.Errorf("release 0.2 parses the entry with the result %v", err)
+		}
+	})
+	t.Run("KeyBeforeFirstGateway", func(t *testing.T) {
+		for name, existing := range map[string]bool{"new": false, "existing": true} {
+			pool, key := s.Cluster.Pool(name), api.NewKey("client.app")
+			if existing {
+				storeOldKey(t, pool, "old")
+			}
+			must(t, api.NewKeys(pool).Add(ctx, key))
+			if got := inClear(t, pool, api.Credentials{AccessKey: key.AccessKey, SecretKey: key.SecretKey}); got != existing {
+				t.Errorf("in the %s pool, the secret is in plaintext: %v", name, got)
+			}
 		}
 	})
 	t.Run("Undecryptable", func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/gateway/s3/bucket"
 	"zeph/pkg/client"
 )
 
@@ -108,7 +109,7 @@ func parseKey(row client.Row) (*keyEntry, error) {
 
 // seal converts a key to its stored entry, encrypting the secret if the pool requires it.
 func (k Keys) seal(ctx context.Context, key Key) (*keyEntry, error) {
-	encrypts, err := k.encrypts(ctx)
+	encrypts, err := k.encrypts(ctx, false)
 	if err != nil && !errors.Is(err, errPostponed) {
 		return nil, err
 	}
@@ -138,6 +139,10 @@ func (k Keys) open(ctx context.Context, e *keyEntry) (*Key, error) {
 // Add stores a new key. It returns ErrKeyExists if the access key is taken.
 func (k Keys) Add(ctx context.Context, key Key) error {
 	if err := (Credentials{key.AccessKey, key.SecretKey}).Check(); err != nil {
+		return err
+	}
+	// Record the format first. Otherwise the key would make a new pool look like one that an older release created.
+	if err := bucket.Enable(ctx, k.pool); err != nil {
 		return err
 	}
 	return k.change(ctx, key.AccessKey, func(old *keyEntry) (*keyEntry, error) {

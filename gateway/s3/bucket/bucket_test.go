@@ -34,6 +34,7 @@ func TestStore(t *testing.T) {
 		})
 	}
 	t.Run("format", func(t *testing.T) { testFormat(t, cluster.Pool("format")) })
+	t.Run("existing pool", func(t *testing.T) { testExistingPool(t, cluster.Pool("existing")) })
 	t.Run("data pool", testDataPool)
 	t.Run("full", func(t *testing.T) { testFull(t, cluster) })
 }

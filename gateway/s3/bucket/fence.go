@@ -150,7 +150,7 @@ func (s *Store) otherGateways(ctx context.Context) (running, older int, err erro
 		if r.Ended || r.Dead {
 			continue
 		}
-		if running++; !r.Fenced {
+		if running++; r.Revision < revision {
 			older++
 		}
 	}

@@ -15,7 +15,14 @@ import (
 const (
 	attrFormat = "s3.format"
 	format     = "1"
+
+	// attrAllowed lists the optional features that gateways may enable by themselves. It is set when a pool is first
+	// used, so a pool that release 0.2 or 0.3 created has none.
+	attrAllowed = "s3.allowed"
 )
+
+// keysObject holds the access keys. An older release's "zeph-s3 key add" creates it without recording a format.
+const keysObject = "keys"
 
 // Feature is an extension of the storage format that older gateways would misread, expose or drop. See Store.Require.
 type Feature string
@@ -40,6 +47,16 @@ var knownFeatures = []Feature{
 	FeatureLongKeys,
 }
 
+// optionalFeatures lists the features that no request asks for. Enabling one could lock out an older gateway that the
+// operator still needs, so an existing pool gets it only through Enable.
+var optionalFeatures = []Feature{
+	FeatureEncryptedKeys,
+	FeatureInline,
+}
+
+// Features returns the features that this release supports.
+func Features() []Feature { return slices.Clone(knownFeatures) }
+
 // ErrOlderGateway is returned when a feature cannot be enabled because a gateway that does not support it may be
 // running.
 var ErrOlderGateway = errors.New("a gateway of an older release is running, or stopped less than 3 minutes ago")
@@ -60,12 +77,28 @@ func (s *Store) Require(ctx context.Context, f Feature) error {
 	if _, ok := s.features.Load(f); ok {
 		return nil
 	}
-	if err := raiseFormat(ctx, s.cfg.Pool, f); err != nil {
+	if err := Enable(ctx, s.cfg.Pool, f); err != nil {
 		return fmt.Errorf("enable the storage feature %q: %w", f, err)
 	}
 	s.guarded.Store(true)
 	s.features.Store(f, true)
 	return nil
+}
+
+// offer is like Require for an optional feature. It reports false if the pool does not allow the feature, or an older
+// gateway prevents it.
+func (s *Store) offer(ctx context.Context, f Feature) (bool, error) {
+	if _, ok := s.features.Load(f); ok {
+		return true, nil
+	}
+	now, err := ReadFormat(ctx, s.cfg.Pool)
+	if err != nil || !now.Allows(f) {
+		return false, err
+	}
+	if err = s.Require(ctx, f); errors.Is(err, ErrOlderGateway) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // guard sets the Guard field of a bucket or object that is about to be stored. It does so only once Require has
@@ -76,24 +109,43 @@ func (s *Store) guard(field *string) {
 	}
 }
 
-// readFormat returns the features that a pool uses, and whether it has a format at all. It returns an error if the
-// format is from a newer release.
-func readFormat(ctx context.Context, pool client.Pool) (used []Feature, exists bool, err error) {
-	text, err := pool.GetXattr(ctx, runsObject, attrFormat)
-	if errors.Is(err, client.ErrNotFound) {
-		return nil, false, nil
+// Format describes the storage format of a pool.
+type Format struct {
+	Used []Feature // the features that a gateway must support to use the pool
+
+	allowed []Feature // see attrAllowed
+	exists  bool      // a format has been recorded
+}
+
+// Allows reports whether gateways may use a feature without a further step by the operator.
+func (f Format) Allows(feature Feature) bool {
+	return !slices.Contains(optionalFeatures, feature) || slices.Contains(f.Used, feature) ||
+		slices.Contains(f.allowed, feature)
+}
+
+// ReadFormat returns a pool's format, or an error if the format is from a newer release.
+func ReadFormat(ctx context.Context, pool client.Pool) (Format, error) {
+	attrs, err := pool.Xattrs(ctx, runsObject)
+	if err != nil && !errors.Is(err, client.ErrNotFound) {
+		return Format{}, err
 	}
-	if err != nil {
-		return nil, false, err
-	}
-	for name := range strings.SplitSeq(string(text), "+") {
-		used = append(used, Feature(name))
-	}
-	if used[0] != format || !supports(knownFeatures, used[1:]) {
-		return nil, true, fmt.Errorf("the buckets in the pool %s have the format %q, and this gateway supports %q: "+
+	text, exists := attrs[attrFormat]
+	version, used := parseFormat(text)
+	if exists && (version != format || !supports(knownFeatures, used)) {
+		return Format{}, fmt.Errorf("the buckets in the pool %s have the format %q, and this gateway supports %q: "+
 			"use a newer release of zeph-s3", pool.Name(), text, formatOf(knownFeatures))
 	}
-	return used[1:], true, nil
+	_, allowed := parseFormat(attrs[attrAllowed])
+	return Format{used, allowed, exists}, nil
+}
+
+// parseFormat returns the features in the value of attrFormat or attrAllowed.
+func parseFormat(text []byte) (version string, features []Feature) {
+	names := strings.Split(string(text), "+")
+	for _, name := range names[1:] {
+		features = append(features, Feature(name))
+	}
+	return names[0], features
 }
 
 // supports reports whether known includes every feature in needed.
@@ -110,21 +162,29 @@ func formatOf(features []Feature) string {
 	return text
 }
 
-// raiseFormat adds features to a pool's format, or records the base format if the pool is new. It returns
-// ErrOlderGateway if a registered gateway does not support them.
-func raiseFormat(ctx context.Context, pool client.Pool, features ...Feature) error {
+// Enable permanently adds features to a pool's format, and records the base format if the pool has none. It returns
+// ErrOlderGateway if a registered gateway does not support them. Running gateways start to use them within seconds.
+func Enable(ctx context.Context, pool client.Pool, features ...Feature) error {
+	if !supports(knownFeatures, features) {
+		return fmt.Errorf("enable the storage features %v: this release supports only %v", features, knownFeatures)
+	}
 	for {
 		w := new(client.Write)
 		switch info, err := pool.Stat(ctx, runsObject); {
 		case errors.Is(err, client.ErrNotFound):
 			w.Absent()
+			if _, err := pool.Stat(ctx, keysObject); errors.Is(err, client.ErrNotFound) {
+				w.SetXattr(attrAllowed, []byte(formatOf(optionalFeatures)))
+			} else if err != nil {
+				return err
+			}
 		case err != nil:
 			return err
 		default:
 			w.IsVersion(info.Version) // makes the write fail if another gateway registers in the meantime
 		}
-		used, exists, err := readFormat(ctx, pool)
-		if err != nil || exists && supports(used, features) {
+		now, err := ReadFormat(ctx, pool)
+		if err != nil || now.exists && supports(now.Used, features) {
 			return err
 		}
 		runs, err := readRuns(ctx, pool)
@@ -136,7 +196,7 @@ func raiseFormat(ctx context.Context, pool client.Pool, features ...Feature) err
 				return ErrOlderGateway
 			}
 		}
-		_, err = pool.Apply(ctx, runsObject, w.SetXattr(attrFormat, []byte(formatOf(append(used, features...)))))
+		_, err = pool.Apply(ctx, runsObject, w.SetXattr(attrFormat, []byte(formatOf(append(now.Used, features...)))))
 		if !errors.Is(err, client.ErrMismatch) && !errors.Is(err, client.ErrExists) {
 			return err
 		}
@@ -145,12 +205,12 @@ func raiseFormat(ctx context.Context, pool client.Pool, features ...Feature) err
 
 // KeyEncryptionEnabled reports whether EnableKeyEncryption has succeeded for a pool.
 func KeyEncryptionEnabled(ctx context.Context, pool client.Pool) (bool, error) {
-	used, _, err := readFormat(ctx, pool)
-	return slices.Contains(used, FeatureEncryptedKeys), err
+	now, err := ReadFormat(ctx, pool)
+	return slices.Contains(now.Used, FeatureEncryptedKeys), err
 }
 
 // EnableKeyEncryption permanently marks a pool so that gateways which cannot decrypt secret keys fail to start. It
 // returns ErrOlderGateway and changes nothing if such a gateway is registered.
 func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
-	return raiseFormat(ctx, pool, FeatureEncryptedKeys)
+	return Enable(ctx, pool, FeatureEncryptedKeys)
 }

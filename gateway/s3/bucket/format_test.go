@@ -77,3 +77,29 @@ func testFormat(t *testing.T, pool client.Pool) {
 		t.Errorf("opening a pool with an unknown feature returned %v", err)
 	}
 }
+
+// testExistingPool checks that a pool of an older release gets an optional feature only when the operator asks.
+func testExistingPool(t *testing.T, pool client.Pool) {
+	ctx := t.Context()
+	want(t, "set the format", pool.SetXattr(ctx, runsObject, attrFormat, []byte("1")), nil)
+	s, err := Open(ctx, Config{Pool: pool})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	want(t, "create", s.Create(ctx, Bucket{Name: "b"}), nil)
+	o := put(t, s, "a", "small")
+	if text, err := pool.GetXattr(ctx, runsObject, attrFormat); string(text) != "1" || o.Inline != 0 || o.Guard != "" {
+		t.Errorf("a small put stored %+v, and left the format %q, %v", o, text, err)
+	}
+	want(t, "enable a feature that a request needs", s.Require(ctx, FeatureACLs), nil)
+	s.retryInline.Store(nil)
+	if put(t, s, "a", "small").Inline != 0 {
+		t.Error("another feature enabled inline objects")
+	}
+	want(t, "enable", Enable(ctx, pool, FeatureInline), nil)
+	s.retryInline.Store(nil)
+	if put(t, s, "a", "small").Inline == 0 {
+		t.Error("the running gateway does not use the feature")
+	}
+}

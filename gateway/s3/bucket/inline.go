@@ -25,8 +25,8 @@ const (
 	inlineOverhead = 1 << 10
 )
 
-// mayInline reports whether a small object can be stored inline. It cannot while an older gateway is running, or if the
-// key's shard has no room.
+// mayInline reports whether a small object can be stored inline. It cannot if the pool does not allow that yet, or if
+// the key's shard has no room.
 func (b *space) mayInline(ctx context.Context, key string) (bool, error) {
 	s := b.store
 	if b.index.Payload(key) >= s.shardInline {
@@ -35,12 +35,11 @@ func (b *space) mayInline(ctx context.Context, key string) (bool, error) {
 	if at := s.retryInline.Load(); at != nil && time.Now().Before(*at) {
 		return false, nil
 	}
-	err := s.Require(ctx, FeatureInline)
-	if errors.Is(err, ErrOlderGateway) {
+	ok, err := s.offer(ctx, FeatureInline)
+	if !ok && err == nil {
 		s.retryInline.Store(new(time.Now().Add(s.run.times.beat / 4)))
-		return false, nil
 	}
-	return err == nil, err
+	return ok, err
 }
 
 // setBody stores the data of an inline version. The entry's name does not depend on whether the version is current, so

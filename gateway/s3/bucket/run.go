@@ -36,6 +36,8 @@ type run struct {
 	// set if this run may have left behind unreferenced data that is older than the unnamedFor window
 	left atomic.Bool
 
+	masterKeys atomic.Pointer[[]string] // see Store.Announce
+
 	mu      sync.Mutex
 	id      string
 	begun   time.Time // when the first heartbeat was stored; zero until then
@@ -66,9 +68,9 @@ type runRow struct {
 	// Dead is set if another gateway has declared this run dead and is removing its unreferenced data.
 	Dead bool `json:"dead,omitempty"`
 
-	Features []Feature `json:"features,omitempty"` // the features that the gateway supports; none in release 0.2
-	// Fenced is set if the gateway's index updates are conditional on the bucket's configuration (after release 0.3).
-	Fenced bool `json:"fenced,omitempty"`
+	Features   []Feature `json:"features,omitempty"`    // the features that the gateway supports; none in release 0.2
+	Revision   int       `json:"revision,omitempty"`    // see revision; 0 in releases 0.2 and 0.3
+	MasterKeys []string  `json:"master_keys,omitempty"` // see Store.Announce
 }
 
 func (r *runRow) encode() []byte {
@@ -94,11 +96,20 @@ func (r *run) now() (id string, begun time.Time) {
 // exits.
 func (r *run) leave() { r.left.Store(true) }
 
+// row returns the run's entry for a heartbeat at the given time.
+func (r *run) row(begun, at time.Time) runRow {
+	row := runRow{Begun: begun, Last: at.UTC(), Left: r.left.Load(), Features: knownFeatures, Revision: revision}
+	if keys := r.masterKeys.Load(); keys != nil {
+		row.MasterKeys = *keys
+	}
+	return row
+}
+
 // beat writes a heartbeat. If another run has marked this one dead, it switches to a new ID.
 func (r *run) beat(ctx context.Context) error {
 	start := time.Now()
 	id, begun := r.now()
-	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load(), Features: knownFeatures, Fenced: true}
+	next := r.row(begun, start)
 	if begun.IsZero() {
 		next.Begun = next.Last
 	}
@@ -207,8 +218,8 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
-		next := runRow{Begun: begun, Last: time.Now().UTC(), Left: left, Ended: !left, Features: knownFeatures}
-		next.Fenced = true
+		next := r.row(begun, time.Now())
+		next.Left, next.Ended = left, !left
 		if err := r.pool.SetOmap(ctx, runsObject, map[string][]byte{rowRun + id: next.encode()}); err != nil || left {
 			return err
 		}

@@ -40,7 +40,7 @@ type Store struct {
 	uploads   *uploadBudget
 
 	shardInline int64                     // defaults to the constant shardInline; tests override it
-	retryInline atomic.Pointer[time.Time] // when to check again whether the older gateways have stopped
+	retryInline atomic.Pointer[time.Time] // when to check again whether the pool allows inline objects
 
 	features sync.Map    // the set of Features for which Require has succeeded
 	guarded  atomic.Bool // Require has succeeded at least once; see guardText
@@ -51,7 +51,7 @@ type Store struct {
 
 // Open opens the buckets of a pool and starts background garbage collection.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
-	return open(ctx, cfg, times{beat: 20 * time.Second, dead: 3 * time.Minute})
+	return open(ctx, cfg, defaultTimes)
 }
 
 func open(ctx context.Context, cfg Config, t times) (*Store, error) {
@@ -65,7 +65,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 	memory := cmp.Or(cfg.Memory, math.MaxInt64)
 	s.ahead = make(chan struct{}, min(memory/4/chunkSize, sharedChunks))
 	s.uploads = newUploadBudget(min(memory/4, uploadMemory), cfg.Log)
-	if err := raiseFormat(ctx, cfg.Pool); err != nil {
+	if err := Enable(ctx, cfg.Pool); err != nil {
 		return nil, fmt.Errorf("open the buckets: %w", err)
 	}
 	if err := s.run.beat(ctx); err != nil {

@@ -110,7 +110,7 @@ func keyAddCommand() *cobra.Command {
 			if err := keys.Add(ctx, key); err != nil {
 				return fmt.Errorf("key add %s: %w", key.AccessKey, err)
 			}
-			if _, err := keys.Encrypt(ctx); err != nil {
+			if err := keys.CheckEncryption(ctx); err != nil {
 				fmt.Fprintf(cmd.ErrOrStderr(), "zeph-s3: warning: %v\n", err)
 			}
 			shown := shownKey{Entity: key.Entity, AccessKey: key.AccessKey, SecretKey: key.SecretKey, Created: key.Created}
@@ -189,23 +189,13 @@ func oneArg(name string) cobra.PositionalArgs {
 // keys, and arg is the command's argument.
 func (c *cluster) withKeys(find func(context.Context, *client.Client) (client.Pool, error),
 	f func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, arg string) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		ctx := cmd.Context()
-		cl, err := c.open(ctx)
-		if err != nil {
-			return err
-		}
-		defer cl.Close()
-		pool, err := find(ctx, cl)
-		if err != nil {
-			return err
-		}
+	return c.withPool(find, func(cmd *cobra.Command, pool client.Pool, args []string) error {
 		arg := ""
 		if len(args) > 0 {
 			arg = args[0]
 		}
-		return f(ctx, cmd, cl, api.NewKeys(pool), arg)
-	}
+		return f(cmd.Context(), cmd, pool.Client(), api.NewKeys(pool), arg)
+	})
 }
 
 // existingPool returns the pool that holds the buckets.

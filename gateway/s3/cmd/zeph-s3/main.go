@@ -2,6 +2,7 @@
 //
 //	zeph-s3 run --listen :9000    serve buckets
 //	zeph-s3 key add client.app    create an access key for an entity of the cluster
+//	zeph-s3 features              show the features of the storage format
 //	zeph-s3 check                 test whether a gateway can serve requests
 package main
 
@@ -22,7 +23,7 @@ func main() { os.Exit(daemon.Main(command())) }
 
 func command() *cobra.Command {
 	root := &cobra.Command{Use: "zeph-s3", Short: "An S3 server in front of a Zeph cluster", RunE: daemon.OneOf}
-	root.AddCommand(runCommand(), keyCommand(), checkCommand())
+	root.AddCommand(runCommand(), keyCommand(), featuresCommand(), checkCommand())
 	return root
 }
 
@@ -47,4 +48,22 @@ func (c *cluster) open(ctx context.Context) (*client.Client, error) {
 		o.ClusterFile, o.Keyring, o.Name, o.Software = c.file, c.keyring, c.name, daemon.Software("zeph-s3")
 		o.Timeout, o.Unreachable, o.RefuseQuota = 30*time.Second, api.Unreachable, true
 	})
+}
+
+// withPool returns the run function for a command that operates on the pool that find supplies.
+func (c *cluster) withPool(
+	find func(context.Context, *client.Client) (client.Pool, error), f func(*cobra.Command, client.Pool, []string) error,
+) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		cl, err := c.open(cmd.Context())
+		if err != nil {
+			return err
+		}
+		defer cl.Close()
+		pool, err := find(cmd.Context(), cl)
+		if err != nil {
+			return err
+		}
+		return f(cmd, pool, args)
+	}
 }

@@ -132,6 +132,11 @@ func TestProgram(t *testing.T) {
 			{"", "key add", "expected one argument, client.NAME"},
 			{"", "key ls", `^ACCESS KEY +ENTITY +CREATED\nZEPH\w{16} +client.app +\S+ \S+\nold +client.app`},
 			{"", "key ls -o yaml", "expected table or json"},
+			{"", "features", `\ninline +when first needed\n`},
+			{"", "features enable inline fast", `expected one or more of \[acls `},
+			{"", "features enable encrypted-keys", "only in a cluster that requires authentication"},
+			{"", "features enable inline", "^inline is enabled\n$"},
+			{"", "features -o json", `"name": "inline",\s+"enabled": true`},
 			{"", "key rm old", "^$"},
 			{"", "key rm old", "^key rm old: the access key does not exist; to list all: zeph-s3 key ls$"},
 		} {
