@@ -18,6 +18,15 @@ groups:
           summary: "Pool {{ $labels.pool }} has PGs that are not serving clients ({{ $value }})"
           run: zeph health detail
 
+      # A stale PG keeps the state that it last reported, so it may still count as active above.
+      - alert: ZephPGsStale
+        expr: sum without (state) (zeph_pg_state{state="stale"}) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "Pool {{ $labels.pool }} has PGs whose OSDs are all down ({{ $value }})"
+          run: zeph health detail
+
       - alert: ZephObjectsUnfound
         expr: zeph_num_objects_unfound > 0
         for: 1m
@@ -25,6 +34,42 @@ groups:
         annotations:
           summary: "There are unfound objects ({{ $value }})"
           run: zeph health detail
+
+      - alert: ZephObjectsInconsistent
+        expr: zeph_num_objects_inconsistent > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "There are objects with corrupt or differing replicas ({{ $value }})"
+          run: zeph health detail
+
+      - alert: ZephHealthError
+        expr: zeph_health_detail{severity="HEALTH_ERR", name!~"OBJECT_UNFOUND|PG_DAMAGED"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The health check {{ $labels.name }} reports an error"
+          run: zeph health detail
+
+      - alert: ZephServeDown
+        expr: up{job="zeph"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "zeph serve is not responding at {{ $labels.instance }}, so no other alert can fire"
+          run: zeph serve --help
+
+      # Service discovery drops the target of a deleted pod, and "up" disappears with it. The first term notices that
+      # while Prometheus still scrapes a cluster in another namespace.
+      - alert: ZephServeMissing
+        expr: >-
+          (count by (job, namespace) (last_over_time(up{job="zeph"}[1h])) unless count by (job, namespace) (up{job="zeph"}))
+          or on (job) absent(up{job="zeph"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus has no zeph serve to scrape, so no other alert can fire
+          run: zeph serve --help
 
       - alert: ZephOSDDown
         expr: >-
@@ -67,11 +112,3 @@ groups:
         annotations:
           summary: "{{ $labels.zeph_daemon }} has slow operations ({{ $value }})"
           run: zeph health detail
-
-      - alert: ZephServeDown
-        expr: up{job="zeph"} == 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "zeph serve is not responding at {{ $labels.instance }}, so no other alert can fire"
-          run: zeph serve --help

@@ -57,7 +57,7 @@ tests:
       - alertname: ZephServeDown
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: warning, instance: c, job: zeph}
+          - exp_labels: {severity: critical, instance: c, job: zeph}
             exp_annotations: {summary: "zeph serve is not responding at c, so no other alert can fire", run: zeph serve --help}
 
   - name: lost objects, a full OSD, slow operations, and recovery that stands still
@@ -90,3 +90,55 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: stuck}
             exp_annotations: {summary: "Recovery has stalled with 2MiB left", run: zeph status}
+
+  - name: all OSDs of some PGs are dead, an object is inconsistent, and an OSD is full
+    interval: 15s
+    input_series:
+      - {series: 'zeph_pool_pgs{instance="a", pool="demo"}', values: 8x20}
+      - {series: 'zeph_pg_state{instance="a", pool="demo", state="active"}', values: 8x20}
+      - {series: 'zeph_pg_state{instance="a", pool="demo", state="stale"}', values: 3x20}
+      - {series: 'zeph_num_objects_inconsistent{instance="a"}', values: 1x20}
+      - {series: 'zeph_health_detail{instance="a", name="PG_DAMAGED", severity="HEALTH_ERR"}', values: 1x20}
+      - {series: 'zeph_health_detail{instance="a", name="OSD_FULL", severity="HEALTH_ERR"}', values: 1x20}
+      - {series: 'zeph_health_detail{instance="a", name="OSD_CLOCK_DRIFT", severity="HEALTH_ERR"}', values: 0x20}
+    alert_rule_test:
+      - alertname: ZephPGsStale
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, pool: demo}
+            exp_annotations: {summary: Pool demo has PGs whose OSDs are all down (3), run: zeph health detail}
+      - alertname: ZephObjectsInconsistent
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: There are objects with corrupt or differing replicas (1), run: zeph health detail}
+      - alertname: ZephHealthError
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, name: OSD_FULL}
+            exp_annotations: {summary: The health check OSD_FULL reports an error, run: zeph health detail}
+
+  - name: the target of one cluster disappears, while another cluster's pod is only replaced
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a", job="zeph", namespace="one"}', values: 1 1 stale}
+      - {series: 'up{instance="b", job="zeph", namespace="two"}', values: 1 1 stale}
+      - {series: 'up{instance="c", job="zeph", namespace="two"}', values: _ _ _ 1x20}
+    alert_rule_test:
+      - alertname: ZephServeMissing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: zeph, namespace: one}
+            exp_annotations: &missing
+              summary: Prometheus has no zeph serve to scrape, so no other alert can fire
+              run: zeph serve --help
+
+  - name: the only target has been gone for hours
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="a", job="zeph"}', values: 1 1 stale}
+    alert_rule_test:
+      - alertname: ZephServeMissing
+        eval_time: 2h
+        exp_alerts:
+          - {exp_labels: {severity: critical, job: zeph}, exp_annotations: *missing}
