@@ -84,6 +84,8 @@ type budget struct {
 	used    atomic.Int64
 	waiting atomic.Int32 // number of readers waiting for memory
 
+	overdrawn atomic.Bool // a message exceeds the limit; see Message.Charge
+
 	mu   sync.Mutex
 	line []*claim
 }

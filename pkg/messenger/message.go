@@ -48,14 +48,16 @@ type Message struct {
 	Reserved bool   // the message may use the part of the queue that is reserved for replies
 	Free     func() // optional; called when Body and Bulk are no longer needed
 
-	session  *Session
-	counted  int // bytes charged to flow control and the memory budget; refunded by Release
-	budget   *budget
-	own      []byte // buffer for a small message; reused along with the Message struct
-	mem      *slab  // buffer for a larger message
-	long     []byte // buffer for a large payload, from package buffers
-	refs     atomic.Int32
-	answered atomic.Bool
+	session   *Session
+	counted   int // bytes charged to flow control and the memory budget; refunded by Release
+	budget    *budget
+	charged   int    // further bytes charged to the budget; see Charge
+	overdraws bool   // those bytes exceed the budget
+	own       []byte // buffer for a small message; reused along with the Message struct
+	mem       *slab  // buffer for a larger message
+	long      []byte // buffer for a large payload, from package buffers
+	refs      atomic.Int32
+	answered  atomic.Bool
 }
 
 var messages = sync.Pool{New: func() any { return new(Message) }}
@@ -104,7 +106,7 @@ func (m *Message) Release() {
 		s.in.unanswered.Add(-1)
 	}
 	if m.budget != nil {
-		m.budget.release(counted)
+		m.refund()
 	}
 	if s != nil {
 		poison = s.m.cfg.Poison

@@ -49,6 +49,9 @@ func (c *Core) received(m core.Received) {
 		return
 	}
 	c.fetch.noteEpochOf(m.From, m.Epoch)
+	if m.Request == 0 && m.From.Entity.Kind() == wire.Client {
+		return // it cannot be answered, and while it waited it would not count against the memory budget
+	}
 	if c.waiting.mustWait(&m) {
 		c.waiting.hold(m)
 		return

@@ -40,7 +40,7 @@ func (w *waiting) mustWait(m *core.Received) bool {
 func (w *waiting) hold(m core.Received) { w.holdSince(held{m, w.now.Mono}) }
 
 func (w *waiting) holdSince(m held) {
-	size := len(m.Bulk) + 512
+	size := len(m.Bulk) + max(m.BodySize, 512)
 	share := 1
 	// Clients may fill only half of the queue. Otherwise a client could crowd out messages from OSDs by claiming to
 	// have a future epoch.

@@ -27,8 +27,8 @@
 // from this package: from the table above, the constants with their comments, and the struct tags.
 //
 // ParseHeader and ParseBody are safe for arbitrary input and never panic: they return a header or body, or an *Error
-// whose code gives the reason. A decoded body does not retain the input, and its memory is bounded by a multiple of its
-// encoded length. In the most frequent bodies (see scan.go) all strings share one copy of the input, so a caller that
+// whose code gives the reason. A decoded body does not retain the input, and Type.DecodedSize bounds its memory in
+// advance. In the most frequent bodies (see scan.go) all strings share one copy of the input, so a caller that
 // keeps a name for a long time should clone it. Decoding into an existing struct reuses its slices.
 //
 // Decoding is tolerant: integers need not use the shortest encoding, keys may come in any order, and unknown keys are

@@ -11,10 +11,13 @@ type Subject struct {
 	Code      Code   // error code of a failed reply; 0: success
 }
 
-// SubjectOf returns what a message is about. The result is empty if the body cannot be parsed.
+// maxSubjectBody limits the memory, in bytes, for decoding a body whose sender has not been authorized yet.
+const maxSubjectBody = 8 << 20
+
+// SubjectOf returns what a message is about. The result is empty if the body is huge or cannot be parsed.
 func SubjectOf(t Type, f Flags, data []byte) (s Subject) {
 	body := t.NewBody(f)
-	if body == nil || !tellsSubject(body) || ParseBody(data, body, false) != nil {
+	if body == nil || !tellsSubject(body) || t.DecodedSize(f, data) > maxSubjectBody || ParseBody(data, body, false) != nil {
 		return s
 	}
 	switch b := body.(type) {

@@ -13,7 +13,7 @@ import (
 // The memory that an OSD may use for messages and reads (Config.Memory) is divided into the following parts. No part
 // waits for another to become free, so OSDs cannot deadlock on each other.
 //
-//	3/4   received messages, until the core has processed them: see messenger.NewBudget
+//	3/4   received messages and their decoded bodies, until the core has processed them: see messenger.NewBudget
 //	3/16  data that clients read, until it has been sent
 //	1/16  data from other reads, such as for recovery
 //

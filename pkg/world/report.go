@@ -26,11 +26,12 @@ func (r *run) report(e core.Report) {
 // are accepted, because all other messages rely on the ordering and flow control of a session.
 func (r *run) handleReport(m *messenger.Message) {
 	defer m.Release()
-	if waiting, _ := r.w.box.stats(); waiting >= maxReportBacklog || m.Type != wire.TypeTop {
+	if waiting, _ := r.w.box.stats(); waiting >= maxReportBacklog || m.Type != wire.TypeTop ||
+		checkRoute(m.Type, m.Entity, r.w.cfg.Entity) != nil {
 		return
 	}
 	body := new(wire.Top)
-	if m.Parse(body) != nil {
+	if parseBounded(m, body) != nil {
 		return
 	}
 	r.w.box.put(core.Received{
