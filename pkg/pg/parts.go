@@ -72,6 +72,7 @@ type healing interface {
 	demand(store.Key)                   // prioritizes the recovery of an object that a client is waiting for
 	repairOwn(store.Key) bool           // starts repairing a locally corrupt object; reports whether it could
 	discardLost(store.Key)              // deletes an unfound object
+	abandon(store.Key) bool             // stops recovering an object that is to be deleted; false during a transfer
 	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
 	isRepairingAny() bool               // at least one object is under repair
 	isUnfound(store.Key) bool           // no reachable replica has the object

@@ -10,6 +10,7 @@ import (
 
 // trimmer removes the clones that serve no snapshot (25.6). It keeps no persistent state: it makes a pass over the PG's
 // keys in each interval, after a snapshot was removed, and after a recovery, which can bring clones back.
+// It also removes clones that are missing, because recovery may be waiting for the space that garbage takes.
 type trimmer struct {
 	*host
 	own   *localCopy
@@ -26,6 +27,7 @@ type trimmer struct {
 	listing bool          // a page is being read
 	garbage []store.Item  // clones from the last page that have yet to be removed
 	cloned  []store.Key   // Clones written while the page was being read. The page may show stale versions for them.
+	missing int           // size of the local missing set after the last event
 }
 
 // maxTrimInFlight limits trimming: no removal starts while the PG has this many writes in flight.
@@ -45,14 +47,17 @@ func (tr *trimmer) afterEvent() {
 		}
 		tr.epoch, tr.known = tr.Epoch(), snaps
 	}
-	if !tr.isStoreComplete() {
-		tr.wanted, tr.passing, tr.garbage = true, tr.listing, nil
+	missing := tr.own.missing.len()
+	if !tr.knowsVersions() || missing > tr.missing { // a version that this pass has listed may be wrong
+		tr.wanted, tr.passing, tr.garbage = true, false, nil
 	}
+	tr.wanted = tr.wanted || missing == 0 && tr.missing > 0
+	tr.missing = missing
 }
 
-// isStoreComplete reports whether the local store is known to have the current version of every clone.
-func (tr *trimmer) isStoreComplete() bool {
-	return tr.own.missing.len() == 0 && !tr.queue.recovery.isRepairingAny() && !tr.group.mayHaveLostObjects()
+// knowsVersions reports whether the current version of every clone is either in the local store or in the missing set.
+func (tr *trimmer) knowsVersions() bool {
+	return !tr.queue.recovery.isRepairingAny() && !tr.group.mayHaveLostObjects()
 }
 
 // isIdle reports whether the trimmer needs no ticks.
@@ -81,7 +86,7 @@ func (tr *trimmer) noteCloned(k store.Key) {
 // tick advances the trimming pass. It does not wait for the PG to be clean, because a full cluster may be unable to
 // recover until trimming frees space.
 func (tr *trimmer) tick() {
-	if tr.isIdle() || tr.listing || !tr.queue.peering.serving() || !tr.isStoreComplete() {
+	if tr.isIdle() || tr.listing || !tr.queue.peering.serving() || !tr.knowsVersions() {
 		return
 	}
 	if !tr.passing {
@@ -108,7 +113,8 @@ func (tr *trimmer) tick() {
 func (tr *trimmer) listPage() {
 	tr.listing, tr.cloned = true, nil
 	id := tr.cfg.PG
-	from, to := tr.left.bounds(tr.own.span())
+	missing, keys := tr.missingClones()
+	from, to := keys.bounds(tr.own.span())
 	tr.afterDurable(func() {
 		tr.read(func(r store.Reader) any {
 			if st, err := r.PG(id); err == nil && st.Stats.Clones == 0 {
@@ -119,19 +125,42 @@ func (tr *trimmer) listPage() {
 		}, func(res any) {
 			tr.listing = false
 			got := res.(page)
-			if got.err != nil {
+			if got.err != nil || !tr.passing {
 				return // the next tick tries again
 			}
-			if tr.more = got.more; got.more {
-				tr.left = keyRange{from: got.items[len(got.items)-1].Key, end: true}
+			if got.more {
+				keys.to, keys.end = got.items[len(got.items)-1].Key, false
 			}
-			tr.cfg.Trim.budget -= len(got.items) / keysPerRemoval
-			tr.garbage = slices.DeleteFunc(got.items, func(it store.Item) bool {
-				return !tr.isGarbage(&it) || slices.Contains(tr.cloned, it.Key)
+			tr.more, tr.left = !keys.end, keyRange{from: keys.to, end: true}
+			tr.cfg.Trim.budget -= (len(got.items) + len(missing)) / keysPerRemoval
+			// Where a clone is missing, the store may have an outdated version. That one sorts last, and is dropped.
+			items := append(missing, got.items...)
+			slices.SortStableFunc(items, func(a, b store.Item) int { return a.Key.Compare(b.Key) })
+			items = slices.CompactFunc(items, func(a, b store.Item) bool { return a.Key == b.Key })
+			tr.garbage = slices.DeleteFunc(items, func(it store.Item) bool {
+				return !keys.holds(it.Key) || !tr.isGarbage(&it) || slices.Contains(tr.cloned, it.Key)
 			})
 			tr.found = tr.found || len(tr.garbage) > 0
 		})
 	})
+}
+
+// missingClones returns the next clones that are missing locally, with their needed versions, and the part of tr.left
+// in which no other clone is missing.
+func (tr *trimmer) missingClones() (clones []store.Item, keys keyRange) {
+	from, _ := tr.left.bounds(tr.own.span())
+	at, _ := slices.BinarySearchFunc(tr.own.missing.keys, from, store.Key.Compare)
+	next, keys := tr.own.missing.keys[at:], tr.left
+	if len(next) > store.MaxPage {
+		next = next[:store.MaxPage]
+		keys.to, keys.end = next[len(next)-1], false
+	}
+	for _, k := range next {
+		if k.IsClone() {
+			clones = append(clones, store.Item{Key: k, Info: store.Info{Version: store.Version(tr.own.missing.need[k].Need)}})
+		}
+	}
+	return clones, keys
 }
 
 // isGarbage reports whether an item is a clone that serves no snapshot. A later snapshot cannot change that, because
@@ -144,17 +173,37 @@ func (tr *trimmer) isGarbage(it *store.Item) bool {
 // has to wait.
 func (tr *trimmer) remove(it *store.Item) bool {
 	qu, k, v := tr.queue, it.Key, wire.PGVersion(it.Info.Version)
-	if o := qu.objects[k.Head()]; o != nil && o.loading || qu.writer.isHeldBack(k) || tr.group.isLackedByMember(k) ||
-		qu.writer.count() >= maxTrimInFlight {
+	if o := qu.objects[k.Head()]; o != nil && o.loading || qu.writer.isHeldBack(k) || qu.writer.count() >= maxTrimInFlight {
 		return false
+	}
+	if tr.own.missing.has(k) && !tr.own.missing.needs(k, v) {
+		tr.wanted = true // the clone has changed since it was listed
+		return true
 	}
 	// Repair a corrupt or outdated clone first, because the removal's log entry must record the correct prior version
 	// in case it is undone (5.6).
-	if (it.Damaged || tr.group.checkAgainstLog(k, v) != nil) && qu.recovery.repairOwn(k) {
+	if !tr.own.missing.has(k) && (it.Damaged || tr.group.checkAgainstLog(k, v) != nil) && qu.recovery.repairOwn(k) {
 		return true // the repair is followed by another pass
+	}
+	if !qu.recovery.abandon(k) {
+		return false
 	}
 	sub := subWriteTo(k, v)
 	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
 	qu.writer.orderWithoutClient(k, sub)
+	return true
+}
+
+// abandon stops the recovery of an object whose removal the caller is about to order, which clears it from each
+// replica's missing set. It returns false while the object is being transferred, because the transfer could restore it.
+func (rec *recovery) abandon(k store.Key) bool {
+	if slices.ContainsFunc(rec.activeByHash[k.Hash], func(tr *transfer) bool { return tr.key == k }) {
+		return false
+	}
+	for _, q := range rec.group.members() {
+		q.missing.remove(k)
+	}
+	delete(rec.unfound, k)
+	delete(rec.pushNotBefore, k)
 	return true
 }
