@@ -27,19 +27,16 @@ var osdCommands = map[string]command{
 	"osd set-group":        {args: "flags who", change: osdSetGroup},
 	"osd unset-group":      {args: "flags who", change: osdUnsetGroup},
 	"osd new":              {args: "id store", change: osdNew},
-	"osd ok-to-stop":       {args: "id ids", query: answerAboutOSDs(query.OkToStop)},
-	"osd safe-to-destroy":  {args: "id ids", query: answerAboutOSDs(query.SafeToDestroy)},
+	"osd ok-to-stop":       {args: "id ids", query: okToStop},
+	"osd safe-to-destroy":  {args: "id ids", query: safeToDestroy},
 }
 
-// answerAboutOSDs returns a query that calls answer with the OSDs named in the command's arguments.
-func answerAboutOSDs[T any](answer func(*soft.View, []osdmap.OSDID) T) queryFunc {
-	return func(v *view, a args) (any, error) {
-		ids, err := a.existingOSDs(v.Map)
-		if err != nil {
-			return nil, err
-		}
-		return answer(v.View, ids), nil
+func safeToDestroy(v *view, a args) (any, error) {
+	ids, err := a.existingOSDs(v.Map)
+	if err != nil {
+		return nil, err
 	}
+	return query.SafeToDestroy(v.View, ids), nil
 }
 
 // eachOSD calls change for each OSD named in the command's arguments. The callback returns a description of what it

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -30,7 +31,11 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 			// This draft marks the OSD down, so the reported PG states still assume that it is up.
 			return "", wire.Busy.Errorf("%v has only just gone down", id)
 		case risk != nil && !o.Store.IsZero() && !a.isTrue("force"):
-			return "", risk.Code.Errorf("replacing %v could lose data: %s; keep its disk until that is resolved, or accept the loss with --force", id, risk.Text)
+			next := "keep its disk until that is resolved, or accept the loss with --force"
+			if v.Needs()[id] == soft.Awaited {
+				next = fmt.Sprintf("start %v; %s, and then repeat this command", id, soft.Awaited.IfFailed(id))
+			}
+			return "", risk.Code.Errorf("replacing %v could lose data: %s; %s", id, risk.Text, next)
 		}
 		text := fmt.Sprintf("%v is ready for its new disk: start it with an empty data directory", id)
 		if w, ok := soft.CrushWeight(d.m.Crush(), id); ok && w == 0 {
@@ -40,7 +45,28 @@ func osdReplace(v *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// pgRisk describes a PG in which some objects may exist only on OSDs that are down.
+// okToStop extends query.OkToStop to OSDs that no longer serve a PG, but may be the only source for its recovery.
+func okToStop(v *view, a args) (any, error) {
+	ids, err := a.existingOSDs(v.Map)
+	if err != nil {
+		return nil, err
+	}
+	r := query.OkToStop(v.View, ids)
+	if !r.OK {
+		return r, nil
+	}
+	risks := risksOfLoss(v.View)
+	findHolders(v.st, risks)
+	for _, risk := range risks {
+		if i := slices.IndexFunc(ids, func(id osdmap.OSDID) bool { return v.Map.IsUp(id) && risk.mayNeed(id) }); i >= 0 {
+			why := fmt.Sprintf("it is %s, and may need the data on %v", v.PGState(risk.pg), ids[i])
+			r.OK, r.PGs, r.Bad = false, r.PGs+1, append(r.Bad, status.PGRisk{PG: risk.pg.String(), Why: why})
+		}
+	}
+	return r, nil
+}
+
+// pgRisk describes a PG in which some objects may exist only outside the acting set.
 type pgRisk struct {
 	pg  osdmap.PGID
 	why *wire.Error // Busy if the PG is only peering, so that the client retries
@@ -49,11 +75,13 @@ type pgRisk struct {
 	holders map[osdmap.OSDID]bool // OSDs that the PG has been mapped to since it was last clean; nil if unknown
 }
 
+func (r *pgRisk) mayNeed(id osdmap.OSDID) bool { return r.holders == nil || r.holders[id] }
+
 // riskFor returns an error explaining why the given OSD may hold the only replica of some object, or nil if there is no
 // such risk. If several PGs are at risk, it prefers a non-retryable error to wire.Busy.
 func riskFor(risks []pgRisk, id osdmap.OSDID) (why *wire.Error) {
 	for _, r := range risks {
-		if r.holders == nil || r.holders[id] {
+		if r.mayNeed(id) {
 			if why = r.why; why.Code != wire.Busy {
 				break
 			}
@@ -104,7 +132,7 @@ func findHolders(st *State, risks []pgRisk) {
 	}
 }
 
-// risksOfLoss returns the PGs in which some objects may exist only on OSDs that are down.
+// risksOfLoss returns the PGs whose acting OSDs are not known to have every object.
 func risksOfLoss(v *soft.View) (risks []pgRisk) {
 	if why := v.WhyUnknown(); why != "" {
 		return []pgRisk{{why: wire.Busy.Errorf("%s", why)}}
@@ -112,39 +140,18 @@ func risksOfLoss(v *soft.View) (risks []pgRisk) {
 	for pool := range v.Map.Pools() {
 		for seed := range pool.PGNum {
 			id := osdmap.PGID{Pool: pool.ID, Seed: seed}
-			state, p := v.PGState(id), v.PGs[id]
-			has := func(words ...string) bool {
-				return slices.ContainsFunc(words, func(w string) bool { return status.HasState(state, w) })
+			r := v.RiskOf(&pool, id)
+			if r.Why == "" {
+				continue
 			}
-			risk, why := pgRisk{pg: id, clean: pool.Created}, ""
-			if p != nil {
+			risk := pgRisk{pg: id, why: wire.Denied.Errorf("%s", r.Why), clean: pool.Created}
+			if r.Brief {
+				risk.why.Code = wire.Busy
+			}
+			if p := v.PGs[id]; p != nil {
 				risk.clean = max(risk.clean, p.Clean)
 			}
-			switch {
-			case has("stale", "down", "incomplete"):
-				why = "no OSD that is up is known to have its newest writes"
-			case !has("active", "peered"):
-				risk.why = wire.Busy.Errorf("pg %v of pool %s is %s", id, pool.Name, state)
-			case p.Unfound > 0:
-				why = "some of its objects are on no OSD that is up"
-			case p.PGStat.Damaged > 0:
-				why = "some of its remaining replicas are corrupt"
-			case len(p.Acting) < int(pool.K):
-				why = fmt.Sprintf("the OSDs that are up have fewer than the %d shards that reads need", pool.K)
-			case pool.K > 0 && (p.InDoubt > 0 || has("recovering", "recovery_wait")):
-				why = "some of its objects may have too few shards on the OSDs that are up"
-			case has("recovering", "recovery_wait") && (p.Uncounted || v.OSD(p.Primary).Lacks != 0):
-				// An object is reported as unfound only after recovery has tried to fetch it, so a primary that is
-				// still missing objects is also a risk. Such a primary sets Uncounted. Some older releases never set
-				// that flag, so a recovering primary that runs an older release is always treated as a risk.
-				why = "its primary has not recovered every object yet"
-			}
-			if why != "" {
-				risk.why = wire.Denied.Errorf("pg %v of pool %s is %s, and %s", id, pool.Name, state, why)
-			}
-			if risk.why != nil {
-				risks = append(risks, risk)
-			}
+			risks = append(risks, risk)
 		}
 	}
 	return risks

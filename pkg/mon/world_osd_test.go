@@ -201,6 +201,7 @@ func (w *world) setPGs(plain []string, opts options) {
 		Degraded: opts.number("degraded", 0), Blocked: opts.ids("blocked"), Anew: opts.ids("anew"),
 		Uncounted: opts["uncounted"] != "", Unfound: opts.number("unfound", 0), Damaged: opts.number("damaged", 0),
 		Clones: opts.number("clones", 0), CloneBytes: opts.number("cloned", 0),
+		Lacking: opts.ids("lacking"), Missing: opts.number("missing", 0), Unjoined: opts.ids("unjoined"),
 	}
 	if v, ok := opts["only"]; ok {
 		pg, err := osdmap.ParsePGID(v)

@@ -38,7 +38,8 @@ func readAtStart(r store.Reader) *loaded {
 	}
 	l.kept, _ = readAll(r, settingsKey) // ignore errors: missing or corrupt settings are rewritten later
 	if l.pgs, l.err = readPGs(r); l.err != nil {
-		l.err = fmt.Errorf("cannot start because the store is corrupt: %w; to abandon the store, run zeph osd lost and create a new one with mkfs", l.err)
+		l.err = fmt.Errorf("cannot start because the store is corrupt: %w; to abandon the store, run zeph osd replace %d --yes "+
+			"and mkfs a new one (if PGs are waiting for this OSD, first run zeph osd lost %[2]d --yes)", l.err, int32(l.super.ID))
 	}
 	return l
 }

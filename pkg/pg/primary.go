@@ -26,6 +26,8 @@ type primary struct {
 	settler  settler
 
 	counted bool // the store's object count has been read with no objects missing, so it is complete
+	// number of objects that were missing when the active PG last read its object count
+	missingAtCount uint64
 }
 
 // newPrimary returns a fully wired primary that is ready to start a round of peering.

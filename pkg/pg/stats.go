@@ -28,13 +28,25 @@ func (pg *PG) Stat() wire.PGStat {
 		s.Damaged = max(s.Damaged, 1)
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
+	if s.Uncounted {
+		s.Missing = pg.pri.missingAtCount
+	}
 	s.Omap = wire.OmapCounting
-	if u := pg.omaps; u != nil && u.scanned && !s.Uncounted && pg.pri.peering.isActive() {
+	if u := pg.omaps; u != nil && u.scanned && (!s.Uncounted || s.Missing > 0) && pg.pri.peering.isActive() {
 		s.Omap, s.OmapBytes, s.CloneOmapBytes = wire.OmapCounted, u.bytes, u.ofClones
 	}
 	s.Blocked, s.Unconfirmed = pg.pri.peering.blockedBy(), pg.pri.peering.unconfirmedOSDs()
 	s.TooFull = pg.pri.recovery.tooFullOSDs()
 	s.Unfound = uint64(pg.pri.recovery.countUnfound())
+	if s.Unfound > 0 {
+		s.Blocked = append(s.Blocked, pg.pri.recovery.mayHaveUnfound()...)
+		slices.Sort(s.Blocked)
+		s.Blocked = slices.Compact(s.Blocked)
+	}
+	if pg.pri.peering.isActive() {
+		s.Lacking = pg.pri.lacking()
+		s.Unjoined = pg.pri.group.membersWhere(func(q *peer) bool { return !q.activated })
+	}
 	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
 	if s.Objects > 0 {
 		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects) / max(1, uint64(pg.pool.K))
@@ -61,6 +73,18 @@ func (pg *PG) Stat() wire.PGStat {
 		}
 	}
 	return s
+}
+
+// lacking returns the members that may be missing objects. The monitors rely on the other acting OSDs when they let an
+// operator stop an OSD or give up its disk (15.13).
+func (p *primary) lacking() []osdmap.OSDID {
+	ids := p.group.membersWhere(func(q *peer) bool {
+		return !q.activated || q.missing.len() > 0 || !q.target && q.info.Unsure && !p.group.compared
+	})
+	if p.own.missing.len() > 0 || p.recovery.isRepairingAny() || p.group.mayHaveLostObjects() {
+		ids = append(ids, p.cfg.OSD)
+	}
+	return ids
 }
 
 // oldestNeededEpoch returns the oldest epoch whose map may still be needed for this PG (3.4).
@@ -104,7 +128,7 @@ func (p *primary) readStats() {
 	urgent := p.outrunsQuota()
 	p.own.statsRead, p.own.statsWritten = p.now.Mono, p.counts.writeBytes
 	id, of := p.cfg.PG, p.txns-uint64(len(p.submitted))
-	whole := p.peering.isActive() && p.own.missing.len() == 0
+	active, missing := p.peering.isActive(), uint64(p.own.missing.len())
 	omaps := p.trackedOmaps()
 	slice := omaps.nextSlice(of)
 	omaps.reading = p.intervalSeq
@@ -125,7 +149,9 @@ func (p *primary) readStats() {
 			return
 		}
 		p.own.stats, p.own.statsTxns = got.stats, of
-		p.counted = p.counted || whole
+		if active {
+			p.counted, p.missingAtCount = p.counted || missing == 0, missing
+		}
 		if omaps.record(&got.omaps) {
 			p.own.statsRead = never
 		}

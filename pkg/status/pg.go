@@ -141,3 +141,9 @@ type CopyState struct {
 	From   uint64       `json:"from,omitempty"`
 	To     uint64       `json:"to,omitempty"` // end of the corrupt range that starts at From
 }
+
+// Serves reports whether a PG in this state serves clients. A stale PG does not, although the state that it last
+// reported may include "active".
+func Serves(state string) bool {
+	return HasState(state, "active") && !HasState(state, "stale") && !HasState(state, "wait") && !HasState(state, "laggy")
+}

@@ -71,6 +71,10 @@ type Going struct {
 	// Maintenance names the OSD or CRUSH bucket with a noout flag that prevents this OSD from being marked out. It is
 	// empty if there is none, and does not reflect the cluster-wide noout flag.
 	Maintenance string `json:"maintenance,omitempty"`
+
+	// IfFailed says what to do if the OSD's disk has failed. It is set only if some PG may need the data on that disk.
+	IfFailed  string `json:"if_failed,omitempty"`
+	Destroyed bool   `json:"destroyed,omitempty"` // its disk was given up, so it can start only with an empty one
 }
 
 // Data summarizes the cluster's stored data and capacity.
@@ -100,6 +104,8 @@ type PGCounts struct {
 	// PrimaryFull counts the PGs whose objects cannot be listed, because the primary is missing some objects and is too
 	// full to recover them.
 	PrimaryFull int `json:"primary_full_pgs,omitempty"`
+	// Unjoined counts the active PGs whose writes are blocked because a new member does not join.
+	Unjoined int `json:"unjoined_pgs,omitempty"`
 }
 
 // StateCount counts the PGs in one state.

@@ -80,14 +80,30 @@ func startOSDs(down []status.Going, daemons []Daemon, why string) Answer {
 	return orWaiting(down, Answer{Level: Warn, Text: "Needs your action", Detail: revive(down, daemons) + ": " + why})
 }
 
+// neededNext returns what to do about the down OSDs that may hold the only copy of some data, which no recovery can
+// replace. It returns false if there are none.
+func neededNext(s *status.Status, daemons []Daemon) (Answer, bool) {
+	needed := slices.DeleteFunc(slices.Clone(s.OSDs.Down), func(g status.Going) bool { return g.IfFailed == "" })
+	if len(needed) == 0 {
+		return Answer{}, false
+	}
+	advice := needed[0].IfFailed
+	if len(needed) > 1 {
+		advice = "if a disk has failed, see zeph health detail"
+	}
+	return orWaiting(needed, Answer{Level: Warn, Text: "Needs your action", Detail: revive(needed, daemons) + "; " + advice}), true
+}
+
 // revive returns advice on how to bring back down OSDs, such as "resume osd.1, start osd.2". The monitors cannot tell a
 // paused process from a dead host, so the advice covers both cases unless the process's state is listed in daemons.
 func revive(down []status.Going, daemons []Daemon) string {
-	var resume, either, start []string
+	var resume, either, start, empty []string
 	for _, g := range down {
 		name := g.OSD.String()
 		i := slices.IndexFunc(daemons, func(d Daemon) bool { return d.Name == name })
 		switch {
+		case g.Destroyed:
+			empty = append(empty, name)
 		case i >= 0 && (daemons[i].State == Paused || daemons[i].State == Hung):
 			resume = append(resume, name)
 		case i < 0 && g.Silent:
@@ -105,6 +121,9 @@ func revive(down []status.Going, daemons []Daemon) string {
 	}
 	if start != nil {
 		steps = append(steps, "start "+listOf(start, "OSDs"))
+	}
+	if empty != nil {
+		steps = append(steps, "start "+listOf(empty, "OSDs")+" with an empty data directory")
 	}
 	return strings.Join(steps, "; ")
 }

@@ -284,12 +284,21 @@ func clientsOf(s *status.Status) Answer {
 		return Answer{Level: Unknown, Text: "Not known yet"}
 	case p.Unfound > 0:
 		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: "access to unfound objects waits, as do listings of their pools"}
+	case check(s, "OSD_UNREACHABLE") != nil:
+		return Answer{Level: Bad, Text: "Some operations are blocked", Detail: check(s, "OSD_UNREACHABLE").Summary}
 	case p.PrimaryFull > 0:
 		return Answer{Level: Bad, Text: "Listings are blocked in " + pgsText(p.PrimaryFull, p),
 			Detail: "the primary has no space for its missing objects; to use another one: zeph osd primary-affinity OSD 0"}
+	case pgsWith(p, "recovery_toofull") > 0:
+		return Answer{Level: Bad, Text: "Some writes are blocked in " + pgsText(pgsWith(p, "recovery_toofull"), p),
+			Detail: "a write waits until its object is recovered, and an OSD has no space for that"}
 	}
 	if c := check(s, "SLOW_OPS"); c != nil {
 		return Answer{Level: Warn, Text: "Some operations are slow", Detail: c.Summary}
+	}
+	// The PGs of an OSD that is unresponsive but still marked up keep the state that they last reported.
+	if c := cmp.Or(check(s, "OSD_SILENT"), check(s, "OSD_HEARTBEAT")); c != nil {
+		return Answer{Level: Warn, Text: "Some operations may be blocked", Detail: c.Summary}
 	}
 	a := Answer{Level: Good, Text: "Served"}
 	if ops := s.IO.ReadOps + s.IO.WriteOps; ops > 0 {
@@ -301,6 +310,9 @@ func clientsOf(s *status.Status) Answer {
 // nextOf returns the answer to "what happens next?": either what the cluster will do automatically, or what the
 // operator should do.
 func nextOf(s *status.Status, daemons []Daemon) Answer {
+	if a, ok := neededNext(s, daemons); ok {
+		return a
+	}
 	if a, ok := stallNext(s); ok {
 		return a
 	}
@@ -457,7 +469,13 @@ func pgsWith(p *status.PGCounts, words ...string) int {
 
 // waitingPGs counts the PGs that are not currently serving clients.
 func waitingPGs(p *status.PGCounts) int {
-	return p.Total - pgsWith(p, "active") + pgsWith(p, "wait", "laggy")
+	waiting := p.Total + p.Unjoined
+	for _, st := range p.States {
+		if status.Serves(st.State) {
+			waiting -= st.Count
+		}
+	}
+	return waiting
 }
 
 // peeringPGs counts the PGs that are briefly unavailable while they react to a map change.

@@ -262,3 +262,37 @@ func TestNextTellsWhatHelps(t *testing.T) {
 		}
 	}
 }
+
+func TestServedOnlyIfClientsAreServed(t *testing.T) {
+	t.Parallel()
+	some := func(state string) func(*status.Status) {
+		return states(status.StateCount{State: "active+clean", Count: 30}, status.StateCount{State: state, Count: 2})
+	}
+	for _, c := range []struct {
+		change func(*status.Status)
+		want   string
+	}{
+		{some("stale+active+clean"), "Blocked in 2 of 32 PGs"},
+		{some("active+laggy+wait"), "Blocked in 2 of 32 PGs"},
+		{func(s *status.Status) { s.PGs.Unjoined = 1 }, "Blocked in 1 of 32 PGs"},
+		{some("active+recovery_toofull+degraded"), "Some writes are blocked in 2 of 32 PGs"},
+		{checks(status.Check{Code: "OSD_UNREACHABLE"}), "Some operations are blocked"},
+		{checks(status.Check{Code: "OSD_SILENT"}), "Some operations may be blocked"},
+		{checks(status.Check{Code: "OSD_HEARTBEAT", Muted: true}), "Some operations may be blocked"},
+		{some("active+backfill_toofull+remapped"), "Served"},
+	} {
+		if s := cluster(c.change); Judge(s).Clients.Text != c.want {
+			t.Errorf("%v, %v: %q, want %q", s.PGs.States, s.Health.Checks, Judge(s).Clients.Text, c.want)
+		}
+	}
+}
+
+// Waiting for the OSD to be marked out would not help, so the verdict gives the advice that health gives.
+func TestNextForAnOSDThatPGsNeed(t *testing.T) {
+	t.Parallel()
+	s := cluster(down(3), states(status.StateCount{State: "down", Count: 32}))
+	s.OSDs.Down[0].IfFailed = "if its disk has failed: zeph osd lost 3 --yes"
+	if got, want := Judge(s).Next.Detail, "start osd.3; if its disk has failed: zeph osd lost 3 --yes"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

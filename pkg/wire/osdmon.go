@@ -237,7 +237,7 @@ type PGStat struct {
 	Recovered  uint64         `cbor:"19,keyasint,omitzero"`  // bytes that this incarnation has recovered
 	ToRecover  uint64         `cbor:"20,keyasint,omitzero"`  // bytes known to still need recovery
 	Cause      string         `cbor:"21,keyasint,omitempty"` // the osdmap change that caused data to move
-	Blocked    []osdmap.OSDID `cbor:"22,keyasint,omitempty"` // OSDs that peering is waiting for
+	Blocked    []osdmap.OSDID `cbor:"22,keyasint,omitempty"` // OSDs that peering or unfound objects wait for
 	Scrubbed   uint64         `cbor:"23,keyasint,omitzero"`  // time of the last scrub, in milliseconds since 1970
 	DeepScrub  uint64         `cbor:"24,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
 	Log        uint64         `cbor:"25,keyasint,omitzero"`  // entries in the log
@@ -262,6 +262,13 @@ type PGStat struct {
 	CloneBytes uint64 `cbor:"35,keyasint,omitzero"` // how many of Bytes belong to clones
 
 	CloneOmapBytes uint64 `cbor:"36,keyasint,omitzero"` // how many of OmapBytes belong to clones
+
+	// Members, including backfill targets, that may be missing objects. Releases up to 0.3 leave it empty.
+	Lacking []osdmap.OSDID `cbor:"37,keyasint,omitempty"`
+	// Number of objects that the primary was missing when it counted Objects and Bytes; 0: none, or not counted yet.
+	Missing uint64 `cbor:"38,keyasint,omitzero"`
+	// Backfill targets of an active PG that have not stored their activation.
+	Unjoined []osdmap.OSDID `cbor:"39,keyasint,omitempty"`
 }
 
 // OmapCount says whether a primary knows the size of its PG's omaps. It is zero if the primary never counts them.
@@ -283,6 +290,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) && slices.Equal(s.TooFull, o.TooFull) &&
 		s.Omap == o.Omap && s.OmapBytes == o.OmapBytes && s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed) &&
+		slices.Equal(s.Lacking, o.Lacking) && s.Missing == o.Missing && slices.Equal(s.Unjoined, o.Unjoined) &&
 		s.Clones == o.Clones && s.CloneBytes == o.CloneBytes && s.CloneOmapBytes == o.CloneOmapBytes &&
 		s.InDoubt == o.InDoubt && slices.Equal(s.Shards, o.Shards)
 }

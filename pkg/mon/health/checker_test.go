@@ -204,7 +204,7 @@ var checkCases = []struct {
 		c.Down(2, 3)
 		c.PGs[1].State, c.PGs[1].Blocked, c.PGs[1].Unconfirmed = "down", []osdmap.OSDID{2, 3}, []osdmap.OSDID{1}
 	}, []string{"ERR PG_AVAILABILITY 1: 1 PG is not serving clients", "WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3"},
-		[]string{"waiting for osd.2, osd.3: osd.1 stopped uncleanly", "zeph osd lost ID"}},
+		[]string{"waiting for osd.2, osd.3: osd.1 stopped uncleanly", "zeph osd lost 2 3 --yes"}},
 	{"PG below min_size", func(c *cluster) { c.Down(2, 3); c.PGs[1].State = "peered" },
 		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3", "WARN PG_AVAILABILITY 1: 1 PG is not serving clients"}, []string{"it has 1 copy, and min_size is 2"}},
 	{name: "PG not reported yet", setup: func(c *cluster) { delete(c.Beacons, 0) }},

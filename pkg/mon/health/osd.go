@@ -38,9 +38,17 @@ func checkDown(v *soft.View) *status.Check {
 	c.Detail = d.list()
 	// Base the advice on a failed OSD, if there is one, rather than on one that is down for maintenance.
 	first := &in[max(0, slices.IndexFunc(in, func(g status.Going) bool { return g.Maintenance == "" }))]
+	if i := slices.IndexFunc(in, func(g status.Going) bool { return g.IfFailed != "" }); i >= 0 && first.IfFailed == "" {
+		first = &in[i] // an OSD that PGs depend on is more urgent
+	}
 	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
 	c.Next = []string{"zeph osd tree", downAdvice(v, first)}
 	switch {
+	case first.IfFailed != "":
+		c.Why += first.OSD.String() + " may hold data that no other OSD has"
+		c.Next = append(c.Next, first.IfFailed)
+	case first.Destroyed:
+		c.Why += first.OSD.String() + " is waiting for its new disk"
 	case osds.NoPlace:
 		c.Why += "CRUSH finds no other OSDs for the missing replicas"
 		c.Next = append(c.Next, fmt.Sprintf("if its disk has failed, fit a new one: zeph osd replace %d --yes", int32(first.OSD)))
@@ -83,6 +91,8 @@ func downAdvice(v *soft.View, g *status.Going) string {
 		start = fmt.Sprintf("start %v again on host %s: systemctl start zeph-osd@%d, or in a lab: zeph lab osd start %d", g.OSD, g.Host, id, id)
 	}
 	switch reason := v.OSD(g.OSD).Reason; {
+	case g.Destroyed:
+		return fmt.Sprintf("start %v with an empty data directory", g.OSD)
 	case reason == wire.NoProgress:
 		return fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)
 	case g.Waits != "" && reason != 0:

@@ -34,14 +34,16 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "client operations on these PGs block until they are active again"}
 	tooFew, agreeing := 0, 0
 	waiting := len(v.Unreported()) > 0
-	look, unconfirmed := "", false
-	var needed []osdmap.OSDID
+	look := ""
+	var needed, corrupt []osdmap.OSDID
 	var ruleCheck string
 	var fewest fewestShards
 	var d details
 	for _, one := range pgs {
 		pool, pg, state := one.pool, one.pg, one.state
-		if status.HasState(state, "active") && !status.HasState(state, "stale") || waiting && state == "unknown" {
+		unjoined := v.Unjoined(pg)
+		active := status.HasState(state, "active") && !status.HasState(state, "stale")
+		if active && len(unjoined) == 0 || waiting && state == "unknown" {
 			continue
 		}
 		if v.IsSwitchingOver(pg) {
@@ -53,13 +55,12 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		if status.HasState(state, "peering") || status.HasState(state, "activating") {
 			agreeing++
 		}
-		if status.HasState(state, "down") || status.HasState(state, "incomplete") {
+		if status.HasState(state, "down") || status.HasState(state, "incomplete") || len(unjoined) > 0 {
 			c.Severity = status.Err
 		}
 		p := v.PGs[pg]
 		if p != nil {
-			needed = append(needed, p.Blocked...)
-			unconfirmed = unconfirmed || len(p.Unconfirmed) > 0
+			needed, corrupt = append(append(needed, p.Blocked...), unjoined...), append(corrupt, p.Anew...)
 		}
 		if look == "" && answers(v, pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
@@ -72,6 +73,9 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		text, _ := pgText(v, pool, pg, state)
 		if p != nil && len(p.Blocked) > 0 {
 			text += ", waiting for " + status.OSDNames(p.Blocked)
+		}
+		if len(unjoined) > 0 {
+			text += ", and its writes wait for " + status.OSDNames(unjoined) + " to join"
 		}
 		if p != nil && len(p.Unconfirmed) > 0 {
 			text += fmt.Sprintf(": %s stopped uncleanly and may have lost its newest writes, so a second replica must confirm its log",
@@ -101,6 +105,8 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		c.Next = append(c.Next, "their pool's rule cannot place all replicas; see "+ruleCheck)
 	case agreeing == d.all && len(needed) == 0:
 		c.Next = append(c.Next, "wait a few seconds: the PGs are peering")
+	case len(needed) > 0 && !slices.ContainsFunc(needed, func(id osdmap.OSDID) bool { return !slices.Contains(corrupt, id) }):
+		c.Next = append(c.Next, "they are waiting for corrupt replicas; see PG_COPY_DAMAGED")
 	case len(needed) > 0 && !slices.ContainsFunc(needed, v.Map.IsDown):
 		c.Next = append(c.Next, "the OSDs that they are waiting for are up, so check that they reach each other: zeph heartbeat matrix")
 	case len(needed) > 0:
@@ -108,10 +114,20 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	default:
 		c.Next = append(c.Next, startDown(v, ""))
 	}
-	if unconfirmed {
-		c.Next = append(c.Next, "if those OSDs are gone permanently, accept the unconfirmed logs: zeph osd lost ID, for each of them")
-	}
+	c.Next = append(c.Next, ifFailed(v, soft.Awaited, soft.MayHold)...)
 	return c
+}
+
+// ifFailed returns what to do if the disks of the down OSDs have failed, for the first kind of need that any of them
+// has.
+func ifFailed(v *soft.View, kinds ...soft.Need) []string {
+	needs := v.Needs()
+	for _, need := range kinds {
+		if ids := soft.WithNeed(needs, need); len(ids) > 0 {
+			return []string{need.IfFailed(ids[:min(len(ids), maxDetails)]...)}
+		}
+	}
+	return nil
 }
 
 // startDown returns advice to start the OSDs that are down. The advice includes the given reason.
@@ -272,9 +288,10 @@ func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 	}
 	c.Count = int(total)
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
-	c.Next = []string{
-		fmt.Sprintf("zeph pg unfound list %v", first),
-		startDown(v, ", because one of them may have the objects"),
+	c.Next = []string{fmt.Sprintf("zeph pg unfound list %v", first)}
+	if len(v.Down) > 0 {
+		c.Next = append(c.Next, startDown(v, ", because one of them may have the objects"))
+		c.Next = append(c.Next, ifFailed(v, soft.Awaited)...) // the PG gives up no object while it waits for an OSD
 	}
 	if pool, _ := v.Map.Pool(first.Pool); pool.K > 0 {
 		c.Why = fmt.Sprintf("the reachable OSDs have fewer than the %d shards that reads of these objects need, "+
@@ -363,7 +380,8 @@ func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 	if stuck != osdmap.NoOSD {
 		c.Severity = status.Err
 		c.Next = append(c.Next[:1], "start the OSDs that these PGs are waiting for",
-			fmt.Sprintf("if there are none, abandon that replica and any writes that only it had: zeph osd lost %d", int32(stuck)))
+			fmt.Sprintf("if there are none, abandon that replica and any writes that only it had: stop %v, then run zeph osd lost %d --yes",
+				stuck, int32(stuck)))
 	}
 	c.Next = append(c.Next, fmt.Sprintf("check the disk's error counters (smartctl -a DEVICE); if it is failing, drain and then replace it: zeph osd drain %d", int32(damaged)))
 	return c

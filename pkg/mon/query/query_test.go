@@ -212,6 +212,10 @@ func TestMonList(t *testing.T) {
 	}}})
 }
 
+func lacking(c *cluster, id osdmap.OSDID) {
+	c.PGs[1].State, c.PGs[1].Lacking = "active+recovery_toofull", []osdmap.OSDID{id}
+}
+
 func TestOkToStop(t *testing.T) {
 	t.Parallel()
 	run(t, func(v *soft.View) string {
@@ -223,6 +227,11 @@ func TestOkToStop(t *testing.T) {
 		{"not active", func(c *cluster) { c.PGs[1].State = "peering" }, "false, 0 of 1 go on [{1.1 it is peering now}]"},
 		{"degraded", func(c *cluster) { c.PGs[1].State = "active+degraded" }, "false, 0 of 1 go on [{1.1 it is active+degraded: the remaining replicas may be missing objects}]"},
 		{"recovering", func(c *cluster) { c.PGs[1].State = "active+recovering" }, "false, 0 of 1 go on [{1.1 it is active+recovering: the remaining replicas may be missing objects}]"},
+		{"too full to recover", func(c *cluster) { lacking(c, 2) }, "false, 0 of 1 go on [{1.1 it is active+recovery_toofull: the remaining replicas may be missing objects}]"},
+		{"only it is missing objects", func(c *cluster) { lacking(c, 3) }, "true, 1 of 1 go on []"},
+		{"inconsistent", func(c *cluster) { c.PGs[1].Damaged = 1 }, "false, 0 of 1 go on [{1.1 it is active+clean: the remaining replicas may be missing objects}]"},
+		{"a state of a later release", func(c *cluster) { c.PGs[1].State = "active+merging" }, "false, 0 of 1 go on [{1.1 it is active+merging: the remaining replicas may be missing objects}]"},
+		{"never reported", func(c *cluster) { c.PGs = c.PGs[:1] }, "false, 0 of 1 go on [{1.1 it is unknown now}]"},
 		{"another PG is degraded", func(c *cluster) { c.PGs[0].State = "active+degraded" }, "true, 1 of 1 go on []"},
 		{"unreported", unreported, "false, 1 of 1 go on []" + whyUnknown},
 	})
@@ -239,6 +248,7 @@ func TestSafeToDestroy(t *testing.T) {
 		{"out and empty", func(c *cluster) { c.Out(3); c.PGs[0].State = "active+degraded" }, "true []"},
 		{"down, all clean", func(c *cluster) { c.Down(3); c.Out(3) }, "true []"},
 		{"down, one not clean", func(c *cluster) { c.Down(3); c.Out(3); c.PGs[0].State = "active+degraded" }, "false [{1.0 it is active+degraded, and may need this data}]"},
+		{"down with all other replicas", func(c *cluster) { c.Pass(time.Second); c.Down(1, 2, 3); c.PGs[0].State = "active+clean" }, "false [{1.1 it is stale+active+clean, and may need this data}]"},
 		{"unreported", func(c *cluster) { c.Out(3); unreported(c) }, "false []" + whyUnknown},
 	})
 }

@@ -16,20 +16,13 @@ func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	for pool := range v.Map.Pools() {
 		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
-			without, live := 0, 0
-			for _, id := range mapping.Acting {
-				switch {
-				case slices.Contains(ids, id):
-					without++
-				case id != osdmap.NoOSD:
-					live++
-				}
-			}
-			if without == 0 {
+			acting := mapping.ActingMembers()
+			left := slices.DeleteFunc(slices.Clone(acting), func(id osdmap.OSDID) bool { return slices.Contains(ids, id) })
+			if len(left) == len(acting) {
 				continue
 			}
 			r.PGs++
-			if why := riskToStop(v, &pool, pg, live); why != "" {
+			if why := riskToStop(v, &pool, pg, left); why != "" {
 				r.Bad = append(r.Bad, status.PGRisk{PG: pg.String(), Why: why})
 			} else {
 				r.Degraded++
@@ -40,19 +33,22 @@ func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	return r
 }
 
-// riskToStop explains why a PG might stop serving, or returns "" if it would keep serving. live is the number of
-// replicas that would remain.
-func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) string {
-	state := v.PGState(pg)
+// riskToStop explains why a PG might stop serving, or returns "" if it would keep serving on the OSDs that
+// are left.
+func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, left []osdmap.OSDID) string {
+	state, live, complete := v.PGState(pg), len(left), v.CompleteOSDs(pg)
 	switch {
 	case live < int(pool.MinSize) && pool.K > 0:
 		return fmt.Sprintf("%d of %d shards would be left, and pool %s needs %d to serve",
 			live, pool.Size, pool.Name, pool.MinSize)
 	case live < int(pool.MinSize):
 		return fmt.Sprintf("%s would be left, and pool %s needs %d to serve", status.CopiesText(uint64(live)), pool.Name, pool.MinSize)
-	case state != "unknown" && !status.HasState(state, "active"):
+	case state == "unknown" && v.WhyUnknown() != "":
+		return "" // OkToStop.Unknown gives the reason for all such PGs
+	case !status.HasState(state, "active"):
 		return "it is " + state + " now"
-	case status.HasState(state, "recovering") || status.HasState(state, "degraded"):
+	case status.HasState(state, "undersized"), // one outage at a time, so that a rolling restart waits for each OSD
+		slices.ContainsFunc(left, func(id osdmap.OSDID) bool { return !slices.Contains(complete, id) }):
 		return "it is " + state + ": the remaining replicas may be missing objects"
 	}
 	return ""
@@ -65,12 +61,10 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	down := false
 	for _, id := range ids {
 		s := v.OSD(id)
-		down = down || !s.Up
+		o, _ := v.Map.OSD(id)
+		down = down || !s.Up && o.GID != 0 // an OSD that was never up has no data
 		if s.Up && s.Beacon.Copies > 0 {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds replicas of %s", id, units.CountText(int(s.Beacon.Copies), "PG"))})
-		}
-		if o, _ := v.Map.OSD(id); o.GID == 0 {
-			down = down && len(ids) > 1 // an OSD that was never up has no data
 		}
 	}
 	for pool := range v.Map.Pools() {
@@ -83,7 +77,7 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 					why = fmt.Sprintf("%v serves it", id)
 				}
 			}
-			if why == "" && down && (!status.HasState(state, "active") || !status.HasState(state, "clean")) {
+			if why == "" && down && !(status.HasState(state, "clean") && len(v.CompleteOSDs(pg)) > 0) {
 				why = "it is " + state + ", and may need this data"
 			}
 			if why != "" {

@@ -27,7 +27,7 @@ func (v *View) MonCounts() status.Mons {
 // OSDCounts counts the OSDs, and describes those that are down.
 func (v *View) OSDCounts() status.OSDCounts {
 	r := status.OSDCounts{Down: []status.Going{}}
-	t := v.Tree
+	t, needs := v.Tree, v.Needs()
 	hosts := make(map[string]struct{ up, down int })
 	for id, o := range v.Map.OSDs() {
 		r.Total++
@@ -51,7 +51,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		g := status.Going{
 			OSD: id, Host: host, In: o.Weight > 0, OutSeconds: int64((left + time.Second - 1) / time.Second), Held: held,
 			Seconds: int64((v.Now.Mono - v.Down[id].Since) / time.Second), Why: s.WhyDown, Waits: s.BootWaitReason(v.Now.Mono), Goodbye: o.Goodbye,
-			Silent: v.MayBePaused(id),
+			Silent: v.MayBePaused(id), IfFailed: needs[id].IfFailed(id), Destroyed: o.Destroyed,
 		}
 		if held != "" {
 			g.OutSeconds = -1
@@ -108,7 +108,7 @@ func (v *View) PGCounts() status.PGCounts {
 	for pool := range v.Map.Pools() {
 		u := v.PoolUse(&pool)
 		r.Total += int(pool.PGNum)
-		r.Copies += u.Objects * uint64(pool.Size)
+		r.Copies += max(u.Objects*uint64(pool.Size), u.Degraded, u.Misplaced) // the object count may lag
 		r.Degraded += u.Degraded
 		r.Misplaced += u.Misplaced
 		r.Unfound += u.Unfound
@@ -118,6 +118,9 @@ func (v *View) PGCounts() status.PGCounts {
 			counts[v.PGState(pg)]++
 			if p := v.PGs[pg]; p != nil && p.Primary == mapping.ActingPrimary && slices.Contains(p.TooFull, p.Primary) {
 				r.PrimaryFull++
+			}
+			if len(v.Unjoined(pg)) > 0 {
+				r.Unjoined++
 			}
 			if IsLastCopy(&pool, &mapping) {
 				r.LastCopy++

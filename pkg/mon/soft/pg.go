@@ -5,7 +5,6 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
-	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -20,6 +19,9 @@ type PG struct {
 	// split. Reports from before that epoch describe the whole parent PG.
 	splitAt osdmap.Epoch
 
+	unseen   tally // the part of the counts that the primary's store is missing; see addUnseen
+	ownOmaps bool  // the primary measured OmapBytes itself
+
 	switchover switchover
 }
 
@@ -30,41 +32,22 @@ func (s *State) storePG(m *osdmap.Map, h History, now time.Duration, b *wire.Bea
 	if old != nil && n.Interval < max(old.Interval, old.splitAt) {
 		return
 	}
-	next := &PG{PGStat: *n, Primary: b.OSD, GID: b.GID, Since: now}
+	next := &PG{PGStat: *n, Primary: b.OSD, GID: b.GID, Since: now, ownOmaps: n.Omap == wire.OmapCounted}
 	if old != nil && old.State == n.State {
 		next.Since = old.Since
 	}
 	if old != nil {
 		pool, _ := m.Pool(pg.Pool)
-		next.keepCounts(&old.PGStat, int(pool.Size))
+		next.keepCounts(old, int(pool.Size))
 		next.switchover = old.switchover
 	}
+	next.Objects = max(next.Objects, next.Missing) // a new leader has no earlier counts
 	next.switchover = next.switchover.after(next, now)
 	s.cleanEpochs.replace(old, next)
 	s.PGs[pg] = next
 	s.traffic.noteCause(h, n.Cause)
 	if old != nil && old.GID == b.GID {
 		s.traffic.measure(h, now, &old.PGStat, n)
-	}
-}
-
-// keepCounts carries over a PG's last known object counts until its new primary reports reliable ones. The new primary
-// may be an empty OSD, whose counts are wrong until it recovers the objects or a pg_temp lets other OSDs serve the PG.
-func (p *PG) keepCounts(old *wire.PGStat, size int) {
-	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
-	if p.Uncounted || !serves {
-		p.Objects, p.Bytes, p.Clones, p.CloneBytes = old.Objects, old.Bytes, old.Clones, old.CloneBytes
-	}
-	if p.Omap == wire.OmapCounting && old.Omap == wire.OmapCounted {
-		p.Omap, p.OmapBytes, p.CloneOmapBytes = old.Omap, old.OmapBytes, old.CloneOmapBytes
-	}
-	if !serves {
-		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause
-	}
-	// The primary derives Degraded from its own object count. If that count was unreliable and was replaced above,
-	// Degraded is too low as well, so recompute it.
-	if (p.Uncounted || !serves) && status.HasState(p.State, "undersized") {
-		p.Degraded = max(p.Degraded, p.Objects*uint64(max(0, size-len(p.Acting))))
 	}
 }
 

@@ -36,6 +36,9 @@ func (v *View) Stall(pg osdmap.PGID) Stall {
 	switch idle := min(v.Now.Mono-max(v.traffic.progressAt, p.Since), mapAge); {
 	case hasAny(state, "recovery_toofull", "backfill_toofull"):
 		return SpaceStall(v.TooFullFor(pg))
+	case p.Unfound > 0 && len(p.Blocked) == 0:
+		return Stall{fmt.Sprintf("pg %v has unfound objects", pg),
+			"find out how to get the unfound objects back, or give them up: zeph health detail"}
 	case p.Unfound > 0:
 		return Stall{fmt.Sprintf("pg %v has unfound objects", pg),
 			fmt.Sprintf("start the OSDs that may have the unfound objects: zeph pg unfound list %v", pg)}

@@ -170,6 +170,7 @@ func (c *Cluster) report() {
 		b := *c.Beacons[id]
 		for _, stat := range c.PGs {
 			if at, _ := c.mappings.Table.PG(osdmap.PGID(stat.PG)); at.ActingPrimary == id {
+				stat.Epoch = c.Map.Epoch()
 				stat.Interval = c.mappings.IntervalStart(osdmap.PGID(stat.PG))
 				b.PGs = append(b.PGs, stat)
 			}
