@@ -120,6 +120,14 @@ func (l *Lab) startS3(s *state, at string, acls bool, env ...string) error {
 		}
 		env = append(env, "ZEPH_S3_ACCESS_KEY="+keys.AccessKey, "ZEPH_S3_SECRET_KEY="+keys.SecretKey)
 	}
+	// The monitors of a lab without keys provide no master key, and the gateway would reject encrypted uploads.
+	if !s.Keys && variableOf("ZEPH_S3_MASTER_KEY") == "" {
+		file, err := ownMasterKey(d.Folder)
+		if err != nil {
+			return err
+		}
+		env = append(env, "ZEPH_S3_MASTER_KEY_FILE="+file)
+	}
 	if d.ACLs = acls; acls {
 		env = append(env, "ZEPH_S3_ACLS=true")
 	}

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -33,6 +34,18 @@ func ownS3Keys(folder string) (s3Keys, error) {
 	keys = s3Keys{rand.Text()[:20], rand.Text()}
 	text := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", keys.AccessKey, keys.SecretKey)
 	return keys, errors.Join(durable.MkdirAll(folder, 0o755), durable.WriteFile(s3KeysFile(folder), []byte(text), 0o600))
+}
+
+// ownMasterKey returns the file with the gateway's master key, generating it on first use.
+func ownMasterKey(folder string) (string, error) {
+	file := filepath.Join(folder, "master.key")
+	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
+		return file, err
+	}
+	key := make([]byte, 32)
+	rand.Read(key) // never fails
+	text := base64.StdEncoding.AppendEncode(nil, key)
+	return file, errors.Join(durable.MkdirAll(folder, 0o755), durable.WriteFile(file, text, 0o600))
 }
 
 // s3KeysFile returns the path of the file that holds the S3 keys that the lab generated, in the format of

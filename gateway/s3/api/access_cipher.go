@@ -44,7 +44,7 @@ func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	args := client.Args{"pool": name, "force": strconv.FormatBool(force)}
 	answer, err := p.pool.Client().MonCommand(ctx, "auth pool-keys", args)
 	if err != nil {
-		return fmt.Errorf("get the encryption key of pool %s, which monitors after release 0.2 hand out: %w", name, err)
+		return fmt.Errorf("get the encryption key of pool %s (monitors of release 0.2 have none): %w", name, err)
 	}
 	var got status.PoolKeys
 	if err := json.Unmarshal(answer.JSON, &got); err != nil {
@@ -78,6 +78,19 @@ func (p *poolKeys) load(ctx context.Context, force bool) error {
 		return nil
 	}
 	return p.fetch(ctx, force)
+}
+
+// preload fetches the keys before a request needs them, because the monitors issue a pool's first key only while all of
+// them are up. It keeps trying for a few minutes, since a new cluster's monitors may start after the gateway. If it
+// fails, an encrypted upload tries again and reports the error.
+func (p *poolKeys) preload(ctx context.Context) {
+	for wait := 2 * time.Second; p.load(ctx, false) != nil && wait < 5*time.Minute; wait *= 2 {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 func (p *poolKeys) currentID() string {

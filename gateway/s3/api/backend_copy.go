@@ -176,6 +176,9 @@ func (b *s3Backend) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInp
 	if err != nil {
 		return none, err
 	}
+	if err := b.checkSelfCopy(from, to, srcKey); err != nil {
+		return none, err
+	}
 	r, err := b.read(from, src, srcKey, offset, length)
 	if err != nil {
 		return none, err

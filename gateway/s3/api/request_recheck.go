@@ -26,6 +26,8 @@ type premises struct {
 	mu      sync.Mutex                 // serializes rechecks, because DeleteObjects writes from several goroutines
 	allowed []permission               // appended to by decide
 	objects map[subject]*bucket.Object // the versions whose tags or ACL a decision has read
+
+	plaintext bool // the request may store plaintext because of mayFallBack
 }
 
 // permission is an action that a request was allowed to perform.
@@ -66,6 +68,9 @@ func (r *request) recheck(key string, was, now *bucket.Bucket) error {
 	}
 	// The data has already been stored, and cannot be encrypted differently now.
 	if changed(settingEncryption) && (r.stage() == authz.Creating || r.op.name == "CompleteMultipartUpload") {
+		return errReconfigured
+	}
+	if r.premises.plaintext && changed(settingPolicy) { // the new policy may demand encryption
 		return errReconfigured
 	}
 	// Without versioning, a copy onto itself edits the object in place.

@@ -105,6 +105,9 @@ func New(cfg Config) (*Server, error) {
 	if s.backend.kms, err = openKMS(s.backend.ctx, access.keys.cipher, cfg.Encryption, cfg.Log); err != nil {
 		return nil, err
 	}
+	if err := s.backend.kms.announce(s.backend.ctx, cfg.Store); err != nil {
+		return nil, err
+	}
 	checks := &health{cfg: &cfg}
 	first := []s3api.Option{s3api.WithMiddleware("/", s.closeAfter), s3api.WithMiddleware("/", checks.handle)}
 	if cfg.Region == "" {
@@ -173,9 +176,7 @@ func (s *Server) Serve(l net.Listener) error {
 	var background sync.WaitGroup
 	background.Go(func() { s.backend.runLifecycles(ctx, s.log) })
 	background.Go(func() { s.backend.access.encrypter.run(ctx) })
-	// Request the pool's encryption key at startup rather than at the first encrypted upload, because the monitors
-	// issue a pool's first key only while all of them are up. If this fails, the upload retries and reports the error.
-	background.Go(func() { _ = s.backend.access.keys.cipher.load(ctx, false) })
+	background.Go(func() { s.backend.access.keys.cipher.preload(ctx) })
 	defer background.Wait()
 	defer stop()
 	// Close l directly: if Close runs before the HTTP server has registered the listener, nothing else would make

@@ -6,8 +6,6 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -20,12 +18,11 @@ import (
 	"github.com/versity/versitygw/s3err"
 
 	"zeph/pkg/client"
-	zephwire "zeph/pkg/wire"
 )
 
 // Server-side encryption uses three levels of keys. A master key, which is never stored in the pool, encrypts the
 // managed keys. A managed key, or the client's own key with SSE-C, encrypts each object's key. The object's key
-// encrypts its data. This file implements the first two levels; see decision 0028 for the design.
+// encrypts its data. This file implements the managed keys; see decisions 0028 and 0044 for the design.
 
 const (
 	keySize   = 32    // bytes in every key
@@ -39,21 +36,12 @@ const (
 // EncryptionConfig configures server-side encryption.
 type EncryptionConfig struct {
 	KMSKeys []string // names of keys for aws:kms encryption, which New creates if they are missing
-	// MasterKeys protect the keys that the gateway manages. The first is used to encrypt, and the others only to
-	// decrypt. If there are none, the monitors provide the master key.
+	// MasterKeys protect the keys that the gateway manages. The first is the one that the pool should use, and the
+	// others are those that it replaces; see RotateMasterKey. If there are none, the monitors provide the master key.
 	MasterKeys []MasterKey
-}
-
-// MasterKey encrypts the keys that the gateway manages for server-side encryption.
-type MasterKey [keySize]byte
-
-// ParseMasterKey decodes a master key from base64.
-func ParseMasterKey(text string) (MasterKey, error) {
-	key, err := base64.StdEncoding.DecodeString(text)
-	if err != nil || len(key) != keySize {
-		return MasterKey{}, errors.New("expected 32 bytes in base64; generate them with: openssl rand -base64 32")
-	}
-	return MasterKey(key), nil
+	// PlaintextFallback stores an upload that asks for AES256 unencrypted, instead of rejecting it, while encryption is
+	// unavailable. It never applies to a copy, or to a bucket whose policy or configuration concerns encryption.
+	PlaintextFallback bool
 }
 
 var kmsKeyName = regexp.MustCompile(`^[\w./-]{1,256}$`)
@@ -89,20 +77,13 @@ func randomKey() []byte {
 	return key
 }
 
-// storedKey is a managed key as it is stored.
-type storedKey struct {
-	Master   string `json:"master"`             // fingerprint of the master key that encrypted it
-	Operator bool   `json:"operator,omitempty"` // the master key was supplied by the operator, not by the monitors
-	Data     []byte `json:"data"`               // nonce, ciphertext and tag
-}
-
 // kms is the gateway's key management service. It is safe for concurrent use.
 type kms struct {
 	pool     client.Pool
-	poolKeys *poolKeys // the master keys that the monitors hand out
-	// operator-supplied master keys; the first, if any, is used for encryption instead of the monitors' key
-	masters []MasterKey
-	log     *slog.Logger
+	poolKeys *poolKeys   // the master keys that the monitors hand out
+	masters  []MasterKey // EncryptionConfig.MasterKeys
+	fallback bool        // EncryptionConfig.PlaintextFallback
+	log      *slog.Logger
 
 	keys sync.Map // decrypted keys ([]byte) by name; a key never changes once it is created
 
@@ -111,17 +92,16 @@ type kms struct {
 }
 
 // errNoMasterKey means that a managed key cannot be created, and that retrying will not help until an operator acts.
-var errNoMasterKey = errors.New("there is no master key; set --master-key, or let the monitors provide one")
+var errNoMasterKey = errors.New("the monitors provide no master key")
 
 // errKeyLost means that a managed key exists, but none of the gateway's master keys can decrypt it.
 var errKeyLost = errors.New("cannot be decrypted")
 
-// openKMS re-encrypts a pool's managed keys with the current master key, and creates any configured keys that are
-// missing.
+// openKMS checks that the gateway can decrypt a pool's managed keys, and creates any configured keys that are missing.
 func openKMS(ctx context.Context, keys *poolKeys, cfg *EncryptionConfig, log *slog.Logger) (*kms, error) {
 	cfg = cmp.Or(cfg, &EncryptionConfig{})
-	k := &kms{pool: keys.pool, poolKeys: keys, masters: cfg.MasterKeys, log: log}
-	// If there are no keys to create and no operator master key to verify, re-encryption is best effort, so that an
+	k := &kms{pool: keys.pool, poolKeys: keys, masters: cfg.MasterKeys, fallback: cfg.PlaintextFallback, log: log}
+	// If there are no keys to create and no operator master key to verify, the check is best effort, so that an
 	// unavailable pool does not block startup.
 	optional := len(cfg.KMSKeys) == 0 && len(k.masters) == 0
 	timeout := time.Minute
@@ -130,7 +110,7 @@ func openKMS(ctx context.Context, keys *poolKeys, cfg *EncryptionConfig, log *sl
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if err := k.rekey(ctx); err != nil && optional {
+	if err := k.adopt(ctx); err != nil && optional {
 		k.log.Warn("encrypted objects may be unreadable", "err", err)
 	} else if err != nil {
 		return nil, err
@@ -146,39 +126,6 @@ func openKMS(ctx context.Context, keys *poolKeys, cfg *EncryptionConfig, log *sl
 	return k, nil
 }
 
-// rekey re-encrypts the stored keys that were encrypted with an earlier master key. It changes nothing unless it can
-// decrypt all of them, so starting with the wrong master key does no harm.
-func (k *kms) rekey(ctx context.Context) error {
-	changed := map[string][]byte{}
-	for row, err := range k.pool.Omap(ctx, kmsObject, "") {
-		if errors.Is(err, client.ErrNotFound) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("read the encryption keys: %w", err)
-		}
-		key, old, err := k.decrypt(ctx, row.Key, row.Value)
-		if err != nil {
-			return err
-		}
-		value, now, err := k.encrypt(ctx, row.Key, key)
-		if err != nil {
-			return err
-		}
-		if now != old {
-			changed[row.Key] = value
-		}
-	}
-	if len(changed) == 0 {
-		return nil
-	}
-	if err := k.pool.SetOmap(ctx, kmsObject, changed); err != nil {
-		return fmt.Errorf("store the re-encrypted keys: %w", err)
-	}
-	k.log.Info("re-encrypted the managed keys with the new master key", "count", len(changed))
-	return nil
-}
-
 // key returns a managed key. If the key does not exist, it is created if create is set; otherwise the result is nil.
 func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error) {
 	if key, ok := k.keys.Load(name); ok {
@@ -188,10 +135,10 @@ func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error)
 	err := changeRow(ctx, k.pool, kmsObject, name, func(value []byte) (_ []byte, err error) {
 		switch key = nil; {
 		case value != nil:
-			key, _, err = k.decrypt(ctx, name, value)
+			_, key, err = k.decrypt(ctx, name, value)
 		case create:
 			key = randomKey()
-			value, _, err = k.encrypt(ctx, name, key)
+			value, err = k.encryptNew(ctx, name, key)
 		}
 		return value, err
 	})
@@ -200,70 +147,6 @@ func (k *kms) key(ctx context.Context, name string, create bool) ([]byte, error)
 	}
 	k.keys.Store(name, key)
 	return key, nil
-}
-
-// keyLabel returns the additional authenticated data (AAD) for a stored managed key. It cannot collide with the AAD of
-// an S3 secret key, which is its access key, because access keys cannot contain a slash.
-func keyLabel(name string) []byte { return []byte(kmsObject + "/" + name) }
-
-// encrypt returns the stored form of a managed key, and the fingerprint of the master key that it used.
-func (k *kms) encrypt(ctx context.Context, name string, key []byte) (value []byte, master string, err error) {
-	stored := storedKey{Operator: len(k.masters) > 0}
-	if stored.Operator {
-		current := k.masters[0][:]
-		stored.Master, stored.Data = fingerprint(current), newGCM(current).Seal(nil, nil, key, keyLabel(name))
-	} else {
-		if err = k.poolKeys.load(ctx, false); refused(err) {
-			err = fmt.Errorf("%w: %w", errNoMasterKey, err)
-		}
-		if err != nil {
-			return nil, "", fmt.Errorf("encryption key %s: %w", name, err)
-		}
-		secret := k.poolKeys.encrypt(key, keyLabel(name))
-		stored.Master, stored.Data = secret.PoolKey, secret.Data
-	}
-	value, err = json.Marshal(stored)
-	return value, stored.Master, err
-}
-
-// refused reports whether the monitors declined to hand out a pool key, as opposed to not responding.
-func refused(err error) bool {
-	return errors.Is(err, client.ErrDenied) || errors.Is(err, zephwire.NoAccess)
-}
-
-// decrypt reverses encrypt.
-func (k *kms) decrypt(ctx context.Context, name string, value []byte) (key []byte, master string, err error) {
-	lost := func(format string, args ...any) ([]byte, string, error) {
-		return nil, "", fmt.Errorf("encryption key %s %w: %s", name, errKeyLost, fmt.Sprintf(format, args...))
-	}
-	const corrupt = "its entry is corrupt; restore the object " + kmsObject + " from a backup"
-	var stored storedKey
-	if json.Unmarshal(value, &stored) != nil {
-		return lost(corrupt)
-	}
-	var aead cipher.AEAD
-	for _, m := range k.masters {
-		if fingerprint(m[:]) == stored.Master {
-			aead = newGCM(m[:])
-		}
-	}
-	if aead == nil && stored.Operator {
-		return lost("start the gateway with the --master-key whose SHA-256 starts with %s", stored.Master)
-	}
-	if aead == nil {
-		switch aead, err = k.poolKeys.find(ctx, stored.Master); {
-		case refused(err):
-			return lost("%v", err)
-		case err != nil:
-			return nil, "", err
-		case aead == nil:
-			return lost("it is from another pool, or the cluster key was lost; restore a backup of the monitors")
-		}
-	}
-	if key, err = aead.Open(nil, nil, stored.Data, keyLabel(name)); err != nil {
-		return lost(corrupt)
-	}
-	return key, stored.Master, nil
 }
 
 // pauseTime is how long the gateway waits, after finding SSE-S3 unavailable, before it checks again.

@@ -64,16 +64,19 @@ func (b *s3Backend) newKey(ctx context.Context, of subject, o *bucket.Object, fa
 	if err := checkKMSCaller(ctx, e.encryption); err != nil {
 		return nil, err
 	}
-	// Many clients ask for SSE-S3 by default, and release 0.2 accepted such uploads without encrypting them. For
-	// compatibility, they are still stored unencrypted while encryption is unavailable, and the response does not
-	// report them as encrypted.
-	optional := e.Mode == modeS3 && rule == nil
-	if optional && b.kms.isPaused() {
-		return nil, nil
+	optional := e.Mode == modeS3 && b.mayFallBack(ctx, of)
+	plain := optional && b.kms.isPaused()
+	var parent []byte
+	if !plain {
+		parent, err = b.prepareEncryption(e.encryption, s.customer)
+		if plain = optional && unavailable(err); plain {
+			b.kms.pause(err)
+		}
 	}
-	parent, err := b.prepareEncryption(e.encryption, s.customer)
-	if optional && unavailable(err) {
-		b.kms.pause(err)
+	if plain {
+		if requestOf(ctx).op.name == "CreateMultipartUpload" {
+			o.Extra = with(o.Extra, extraPlaintext, []byte(modeS3))
+		}
 		return nil, nil
 	}
 	if err != nil {
@@ -109,17 +112,11 @@ func (b *s3Backend) prepareEncryption(e encryption, customer []byte) (parent []b
 	return parent, b.store.Require(b.ctx, bucket.FeatureEncryptedObjects)
 }
 
-// unavailable reports whether err means that encryption cannot be enabled yet: there is no master key, or an older
-// gateway may still be running.
-func unavailable(err error) bool {
-	return errors.Is(err, errNoMasterKey) || errors.Is(err, bucket.ErrOlderGateway)
-}
-
 // keyError converts an error from the kms or from prepareEncryption to an S3 error.
 func (b *s3Backend) keyError(err error, of subject) error {
 	switch {
 	case errors.Is(err, errNoMasterKey):
-		return notImplemented("Server-side encryption is not available: %v. Nothing was changed.", err)
+		return notImplemented("Server-side encryption is not available, because %v. Nothing was changed.", err)
 	case errors.Is(err, errKeyLost):
 		return b.kms.unreadable(of, err)
 	}
@@ -156,10 +153,15 @@ func (b *s3Backend) uploadKey(ctx context.Context, of subject, u *bucket.Object,
 		return nil, err
 	}
 	k, err := b.openEnvelope(ctx, of, u, s.customer, needed)
-	if err == nil && !s.agrees(cmp.Or(k, &objectKey{}).encryption) {
+	switch {
+	case err != nil:
+		return nil, err
+	case !s.agrees(cmp.Or(k, &objectKey{}).encryption):
 		return nil, invalid("InvalidRequest", "The encryption parameters differ from those of CreateMultipartUpload.")
+	case k == nil:
+		return nil, b.checkPlainUpload(ctx, of, u, s)
 	}
-	return k, err
+	return k, nil
 }
 
 // openEnvelope decrypts the key of an object or upload. customer is the request's SSE-C key, or nil.

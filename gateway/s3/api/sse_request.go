@@ -142,7 +142,7 @@ func keyMD5(key []byte) string {
 }
 
 // agrees reports whether the request's KMS headers, if any, match the encryption that the multipart upload was created
-// with. AES256 is always accepted, because some clients add it to every request.
+// with. It accepts AES256, which some clients add to every request; see also checkPlainUpload.
 func (s sseRequest) agrees(e encryption) bool {
 	return s.Mode != modeKMS || e.Mode == modeKMS && (s.KeyID == "" || s.keyName() == e.keyName()) &&
 		(s.Context == "" || s.Context == e.Context)

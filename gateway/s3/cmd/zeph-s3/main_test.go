@@ -137,6 +137,9 @@ func TestProgram(t *testing.T) {
 			{"", "features enable encrypted-keys", "only in a cluster that requires authentication"},
 			{"", "features enable inline", "^inline is enabled\n$"},
 			{"", "features -o json", `"name": "inline",\s+"enabled": true`},
+			{"", "master-key rotate", "expected the new key"},
+			{"", "master-key rotate --master-key " + strings.Repeat("A", 43) + "=", "restart it with the new key"},
+			{"", "master-key rotate --force --master-key " + strings.Repeat("A", 43) + "=", "SHA-256 66687aadf862bd77"},
 			{"", "key rm old", "^$"},
 			{"", "key rm old", "^key rm old: the access key does not exist; to list all: zeph-s3 key ls$"},
 		} {

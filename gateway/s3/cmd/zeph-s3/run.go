@@ -31,6 +31,7 @@ type settings struct {
 	tls     certificate
 
 	kmsKeys, masterKeys []string
+	plaintextFallback   bool
 	dataPool            string
 	stopWait            time.Duration
 }
@@ -63,6 +64,8 @@ func runCommand() *cobra.Command {
 	f.StringSliceVar(&s.kmsKeys, "kms-key", nil, "`name` of a key for aws:kms encryption, which is created if it is missing; repeatable")
 	f.StringSliceVar(&s.masterKeys, "master-key", nil, "base64 `key` that protects the encryption keys, followed by any "+
 		"that it replaces; prefer $ZEPH_S3_MASTER_KEY_FILE (default: the monitors provide one)")
+	f.BoolVar(&s.plaintextFallback, "plaintext-fallback", false, "store uploads that ask for AES256 unencrypted "+
+		"while encryption is unavailable (default: reject them)")
 	f.DurationVar(&s.stopWait, "stop-wait", 0, "maximum `time` to keep serving after SIGTERM while clients are connected")
 	useEnvironment(cmd)
 	return cmd
@@ -121,7 +124,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 	defer closeStore(store, log)
 	server, err := api.New(api.Config{
 		Store: store, Client: c, Pool: s.pool, Root: s.root, Region: s.region, Domain: s.domain, Origin: s.origin, Memory: daemon.Memory(), Log: log,
-		Encryption: &api.EncryptionConfig{KMSKeys: s.kmsKeys, MasterKeys: masterKeys},
+		Encryption: &api.EncryptionConfig{KMSKeys: s.kmsKeys, MasterKeys: masterKeys, PlaintextFallback: s.plaintextFallback},
 		ACLs:       s.acls,
 	})
 	if err != nil {
@@ -187,14 +190,7 @@ func (s *settings) checkKeys() (masters []api.MasterKey, err error) {
 			return nil, fmt.Errorf("--kms-key: %w", err)
 		}
 	}
-	for _, text := range s.masterKeys {
-		key, err := api.ParseMasterKey(text)
-		if err != nil {
-			return nil, fmt.Errorf("--master-key: %w", err)
-		}
-		masters = append(masters, key)
-	}
-	return masters, nil
+	return parseMasterKeys(s.masterKeys)
 }
 
 // endTimeout limits each of the two shutdown waits: first for in-flight requests, then for the store. Together they fit
