@@ -20,7 +20,9 @@ func fakeS3() int {
 	}
 	term := make(chan os.Signal, 1)
 	signal.Notify(term, syscall.SIGTERM)
-	fmt.Printf("s3 http://127.0.0.1\nbuckets %s\naccess key %s\n", os.Getenv("ZEPH_S3_BUCKETS"), os.Getenv("ZEPH_S3_ACCESS_KEY"))
+	master, _ := os.ReadFile(os.Getenv("ZEPH_S3_MASTER_KEY_FILE"))
+	fmt.Printf("s3 http://127.0.0.1\nbuckets %s\naccess key %s\nmaster key %s\n",
+		os.Getenv("ZEPH_S3_BUCKETS"), os.Getenv("ZEPH_S3_ACCESS_KEY"), master)
 	<-term
 	return 0
 }
@@ -80,6 +82,32 @@ func TestS3(t *testing.T) {
 		t.Errorf("again: %v, want %v", again, first)
 	}
 	checkS3Output(t, l, "buckets \n")
+}
+
+// TestS3WithoutClusterKeys checks that the gateway gets a master key, and keeps it, if the monitors cannot provide one.
+func TestS3WithoutClusterKeys(t *testing.T) {
+	opts, _ := s3Lab(t)
+	l := up(t, &fakeMons{}, opts)
+	checkS3Output(t, l, "master key \n")
+	var key []byte
+	for range 2 {
+		err := l.Down(t.Context())
+		s, loadErr := l.load()
+		if err != nil || loadErr != nil {
+			t.Fatal(err, loadErr)
+		}
+		s.Keys = false // as in a lab that release 0.1 created
+		if err := l.save(s); err != nil {
+			t.Fatal(err)
+		}
+		l = up(t, &fakeMons{}, Options{Dir: l.Dir(), Bin: opts.Bin, connect: opts.connect})
+		if key == nil {
+			if key, err = os.ReadFile(filepath.Join(l.Dir(), "s3", "master.key")); len(key) != 44 {
+				t.Fatalf("the master key is %q, %v", key, err)
+			}
+		}
+		checkS3Output(t, l, "master key "+string(key)+"\n")
+	}
 }
 
 func checkS3Output(t *testing.T, l *Lab, want string) {

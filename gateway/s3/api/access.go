@@ -176,18 +176,21 @@ func (a *access) caps(account string, action auth.Action, of subject) (authz.Cap
 // in that namespace. Caps that are restricted to a name prefix allow reading and writing the objects with that prefix;
 // every other action needs caps for the whole bucket.
 func permits(c *caps.Caps, pool string, action auth.Action, bucket, key string) bool {
-	perm := caps.Write
+	scope := &caps.Scope{Pool: pool, Namespace: bucket, Object: key, Everything: key == ""}
 	verb := strings.TrimPrefix(string(action), "s3:")
 	switch {
 	case action == auth.BypassGovernanceRetentionAction:
-		perm = caps.All
+		return c.AllowsOSD(caps.All, scope)
 	case strings.HasPrefix(verb, "Get"), strings.HasPrefix(verb, "List"):
-		perm = caps.Read
-	case key != "" && strings.HasSuffix(verb, "Acl"): // otherwise a write-only client could grant itself read access
-		perm = caps.Read | caps.Write
+		return c.AllowsOSD(caps.Read, scope)
 	}
-	return c.AllowsOSD(perm, &caps.Scope{Pool: pool, Namespace: bucket, Object: key, Everything: key == ""})
+	return c.AllowsOSD(caps.Write, scope) && (!lists(accessVerbs, verb) || c.AllowsOSD(caps.Read, scope))
 }
+
+// accessVerbs are the actions that change who may read. They need read caps too, or a write-only client could grant
+// itself read access.
+const accessVerbs = "PutObjectAcl PutObjectVersionAcl PutBucketAcl PutBucketPolicy DeleteBucketPolicy " +
+	"PutBucketOwnershipControls PutBucketPublicAccessBlock"
 
 // isEntity reports whether an account belongs to a cluster entity.
 func isEntity(account string) bool { return strings.HasPrefix(account, "client.") }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"net/http"
@@ -77,6 +78,11 @@ func (r *request) chooseBucketACL() error {
 	ownership := r.Get(ownershipHeader)
 	if (ownership == authz.BucketOwnerEnforced || ownership == "" && !r.backend.acls) && acl.GrantsBeyond(owner) {
 		return s3err.GetAPIError(s3err.ErrInvalidBucketAclWithObjectOwnership)
+	}
+	if acl.GrantsBeyond(owner) {
+		if caps, err := r.caps(r.subject(), auth.PutBucketAclAction); err != nil || caps == authz.CapsInsufficient {
+			return cmp.Or(err, r.denial(authz.NotAllowed, r.subject(), auth.PutBucketAclAction))
+		}
 	}
 	for name := range strings.FieldsSeq(aclInputs) {
 		r.Request().Header.Del(name)

@@ -51,14 +51,31 @@ func sourceConditions(ctx context.Context, match, noneMatch *string) backend.Pre
 	}
 }
 
-// checkRead returns an error if an object does not meet the conditions of a read. Dates are compared with the
-// Last-Modified header, which has one-second resolution.
+// lastModified returns an object's modification time as clients see it, which is rounded up to a whole second. With a
+// fraction, it would never equal the time that aws s3 sync gives a downloaded file. Rounded down, it could predate the
+// file that was uploaded. Either way, every sync would transfer the file again.
+func lastModified(o *bucket.Object) *time.Time {
+	return new(o.Modified.Add(time.Second - time.Nanosecond).Truncate(time.Second))
+}
+
+// readConditions returns the preconditions of a GET or HEAD request.
+func readConditions(ctx context.Context, o *bucket.Object, match, noneMatch *string) backend.PreConditions {
+	since := dateHeader(ctx, "If-Modified-Since")
+	if since != nil && since.After(time.Now()) && since.After(*lastModified(o)) {
+		since = nil // as on AWS, a date in the future is ignored
+	}
+	return backend.PreConditions{
+		IfMatch: match, IfNoneMatch: noneMatch, IfModSince: since, IfUnmodeSince: dateHeader(ctx, "If-Unmodified-Since"),
+	}
+}
+
+// checkRead returns an error if an object does not meet the conditions of a read.
 func checkRead(o *bucket.Object, c backend.PreConditions) error {
 	if c.IfUnmodeSince != nil { // versitygw wrongly fails If-Unmodified-Since when the times are equal
 		c.IfUnmodeSince = new(c.IfUnmodeSince.Add(time.Nanosecond))
 	}
 	c.IfMatch, c.IfNoneMatch = pickETag(c.IfMatch, o.ETag, `" `), pickETag(c.IfNoneMatch, o.ETag, `" W/`)
-	return backend.EvaluatePreconditions(o.ETag, o.Modified.Truncate(time.Second), c)
+	return backend.EvaluatePreconditions(o.ETag, *lastModified(o), c)
 }
 
 // errNotModified is the result of a read whose If-None-Match or If-Modified-Since condition is false.
@@ -79,7 +96,7 @@ func describeUnmodified(ctx context.Context, o *bucket.Object, err error) {
 		return
 	}
 	r.Set(fiber.HeaderETag, *quoted(o.ETag))
-	r.Set(fiber.HeaderLastModified, o.Modified.UTC().Format(http.TimeFormat))
+	r.Set(fiber.HeaderLastModified, lastModified(o).UTC().Format(http.TimeFormat))
 	for _, name := range []string{headerCache, headerExpires} {
 		if value := o.Headers[name]; value != "" {
 			r.Set(name, value)
@@ -107,5 +124,5 @@ func rangeApplies(ifRange string, o *bucket.Object) bool {
 		return true
 	}
 	date := parseDate(ifRange)
-	return date != nil && date.Unix() == o.Modified.Unix()
+	return date != nil && date.Unix() == lastModified(o).Unix()
 }

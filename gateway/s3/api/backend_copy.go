@@ -15,13 +15,15 @@ import (
 
 // source returns the object that a copy reads, and checks the request's preconditions on it.
 func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backend.PreConditions) (subject, bucket.Object, error) {
-	name, key, id, err := backend.ParseCopySource(text(path))
+	of, err := parseCopySource(text(path))
+	if r := requestOf(ctx); r != nil {
+		of, err = r.copySubject()
+	}
 	if err != nil {
 		return subject{}, bucket.Object{}, err
 	}
-	of := subject{bucket: name, key: key, version: id}
 	if want := text(owner); want != "" {
-		e, err := b.bucket(name)
+		e, err := b.bucket(of.bucket)
 		if err != nil {
 			return of, bucket.Object{}, err
 		}
@@ -112,7 +114,7 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 		if err != nil {
 			return none, err
 		}
-		result.ETag, result.LastModified = quoted(changed.ETag), &changed.Modified
+		result.ETag, result.LastModified = quoted(changed.ETag), lastModified(&changed)
 		setChecksums(result, src.Checksums)
 		key.report(ctx)
 		return out, nil
@@ -129,7 +131,7 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if err != nil {
 		return none, err
 	}
-	result.ETag, result.LastModified = quoted(stored.ETag), &stored.Modified
+	result.ETag, result.LastModified = quoted(stored.ETag), lastModified(&stored)
 	setChecksums(result, stored.Checksums)
 	out.VersionId = optionalText(stored.Version)
 	key.report(ctx)

@@ -44,7 +44,7 @@ func (d *deletion) check(o bucket.Object) error {
 	if text(want.IfMatch) == "*" {
 		want.IfMatch = nil
 	}
-	return backend.EvaluateObjectDeletePreconditions(o.ETag, o.Modified, o.Size, want)
+	return backend.EvaluateObjectDeletePreconditions(o.ETag, *lastModified(&o), o.Size, want)
 }
 
 // delete removes an object or a version of it, or adds a delete marker. It succeeds if there is no such object.

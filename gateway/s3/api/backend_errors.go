@@ -34,7 +34,11 @@ func notImplemented(format string, args ...any) error {
 }
 
 // subject identifies the target of a request, for use in errors.
-type subject struct{ bucket, key, version, upload string }
+type subject struct {
+	bucket, key, version, upload string
+
+	etag string // the condition of an entry of DeleteObjects, which policies see as s3:if-match
+}
 
 // apiError converts a store error to an S3 error. Clients retry after SlowDown and InternalError.
 func apiError(err error, of subject) error {

@@ -76,7 +76,7 @@ func (b *s3Backend) list(name string, opt bucket.ListOptions, encode func(string
 	}
 	for _, o := range page.Objects {
 		shown := s3response.Object{
-			Key: encode(o.Key), ETag: quoted(o.ETag), Size: &o.Size, LastModified: &o.Modified,
+			Key: encode(o.Key), ETag: quoted(o.ETag), Size: &o.Size, LastModified: lastModified(&o),
 			StorageClass: types.ObjectStorageClass(classOf(&o)),
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)
@@ -190,12 +190,12 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 		id := versionOf(&o)
 		if o.Marker {
 			out.DeleteMarkers = append(out.DeleteMarkers, types.DeleteMarkerEntry{
-				Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: &o.Modified, Owner: owner,
+				Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: lastModified(&o), Owner: owner,
 			})
 			continue
 		}
 		shown := s3response.ObjectVersion{
-			Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: &o.Modified, Owner: owner,
+			Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: lastModified(&o), Owner: owner,
 			ETag: quoted(o.ETag), Size: &o.Size, StorageClass: types.ObjectVersionStorageClass(classOf(&o)),
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)

@@ -191,7 +191,9 @@ func (b *s3Backend) head(of subject) (bucket.Object, error) {
 
 // find returns the object version and byte range that a GET or HEAD request selects. For a delete marker it returns
 // both the marker and an error.
-func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreConditions, ranges string, part *int32, sums bool) (*selected, error) {
+func (b *s3Backend) find(
+	ctx context.Context, of subject, match, noneMatch *string, ranges string, part *int32, sums bool,
+) (*selected, error) {
 	o, err := b.authorized(ctx, of)
 	if err != nil {
 		if o.Marker {
@@ -199,7 +201,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 		}
 		return nil, err
 	}
-	if err := checkRead(&o, cond); err != nil {
+	if err := checkRead(&o, readConditions(ctx, &o, match, noneMatch)); err != nil {
 		describeUnmodified(ctx, &o, err)
 		return nil, err
 	}
@@ -271,19 +273,18 @@ func optional(m map[string]string, name string) *string {
 // HeadObject returns an object's metadata.
 func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3.HeadObjectOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
-	s, err := b.find(ctx, of, backend.PreConditions{
-		IfMatch: in.IfMatch, IfNoneMatch: in.IfNoneMatch, IfModSince: in.IfModifiedSince, IfUnmodeSince: in.IfUnmodifiedSince,
-	}, text(in.Range), in.PartNumber, in.ChecksumMode == types.ChecksumModeEnabled)
+	s, err := b.find(ctx, of, in.IfMatch, in.IfNoneMatch, text(in.Range), in.PartNumber,
+		in.ChecksumMode == types.ChecksumModeEnabled)
 	if err != nil {
 		if s == nil {
 			return nil, err
 		}
-		return &s3.HeadObjectOutput{DeleteMarker: new(true), LastModified: &s.Modified, VersionId: new(versionOf(&s.Object))}, err
+		return &s3.HeadObjectOutput{DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object))}, err
 	}
 	d := shownDetails(ctx, of, &s.Object)
 	out := &s3.HeadObjectOutput{
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
-		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
+		ETag: quoted(s.ETag), LastModified: lastModified(&s.Object), VersionId: s.version,
 		Metadata: s.Meta, TagCount: d.tagCount, StorageClass: classOf(&s.Object),
 		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
@@ -299,14 +300,13 @@ func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3
 // GetObject returns an object's data and metadata.
 func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
-	s, err := b.find(ctx, of, backend.PreConditions{
-		IfMatch: in.IfMatch, IfNoneMatch: in.IfNoneMatch, IfModSince: in.IfModifiedSince, IfUnmodeSince: in.IfUnmodifiedSince,
-	}, text(in.Range), in.PartNumber, in.ChecksumMode == types.ChecksumModeEnabled)
+	s, err := b.find(ctx, of, in.IfMatch, in.IfNoneMatch, text(in.Range), in.PartNumber,
+		in.ChecksumMode == types.ChecksumModeEnabled)
 	if err != nil {
 		if s == nil {
 			return nil, err
 		}
-		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: &s.Modified, VersionId: new(versionOf(&s.Object))}, err
+		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: lastModified(&s.Object), VersionId: new(versionOf(&s.Object))}, err
 	}
 	r, err := b.read(of, s.Object, s.key, s.offset, s.length)
 	if err != nil {
@@ -316,7 +316,7 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 	out := &s3.GetObjectOutput{
 		Body:         r,
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
-		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
+		ETag: quoted(s.ETag), LastModified: lastModified(&s.Object), VersionId: s.version,
 		Metadata: s.Meta, TagCount: d.tagCount, StorageClass: classOf(&s.Object),
 		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
@@ -356,7 +356,7 @@ func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAtt
 	}
 	out := s3response.GetObjectAttributesResponse{
 		ETag: &o.ETag, ObjectSize: &o.Size, StorageClass: classOf(&o),
-		LastModified: new(o.Modified.UTC()), VersionId: id, Checksum: &types.Checksum{},
+		LastModified: new(lastModified(&o).UTC()), VersionId: id, Checksum: &types.Checksum{},
 	}
 	setChecksums(out.Checksum, o.Checksums)
 	return out, nil

@@ -118,7 +118,7 @@ func testIncompleteBody(c *requester) {
 func testCopyOntoItself(c *requester) {
 	_, err := c.put("a b", "hello", func(in *s3response.PutObjectInput) { in.Metadata = map[string]string{"color": "red"} })
 	c.check(err)
-	before, err := c.b.HeadObject(c.Context(), &s3.HeadObjectInput{Bucket: &c.bucket, Key: new("a b")})
+	before, err := c.b.head(subject{bucket: c.bucket, key: "a b"})
 	c.check(err)
 	in := s3response.CopyObjectInput{Bucket: &c.bucket, Key: new("a b"), CopySource: new(c.bucket + "/a%20b")}
 	_, err = c.b.CopyObject(c.Context(), in)
@@ -126,10 +126,10 @@ func testCopyOntoItself(c *requester) {
 	in.MetadataDirective, in.Metadata = types.MetadataDirectiveReplace, map[string]string{"color": "blue"}
 	_, err = c.b.CopyObject(c.Context(), in)
 	c.check(err)
-	after, err := c.b.HeadObject(c.Context(), &s3.HeadObjectInput{Bucket: &c.bucket, Key: new("a b")})
+	after, err := c.b.head(subject{bucket: c.bucket, key: "a b"})
 	c.check(err)
-	if after.Metadata["color"] != "blue" || !after.LastModified.After(*before.LastModified) || *after.ETag != *before.ETag || c.get("a b") != "hello" {
-		c.Errorf("the object has %v, modified %v after %v", after.Metadata, after.LastModified, before.LastModified)
+	if after.Meta["color"] != "blue" || !after.Modified.After(before.Modified) || after.ETag != before.ETag || c.get("a b") != "hello" {
+		c.Errorf("the object has %v, modified %v after %v", after.Meta, after.Modified, before.Modified)
 	}
 }
 

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"encoding/xml"
+	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/s3api/controllers"
@@ -36,6 +38,15 @@ func (p *permitted) setPolicy(name string, doc []byte) error {
 		return err
 	} else if len(missing) > 0 {
 		return invalid("MalformedPolicy", "%v", authz.ErrPrincipal)
+	}
+	if policy.Tests(authz.CreatesObject) { // release 0.3 cannot parse the policy, and would fail the bucket's requests
+		gateways, err := bucket.Gateways(p.ctx, p.access.keys.pool)
+		if err == nil && slices.ContainsFunc(gateways, func(g bucket.Gateway) bool { return g.Older }) {
+			err = fmt.Errorf("use s3:ObjectCreationOperation: %w", bucket.ErrOlderGateway)
+		}
+		if err != nil {
+			return apiError(err, subject{bucket: name})
+		}
 	}
 	// Gateways of release 0.2 evaluate policies with versitygw. If they might interpret this policy differently,
 	// require FeatureACLs, which locks those gateways out.

@@ -22,6 +22,7 @@ type admission struct {
 	target *bucket.Bucket // the bucket in the URL; nil for ListBuckets and CreateBucket
 	acl    *authz.ACL     // the ACL to store with a new bucket or object; nil for the default
 	seen   *lookup        // the object version most recently read for an authorization decision
+	from   *subject       // the source of a copy, once copySubject has parsed it
 }
 
 // lookup is the result of reading an object version from the index.
@@ -128,7 +129,29 @@ func (r *request) admit() error {
 	case r.op.action == auth.PutObjectAction:
 		return r.admitUpload()
 	}
-	return r.authorize(r.subject(), r.op.action)
+	if err := r.authorize(r.subject(), r.op.action); err != nil {
+		return err
+	}
+	return r.admitIndirectRead()
+}
+
+// admitIndirectRead requires s3:GetObject for a request that has a permission of its own, but also reveals something
+// about an object's contents. An ETag is usually their MD5, so a condition on it confirms a guess.
+func (r *request) admitIndirectRead() error {
+	compares := !r.reads() && (comparesETag(r.Get("if-match")) ||
+		r.Get("x-amz-if-match-size") != "" || r.Get("x-amz-if-match-last-modified-time") != "")
+	if !compares && r.op.action != auth.GetObjectAttributesAction {
+		return nil
+	}
+	return r.authorizeRead(r.subject())
+}
+
+// comparesETag reports whether the value of If-Match tests more than the existence of an object.
+func comparesETag(value string) bool { return value != "" && strings.Trim(value, `"`) != "*" }
+
+// authorizeRead returns an error unless the caller may read an object version.
+func (r *request) authorizeRead(of subject) error {
+	return r.decide(of, versioned(auth.GetObjectAction, of), authz.Existing)
 }
 
 // admitCreation authorizes CreateBucket.
@@ -144,6 +167,9 @@ func (r *request) admitCreation() error {
 func (r *request) admitUpload() error {
 	of := r.subject()
 	if err := r.authorize(of, r.op.action); err != nil {
+		return err
+	}
+	if err := r.admitIndirectRead(); err != nil {
 		return err
 	}
 	if r.stage() == authz.Creating {
@@ -169,17 +195,7 @@ func (r *request) admitUpload() error {
 	if err != nil {
 		return err
 	}
-	return r.decide(from, versioned(auth.GetObjectAction, from), authz.Existing)
-}
-
-// copySubject returns the source of a copy.
-func (r *request) copySubject() (subject, error) {
-	path := strings.TrimPrefix(r.Get(copySource), "/")
-	if err := utils.ValidateCopySource(path); err != nil {
-		return subject{}, err
-	}
-	name, key, id, err := backend.ParseCopySource(path)
-	return version(name, key, id), err
+	return r.authorizeRead(from)
 }
 
 // stage reports whether the request starts an upload, continues one, or is not part of one.
@@ -213,7 +229,8 @@ func (r *request) decide(of subject, action auth.Action, stage authz.Stage) erro
 	if r.admin {
 		return nil
 	}
-	f := &facts{r: r, of: of}
+	f := &facts{r: r, of: of, etag: of.etag}
+	f.of.etag = ""
 	decision, err := f.decide(action, stage)
 	if err != nil {
 		return err

@@ -4,9 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"zeph/pkg/auth"
-	"zeph/pkg/client"
 )
 
 // allowAlice returns a statement that allows alice the given actions on all objects.
@@ -60,22 +57,15 @@ func testDetailHeaders(w *wire) {
 		check(alice, action)
 	}
 
-	const entity = "client.reader"
-	w.cluster.Command(nil, "auth get-or-create",
-		client.Args{"name": entity, "key": auth.NewKey().Text(), "mon": "allow r", "osd": "allow r pool=s3"})
-	key := NewKey(entity)
-	key.SecretKey = testSecret
-	if err := w.server.backend.access.keys.Add(w.Context(), key); err != nil {
-		w.Fatal(err)
-	}
-	check(key.AccessKey, all...)
+	reader := w.entity("client.reader", "allow r pool=s3").user
+	check(reader, all...)
 	const deny = `{"Effect":"Deny","Principal":"*","Action":"s3:GetObjectTagging","Resource":"ARN/*"}`
 	w.policy(deny)
-	check(key.AccessKey, "GetObjectLegalHold", "GetObjectRetention")
+	check(reader, "GetObjectLegalHold", "GetObjectRetention")
 	// Simulate a policy stored by release 0.2, which did not store a checksum with it.
 	if err := w.server.backend.set(w.bucket, settingPolicy, []byte(policyOf(w.bucket, allowAll, deny))); err != nil {
 		w.Fatal(err)
 	}
-	check(key.AccessKey, all...)
+	check(reader, all...)
 	check(alice, "GetObjectLegalHold", "GetObjectRetention")
 }

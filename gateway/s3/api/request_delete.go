@@ -45,7 +45,13 @@ func (r *request) deleteObjects() (*response, error) {
 	errs := make([]error, len(objects))
 	var allowed []types.ObjectIdentifier
 	for i, o := range objects {
-		errs[i] = r.authorize(version(r.bucket, *o.Key, text(o.VersionId)), r.op.action)
+		of := version(r.bucket, *o.Key, text(o.VersionId))
+		conditional := of
+		conditional.etag = text(o.ETag)
+		errs[i] = r.authorize(conditional, r.op.action)
+		if errs[i] == nil && (comparesETag(conditional.etag) || o.Size != nil || o.LastModifiedTime != nil) {
+			errs[i] = r.authorizeRead(of)
+		}
 		if errs[i] == nil {
 			allowed = append(allowed, o)
 		}

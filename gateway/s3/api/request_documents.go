@@ -80,6 +80,9 @@ func partSchema() schema {
 // checkBody verifies the request body's checksums, and checks that an XML body contains only elements that the gateway
 // honors.
 func (r *request) checkBody() error {
+	if r.op.body == streamBody && !r.hasFraming() {
+		return s3err.GetAPIError(s3err.ErrMissingContentLength)
+	}
 	var err error
 	switch kind := r.op.body; kind {
 	case noBody, formBody:
@@ -98,6 +101,14 @@ func (r *request) checkBody() error {
 		return err
 	}
 	return r.op.document.check(r.BodyRaw())
+}
+
+// hasFraming reports whether the client said where the body ends. If it did not, the HTTP server reports a length of 0,
+// and an upload would replace the object with an empty one.
+func (r *request) hasFraming() bool {
+	header := &r.Request().Header
+	return header.ContentLength() != 0 ||
+		bytes.Contains(append([]byte("\n"), bytes.ToLower(header.RawHeaders())...), []byte("\ncontent-length:"))
 }
 
 // check returns an error unless doc is one XML element that matches the schema.

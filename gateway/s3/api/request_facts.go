@@ -24,6 +24,7 @@ type facts struct {
 	r      *request
 	of     subject
 	prefix string // overrides s3:prefix
+	etag   string // overrides s3:if-match
 	err    error  // set if an attribute could not be read, which invalidates the decision
 }
 
@@ -124,6 +125,13 @@ func (f *facts) value(key string) string {
 		return r.IP()
 	case "s3:authtype", "s3:signatureversion", "s3:signatureage", "s3:x-amz-content-sha256":
 		return f.signature(key)
+	case "s3:if-match":
+		return cmp.Or(f.etag, r.option("if-match"))
+	case authz.CreatesObject:
+		if r.op.action == auth.PutObjectAction || r.op.selectedBy("uploadId") {
+			return strconv.FormatBool(lists("PutObject CopyObject PostObject CompleteMultipartUpload", r.op.name))
+		}
+		return ""
 	case "s3:versionid":
 		return f.of.version
 	case "s3:tlsversion":

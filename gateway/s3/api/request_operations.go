@@ -216,12 +216,12 @@ var operations = []operation{
 	{"PutObjectTagging", "PUT /bucket/key?tagging", "versionId",
 		auth.PutObjectTaggingAction, requiredBody, taggingSchema, by(ctl.PutObjectTagging)},
 	{"UploadPartCopy", "PUT /bucket/key?uploadId&partNumber", copyInputs + "x-amz-copy-source-range" + sseInputs,
-		auth.PutObjectAction, noBody, nil, by(ctl.UploadPartCopy)},
+		auth.PutObjectAction, noBody, nil, copying(ctl.UploadPartCopy)},
 	{"UploadPart", "PUT /bucket/key?uploadId&partNumber", uploadInputs + sseInputs,
 		auth.PutObjectAction, streamBody, nil, by(ctl.UploadPart)},
 	{"CopyObject", "PUT /bucket/key", copyInputs + newObjectInputs + writeConditions +
 		"x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm" + sourceEcho,
-		auth.PutObjectAction, noBody, nil, by(ctl.CopyObject)},
+		auth.PutObjectAction, noBody, nil, copying(ctl.CopyObject)},
 	{"PutObject", "PUT /bucket/key", uploadInputs + newObjectInputs + writeConditions,
 		auth.PutObjectAction, streamBody, nil, by(ctl.PutObject)},
 

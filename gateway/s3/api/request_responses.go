@@ -14,8 +14,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// listTime formats a timestamp for a listing, with milliseconds. versitygw drops the milliseconds, which can make a
-// freshly uploaded object look older than its source file, so that aws s3 sync uploads the file again.
+// listTime formats a timestamp for a listing. Like AWS, and unlike versitygw, it includes the milliseconds, although
+// they are always zero.
 func listTime(t *time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
 // These types are versitygw's listing types without their MarshalXML methods. A struct can embed one of them and

@@ -62,7 +62,9 @@ func TestRequests(t *testing.T) {
 		"object-acls": testObjectACLs, "acl-inputs": testACLInputs, "ownership": testOwnership,
 		"public-block": testPublicBlock, "policy-conditions": testPolicyConditions,
 		"part-attributes": testPartAttributes, "bucket-region": testBucketRegion,
-		"copy-tags": testCopyTags, "detail-headers": testDetailHeaders,
+		"copy-tags": testCopyTags, "detail-headers": testDetailHeaders, "write-only": testWriteOnly,
+		"indirect-reads": testIndirectReads, "enforced-conditions": testEnforcedConditions,
+		"copy-source": testCopySource, "missing-length": testMissingLength,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := base
@@ -417,17 +419,23 @@ func testTimes(w *wire) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	modified, before := o.Modified.Format(http.TimeFormat), o.Modified.Add(-time.Second).Format(http.TimeFormat)
+	// aws s3 sync needs a time in whole seconds that is not before the upload.
+	shown := *lastModified(&o)
+	if shown.Nanosecond() != 0 || shown.Before(o.Modified) || shown.Sub(o.Modified) >= time.Second {
+		w.Errorf("%v is shown as %v", o.Modified, shown)
+	}
+	modified, before := shown.Format(http.TimeFormat), shown.Add(-time.Second).Format(http.TimeFormat)
 	w.has(w.send("HEAD /k", "").header.Get("Last-Modified"), modified)
 	for _, list := range []string{"GET /", "GET /?list-type=2", "GET /?versions"} {
 		doc := w.send(list, "").body
 		got, err := time.Parse(time.RFC3339, w.element(doc, "LastModified"))
-		if err != nil || !got.Equal(o.Modified.Truncate(time.Millisecond)) || strings.Count(doc, "<Key>") != 1 {
+		if err != nil || !got.Equal(shown) || strings.Count(doc, "<Key>") != 1 {
 			w.Errorf("%s: got %s, %v, want one object of %v", list, doc, err, o.Modified)
 		}
 	}
 	w.want("304", "GET /k", "", "If-Modified-Since: "+modified)
 	w.want("200", "GET /k", "", "If-Modified-Since: "+before)
+	w.want("200", "GET /k", "", "If-Modified-Since: "+shown.AddDate(1, 0, 0).Format(http.TimeFormat))
 	w.want("200", "GET /k", "", "If-Unmodified-Since: "+modified)
 	w.want("PreconditionFailed", "GET /k", "", "If-Unmodified-Since: "+before)
 	w.want("200", "PUT /copy", "", w.source("k"), "x-amz-copy-source-if-unmodified-since: "+modified)

@@ -1,5 +1,7 @@
 package authz
 
+import "slices"
+
 // Bucket holds the access rules of a bucket.
 type Bucket struct {
 	Name      string
@@ -34,6 +36,8 @@ type Request struct {
 	Key     string // empty for an action on the bucket
 	Stage   Stage
 	Context Context
+
+	preview bool // decide as if the request completed the multipart upload that it starts
 }
 
 // Caps is the result of checking an action against the caller's cluster caps.
@@ -82,6 +86,18 @@ const (
 
 // Decide applies the bucket's rules to a request.
 func (b *Bucket) Decide(r *Request) Decision {
+	d := b.decide(r)
+	if d != Allowed || r.Stage != Creating || !b.Policy.Tests(CreatesObject) || !b.Policy.Tests(creationKeys...) {
+		return d
+	}
+	// Only the first request of a multipart upload can be checked against the creation keys. If the policy exempts that
+	// request, the upload would escape a demand such as encryption, so also apply the rules for its completion now.
+	preview := *r
+	preview.preview = slices.Equal(r.values(Key{Name: CreatesObject}), []string{"false"})
+	return b.decide(&preview)
+}
+
+func (b *Bucket) decide(r *Request) Decision {
 	owner := r.Account != "" && r.Account == b.ACL.Owner
 	switch {
 	case owner && r.Caps == NoCaps && managesPolicy(r.Action) && b.ownerAllowed(r.Action):

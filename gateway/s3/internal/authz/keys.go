@@ -18,6 +18,10 @@ const (
 	RequestTagKeys = "s3:requestobjecttagkeys"
 )
 
+// CreatesObject is the condition key that is true for a request that creates an object, and false for the other
+// requests of a multipart upload.
+const CreatesObject = "s3:objectcreationoperation"
+
 var (
 	// legacyKeys are the keys for which release 0.2 supplied a value.
 	legacyKeys = strings.Fields(`aws:currenttime aws:epochtime aws:referer aws:securetransport aws:sourceip
@@ -33,9 +37,12 @@ var (
 		s3:x-amz-grant-write-acp s3:x-amz-server-side-encryption s3:x-amz-server-side-encryption-aws-kms-key-id
 		s3:x-amz-server-side-encryption-customer-algorithm s3:x-amz-storage-class s3:x-amz-website-redirect-location`)
 
+	// completionKeys are the keys that a multipart upload supplies only in its last request.
+	completionKeys = strings.Fields(`s3:if-match s3:if-none-match`)
+
 	// Keys lists the names of all condition keys.
-	Keys = slices.Concat(legacyKeys, callerKeys, creationKeys, strings.Fields(`aws:requestedregion s3:authtype
-		s3:existingobjecttag s3:if-match s3:if-none-match s3:signatureage s3:signatureversion s3:tlsversion
+	Keys = slices.Concat(legacyKeys, callerKeys, creationKeys, completionKeys, strings.Fields(`aws:requestedregion
+		s3:authtype s3:existingobjecttag s3:objectcreationoperation s3:signatureage s3:signatureversion s3:tlsversion
 		s3:x-amz-content-sha256 s3:x-amz-copy-source s3:x-amz-metadata-directive`))
 )
 
@@ -71,6 +78,8 @@ func (r *Request) values(key Key) []string {
 			return []string{value}
 		}
 		return nil
+	case key.Name == CreatesObject && r.preview:
+		return []string{"true"}
 	case !slices.Contains(callerKeys, key.Name):
 		return r.Context.Values(key)
 	case r.Account != "":

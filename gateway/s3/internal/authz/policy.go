@@ -72,9 +72,10 @@ func (s *statement) covers(path string, r *Request) bool {
 func (p *Policy) conditionsHold(s *statement, r *Request) bool {
 	for i := range s.conditions {
 		c := &s.conditions[i]
-		if r.Stage == Continuing && !p.legacy && slices.Contains(creationKeys, c.key.Name) {
-			// The request that created the multipart upload has already passed this condition, so treat it as true in
-			// an Allow statement and as false in a Deny statement.
+		if r.Stage == Continuing && !p.legacy && slices.Contains(creationKeys, c.key.Name) ||
+			r.preview && slices.Contains(completionKeys, c.key.Name) {
+			// Another request of the multipart upload must pass this condition, so treat it as true in an Allow
+			// statement and as false in a Deny statement.
 			if s.deny {
 				return false
 			}
@@ -89,6 +90,13 @@ func (p *Policy) conditionsHold(s *statement, r *Request) bool {
 		}
 	}
 	return true
+}
+
+// Tests reports whether a condition of the policy tests one of the named keys. p may be nil.
+func (p *Policy) Tests(keys ...string) bool {
+	return p != nil && slices.ContainsFunc(p.statements, func(s *statement) bool {
+		return slices.ContainsFunc(s.conditions, func(c condition) bool { return slices.Contains(keys, c.key.Name) })
+	})
 }
 
 // IsPublic reports whether the policy allows anything to callers other than fixed accounts or networks. p may be nil.
